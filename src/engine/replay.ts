@@ -107,7 +107,8 @@ function between(source: EventSource, position: number, isIncluded: (event: Even
     async *readEvents(options) {
       for await (const group of source.readEvents(options)) {
         const end = group.findIndex((event) => event.position > position && !isIncluded(event));
-        const events = group.slice(0, end === -1 ? undefined : end).filter((event) => event.position > position);
+        const begin = group.findIndex((event) => event.position > position);
+        const events = begin === -1 ? [] : group.slice(begin, end === -1 ? undefined : end);
         if (events.length > 0) yield events;
         if (end !== -1) return;
       }

@@ -3,15 +3,13 @@
  * a string, and maps keep the hash of a string that they received before.
  */
 
-const entries = 16_384;
+const entryBits = 14;
+/** Fibonacci hashing spreads names that differ only in their last digits. */
+const goldenRatio = 0x9e3779b1;
 /** Longer text is not cached. A hash has 64 characters, and is never repeated. */
 const bytesMax = 63;
 
-const texts = new Array<string>(entries).fill('');
-const lengths = new Uint8Array(entries);
-/** The bytes of each entry, at `entry * bytesMax`. */
-const stored = new Uint8Array(entries * bytesMax);
-
+const texts = new Array<string>(2 ** entryBits).fill('');
 const decoder = new TextDecoder();
 
 /** Undefined: the text is not ASCII. */
@@ -25,16 +23,27 @@ export function readAscii(bytes: Uint8Array, from: number, to: number): string |
     all |= byte;
   }
   if (all >= 0x80) return undefined;
-  if (length === 0) return '';
   if (length > bytesMax) return decoder.decode(bytes.subarray(from, to));
-  const entry = (hash ^ (hash >>> 14)) & (entries - 1);
-  const storedAt = entry * bytesMax;
-  let equal = lengths[entry] === length ? 0 : -1;
-  while (equal >= 0 && equal < length) equal = stored[storedAt + equal] === bytes[from + equal] ? equal + 1 : -1;
-  if (equal === length) return texts[entry] as string;
-  const text = decoder.decode(bytes.subarray(from, to));
-  texts[entry] = text;
-  lengths[entry] = length;
-  for (let index = 0; index < length; index += 1) stored[storedAt + index] = bytes[from + index] as number;
+  // Two entries for each hash: with one, a tenth of the names of a thousand hosts would keep replacing each other.
+  const first = (Math.imul(hash, goldenRatio) >>> (32 - entryBits)) & ~1;
+  for (let entry = first; entry <= first + 1; entry += 1) {
+    const text = texts[entry] as string;
+    if (text.length === length && isAt(text, bytes, from)) return text;
+  }
+  const text = interned(decoder.decode(bytes.subarray(from, to)));
+  texts[first + 1] = texts[first] as string;
+  texts[first] = text;
   return text;
+}
+
+function isAt(text: string, bytes: Uint8Array, from: number): boolean {
+  for (let index = 0; index < text.length; index += 1) if (text.charCodeAt(index) !== bytes[from + index]) return false;
+  return true;
+}
+
+/** V8 interns the names of properties, and compares interned strings by their address. */
+export function interned(text: string): string {
+  const named: Record<string, true> = Object.create(null);
+  named[text] = true;
+  return Object.keys(named)[0] as string;
 }

@@ -28,11 +28,12 @@ export interface DecodedEvents {
 export type BatchReader = (bytes: Uint8Array, first: number, node: string, begin?: number, end?: number) => DecodedEvents | undefined;
 
 /** Array of fewer than 65,536 elements: format, previous hash of 32 bytes, time and events. */
-const hashHead = [batchFormat, 0xc4, 32] as const;
 const batchHead = 3;
 /** Code, version, and nil for the actor, request and cause. */
 const eventHead = 3;
 const nil = 0xc0;
+const binary = 0xc4;
+const hashBytes = 32;
 
 export function createBatchReader(versions: Versions): BatchReader {
   /** By the number of the type; null: the events cannot be read by this. */
@@ -51,11 +52,12 @@ export function createBatchReader(versions: Versions): BatchReader {
   return (bytes, first, node, begin = 0, end = bytes.length) => {
     const from = { bytes, at: begin };
     const count = readCount(from) - batchHead;
-    for (const byte of hashHead) if (bytes[from.at++] !== byte) return undefined;
-    from.at += 32;
+    if (bytes[from.at++] !== batchFormat || bytes[from.at++] !== binary || bytes[from.at++] !== hashBytes) return undefined;
+    from.at += hashBytes;
     const at = readValue(from);
     if (!(count > 0) || !Number.isSafeInteger(at)) return undefined;
-    const events: Event[] = [];
+    // The first `push` would allocate 17 elements, and most batches have one.
+    const events = new Array<Event>(count);
     for (let index = 0; index < count; index += 1) {
       const fields = readCount(from) - eventHead;
       const code = readValue(from);
@@ -68,7 +70,7 @@ export function createBatchReader(versions: Versions): BatchReader {
       } = lineage[v - 1] as EventVersion;
       const data = fields === length ? readerOf(code as number)?.(from, fields) : undefined;
       if (data === undefined) return undefined;
-      events.push({ position: first + index, at, node, type, v, data } as unknown as Event);
+      events[index] = { position: first + index, at, node, type, v, data } as unknown as Event;
     }
     return from.at === end ? { at: at as number, events } : undefined;
   };
@@ -105,12 +107,12 @@ function rowsReader(layout: Layout): Read {
     if (from.bytes[from.at] === nil) return readValue(from);
     const count = readCount(from);
     if (readRow === undefined || !(count >= 0)) return undefined;
-    const elements: unknown[] = [];
+    const elements = new Array<unknown>(count);
     for (let index = 0; index < count; index += 1) {
       const fields = readCount(from);
       const element = fields <= layout.fields.length ? readRow(from, fields) : undefined;
       if (element === undefined) return undefined;
-      elements.push(element);
+      elements[index] = element;
     }
     return elements;
   };
@@ -120,7 +122,7 @@ function rowsReader(layout: Layout): Read {
 function readCount(from: Cursor): number {
   const head = from.bytes[from.at++] as number;
   if (head >> 4 === 0x9) return head & 0xf;
-  return head === 0xdc ? readWhole(from, 2) : Number.NaN;
+  return head === 0xdc ? readUint16(from) : Number.NaN;
 }
 
 const float = new DataView(new ArrayBuffer(8));
@@ -157,24 +159,26 @@ function readSimple(from: Cursor): unknown {
       for (let index = 0; index < 8; index += 1) float.setUint8(index, bytes[from.at++] as number);
       return float.getFloat64(0);
     case 0xcc:
-      return readWhole(from, 1);
+      return bytes[from.at++];
     case 0xcd:
-      return readWhole(from, 2);
+      return readUint16(from);
     case 0xce:
-      return readWhole(from, 4);
+      return readUint32(from);
     case 0xcf:
-      return readWhole(from, 8);
+      return readUint32(from) * 2 ** 32 + readUint32(from);
     case 0xd9:
-      return readText(from, readWhole(from, 1));
+      return readText(from, bytes[from.at++] as number);
     default:
       return undefined;
   }
 }
 
-function readWhole(from: Cursor, length: number): number {
-  let whole = 0;
-  for (const end = from.at + length; from.at < end; from.at += 1) whole = whole * 256 + (from.bytes[from.at] as number);
-  return whole;
+function readUint16(from: Cursor): number {
+  return ((from.bytes[from.at++] as number) << 8) | (from.bytes[from.at++] as number);
+}
+
+function readUint32(from: Cursor): number {
+  return readUint16(from) * 2 ** 16 + readUint16(from);
 }
 
 function readText(from: Cursor, length: number): string | undefined {

@@ -36,17 +36,23 @@ export interface ChainStart {
 export const wholeChain: ChainStart = { position: 1, previousHash: noHash };
 
 /**
- * `crypto.hash` creates no object, and short buffers of text share their memory, which both take longer than hashing a small batch.
- * Available since Node 20.12.
+ * One character for each byte: creating a buffer, or a `Hash`, takes longer than hashing a small batch. `crypto.hash` is available since
+ * Node 20.12.
  */
-const sha256: (bytes: Uint8Array) => Uint8Array =
+const sha256: (bytes: Uint8Array) => string =
   typeof crypto.hash === 'function'
-    ? (bytes) => Buffer.from(crypto.hash('sha256', bytes, 'binary'), 'binary')
-    : (bytes) => crypto.createHash('sha256').update(bytes).digest();
+    ? (bytes) => crypto.hash('sha256', bytes, 'binary')
+    : (bytes) => crypto.createHash('sha256').update(bytes).digest('binary');
 
 /** The hash of a batch covers its bytes, which begin with the hash of the previous batch. */
 export function hashOf(bytes: Uint8Array): Uint8Array {
-  return sha256(bytes);
+  return Buffer.from(sha256(bytes), 'binary');
+}
+
+function hasHash(bytes: Uint8Array, hash: Uint8Array): boolean {
+  const found = sha256(bytes);
+  for (let index = 0; index < found.length; index += 1) if (found.charCodeAt(index) !== hash[index]) return false;
+  return true;
 }
 
 export function sameHash(a: Uint8Array, b: Uint8Array): boolean {
@@ -54,11 +60,21 @@ export function sameHash(a: Uint8Array, b: Uint8Array): boolean {
 }
 
 /** Parses the position of a batch in the hash chain. */
-export function linkOf({ first, bytes }: StoredRecord): Link {
+export function linkOf(record: StoredRecord): Link {
+  return withHash(unverifiedLinkOf(record), hashOf(record.bytes));
+}
+
+type UnverifiedLink = Omit<Link, 'hash'>;
+
+function withHash({ first, last, bytes, previousHash }: UnverifiedLink, hash: Uint8Array): Link {
+  return { first, last, bytes, previousHash, hash };
+}
+
+function unverifiedLinkOf({ first, bytes }: StoredRecord): UnverifiedLink {
   const start = readStart(bytes);
   if (start === undefined) throw broken(`position ${first}`, 'the record is not a batch');
   const previousHash = bytes.subarray(start.hashAt, start.hashAt + noHash.length);
-  return { first, last: first + start.count - 1, bytes, previousHash, hash: hashOf(bytes) };
+  return { first, last: first + start.count - 1, bytes, previousHash };
 }
 
 /** The number of events in a batch; undefined: the bytes are not a batch. */
@@ -112,17 +128,17 @@ export async function* verifiedLinks(
   end: Pick<LogEnd, 'position' | 'hash'>,
   start: ChainStart = wholeChain,
 ): AsyncGenerator<readonly Link[]> {
-  let waiting: Link | undefined;
+  let waiting: UnverifiedLink | undefined;
   for await (const chunk of records) {
     const verified: Link[] = [];
     try {
       for (const record of chunk) {
         if (record.first > end.position) break;
-        const link = linkOf(record);
+        const link = unverifiedLinkOf(record);
         if (waiting === undefined) checkBegins(link, from, start);
         else {
           checkFollows(link, waiting);
-          verified.push(waiting);
+          verified.push(withHash(waiting, link.previousHash));
         }
         waiting = link;
       }
@@ -134,21 +150,21 @@ export async function* verifiedLinks(
     if (waiting !== undefined && waiting.last >= end.position) break;
   }
   if (waiting === undefined) throw broken(`position ${from}`, 'no batch contains it');
-  yield [checkEnds(waiting, end)];
+  yield [checkEnds(linkOf(waiting), end)];
 }
 
-function checkBegins(link: Link, from: number, start: ChainStart): void {
+function checkBegins(link: UnverifiedLink, from: number, start: ChainStart): void {
   if (link.first > from || link.last < from) throw broken(`position ${from}`, 'no batch contains it');
   if (link.first !== start.position || sameHash(link.previousHash, start.previousHash)) return;
   const problem = link.first === 1 ? 'the first batch has a previous hash' : 'the first batch does not match the recorded previous hash';
   throw broken(`position ${link.first}`, problem);
 }
 
-function checkFollows(link: Link, previous: Link): void {
+function checkFollows(link: UnverifiedLink, previous: UnverifiedLink): void {
   if (link.first !== previous.last + 1) {
     throw broken(`position ${previous.last + 1}`, `the next batch begins with position ${link.first}`);
   }
-  if (!sameHash(link.previousHash, previous.hash)) throw broken(positionText(previous), 'its hash does not match the next batch');
+  if (!hasHash(previous.bytes, link.previousHash)) throw broken(positionText(previous), 'its hash does not match the next batch');
 }
 
 function checkEnds(link: Link, end: Pick<LogEnd, 'position' | 'hash'>): Link {
@@ -157,6 +173,6 @@ function checkEnds(link: Link, end: Pick<LogEnd, 'position' | 'hash'>): Link {
   return link;
 }
 
-function positionText(link: Link): string {
+function positionText(link: UnverifiedLink): string {
   return link.first === link.last ? `position ${link.first}` : `positions ${link.first} to ${link.last}`;
 }

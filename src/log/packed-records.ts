@@ -31,8 +31,9 @@ export function pack(records: readonly StoredRecord[]): PackedRecord {
 
 /** The batches in a record, which may be a single one. Throws `log-broken` after those before the first damage. */
 export function* unpack(record: StoredRecord): Generator<StoredRecord> {
-  const { bytes } = record;
-  if (bytes[0] !== packedMark) return yield record;
+  if (record.bytes[0] !== packedMark) return yield record;
+  // Views of a `Buffer` take several times longer to create.
+  const bytes = new Uint8Array(record.bytes.buffer, record.bytes.byteOffset, record.bytes.length);
   let { first } = record;
   for (let at = 1; at < bytes.length; ) {
     const begin = at + lengthBytes;

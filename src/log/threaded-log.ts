@@ -8,7 +8,7 @@
  *                   <-  verified records, end or error
  */
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
+import { on, once } from 'node:events';
 import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads';
 import { workerUrl } from '../platform/worker-url.ts';
 import { codec } from './batch-codec.ts';
@@ -33,6 +33,9 @@ export type ReadReply =
   | { readonly kind: 'end' }
   | { readonly kind: 'error'; readonly code: LogErrorCode; readonly message: string; readonly remedy: string };
 
+/** Replies that the thread prepares while earlier ones are applied, so that neither thread waits when the other one pauses briefly. */
+const readAhead = 16;
+
 export async function openThreadedLog(directory: string): Promise<EventLog> {
   const worker = new Worker(workerUrl(import.meta.url, 'log-thread'), { name: 'log', workerData: directory });
   const ended = new AbortController();
@@ -49,27 +52,18 @@ export async function openThreadedLog(directory: string): Promise<EventLog> {
 
   async function* readPacked(from: number): AsyncGenerator<VerifiedRecords> {
     const { port1: port, port2 } = new MessageChannel();
-    const stopped = new AbortController();
-    const signal = AbortSignal.any([ended.signal, stopped.signal]);
-    const request = () => {
-      const reply = once(port, 'message', { signal }) as Promise<[ReadReply]>;
-      // The reader may stop before it.
-      reply.catch(() => undefined);
-      port.postMessage('next');
-      return reply;
-    };
     send({ from, port: port2 }, [port2]);
+    let requested = 1;
+    port.postMessage('next');
     try {
-      for (let next = request(); ; ) {
-        const [reply] = await next;
+      for await (const [reply] of on(port, 'message', { signal: ended.signal }) as AsyncIterable<[ReadReply]>) {
         if (reply.kind === 'end') return;
         if (reply.kind === 'error') throw new LogError(reply.code, reply.message, reply.remedy);
-        // The thread reads the next records while these are applied.
-        next = request();
         yield reply;
+        // Many readers need only the first reply.
+        for (requested -= 1; requested < readAhead; requested += 1) port.postMessage('next');
       }
     } finally {
-      stopped.abort();
       port.close();
     }
   }

@@ -1,4 +1,5 @@
 /** Identifies a server of a service: `192.0.2.7:80`, `[2001:db8::7]:80`. */
+import { interned } from '../events/text-cache.ts';
 
 export interface Endpoint {
   readonly address: string;
@@ -8,6 +9,23 @@ export interface Endpoint {
 /** The key of a server within its service, also for display. */
 export function endpointText(address: string, port: number): string {
   return address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
+}
+
+/** port -> address -> text. */
+const cachedTexts = new Map<number, Map<string, string>>();
+const cachedTextsMax = 10_000;
+let cachedCount = 0;
+
+/** The same as `endpointText`, for each check result: building and hashing a new string would take a tenth of the time of a replay. */
+export function cachedEndpointText(address: string, port: number): string {
+  const cached = cachedTexts.get(port)?.get(address);
+  if (cached !== undefined) return cached;
+  // Servers are checked in turn, so entries that replaced each other would never be found.
+  if (cachedCount === cachedTextsMax) return endpointText(address, port);
+  const text = interned(endpointText(address, port));
+  getOrCreate(cachedTexts, port, () => new Map()).set(address, text);
+  cachedCount += 1;
+  return text;
 }
 
 /** An address with or without a port, as overrides name their targets. */

@@ -4,7 +4,7 @@
  */
 import type { DataOf, EventOf, Vote } from '../events/event.ts';
 import type { Family } from './address-family.ts';
-import { endpointText, getOrCreate } from './endpoint.ts';
+import { cachedEndpointText, endpointText, getOrCreate } from './endpoint.ts';
 import { applyThresholds, type SteadyStatus, type Thresholds } from './hysteresis.ts';
 
 export interface BackendHealth extends SteadyStatus {
@@ -66,7 +66,7 @@ export type Health = Map<string, Map<string, BackendHealth>>;
  */
 export function evolveHealth(health: Health, event: EventOf<'validation.recorded'>, thresholds: Thresholds, isRepeated = false): boolean {
   const { data, at, position } = event;
-  const key = endpointText(data.address, data.port);
+  const key = cachedEndpointText(data.address, data.port);
   const backends = getOrCreate(health, data.service, () => new Map<string, BackendHealth>());
   const known = backends.get(key);
   const backend = known ?? uncheckedBackend(event);
