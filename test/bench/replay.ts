@@ -1,38 +1,48 @@
 /**
- * Speed of replaying the log of an overwatch with many agents, from its directory and from an NDJSON export, and where the time goes. A
- * stage is the difference in CPU time of two runs in one thread: one that ends before it, and one that ends after it. Ratios compare the
- * elapsed time with that of a program that only reads the lines of the export and passes them to `JSON.parse`. Prints medians of several
- * rounds, and at the end the time from a check result to the changed answer.
+ * Speed of replaying the log of an overwatch with many agents, from its directory and from an NDJSON export. Prints medians of several
+ * rounds:
+ *
+ * - Commands of the built program, from their start to their exit. Ratios compare them with a program that only reads the lines of the
+ *   export and passes them to `JSON.parse`.
+ * - Where the time goes. A stage is the difference in CPU time of two runs in one thread: one that ends before it, and one that ends after it.
+ * - The time from a check result to the changed answer.
  *
  * BENCH_EVENTS: number of events; BENCH_AGENTS: number of agents; BENCH_ROUNDS.
  */
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { createWriteStream } from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { finished } from 'node:stream/promises';
+import { fileURLToPath } from 'node:url';
 import { createEngine } from '../../src/engine/engine.ts';
 import { replay } from '../../src/engine/replay.ts';
+import { snapshotEvery } from '../../src/engine/snapshot-keeper.ts';
+import { openSnapshotFolder } from '../../src/engine/snapshots.ts';
 import { eventToLine } from '../../src/events/ndjson.ts';
 import { newestMoment } from '../../src/history/moment.ts';
 import { stateAt } from '../../src/history/past-state.ts';
-import { policyOf } from '../../src/history/policy-settings.ts';
-import { whatIf } from '../../src/history/what-if.ts';
 import { codec } from '../../src/log/batch-codec.ts';
 import { verifiedLinks } from '../../src/log/hash-chain.ts';
 import { openLevelLog, openLevelStore, writeLevelLog } from '../../src/log/level-log.ts';
 import { type LogEnd, noHash } from '../../src/log/log.ts';
-import { linesByChunk, ndjsonSource } from '../../src/log/ndjson-source.ts';
-import { openReplaySource } from '../../src/log/offline-log.ts';
+import { ndjsonSource } from '../../src/log/ndjson-source.ts';
 import { systemClock } from '../../src/platform/clock.ts';
 import { digest } from '../../src/projections/digest.ts';
+import { evolve } from '../../src/projections/evolve.ts';
+import { initialState } from '../../src/projections/state.ts';
 import { a, app, b, checked, configurationOf, configured } from '../given.ts';
+import { type MeasuredProcess, measureProcess } from './load/measure-process.ts';
 import { recordedFleet } from './load/recorded-fleet.ts';
 
-const events = Number(process.env.BENCH_EVENTS ?? 200_000);
+const events = Number(process.env.BENCH_EVENTS ?? 1_000_000);
 const agents = Number(process.env.BENCH_AGENTS ?? 1_000);
 const rounds = Number(process.env.BENCH_ROUNDS ?? 3);
+/** The cost of a stage for each event does not depend on their number. */
+const stageEventsMax = 500_000;
 
 const median = (values: readonly number[]) => [...values].sort((a, b) => a - b)[values.length >> 1] as number;
 const quantile = (sorted: number[], q: number) => sorted[Math.min(sorted.length - 1, Math.floor(q * sorted.length))] as number;
@@ -41,9 +51,20 @@ const cpuUs = () => {
   return user + system;
 };
 
-/** Writes the log of the fleet, and its export. */
-async function record(folder: string): Promise<{ readonly directory: string; readonly file: string; readonly written: number }> {
+interface Recording {
+  readonly directory: string;
+  readonly file: string;
+  readonly written: number;
+}
+
+/** Writes the data directory of the overwatch, with its snapshots, and an export. */
+async function record(folder: string, count: number): Promise<Recording> {
   const [directory, file] = [join(folder, 'log'), join(folder, 'events.ndjson')];
+  const key = randomBytes(32);
+  await mkdir(join(folder, 'secrets'), { recursive: true, mode: 0o700 });
+  await writeFile(join(folder, 'secrets', 'redaction.key'), key, { mode: 0o600 });
+  const snapshots = openSnapshotFolder(join(folder, 'snapshots'), key, console.error);
+  const state = initialState();
   const log = await writeLevelLog(directory, 'bench');
   const ndjson = createWriteStream(file);
   let end: LogEnd = { position: 0, at: 0, hash: noHash };
@@ -53,13 +74,64 @@ async function record(folder: string): Promise<{ readonly directory: string; rea
     end = { position: batch.last, at, hash: batch.hash };
     await log.write({ first, bytes }, end);
     if (!ndjson.write(`${batch.events.map(eventToLine).join('\n')}\n`)) await once(ndjson, 'drain');
-    if (end.position >= events) break;
+    for (const event of batch.events) evolve(state, event);
+    if (end.position % snapshotEvery < batch.events.length) await snapshots.write(state, 'bench', end);
+    if (end.position >= count) break;
   }
   ndjson.end();
   await finished(ndjson);
   await log.close();
   return { directory, file, written: end.position };
 }
+
+const program = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
+const parseLines = `(async () => {
+  let rest = '';
+  for await (const chunk of require('node:fs').createReadStream(process.argv[1], 'utf8')) {
+    const lines = (rest + chunk).split('\\n');
+    rest = lines.pop();
+    for (const line of lines) JSON.parse(line);
+  }
+})()`;
+
+async function printCommands({ directory, file, written }: Recording): Promise<void> {
+  const all = [];
+  for (let round = 1; round <= rounds; round += 1) {
+    console.error(`round ${round} of ${rounds}`);
+    const measured = {
+      'replay DIR': await measureProcess([program, 'replay', directory]),
+      'JSON.parse': await measureProcess(['--eval', parseLines, file]),
+      'replay NDJSON': await measureProcess([program, 'replay', file]),
+      'what-if DIR': await measureProcess([program, 'replay', directory, '--set', 'failure_threshold=5']),
+      // With a round number of events, no position is farther from the snapshot before it.
+      'state --at': await measureProcess([program, 'state', '--log', directory, '--at', String(written - 1)]),
+    };
+    assert.equal(digestOf(measured['replay DIR']), digestOf(measured['replay NDJSON']));
+    all.push(measured);
+  }
+  console.log(`${''.padEnd(16)}${['seconds', 'events/s', 'MiB', 'first output'].map((title) => column(title, 14)).join('')}`);
+  for (const name of ['JSON.parse', 'replay DIR', 'replay NDJSON', 'what-if DIR', 'state --at'] as const) {
+    const runs = all.map((round) => round[name]);
+    const ms = median(runs.map((run) => run.ms));
+    const cells = [
+      (ms / 1_000).toFixed(1),
+      name === 'state --at' ? '-' : `${Math.round(written / ms)}k`,
+      Math.round(median(runs.map((run) => run.memoryMiB))),
+      name === 'JSON.parse' ? '-' : `${(median(runs.map((run) => run.firstOutputMs)) / 1_000).toFixed(1)} s`,
+    ];
+    console.log(`${name.padEnd(16)}${cells.map((cell) => column(cell, 14)).join('')}`);
+  }
+  for (const [title, dividend, divisor] of [
+    ['speed of a directory relative to JSON.parse (goal 0.8)', 'JSON.parse', 'replay DIR'],
+    ['speed of NDJSON relative to JSON.parse (goal 0.5)', 'JSON.parse', 'replay NDJSON'],
+    ['time of a what-if relative to a replay (goal at most 2.2)', 'what-if DIR', 'replay DIR'],
+  ] as const) {
+    const ratios = all.map((round) => round[dividend].ms / round[divisor].ms);
+    console.log(`${title}: ${median(ratios).toFixed(2)}; rounds: ${ratios.map((ratio) => ratio.toFixed(2)).join(', ')}`);
+  }
+}
+
+const digestOf = ({ output }: MeasuredProcess) => /^state digest .*/m.exec(output)?.[0] ?? assert.fail('the replay printed no digest');
 
 /** Each includes the work of those before it. Those that return a text must return the same one. */
 type Run = () => Promise<string | undefined>;
@@ -71,18 +143,11 @@ async function drain(source: AsyncIterable<unknown>): Promise<undefined> {
 function ofFile(file: string): Readonly<Record<string, Run>> {
   const source = () => ndjsonSource(file, { skipBad: false });
   return {
-    read: () => drain(linesByChunk(file)),
-    'JSON.parse': async () => {
-      for await (const lines of linesByChunk(file)) for (const line of lines) JSON.parse(line);
-      return undefined;
-    },
-    validate: () => drain(source().readEvents()),
+    'read and decode': () => drain(source().readEvents()),
     fold: async () => digest(await stateAt(source(), newestMoment)),
     publish: async () => (await replay(source())).digest,
   };
 }
-
-const firstProgressMs: number[] = [];
 
 function ofDirectory(directory: string): Readonly<Record<string, Run>> {
   const withLog = async <T>(work: (log: Awaited<ReturnType<typeof openLevelLog>>) => Promise<T>) => {
@@ -97,57 +162,31 @@ function ofDirectory(directory: string): Readonly<Record<string, Run>> {
     decode: () => withLog((log) => drain(log.readEvents())),
     fold: () => withLog(async (log) => digest(await stateAt(log, newestMoment))),
     publish: () => withLog(async (log) => (await replay(log)).digest),
-    // Reads a large log in another thread.
-    'opengslb replay': async () => {
-      const began = performance.now();
-      const { source, close } = await openReplaySource(directory, { skipBad: false });
-      let isFirst = true;
-      const onProgress = () => {
-        if (isFirst) firstProgressMs.push(performance.now() - began);
-        isFirst = false;
-      };
-      return replay(source, { onProgress }).then(({ digest: result }) => close().then(() => result));
-    },
-    'what-if': () => withLog(async (log) => void (await whatIf(log, { policies: [policyOf({ failure_threshold: 5 })] }))),
   };
 }
 
-interface Measured {
-  readonly cpuUs: number;
-  readonly ms: number;
-}
-
 /** All runs of a round follow each other, so that a busy moment of the machine affects them alike. */
-async function measure(runs: Readonly<Record<string, Run>>): Promise<ReadonlyMap<string, Measured>> {
-  const all = new Map<string, Measured[]>(Object.keys(runs).map((name) => [name, []]));
+async function printStages(title: string, runs: Readonly<Record<string, Run>>, count: number): Promise<void> {
+  const all = new Map<string, number[]>(Object.keys(runs).map((name) => [name, []]));
   const digests = new Set<string>();
   for (let round = 0; round < rounds; round += 1) {
     for (const [name, run] of Object.entries(runs)) {
-      const [cpuBefore, began] = [cpuUs(), performance.now()];
+      const cpuBefore = cpuUs();
       const result = await run();
-      all.get(name)?.push({ cpuUs: cpuUs() - cpuBefore, ms: performance.now() - began });
+      all.get(name)?.push(cpuUs() - cpuBefore);
       if (result !== undefined) digests.add(result);
     }
   }
-  if (digests.size !== 1) throw new Error('a state differs from that of the replay');
-  return new Map(
-    [...all].map(([name, found]) => [name, { cpuUs: median(found.map((one) => one.cpuUs)), ms: median(found.map((one) => one.ms)) }]),
-  );
+  assert.equal(digests.size, 1, 'a state differs from that of the replay');
+  console.log(title);
+  let before = 0;
+  for (const [stage, found] of all) {
+    console.log(`  ${stage.padEnd(18)}${column(((median(found) - before) / count).toFixed(2), 7)} us CPU per event`);
+    before = median(found);
+  }
 }
 
 const column = (text: string | number, width: number) => String(text).padStart(width);
-
-function print(title: string, measured: ReadonlyMap<string, Measured>, count: number, stages: readonly string[]): void {
-  console.log(`${title}`);
-  let before = 0;
-  for (const stage of stages) {
-    const total = measured.get(stage)?.cpuUs ?? 0;
-    console.log(`  ${stage.padEnd(18)}${column(((total - before) / count).toFixed(2), 7)} us CPU per event`);
-    before = total;
-  }
-  const { ms } = measured.get('opengslb replay') ?? (measured.get('publish') as Measured);
-  console.log(`  ${'in total'.padEnd(18)}${column((before / count).toFixed(2), 7)} us CPU per event, ${Math.round(count / ms)}k events/s`);
-}
 
 /** From `observe` to the listener that receives the changed answer, with a real log. */
 async function timeToAnswer(folder: string): Promise<number[]> {
@@ -190,21 +229,11 @@ async function timeToAnswer(folder: string): Promise<number[]> {
 
 const folder = await mkdtemp(join(tmpdir(), 'opengslb-bench-'));
 try {
-  const { directory, file, written } = await record(folder);
-  console.log(`${written.toLocaleString('en')} events of ${agents.toLocaleString('en')} agents, ${rounds} rounds, Node ${process.version}`);
-  const fromDirectory = await measure(ofDirectory(directory));
-  print('replay a directory', fromDirectory, written, ['read and verify', 'decode', 'fold', 'publish']);
-  const rssMiB = Math.round(process.resourceUsage().maxRSS / 1024);
-  const fromFile = await measure(ofFile(file));
-  print('replay NDJSON', fromFile, written, ['read', 'JSON.parse', 'validate', 'fold', 'publish']);
-  const timeOf = (of: ReadonlyMap<string, Measured>, name: string) => of.get(name)?.ms as number;
-  const speed = (of: ReadonlyMap<string, Measured>, name: string) => (timeOf(fromFile, 'JSON.parse') / timeOf(of, name)).toFixed(2);
-  const speeds = `directory ${speed(fromDirectory, 'opengslb replay')} (goal 0.8), NDJSON ${speed(fromFile, 'publish')} (goal 0.5)`;
-  console.log(`speed relative to JSON.parse alone: ${speeds}`);
-  console.log(`first progress of a directory: after ${median(firstProgressMs).toFixed(0)} ms`);
-  const whatIfRatio = timeOf(fromDirectory, 'what-if') / timeOf(fromDirectory, 'publish');
-  console.log(`what-if: ${whatIfRatio.toFixed(2)} times the cost of a replay (goal 2.2)`);
-  console.log(`memory: at most ${rssMiB} MiB`);
+  console.log(`${events.toLocaleString('en')} events of ${agents.toLocaleString('en')} agents, ${rounds} rounds, Node ${process.version}`);
+  await printCommands(await record(join(folder, 'all'), events));
+  const { directory, file, written } = await record(join(folder, 'sample'), Math.min(events, stageEventsMax));
+  await printStages('stages of a directory', ofDirectory(directory), written);
+  await printStages('stages of NDJSON', ofFile(file), written);
   const latencies = await timeToAnswer(folder);
   console.log(`result to answer: median ${quantile(latencies, 0.5).toFixed(0)} us, p99 ${quantile(latencies, 0.99).toFixed(0)} us`);
 } finally {
