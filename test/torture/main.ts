@@ -3,7 +3,7 @@
  *
  *     npm run torture -- [--rounds 200] [--seed N] [--disk-seconds 60]
  *     npm run torture -- dns [--seconds 60] [--seed N]                        answers during constant changes, then with killed workers
- *     npm run torture -- explain [--queries 1000000] [--seed N]               recorded answers compared with the explanations of the log
+ *     npm run torture -- explain [--queries 1000000] [--seconds 1] [--seed N] recorded answers compared with the explanations of the log
  *     npm run torture -- fuzz [--packets 50000000] [--seed N]                 the answer table compared with the reference responder
  *     npm run torture -- properties [--times 30]                              every property test with this multiple of runs
  *     npm run torture -- gossip [--seeds 200] [--seed N] [--members 1000]     gossip clusters in virtual time
@@ -76,7 +76,7 @@ if (campaign === 'dns') {
 if (campaign === 'explain') {
   const queries = whole('queries', 1_000_000);
   await part(`${queries} queries during constant changes, --seed ${seed}`, async () => {
-    const figures = await explainAnswers({ queries, seed, onStep: say });
+    const figures = await explainAnswers({ queries, secondsMin: whole('seconds', 1), seed, onStep: say });
     console.log(figuresTable(figures));
     return { explained: figures.explained };
   });

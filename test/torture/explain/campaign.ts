@@ -19,6 +19,8 @@ import { clientSubnets, configurationFile, latencyReports, nodeId, queriedNames,
 
 export interface ExplainCampaign {
   readonly queries: number;
+  /** Minimum duration of the recording. Default 0. */
+  readonly secondsMin?: number;
   readonly seed: number;
   readonly onStep?: (sentence: string) => void;
 }
@@ -43,7 +45,7 @@ const questions: readonly Question[] = queriedNames.flatMap((name) =>
 );
 
 /** Rejects with the first answers that are not explained. */
-export async function explainAnswers({ queries, seed, onStep = () => {} }: ExplainCampaign): Promise<ExplainFigures> {
+export async function explainAnswers({ queries, secondsMin = 0, seed, onStep = () => {} }: ExplainCampaign): Promise<ExplainFigures> {
   const folder = await mkdtemp(join(tmpdir(), 'opengslb-explain-'));
   const dataFolder = join(folder, 'data');
   const configFile = join(folder, 'config.json');
@@ -58,7 +60,10 @@ export async function explainAnswers({ queries, seed, onStep = () => {} }: Expla
     const startedAt = performance.now();
     let recorded: Recorded;
     try {
-      recorded = await recordQueries({ port: node.dnsPort, questions, queries, seed, reportEvery: changeEvery }, changes.lanes);
+      recorded = await recordQueries(
+        { port: node.dnsPort, questions, queries, seconds: secondsMin, seed, reportEvery: changeEvery },
+        changes.lanes,
+      );
     } finally {
       changes.close();
       await node.end('SIGTERM');

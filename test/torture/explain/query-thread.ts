@@ -4,6 +4,7 @@
  */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
+import { setTimeout as delay } from 'node:timers/promises';
 import { isMainThread, parentPort, workerData } from 'node:worker_threads';
 import { type Answer, decode } from 'dns-packet';
 import ipaddr from 'ipaddr.js';
@@ -21,6 +22,8 @@ export interface QuerySettings {
   readonly port: number;
   readonly questions: readonly Question[];
   readonly queries: number;
+  /** The queries are spread evenly over this time; 0: as fast as possible. */
+  readonly seconds: number;
   readonly seed: number;
   /** Number of answers after which the thread reports progress. */
   readonly reportEvery: number;
@@ -67,7 +70,7 @@ function packetOf({ name, type, subnet }: Question): Buffer {
   return query(name, { ...asked, edns: { options: subnetOption(address.kind() === 'ipv4' ? 1 : 2, prefix, 0, bytes) } });
 }
 
-async function record({ port, questions, queries, seed, reportEvery }: QuerySettings, report: () => void): Promise<Recorded> {
+async function record({ port, questions, queries, seconds, seed, reportEvery }: QuerySettings, report: () => void): Promise<Recorded> {
   const draws = drawsFrom(seed);
   const packets = questions.map(packetOf);
   const columns = {
@@ -90,6 +93,7 @@ async function record({ port, questions, queries, seed, reportEvery }: QuerySett
     return number;
   };
   let [begun, answered, lost] = [0, 0, 0];
+  const beganAt = performance.now();
 
   async function client(first: number): Promise<void> {
     const socket = createSocket('udp4');
@@ -102,6 +106,8 @@ async function record({ port, questions, queries, seed, reportEvery }: QuerySett
     });
     while (begun < queries) {
       begun += 1;
+      const earlyMs = beganAt + (1_000 * seconds * begun) / queries - performance.now();
+      if (earlyMs > 0) await delay(earlyMs);
       id = (id + 1) & 0xffff;
       const question = draws.whole(questions.length);
       const packet = packets[question] as Buffer;
