@@ -9,7 +9,7 @@ const goldenRatio = 0x9e3779b1;
 /** Longer text is not cached. A hash has 64 characters, and is never repeated. */
 const bytesMax = 63;
 
-const texts = new Array<string>(2 ** entryBits).fill('');
+const texts = new Array<string>(1 << entryBits).fill('');
 const decoder = new TextDecoder();
 
 /** Undefined: the text is not ASCII. */

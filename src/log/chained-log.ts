@@ -42,13 +42,9 @@ export interface ChainedLogOptions {
    * written.
    */
   readonly failure?: LogError;
-  /** The verified batches from the one that contains position `from` to the end. Default: those of the store, verified here. */
-  readonly readVerified?: ((from: number) => AsyncIterable<Iterable<VerifiedRecord>>) | undefined;
   /** Maximum size of the buffer while the disk fails. Default 64 MiB: some hundred thousand check results. */
   readonly bufferBytesMax?: number;
 }
-
-export type VerifiedRecord = Pick<Link, 'first' | 'bytes' | 'hash'>;
 
 /** Where a log begins, and the hash before its first batch. */
 export type Beginning = LogStart & ChainStart;
@@ -240,7 +236,7 @@ export function openChainedLog(options: ChainedLogOptions): EventLog {
     const upTo = synced;
     if (from > upTo.position) return;
     let at = 0;
-    function* decoded(records: Iterable<VerifiedRecord>): Generator<B> {
+    function* decoded(records: readonly Link[]): Generator<B> {
       for (const { first, bytes, hash } of records) {
         const batch = decode(bytes, first, node, hash);
         if (batch.at < at) throw timeGoesBack(batch, at);
@@ -249,7 +245,7 @@ export function openChainedLog(options: ChainedLogOptions): EventLog {
       }
     }
     try {
-      for await (const records of options.readVerified?.(from) ?? verifiedLinks(store.read(from), from, upTo, beginning)) {
+      for await (const records of verifiedLinks(store.read(from), from, upTo, beginning)) {
         yield decoded(records);
         assertOpen();
       }
@@ -261,7 +257,8 @@ export function openChainedLog(options: ChainedLogOptions): EventLog {
   }
 
   async function* readAs<B extends Place>(decode: Decode<B>, from: number | undefined): AsyncGenerator<B> {
-    for await (const batches of groupsOf(decode, from)) {
+    // A copy of the hash, because a view would keep the whole record in memory.
+    for await (const batches of groupsOf((bytes, first, _, hash) => decode(bytes, first, node, Buffer.from(hash)), from)) {
       for (const batch of batches) {
         yield batch;
         assertOpen();

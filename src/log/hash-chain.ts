@@ -23,6 +23,7 @@ export interface Link extends StoredRecord {
   readonly last: number;
   /** A view of `bytes`. */
   readonly previousHash: Uint8Array;
+  /** May be a view of the next batch. */
   readonly hash: Uint8Array;
 }
 

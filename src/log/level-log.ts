@@ -54,6 +54,8 @@ export interface LevelLogOptions {
   readonly codec?: Codec;
   /** Size of LevelDB's write buffer, and of one file of its own log, before it writes a table. Default 4 MiB. */
   readonly writeBufferBytes?: number;
+  /** Whether other threads of this process may open the log too; none of them may append then. Default false. */
+  readonly multithreading?: boolean;
 }
 
 /** The batches of a log directory, and the valid range found when it was opened. */
@@ -67,7 +69,7 @@ export async function openLevelLog(options: LevelLogOptions): Promise<EventLog> 
 /** Opens only the store. */
 export async function openLevelStore(options: LevelLogOptions): Promise<LevelStore> {
   const { directory, codec = ownCodec, writeBufferBytes = 4 * 1024 * 1024 } = options;
-  const database = await openDatabase(directory, options.createIfMissing ?? true, writeBufferBytes);
+  const database = await openDatabase(directory, options.createIfMissing ?? true, writeBufferBytes, options.multithreading);
   try {
     const node = await readIdentity(database, options);
     const store = levelStore(database, () => openDatabase(directory, false, writeBufferBytes), writeBufferBytes);
@@ -131,7 +133,12 @@ export async function writeLevelLog(directory: string, node: string, start: Chai
   };
 }
 
-async function openDatabase(directory: string, createIfMissing: boolean, writeBufferSize: number): Promise<Database> {
+async function openDatabase(
+  directory: string,
+  createIfMissing: boolean,
+  writeBufferSize: number,
+  multithreading = false,
+): Promise<Database> {
   // LevelDB would create files in a directory that is only read.
   if (!createIfMissing && !existsSync(join(directory, 'CURRENT'))) throw noLog(directory);
   await checkRecords(directory);
@@ -140,6 +147,7 @@ async function openDatabase(directory: string, createIfMissing: boolean, writeBu
     valueEncoding: 'view',
     createIfMissing,
     writeBufferSize,
+    multithreading,
   });
   try {
     await database.open();

@@ -1,41 +1,38 @@
 /** Worker thread that reads a log directory. Started only by threaded-log.ts, which has the protocol. */
 import assert from 'node:assert/strict';
-import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
+import { on } from 'node:events';
+import { parentPort, workerData } from 'node:worker_threads';
 import { type Link, verifiedLinks } from './hash-chain.ts';
 import { openLevelStore } from './level-log.ts';
-import { LogError, noHash } from './log.ts';
+import { LogError } from './log.ts';
 import { pack } from './packed-records.ts';
-import type { LogRequest, ReadReply, ThreadedLogPlace } from './threaded-log.ts';
+import type { LogRequest, ReadReply } from './threaded-log.ts';
 
 assert(parentPort !== null, 'runs only as a worker thread');
 const main = parentPort;
-const { store, node, start, end } = await openLevelStore({ directory: workerData as string, createIfMissing: false });
+const send = (reply: ReadReply) => main.postMessage(reply, reply.kind === 'batches' ? [reply.packed.bytes.buffer] : []);
 
-async function sendNext(chunks: AsyncIterator<readonly Link[]>, port: MessagePort): Promise<void> {
-  const send = (reply: ReadReply, buffers: readonly ArrayBuffer[] = []) => port.postMessage(reply, buffers);
+async function nextReply(chunks: AsyncIterator<readonly Link[]> | undefined): Promise<ReadReply> {
+  assert(chunks !== undefined, 'the first request is a position');
   try {
     const next = await chunks.next();
-    if (next.done) return send({ kind: 'end' });
-    const packed = pack(next.value);
-    const hashes = new Uint8Array(next.value.length * noHash.length);
-    for (const [index, { hash }] of next.value.entries()) hashes.set(hash, index * noHash.length);
-    send({ kind: 'records', packed, hashes }, [packed.bytes.buffer, hashes.buffer]);
+    return next.done ? { kind: 'end' } : { kind: 'batches', packed: pack(next.value) };
   } catch (error) {
     if (!(error instanceof LogError)) throw error;
     const { code, message, remedy } = error;
-    send({ kind: 'error', code, message, remedy });
+    return { kind: 'error', code, message, remedy };
   }
 }
 
-main.on('message', async (request: LogRequest) => {
-  if (request === 'close') {
-    await store.close();
-    // Readers that did not reach the end have open ports. Ends only this thread.
-    process.exit();
+const { store, start, end } = await openLevelStore({ directory: workerData as string, createIfMissing: false, multithreading: true });
+try {
+  let chunks: AsyncIterator<readonly Link[]> | undefined;
+  // One request after the other, so that `end` cannot overtake an error.
+  for await (const [request] of on(main, 'message') as AsyncIterable<[LogRequest]>) {
+    if (request === 'close') break;
+    if (request === 'next') send(await nextReply(chunks));
+    else chunks = verifiedLinks(store.read(request.from), request.from, end, start);
   }
-  const { from, port } = request;
-  const chunks = verifiedLinks(store.read(from), from, end, start);
-  port.on('message', () => void sendNext(chunks, port));
-  port.on('close', () => void chunks.return(undefined));
-});
-main.postMessage({ node, start, end } satisfies ThreadedLogPlace);
+} finally {
+  await store.close();
+}

@@ -8,7 +8,6 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import type { BadLines, BundleLines } from './event-lines.ts';
 import { syncedPositionFileName } from './level-integrity.ts';
-import { openLevelLog } from './level-log.ts';
 import { type EventLog, type EventSource, LogError } from './log.ts';
 import { type LogEnd, lastEventIn, ndjsonSource } from './ndjson-source.ts';
 import { openThreadedLog } from './threaded-log.ts';
@@ -37,9 +36,7 @@ export async function copyForReading(directory: string): Promise<CopiedDirectory
 async function openStoppedLog(directory: string): Promise<StoppedLog> {
   const copied = await copyForReading(directory);
   try {
-    const log = (await isLarge(copied.path))
-      ? await openThreadedLog(copied.path)
-      : await openLevelLog({ directory: copied.path, createIfMissing: false });
+    const log = await openThreadedLog(copied.path);
     return {
       log,
       close: async () => {
@@ -51,14 +48,6 @@ async function openStoppedLog(directory: string): Promise<StoppedLog> {
     await copied.remove();
     throw error;
   }
-}
-
-/** A smaller log is read before a thread has started: some hundred thousand events. */
-const largeBytes = 32 * 1024 * 1024;
-
-async function isLarge(directory: string): Promise<boolean> {
-  const sizes = await Promise.all((await readdir(directory)).map(async (name) => (await stat(join(directory, name))).size));
-  return sizes.reduce((sum, size) => sum + size, 0) >= largeBytes;
 }
 
 /** The node that a log directory belongs to; undefined: there is no log. */

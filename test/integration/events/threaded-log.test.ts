@@ -4,7 +4,9 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import type { Worker } from 'node:worker_threads';
 import { ClassicLevel } from 'classic-level';
+import type { Event } from '../../../src/events/event.ts';
 import { openLevelLog } from '../../../src/log/level-log.ts';
 import { keyOf } from '../../../src/log/level-records.ts';
 import { type EventLog, LogError } from '../../../src/log/log.ts';
@@ -12,6 +14,7 @@ import { openThreadedLog } from '../../../src/log/threaded-log.ts';
 import { a, checked } from '../../given.ts';
 
 const batches = 5_000;
+const threadAfter = 500;
 let directory: string;
 before(async () => {
   directory = await mkdtemp(join(tmpdir(), 'opengslb-threaded-'));
@@ -37,20 +40,39 @@ const isBroken = (error: unknown) => error instanceof LogError && error.code ===
 test('has the same content', async () => {
   const expected = await contentOf(await openLevelLog({ directory, createIfMissing: false }));
   assert.equal(expected.events.length, 2 * batches);
-  assert.deepEqual(await contentOf(await openThreadedLog(directory)), expected);
+  assert.deepEqual(await contentOf(await openThreadedLog(directory, threadAfter)), expected);
+});
+
+test('starts a thread only for a long read, and ends it with the read', async (t) => {
+  const log = await openThreadedLog(directory, threadAfter);
+  t.after(() => log.close());
+  const workers: Worker[] = [];
+  process.on('worker', (worker) => workers.push(worker));
+  for await (const _ of log.readEvents()) break;
+  for await (const _ of log.readEvents({ from: 2 * batches - 2 * threadAfter + 1 }));
+  assert.equal(workers.length, 0);
+  // Before the thread takes over, and after it.
+  for (const last of [threadAfter, batches]) {
+    for await (const events of log.readEvents()) if (events.some(({ position }) => position === last)) break;
+  }
+  assert.deepEqual(
+    workers.map(({ threadId }) => threadId),
+    [-1, -1],
+  );
 });
 
 test('can be read from any position, by several readers, and closed before their end', async () => {
-  const log = await openThreadedLog(directory);
-  const first = log.read()[Symbol.asyncIterator]();
-  const other = log.read({ from: batches })[Symbol.asyncIterator]();
-  assert.equal((await first.next()).value?.first, 1);
-  assert.equal((await other.next()).value?.last, batches);
-  assert.equal((await first.next()).value?.first, 3);
-  await other.return?.();
+  const log = await openThreadedLog(directory, 1);
+  const readers = [];
+  for (const from of [1, batches + 1]) {
+    const reader = log.readEvents({ from })[Symbol.asyncIterator]();
+    const events: Event[] = [...(await reader.next()).value, ...(await reader.next()).value];
+    assert(events.every(({ position }, index) => position === from + index));
+    readers.push(reader);
+  }
   await log.close();
-  // The thread has ended, as after a failure.
   await log.close();
+  for (const reader of readers) await assert.rejects(reader.next(), { code: 'log-closed' });
 });
 
 test('is rejected with the complete error if it is damaged', async () => {
@@ -59,9 +81,9 @@ test('is rejected with the complete error if it is damaged', async () => {
   assert.ok(key !== undefined && record !== undefined);
   await database.put(key, Buffer.from(record).fill(0, record.length - 1));
   await database.close();
-  await assert.rejects(contentOf(await openThreadedLog(directory)), isBroken);
+  await assert.rejects(contentOf(await openThreadedLog(directory, threadAfter)), isBroken);
   const again = new ClassicLevel<Buffer, Buffer>(directory, { keyEncoding: 'buffer', valueEncoding: 'buffer' });
   await again.put(keyOf(2 * batches - 1), Buffer.from('no batch'));
   await again.close();
-  await assert.rejects(openThreadedLog(directory), isBroken);
+  await assert.rejects(openThreadedLog(directory, threadAfter), isBroken);
 });
