@@ -82,6 +82,29 @@ describe('the dashboard', withBrowser, () => {
     assert.deepEqual([errors, [...hosts]], [[], [new URL(home()).host]]);
   });
 
+  test('returns by the slider from a moment after the loaded period', async () => {
+    const { page } = await openPage(browser, home());
+    await page.getByRole('button', { name: 'Previous change', disabled: false }).waitFor();
+    // The period is not loaded again.
+    await page.route('**/timeline?*', () => {});
+    await page.goto(`${home()}#/?at=${new Date().toISOString()}`);
+    await page.getByRole('button', { name: 'Go live', disabled: false }).waitFor();
+    await page.getByRole('slider').press('End');
+    await page.waitForURL((url) => !url.hash.includes('at='));
+    await page.close();
+  });
+
+  test('lists the changes although the clock of the browser is wrong', async () => {
+    for (const hours of [-3, 3]) {
+      const { page, errors } = await openPage(browser, 'about:blank');
+      await page.clock.setSystemTime(Date.now() + hours * 3_600_000);
+      await page.goto(home());
+      await page.getByRole('button', { name: 'Previous change', disabled: false }).waitFor();
+      assert.deepEqual(errors, []);
+      await page.close();
+    }
+  });
+
   test('previews an override, and shows why one is rejected, by keyboard alone', async () => {
     const { page, errors } = await openPage(browser, home());
     const focusOn = async (name: RegExp) => {

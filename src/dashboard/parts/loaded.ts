@@ -86,6 +86,6 @@ export function usePeriod(source: HistorySource, revision: number): Period {
     String(length),
     [asked],
   );
-  const now = Date.now();
+  const now = source.live?.now() ?? Date.now();
   return { from: value?.from ?? now - 60_000, to: value?.to ?? now, timeline: value?.timeline, length, setLength };
 }

@@ -45,6 +45,8 @@ export interface LiveNode {
   readonly user: string;
   /** Whether a token was needed, so that the user can sign out. */
   readonly byToken: boolean;
+  /** The time of the node, within two seconds, also if the clock of the browser is wrong. */
+  now(): number;
   /** Calls `onChange` for each changed answer or server, and `onConnection` when the stream connects or fails. Returns a function that ends it. */
   follow(onChange: () => void, onConnection: (isOpen: boolean) => void): () => void;
   /** Requests a path below `/api/v1`. Rejects with a `RequestError`. */

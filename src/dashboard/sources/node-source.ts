@@ -10,6 +10,8 @@ const retryMs = { first: 500, last: 15_000 };
 const checksMax = 1_000;
 /** How far back checks are read. */
 const checkedMs = 600_000;
+/** A `Date` header is rounded down, and a busy node renews it late. */
+const dateAgeMsMax = 2_000;
 const servicesMax = 1_000;
 const entriesMax = 1_000;
 
@@ -28,12 +30,18 @@ interface EventPage {
 /** Rejects with a `RequestError`: `token-missing` if the node requires a token, `token-unknown` if it is a wrong one. */
 export async function openNode(token: string | undefined): Promise<HistorySource> {
   const headers: Record<string, string> = token === undefined ? {} : { authorization: `Bearer ${token}` };
+  let clockOffsetMs = 0;
+  const now = () => Date.now() + clockOffsetMs;
 
   async function request<T>(method: string, path: string, body?: object): Promise<T> {
     const json = body === undefined ? {} : { body: JSON.stringify(body), headers: { ...headers, 'content-type': 'application/json' } };
+    const sentAt = now();
     const response = await fetch(`${prefix}${path}`, { method, headers, cache: 'no-store', ...json }).catch(() => {
       throw new RequestError('unreachable', 'the node does not respond', 'check whether it runs and whether this machine can reach it');
     });
+    // The header has whole seconds, and was written between the request and now. Otherwise the clock is wrong.
+    const date = Date.parse(response.headers.get('date') ?? '');
+    if (date > now() || date + dateAgeMsMax < sentAt) clockOffsetMs = date - Date.now();
     const text = await response.text();
     if (response.ok) return (text === '' ? undefined : JSON.parse(text)) as T;
     throw errorOf(response.status, text);
@@ -46,22 +54,30 @@ export async function openNode(token: string | undefined): Promise<HistorySource
 
   return {
     node: first?.node ?? '',
-    live: { mode, role, user, byToken, request, follow: (onChange, onConnection) => followChanges(token, mode, onChange, onConnection) },
+    live: {
+      mode,
+      role,
+      user,
+      byToken,
+      now,
+      request,
+      follow: (onChange, onConnection) => followChanges(token, mode, onChange, onConnection),
+    },
     async period() {
       const [oldest] = (await get<EventPage>('/events', { limit: 1 })).events;
-      const now = Date.now();
-      return { from: oldest?.at ?? now, to: now };
+      const to = now();
+      return { from: oldest?.at ?? to, to };
     },
     overview: (at) => get('/state', { at: timeText(at), limit: servicesMax }),
     explain: (service, at, client) => get(`/services/${encodeURIComponent(service)}/answers`, { at: timeText(at), client }),
     // A monitor node has no answers that could change.
     timeline: async (from, to) =>
       mode === 'monitor'
-        ? emptyTimeline(from, to ?? Date.now())
+        ? emptyTimeline(from, to ?? now())
         : get('/timeline', { from: timeText(from), to: timeText(to), limit: entriesMax }),
     whatIf: (from, to, set) => request('POST', '/what-if', { from: timeText(from), to: timeText(to), set, limit: entriesMax }),
     async checks(service, at) {
-      const until = at ?? Date.now();
+      const until = at ?? now();
       const since = async (from: number) => {
         const query = { type: 'validation.recorded', service, since: timeText(from), until: timeText(at), limit: checksMax };
         return checksOf((await get<EventPage>('/events', query)).events);

@@ -22,7 +22,9 @@ const steps = 2_000;
 
 export function TimeDock() {
   const { source, address, period, open } = useDashboard();
-  const { to, length, setLength } = period;
+  const { length, setLength } = period;
+  // The period of a node is loaded only from time to time, so a link may name a later moment.
+  const to = source.live === undefined ? period.to : Math.max(period.to, Math.min(address.at ?? 0, source.live.now()));
   const [speed, setSpeed] = useState<number>();
   // A moment that a link names may be before the chosen period.
   const first = Math.min(period.from, address.at ?? period.from);
@@ -81,7 +83,8 @@ export function TimeDock() {
           aria-valuetext={isLive ? 'now' : `${dayText(at)} ${clockText(at)}`}
           min={0}
           max={steps}
-          value={to === first ? steps : Math.round(((at - first) / (to - first)) * steps)}
+          // The last step is only for the live page: a slider that is already there cannot be moved to it.
+          value={isLive || to === first ? steps : Math.min(steps - 1, Math.round(((at - first) / (to - first)) * steps))}
           onInput={({ currentTarget }) => {
             const step = Number(currentTarget.value);
             move(step === steps ? to : first + (step / steps) * (to - first));
