@@ -6,6 +6,7 @@
  *     10m ago, -10m, 10m         before now
  *     2026-12-23T03:12:07.5Z     a time; without a zone, in UTC
  *     2026-12-23                 the beginning of that day, in UTC
+ *     @1797995527                seconds since 1970
  *     03:12                      the last time that it was 03:12, in UTC
  */
 import { durationMs, durationPattern } from '../events/duration.ts';
@@ -41,13 +42,14 @@ const dayMs = 86_400_000;
 
 /** Whether the moment is counted from the current time, such as `now`, `10m ago` and `03:12`. */
 export function dependsOnNow(text: string): boolean {
-  return !/^\s*(?:\d+|\d{4}-\d\d-.*)\s*$/.test(text);
+  return !/^\s*(?:\d+|@.*|\d{4}-\d\d-.*)\s*$/.test(text);
 }
 
 /** `now`: milliseconds since 1970. Undefined: the text is no moment. */
 export function parseMoment(text: string, now: number): Moment | undefined {
   const trimmed = text.trim();
   if (/^[1-9]\d{0,14}$/.test(trimmed)) return { position: Number(trimmed) };
+  if (/^@\d{1,11}(\.\d{1,9})?$/.test(trimmed)) return { at: Math.round(Number(trimmed.slice(1)) * 1_000) };
   if (trimmed === 'now') return { at: now };
   const [, duration] = /^-?(\S+?)(?: ago)?$/.exec(trimmed) ?? [];
   if (duration !== undefined && durationPattern.test(duration)) return { at: now - durationMs(duration) };

@@ -7,6 +7,7 @@ const now = Date.UTC(2026, 11, 23, 4, 30);
 test('parses positions, times and times relative to now', () => {
   const cases: readonly (readonly [string, ReturnType<typeof parseMoment>])[] = [
     ['1200', { position: 1200 }],
+    ['@1797995527.5', { at: Date.UTC(2026, 11, 23, 3, 12, 7, 500) }],
     ['now', { at: now }],
     ['-10m', { at: now - 600_000 }],
     ['10m', { at: now - 600_000 }],
@@ -34,6 +35,7 @@ test('rejects everything else', () => {
     '10 m',
     '2026-12-23T99:00Z',
     '1e9',
+    '@1797995527500',
   ]) {
     assert.equal(parseMoment(text, now), undefined, text);
   }
