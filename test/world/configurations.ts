@@ -3,10 +3,12 @@ import type { Machine } from '../../src/nodes/demo/agents/machines.ts';
 import { addressesOf, db, overwatches, type Site, sites, www, zone } from './sites.ts';
 
 const ttlSeconds = 5;
+export const checkIntervalSeconds = 2;
 export const gossipPort = 7946;
 const keyPort = 8443;
 /** Within the timeout TCP retransmits a lost packet, which takes one second for the first packet of a connection. */
-const check = '{ type: http, path: /health, interval: 2s, timeout: 2s, failure_threshold: 3, success_threshold: 2 }';
+const check = (failureThreshold = 3) =>
+  `{ type: http, path: /health, interval: ${checkIntervalSeconds}s, timeout: 2s, failure_threshold: ${failureThreshold}, success_threshold: 2 }`;
 
 export interface Secrets {
   readonly gossipKey: string;
@@ -22,9 +24,13 @@ export interface OverwatchParts extends Secrets {
   readonly fingerprints: readonly string[];
   /** Additional names of the first server. */
   readonly names: readonly string[];
+  readonly failureThreshold: number | undefined;
 }
 
-export function overwatchText({ name, overwatch }: Site, { folder, fingerprints, names, gossipKey, token }: OverwatchParts): string {
+export function overwatchText(
+  { name, overwatch }: Site,
+  { folder, fingerprints, names, failureThreshold, gossipKey, token }: OverwatchParts,
+): string {
   const peers = fingerprints.map(
     (fingerprint, index) => `{ url: "https://${overwatches[index]?.address}:${keyPort}", fingerprint: ${fingerprint} }`,
   );
@@ -35,7 +41,9 @@ export function overwatchText({ name, overwatch }: Site, { folder, fingerprints,
     [db, ...(region === 'site-1' ? names : [])].flatMap((service) =>
       addressesOf(first).map((address) => `{ service: ${service}, address: "${address}", port: 80 }`),
     );
-  const regions = sites.map((each) => `  - { name: ${each.name}, health_check: ${check}, servers: [${staticServers(each).join(', ')}] }`);
+  const regions = sites.map(
+    (each) => `  - { name: ${each.name}, health_check: ${check(failureThreshold)}, servers: [${staticServers(each).join(', ')}] }`,
+  );
   const everywhere = `[${sites.map((each) => each.name).join(', ')}]`;
   return `mode: overwatch
 overwatch:
@@ -64,7 +72,7 @@ export function agentText(machine: Machine, site: Site, { folder, gossipKey, tok
   const nodes = overwatches.map(({ address }) => `"${address}:${gossipPort}"`).join(', ');
   // `www` and `db` have IPv6 addresses of different machines, so that they can fail separately.
   const backends = (machine === site.servers[0] ? [machine.address] : addressesOf(machine)).map(
-    (address) => `    - { service: ${www}, address: "${address}", port: 80, health_check: ${check} }`,
+    (address) => `    - { service: ${www}, address: "${address}", port: 80, health_check: ${check()} }`,
   );
   return `mode: agent
 agent:

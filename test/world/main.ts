@@ -2,7 +2,7 @@
  * Runs scenarios in a simulated internet with three sites, real resolvers and clients, and prints the clients' results.
  * See docs/world.md. Progress is written to standard error.
  *
- *     npm run world -- SCENARIO|all [--json] [--seed N] [--keep]
+ *     npm run world -- SCENARIO|all|what-if [--json] [--seed N] [--keep]
  *
  *     0   all expectations are met
  *     1   an expectation is not met
@@ -11,7 +11,7 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -22,6 +22,7 @@ import type { Figures } from './figures.ts';
 import { scenarios } from './scenarios.ts';
 import { summaryOf, tableOf } from './tables.ts';
 import { whyNoWorld } from './tools.ts';
+import { predict, predictionText, type Run } from './what-if.ts';
 
 const exitCodes = { violations: 1, usage: 2, noWorld: 69 } as const;
 
@@ -34,35 +35,61 @@ const { values, positionals } = parseArgs({
   options: { json: { type: 'boolean', default: false }, keep: { type: 'boolean', default: false }, seed: { type: 'string', default: '1' } },
   allowPositionals: true,
 });
+const isWhatIf = positionals.join() === 'what-if';
 const chosen = positionals.includes('all') ? Object.keys(scenarios) : positionals;
 const unknown = chosen.find((name) => !Object.hasOwn(scenarios, name));
-if (unknown !== undefined || chosen.length === 0) {
+if (!isWhatIf && (unknown !== undefined || chosen.length === 0)) {
   const names = Object.entries(scenarios).map(([name, { about }]) => `  ${name.padEnd(20)} ${about}`);
-  fail(exitCodes.usage, unknown === undefined ? 'name a scenario, or all:' : `there is no scenario ${unknown}, only:`, ...names);
+  fail(exitCodes.usage, unknown === undefined ? 'name a scenario, all, or what-if:' : `there is no scenario ${unknown}, only:`, ...names);
 }
 if (!/^\d{1,9}$/.test(values.seed)) fail(exitCodes.usage, `--seed requires a whole number, not ${values.seed}`);
 const reasons = whyNoWorld(chosen.some((name) => scenarios[name]?.clocks));
 if (reasons.length > 0) fail(exitCodes.noWorld, ...reasons);
 
-/** Files are in memory and deleted after the run, unless `--keep` is set. */
-async function play(scenario: string): Promise<Figures> {
-  const folder = values.keep ? mkdtempSync(join(tmpdir(), `opengslb-${scenario}-`)) : '/run/world';
+/** Deleted at the end, unless `--keep` is set. */
+function folderOnDisk(scenario: string): string {
+  const folder = mkdtempSync(join(tmpdir(), `opengslb-${scenario}-`));
+  if (!values.keep) process.on('exit', () => rmSync(folder, { recursive: true }));
+  return folder;
+}
+
+/** Exists only during a run. */
+const folderInMemory = '/run/world';
+
+async function play(scenario: string, folder: string, failureThreshold?: number): Promise<Figures> {
+  console.error(`${scenario}: ${scenarios[scenario]?.about}`);
+  const policy = failureThreshold === undefined ? [] : [String(failureThreshold)];
   const program = fileURLToPath(new URL('play.ts', import.meta.url));
   const [command = '', ...words] = [...ownNetwork, process.execPath, '--import', import.meta.resolve('tsx'), program];
-  const child = spawn(command, [...words, scenario, values.seed, folder], { stdio: ['ignore', 'pipe', 'inherit'] });
+  const child = spawn(command, [...words, scenario, values.seed, folder, ...policy], { stdio: ['ignore', 'pipe', 'inherit'] });
   const [output] = await Promise.all([text(child.stdout), once(child, 'close')]);
   if (values.keep) console.error(`configurations and logs are in ${folder}`);
   if (output === '') fail(exitCodes.violations, `${scenario} did not complete`);
   return JSON.parse(output) as Figures;
 }
 
-const played: Record<string, Figures> = {};
-for (const scenario of chosen) {
-  console.error(`${scenario}: ${scenarios[scenario]?.about}`);
-  const figures = await play(scenario);
-  played[scenario] = figures;
-  if (!values.json) console.log(tableOf(scenario, figures));
-  if (figures.violations.length > 0) process.exitCode = exitCodes.violations;
+async function playScenarios(): Promise<void> {
+  const played: Record<string, Figures> = {};
+  for (const scenario of chosen) {
+    const figures = await play(scenario, values.keep ? folderOnDisk(scenario) : folderInMemory);
+    played[scenario] = figures;
+    if (!values.json) console.log(tableOf(scenario, figures));
+    if (figures.violations.length > 0) process.exitCode = exitCodes.violations;
+  }
+  if (values.json) console.log(JSON.stringify(played, undefined, 2));
+  else if (chosen.length > 1) console.log(summaryOf(played));
 }
-if (values.json) console.log(JSON.stringify(played, undefined, 2));
-else if (chosen.length > 1) console.log(summaryOf(played));
+
+async function playWhatIf(): Promise<void> {
+  const playWith = async (failureThreshold: number): Promise<Run> => {
+    const folder = folderOnDisk('what-if');
+    return { failureThreshold, folder, figures: await play('server-dies', folder, failureThreshold) };
+  };
+  // So far apart that no result meets both predictions.
+  const [early, late] = [await playWith(2), await playWith(9)];
+  const predictions = [await predict(early, late), await predict(late, early)];
+  console.log(values.json ? JSON.stringify(predictions, undefined, 2) : predictions.map(predictionText).join('\n'));
+  if (predictions.some(({ isMet }) => !isMet)) process.exitCode = exitCodes.violations;
+}
+
+await (isWhatIf ? playWhatIf() : playScenarios());

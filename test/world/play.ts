@@ -1,6 +1,6 @@
 /**
  * Runs one scenario in its own network, which `main.ts` creates, and prints the results as one line of JSON.
- * Arguments: name, seed, and folder for files.
+ * Arguments: name, seed, folder for files, and optionally the failure threshold.
  */
 import assert from 'node:assert/strict';
 import { mkdir } from 'node:fs/promises';
@@ -17,10 +17,10 @@ const stepWithinMs = 180_000;
 const begun = nowMs();
 const report = (sentence: string) => console.error(`${((nowMs() - begun) / 1_000).toFixed(1).padStart(7)} s  ${sentence}`);
 
-async function play(scenario: string, seed: number, folder: string): Promise<Figures> {
+async function play(scenario: string, seed: number, folder: string, failureThreshold: number | undefined): Promise<Figures> {
   const { steps, names = [], clocks = false } = scenarios[scenario] ?? assert.fail(`there is no scenario ${scenario}`);
   await mkdir(folder, { recursive: true });
-  const world = await buildWorld({ folder, seed, report, names, clocks });
+  const world = await buildWorld({ folder, seed, report, names, clocks, failureThreshold });
   const played: Played[] = [];
   for (const { title, act, out = [], absent = [], failsFor = 0, requests = 30 } of steps) {
     report(title);
@@ -46,7 +46,7 @@ function haveAsked({ names: clients, requests }: Clients, names: readonly string
   return clients.every((client) => names.every((name) => (made.get(`${client} ${name}`) ?? 0) >= count));
 }
 
-const [scenario = '', seed = '', folder = ''] = process.argv.slice(2);
-const figures = await play(scenario, Number(seed), folder);
+const [scenario = '', seed = '', folder = '', threshold] = process.argv.slice(2);
+const figures = await play(scenario, Number(seed), folder, threshold === undefined ? undefined : Number(threshold));
 // Remaining processes end with the first process of their namespace, which is this one.
 process.stdout.write(`${JSON.stringify(figures)}\n`, () => process.exit(0));

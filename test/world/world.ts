@@ -43,6 +43,8 @@ export interface WorldOptions {
   readonly names?: readonly string[];
   /** Whether the clocks of overwatches can be set, by libfaketime. */
   readonly clocks?: boolean;
+  /** Of the health checks of overwatches. Default: 3. */
+  readonly failureThreshold?: number | undefined;
 }
 
 /** Names of programs. An overwatch has the name of its machine. */
@@ -74,13 +76,13 @@ export interface World {
   flood(perSecond: number): void;
 }
 
-export async function buildWorld({ folder, seed, report, names = [], clocks = false }: WorldOptions): Promise<World> {
+export async function buildWorld({ folder, seed, report, names = [], clocks = false, failureThreshold }: WorldOptions): Promise<World> {
   report('building the network');
   const machines = [...overwatches, ...servers, rootServer, ...Object.values(resolverMachines), clientHost];
   const network = await buildNetwork(observerAddress, machines);
   const programs = createPrograms(folder);
   const secrets = { gossipKey: randomBytes(32).toString('base64'), token: randomBytes(24).toString('hex') };
-  const parts = { folder, ...secrets };
+  const parts = { folder, failureThreshold, ...secrets };
   const run = (name: string, ...words: readonly string[]) => programs.run(name, [process.execPath, opengslb, ...words]);
   const fileOf = (name: string) => join(folder, `${name}.yaml`);
   const clockOf = (name: string) => join(folder, `${name}.clock`);
