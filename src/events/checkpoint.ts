@@ -114,7 +114,13 @@ const version2 = {
   /** How many services have servers of each family, and the position of its newest successful check; 0: none. */
   reach: perFamily(z.strictObject({ services: z.int().nonnegative(), lastSuccess: z.int().nonnegative() })).optional(),
   /** Until when resolvers may cache records of earlier configurations. */
-  keptUntil: z.strictObject({ dnskey: timestamp, records: timestamp }).optional(),
+  keptUntil: z
+    .strictObject({
+      dnskey: timestamp,
+      records: timestamp,
+      answers: z.array(z.strictObject({ service: serviceName, until: timestamp })).optional(),
+    })
+    .optional(),
   trust: z
     .array(
       z.strictObject({

@@ -20,6 +20,7 @@ import { explainCandidate, isSelected, isStandby } from '../projections/explain/
 import { explainClientAnswer } from '../projections/explain/client-answer.ts';
 import { clientLatencyOf } from '../projections/explain/client-latency.ts';
 import { clientRegionsOf } from '../projections/geo-mappings.ts';
+import { answerKeptSeconds } from '../projections/record-ttls.ts';
 import { type AnswerSet, type AnswerVariant, variantAt } from '../projections/routing/answer-variants.ts';
 import { variantForClient } from '../projections/routing/sticky.ts';
 import type { State } from '../projections/state.ts';
@@ -133,6 +134,7 @@ export const explanationSchema = z.strictObject({
   ...serviceDescription,
   families: familiesSchema,
   records: z.array(z.string()).describe('The records of one response of each type in zone file format. Empty: SERVFAIL or NODATA.'),
+  cached_seconds: z.int().describe('How long resolvers may still cache an answer: `ttl`, or longer after the TTL was lowered.'),
   candidates: z.array(candidateSchema).describe('In the order of `failover`.'),
   events: z
     .array(z.int())
@@ -162,6 +164,7 @@ export function explainService(explained: Explained, service: string, client?: E
     ...describeService(explained, answer),
     families: encodeFamilies(received),
     records: families.flatMap((family) => recordsOf(service, received, family, received.families[family]?.answerSet.variants[0])),
+    cached_seconds: answerKeptSeconds(state, received.service, received.ttlSeconds),
     candidates: answer.candidates.map((candidate) => encodeCandidate(candidate, answer)),
     events: decidingEvents(state, answer),
     ...(client !== undefined && { client: explainForClient(explained, received, client, service) }),

@@ -19,6 +19,8 @@ export interface CachedUntil {
   readonly dnskey: number;
   /** All records. */
   readonly records: number;
+  /** Answers of services whose TTL was lowered. Omitted: there are none. */
+  readonly answers?: { readonly service: string; readonly until: number }[] | undefined;
 }
 
 export const noCachedRecords: CachedUntil = { dnskey: 0, records: 0 };
@@ -86,12 +88,25 @@ export function cachedUntilAfter(before: CachedUntil, previous: ActiveConfigurat
   if (previous === undefined) return before;
   const from = next.at + buildMs;
   const [dnskeyBefore, dnskeyNow] = [dnskeyTtlSecondsOf(previous.configuration), dnskeyTtlSecondsOf(next.configuration)];
+  const answers = cachedAnswersAfter(before, previous, next);
   return {
     dnskey: dnskeyNow < dnskeyBefore ? Math.max(before.dnskey, from + dnskeyBefore * 1_000) : before.dnskey,
     records: lowersAny(previous, next)
       ? Math.max(before.records, from + longestTtlSecondsOf(previous.configuration) * 1_000)
       : before.records,
+    ...(answers.length > 0 && { answers }),
   };
+}
+
+function cachedAnswersAfter({ answers = [] }: CachedUntil, previous: ActiveConfiguration, next: ActiveConfiguration) {
+  const cached = new Map(answers.filter(({ until }) => until > next.at).map(({ service, until }) => [service, until]));
+  for (const domain of previous.configuration.domains) {
+    const now = next.domains.get(domain.name);
+    const ttlSeconds = ttlSecondsOf(previous.configuration, domain);
+    if (now === undefined || ttlSecondsOf(next.configuration, now) >= ttlSeconds) continue;
+    cached.set(domain.name, Math.max(cached.get(domain.name) ?? 0, next.at + ttlSeconds * 1_000));
+  }
+  return Array.from(cached, ([service, until]) => ({ service, until }));
 }
 
 /** The parts of a state that the functions about TTLs need. */
@@ -109,6 +124,11 @@ export function dnskeyKeptSeconds({ at, configuration: active, keptUntil }: TtlS
 /** The same for all records of the zone, and so for their signatures. */
 export function recordsKeptSeconds({ at, configuration: active, keptUntil }: TtlState, zone: string): number {
   return Math.max(active === undefined ? 0 : longestTtlSecondsOf(active.configuration, zone), secondsUntil(keptUntil.records, at));
+}
+
+/** The same for the answers of a service, which now have this TTL. */
+export function answerKeptSeconds({ at, keptUntil }: TtlState, service: string, ttlSeconds: number): number {
+  return Math.max(ttlSeconds, secondsUntil(keptUntil.answers?.find((each) => each.service === service)?.until ?? 0, at));
 }
 
 const secondsUntil = (moment: number, at: number) => Math.max(0, Math.ceil((moment - at) / 1_000));

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { Resolver } from 'node:dns/promises';
 import { after, before, test } from 'node:test';
 import { type Operator, operatorAt, type RunningCommand, writeSettings } from './operator.ts';
-import { until } from './overwatch-process.ts';
+import { api, until } from './overwatch-process.ts';
 import { type Trio, threeOverwatches } from './three-overwatches.ts';
 
 /** One with a TTL that expires during the test, and one that does not. */
@@ -83,6 +83,17 @@ test('fails if the drain ends while it waits', async () => {
   const { code, stderr } = await command.finished;
   assert.equal(code, 1);
   assert.match(stderr, /not safe to stop: 192\.0\.2\.7 of slow\.example\.com is not draining: it is healthy/);
+});
+
+test('waits for answers with an earlier, longer TTL', async () => {
+  for (const ttl of [60, 1]) {
+    for (const { url } of trio.members) assert.equal((await api(`${url}/api/v1/domains/${slow}`, 'PATCH', { ttl })).status, 200);
+  }
+  const command = await waiting();
+  assert.match(command.output(), /"ttl_seconds":3[56]\d\d/);
+  await endDrain();
+  assert.equal((await command.finished).code, 1);
+  assert.match((await operator.run('explain', quick, '--json')).stdout, /"cached_seconds": ?2,/);
 });
 
 test('keeps the drain after Ctrl-C', async () => {

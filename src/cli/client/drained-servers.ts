@@ -27,7 +27,7 @@ export async function drainViewOf(client: NodeClient, servers: readonly DrainedS
   let unsafe: string | undefined;
   for (const service of new Set(servers.map((server) => server.service))) {
     const answers = await answersOf(client, service);
-    ttlSeconds = Math.max(ttlSeconds, answers.ttl);
+    ttlSeconds = Math.max(ttlSeconds, answers.cached_seconds ?? answers.ttl);
     for (const server of servers) if (server.service === service) unsafe ??= unsafeReason(answers, server);
   }
   return { ttlSeconds, unsafe };

@@ -117,6 +117,7 @@ export const answersShape = z.looseObject({
   families: familiesShape,
   /** Missing: the node has an older release. */
   records: z.array(z.string()).default([]),
+  cached_seconds: z.number().optional(),
   position: z.number().optional(),
   at: moment.optional(),
   not_running: notRunningShape,

@@ -53,7 +53,8 @@ export async function followDrain(clients: readonly NodeClient[], { servers, end
       { ttl_seconds: ttlSeconds },
       `removed from the answers of ${nodes}; resolvers may cache it for ${ttlSeconds} s`,
     );
-    for (let failures = 0; leftMs() > 0; ) {
+    // The last query must succeed.
+    for (let failures = 0; leftMs() > 0 || failures > 0; ) {
       for (const next = performance.now() + Math.min(queryEveryMs, leftMs()); performance.now() < next; await setTimeout(refreshMs))
         line.show(() => `waiting until caches expire: ${Math.ceil(leftMs() / 1_000)} s left`);
       try {
