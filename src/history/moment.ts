@@ -7,7 +7,7 @@
  *     2026-12-23T03:12:07.5Z     a time; without a zone, in UTC
  *     2026-12-23                 the beginning of that day, in UTC
  *     @1797995527                seconds since 1970
- *     03:12                      the last time that it was 03:12, in UTC
+ *     03:12, 03:12:07.5Z         that time in UTC, within the 23 hours before now or the hour after it
  */
 import { durationMs, durationPattern } from '../events/duration.ts';
 import { formatTime } from '../events/format-time.ts';
@@ -39,6 +39,8 @@ export function momentName(moment: Moment): string {
 }
 
 const dayMs = 86_400_000;
+/** A time of day shortly after now was rounded up. It does not mean yesterday. */
+const roundedUpMsMax = 3_600_000;
 
 /** Whether the moment is counted from the current time, such as `now`, `10m ago` and `03:12`. */
 export function dependsOnNow(text: string): boolean {
@@ -53,12 +55,13 @@ export function parseMoment(text: string, now: number): Moment | undefined {
   if (trimmed === 'now') return { at: now };
   const [, duration] = /^-?(\S+?)(?: ago)?$/.exec(trimmed) ?? [];
   if (duration !== undefined && durationPattern.test(duration)) return { at: now - durationMs(duration) };
-  const ofDay = /^([01]\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?Z?$/.exec(trimmed);
+  const ofDay = /^([01]\d|2[0-3]):([0-5]\d)(?::([0-5]\d(?:\.\d{1,3})?))?Z?$/.exec(trimmed);
   if (ofDay !== null) {
     const [, hours, minutes, seconds = '0'] = ofDay;
-    const since = ((Number(hours) * 60 + Number(minutes)) * 60 + Number(seconds)) * 1_000;
-    const today = now - (now % dayMs) + since;
-    return { at: today > now ? today - dayMs : today };
+    const since = Math.round(((Number(hours) * 60 + Number(minutes)) * 60 + Number(seconds)) * 1_000);
+    const latest = now + roundedUpMsMax;
+    const today = latest - (latest % dayMs) + since;
+    return { at: today > latest ? today - dayMs : today };
   }
   if (!/^\d{4}-\d\d-\d\d([T ]\d\d:\d\d(:\d\d(\.\d{1,9})?)?(Z|[+-]\d\d:?\d\d)?)?$/.test(trimmed)) return undefined;
   const hasZone = /(Z|[+-]\d\d:?\d\d)$/.test(trimmed.slice(10));

@@ -42,9 +42,9 @@ export async function recordedMoment(text: string | undefined, { end }: Pick<Rep
 
 /** Rejects a moment after the end, as a node rejects one in the future: nothing is known about it. */
 async function knownMoment(text: string | undefined, opened: ReplaySource): Promise<Moment> {
-  const moment = await recordedMoment(text, opened);
-  if (text === undefined || dependsOnNow(text)) return moment;
+  if (text === undefined) return newestMoment;
   const end = await opened.end();
+  const moment = parseMoment(text, end.at) ?? newestMoment;
   const isKnown = 'at' in moment ? moment.at <= end.at : moment.position <= end.position;
   // Reading a file without events reports why.
   if (!isKnown && end.position > 0)

@@ -17,6 +17,9 @@ test('parses positions, times and times relative to now', () => {
     ['2026-12-23 03:12:07.5Z', { at: Date.UTC(2026, 11, 23, 3, 12, 7, 500) }],
     ['2026-12-23T03:12+01:00', { at: Date.UTC(2026, 11, 23, 2, 12) }],
     ['03:12', { at: Date.UTC(2026, 11, 23, 3, 12) }],
+    ['03:12:07.366Z', { at: Date.UTC(2026, 11, 23, 3, 12, 7, 366) }],
+    ['04:35', { at: Date.UTC(2026, 11, 23, 4, 35) }],
+    ['05:31', { at: Date.UTC(2026, 11, 22, 5, 31) }],
     ['23:12', { at: Date.UTC(2026, 11, 22, 23, 12) }],
   ];
   for (const [text, expected] of cases) assert.deepEqual(parseMoment(text, now), expected, text);
