@@ -77,7 +77,8 @@ export async function replay(source: EventSource, { onProgress, state: begin, is
   const world = { clock: virtualClock(0), random: () => 0, log: openMemoryLog({ node: source.node }) };
   const engine = createEngine(world, [listener], () => {}, begin && { state: begin });
   let events = 0;
-  let from = begin?.at ?? null;
+  // The initial state has no time.
+  let from = begin?.at || null;
   if (begin !== undefined) beginTimeline(timeline, begin);
   await engine.fold(between(source, begin?.position ?? 0, isIncluded), (group) => {
     from ??= group[0]?.at ?? null;

@@ -18,6 +18,7 @@ import {
 } from '../projections/explain/timeline.ts';
 import { shownAnswerSchema, timestamp } from './answer-shapes.ts';
 import { isAfter, type Moment } from './moment.ts';
+import { notRunningAt, notRunningField } from './not-running.ts';
 import { type PastStateOptions, type StateSource, stateAt } from './past-state.ts';
 
 const count = z.int().nonnegative();
@@ -61,6 +62,7 @@ export const timelineSchema = z.strictObject({
   services: z
     .array(z.strictObject({ service: z.string(), changes: count, outages: count, without_healthy_ms: count }))
     .describe('Services whose answer changed or that had no healthy server, by name. `without_healthy_ms`: total time without one.'),
+  not_running: notRunningField.not_running.describe('Set if the node was not running at the end of the period.'),
 });
 export type PastTimeline = z.output<typeof timelineSchema>;
 type Entry = PastTimeline['entries'][number];
@@ -125,11 +127,13 @@ export async function timelineBetween(
   }
   if (timePassed && 'at' in to && to.at !== Number.MAX_SAFE_INTEGER) passTime(to.at);
   const entries = [...Array.from(timeline.entries, encodeEntry), ...others].sort((a, b) => (a.at < b.at ? -1 : Number(a.at > b.at)));
+  const notRunning = await notRunningAt(source, state);
   const shown = entries.slice(-entriesMax);
   return {
     ...{ from: formatTime(begin), to: formatTime(state.at) },
     ...{ entries: shown, omitted: omitted + entries.length - shown.length },
     services: summarize(timeline, state.at).filter(isNoteworthy).map(encodeSummary),
+    ...(notRunning !== undefined && { not_running: notRunning }),
   };
 }
 

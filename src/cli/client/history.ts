@@ -78,6 +78,7 @@ const timelineShape = z.looseObject({
     }),
   ),
   omitted: count,
+  not_running: notRunningShape,
 });
 export type ShownTimelineEntry = z.output<typeof timelineShape>['entries'][number];
 

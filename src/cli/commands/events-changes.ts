@@ -6,7 +6,7 @@ import { changedAnswerText } from '../terminal/answer-text.ts';
 import { serviceName } from '../terminal/change.ts';
 import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../terminal/node-flags.ts';
 import { requestOne } from '../terminal/node-selection.ts';
-import { momentText } from '../terminal/past.ts';
+import { momentText, notRunningText } from '../terminal/past.ts';
 import { momentOf, plain, style } from '../terminal/table.ts';
 
 interface ChangesFlags extends NodeFlags {
@@ -24,9 +24,10 @@ export function changesCommand(): Command {
       const { since: from, until: to, service } = flags;
       const timeline = await requestOne(flags, (client) => timelineOf(client, { from, to, service }));
       if (flags.json) return printJson(timeline);
-      const { entries, omitted } = timeline;
+      const { entries, omitted, not_running: notRunning } = timeline;
       if (omitted > 0) warn(`${omitted} earlier changes are not shown; select a shorter period`);
-      if (entries.length === 0) warn('nothing changed in this period');
+      if (notRunning !== undefined) warn(notRunningText(notRunning));
+      else if (entries.length === 0) warn('nothing changed in this period');
       process.stdout.write(entries.map((entry) => `${entryText(entry)}\n`).join(''));
     });
 }

@@ -6,10 +6,12 @@ import { Command } from 'commander';
 import { type ReplayReport, replay } from '../../engine/replay.ts';
 import { formatTime } from '../../events/format-time.ts';
 import { isAfter } from '../../history/moment.ts';
+import { notRunningAt } from '../../history/not-running.ts';
 import { stateAt } from '../../history/past-state.ts';
 import { whatIf } from '../../history/what-if.ts';
 import type { ReplaySource } from '../../log/offline-log.ts';
 import type { ServiceSummary } from '../../projections/explain/timeline.ts';
+import { initialState } from '../../projections/state.ts';
 import { CommandFailure, exitCodes } from '../terminal/failure.ts';
 import { warn } from '../terminal/node-flags.ts';
 import { emptyPeriodText, momentText, notRunningText, openRecordedLog, recordedPeriod, restoreIn, shareText } from '../terminal/past.ts';
@@ -80,15 +82,19 @@ async function run(path: string, options: ReplayOptions): Promise<void> {
       return;
     }
     const began = performance.now();
+    const state = from === undefined ? initialState() : await stateAt(source, from, restoring);
     const report = await replay(source, {
       onProgress: (events) => line.show(() => progressText(events, opened.progress())),
-      ...(from !== undefined && { state: await stateAt(source, from, restoring) }),
+      state,
       isIncluded: (event) => !isAfter(event, to),
     });
     line.clear();
     if (report.events === 0 && (options.from ?? options.to) !== undefined) warn(await emptyPeriodText(opened));
     const shown = options.service === undefined ? report : onlyOf(report, options.service);
-    const bad = opened.bad();
+    // A copy, because reading the file again counts its lines again.
+    const bad = structuredClone(opened.bad());
+    const atEnd = options.to !== undefined && 'at' in to ? await notRunningAt(source, { ...state, at: to.at }) : undefined;
+    if (atEnd !== undefined) warn(notRunningText(atEnd));
     if (options.json) process.stdout.write(`${JSON.stringify({ source: name, ...shown, badLines: bad })}\n`);
     else process.stdout.write(reportText(name, shown, performance.now() - began));
     if (bad.count > 0 && !options.json) process.stdout.write(invalidLinesText(bad));

@@ -4,6 +4,7 @@ import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, ServiceLink } from '../parts/elements.tsx';
 import { useLoaded } from '../parts/loaded.ts';
 import { StatusMark } from '../parts/marks.tsx';
+import { NotRunning } from '../parts/not-running.tsx';
 import { countText } from '../parts/time-text.ts';
 import { ServiceTable } from './service-table.tsx';
 import { SiteDiagram } from './site-diagram.tsx';
@@ -18,6 +19,7 @@ export function OverviewPage() {
   return (
     <>
       {error !== undefined && <Failure error={error} />}
+      <NotRunning period={overview.not_running} />
       <Problems overview={overview} />
       {overview.services.length > 0 && (
         <>
@@ -29,13 +31,13 @@ export function OverviewPage() {
   );
 }
 
-function Problems({ overview: { totals, services } }: { readonly overview: Overview }) {
+function Problems({ overview: { totals, services, not_running: notRunning } }: { readonly overview: Overview }) {
   const wrong = services.filter(({ problems: [worst] }) => worst !== undefined && worst.severity !== 'notice');
   const notices = services.filter(({ problems: [worst] }) => worst?.severity === 'notice');
   const count = totals.critical + totals.warning;
   return (
     <section class="problems">
-      <h1>{headline(totals.services, totals.critical, count)}</h1>
+      <h1>{notRunning === undefined ? headline(totals.services, totals.critical, count) : 'The overwatch was not running'}</h1>
       {[...wrong, ...notices].length > 0 && (
         <ul>
           {[...wrong, ...notices].slice(0, problemsMax).map(({ name, problems }) => (

@@ -8,6 +8,7 @@ import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure } from '../parts/elements.tsx';
 import { useLoaded } from '../parts/loaded.ts';
 import { StatusMark } from '../parts/marks.tsx';
+import { NotRunning } from '../parts/not-running.tsx';
 import { countText } from '../parts/time-text.ts';
 import { ChangeList } from './change-list.tsx';
 import { ClientLatency } from './client-latency.tsx';
@@ -23,6 +24,7 @@ export function ServicePage({ name }: { readonly name: string }) {
   if (explanation === undefined) return error === undefined ? <p class="loading">Loading</p> : <Failure error={error} />;
   return (
     <>
+      <NotRunning period={explanation.not_running} />
       <Summary explanation={explanation} />
       {error !== undefined && <Failure error={error} />}
       <ClientAnswers explanation={explanation} />

@@ -74,6 +74,7 @@ test('shows when the node was not running', async () => {
   assert.deepEqual((await history.overview({ at: 9_000 })).not_running, gap);
   const { from, to } = await history.differences({ at: 9_000 }, { at: 27_000 }, 9);
   assert.deepEqual([from.not_running, to.not_running], [gap, undefined]);
+  assert.deepEqual((await history.timeline({ at: 8_000 }, { at: 9_000 }, { entriesMax: 1 })).not_running, gap);
   const text = 'the node started (version 1.2.3); it was not running for 23s';
   assert.deepEqual(
     entries.filter(({ kind }) => kind === 'restart'),
