@@ -139,8 +139,8 @@ function outcomeOf(branch: Branch, recorded: Branch, requests: readonly Request[
   const later = parting === null ? [] : requests.filter(({ at }) => at >= parting.at);
   const [first] = later;
   if (first !== undefined) {
-    const count = later.length === 1 ? 'a request' : `${later.length} requests`;
-    limits.add(`After the answers part, ${count} of people or tools apply as recorded, such as #${first.position}: ${first.text}.`);
+    const count = later.length === 1 ? 'a request of a person or tool applies' : `${later.length} requests of people or tools apply`;
+    limits.add(`After the answers part, ${count} as recorded, such as #${first.position}: ${first.text}.`);
   }
   return {
     policy: policy?.name ?? 'recorded',

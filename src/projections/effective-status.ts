@@ -141,10 +141,11 @@ function byValidation(health: BackendHealth): EffectiveStatus {
   };
 }
 
-function reasonOf({ status, lastError, repeated }: BackendHealth): string {
+function reasonOf({ status, last, lastError, repeated }: BackendHealth): string {
   const error = lastError ?? 'failing';
   const votes = repeated === undefined || repeated.votes.length === 0 ? undefined : votesText(repeated.votes);
-  if (status === 'healthy') return votes === undefined ? 'passing' : `failing from this overwatch only: ${error}; ${votes}`;
+  if (status === 'healthy' && votes !== undefined) return `failing from this overwatch only: ${error}; ${votes}`;
+  if (status === 'healthy') return last.ok ? 'passing' : `last check failed, below the failure threshold: ${error}`;
   return `${status === 'unhealthy' ? '' : 'first checks failed: '}${error}${votes === undefined ? '' : `; ${votes}`}`;
 }
 

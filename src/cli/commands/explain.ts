@@ -175,6 +175,6 @@ function voteText({ site, ok, error }: AnswersCandidate['servers'][number]['heal
 }
 
 function causeText(position: number, event: ShownEvent | undefined): string {
-  if (event === undefined) return `#${position} was deleted from the log`;
+  if (event === undefined) return `#${position} is older than the first available event`;
   return `${style.dim(`#${position}`)} ${moment(event.at)} ${sentenceOf(event)}`;
 }

@@ -149,7 +149,7 @@ function reportText(report: SimulationReport, repeat: string): string {
   const shown = timeline.slice(0, entriesMax).map((entry) => entryText(entry, from));
   const rest = timeline.length - shown.length;
   return [
-    `${style.strong(`${durationText(to - from)} on ${logs.length} overwatches`)}, ${events.toLocaleString('en')} events`,
+    `${style.strong(`${durationText(to - from)} on ${logs.length} overwatch${logs.length === 1 ? '' : 'es'}`)}, ${events.toLocaleString('en')} events`,
     '',
     ...shown,
     ...(rest > 0 ? [style.dim(`and ${rest} more; --json prints all`)] : []),

@@ -165,7 +165,7 @@ function cellsOf(outcome: ServiceOutcome | undefined): readonly string[] {
 
 /** Both timelines as one, from the last common change before they part. */
 function comparedTimeline(service: string, recorded: PolicyOutcome, other: PolicyOutcome, from: number): readonly string[] {
-  const keyOf = ({ at, to }: TimelineEntry) => `${at} ${JSON.stringify(to)}`;
+  const keyOf = (entry: TimelineEntry) => JSON.stringify([entry.at, entry.from, entry.to]);
   const entriesOf = ({ timeline }: PolicyOutcome) => timeline.filter((entry) => entry.service === service);
   const [before, after] = [entriesOf(recorded), entriesOf(other)];
   const [keys, otherKeys] = [before, after].map((entries) => new Set(entries.map(keyOf))) as [Set<string>, Set<string>];

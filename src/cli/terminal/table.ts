@@ -58,7 +58,8 @@ export function filledColumns(heads: readonly string[], rows: readonly (readonly
 /** 83 ms is `0.083 s`, 125,000 ms is `2m 5s`. */
 export function seconds(ms: number): string {
   if (ms < 60_000) return `${(ms / 1000).toFixed(ms < 10_000 ? 3 : 1)} s`;
-  return `${Math.floor(ms / 60_000)}m ${Math.round((ms % 60_000) / 1000)}s`;
+  const whole = Math.round(ms / 1000);
+  return `${Math.floor(whole / 60)}m ${whole % 60}s`;
 }
 
 /** The age of a timestamp, rounded: `now`, `4 s ago`, `12 min ago`, `3 h ago`, `5 d ago`. */

@@ -28,8 +28,8 @@ export function durationText(ms: number): string {
     ['min', minuteMs],
     ['s', 1_000],
   ];
-  const first = units.findIndex(([, size]) => ms >= size);
-  let rest = ms;
+  let rest = Math.round(ms / 1_000) * 1_000;
+  const first = units.findIndex(([, size]) => rest >= size);
   const parts = units.slice(first, first + 2).map(([unit, size]) => {
     const count = Math.floor(rest / size);
     rest -= count * size;

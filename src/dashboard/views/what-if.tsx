@@ -100,7 +100,10 @@ function Comparison({ result: { policies } }: { readonly result: WhatIfResult })
       )}
       <section class="beside">
         {[recorded, other].map((policy) => (
-          <ChangeList key={policy.policy} causes={causesOf(policy.timeline).slice(0, changesMax)} withService />
+          <div key={policy.policy}>
+            <h2>{policy === recorded ? 'Recorded changes' : `Changes with ${policy.policy}`}</h2>
+            <ChangeList causes={causesOf(policy.timeline).slice(0, changesMax)} withService />
+          </div>
         ))}
       </section>
     </>
@@ -120,7 +123,7 @@ function PolicyFigures({ title, policy: { services } }: { readonly title: string
       </dl>
       {worst !== undefined && worst.wrong_ms + worst.no_answer_ms > 0 && (
         <p>
-          most for <ServiceLink name={worst.service} />
+          Sum of all services; most for <ServiceLink name={worst.service} />
         </p>
       )}
     </div>

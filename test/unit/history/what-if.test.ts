@@ -136,7 +136,10 @@ describe('another policy', () => {
     assert.match(await limitsOf({ interval: '1s' }), /2 servers would be checked at another interval/);
     assert.match(await limitsOf({ timeout: '1s' }), /another timeout/);
     assert.match(await limitsOf({ type: 'tcp' }), /in another way/);
-    assert.match(await limitsOf({ failure_threshold: 1 }), /a request of people or tools apply as recorded, such as #\d+: override down/);
+    assert.match(
+      await limitsOf({ failure_threshold: 1 }),
+      /a request of a person or tool applies as recorded, such as #\d+: override down/,
+    );
     const vantage = {
       'overwatch.validation.vantage_points': [{ name: 'va', url: 'https://va.example.com', token: 'a token, long enough' }],
     };
