@@ -3,10 +3,11 @@
  * it, so it must be a copy.
  */
 import { ClassicLevel } from 'classic-level';
-import type { ChainStart, StoredRecord } from './hash-chain.ts';
+import { type ChainStart, type Link, linkOf } from './hash-chain.ts';
 import { readSyncedPosition } from './level-integrity.ts';
-import { batchesEnd, beginsKey, chunks, keyOf, nodeKey, readChainPosition, syncedKey } from './level-records.ts';
+import { batchesEnd, beginsKey, type Database, keyOf, nodeKey, readChainPosition, recordOf, syncedKey } from './level-records.ts';
 import { type LogEnd, noHash } from './log.ts';
+import { unpack } from './packed-records.ts';
 
 /** What LevelDB can still read of a damaged log. */
 export interface DamagedStore {
@@ -18,8 +19,8 @@ export interface DamagedStore {
   readonly synced: Pick<LogEnd, 'position' | 'hash'>;
   /** First position of the last readable batch; 0: there is none. */
   readonly lastFirst: number;
-  /** Readable batches in order. Rejects where LevelDB finds damage. */
-  read(): AsyncIterable<readonly StoredRecord[]>;
+  /** Readable batches. Some may be missing, and damage can bring back those that a packed record replaced. */
+  read(): AsyncIterable<Link>;
   close(): Promise<void>;
 }
 
@@ -52,7 +53,25 @@ export async function openDamagedStore(directory: string): Promise<DamagedStore>
     synced: inFile > noted.position ? { position: inFile, hash: noHash } : noted,
     lastFirst: last?.length === 8 ? Number(last.readBigUInt64BE()) : 0,
     // Events before the beginning were deleted, perhaps not completely.
-    read: () => chunks(database, keyOf(start?.position ?? 0)),
+    read: () => readableLinks(database, keyOf(start?.position ?? 0)),
     close: () => database.close(),
   };
+}
+
+/** The damage itself is reported by `verifyLog`. */
+async function* readableLinks(database: Database, from: Buffer): AsyncGenerator<Link> {
+  const iterator = database.iterator({ gte: from, lt: batchesEnd });
+  // One record at a time: LevelDB skips a damaged block, and reports it in place of the records of the last read.
+  const next = async () => (await iterator.nextv(1).catch(() => []))[0];
+  try {
+    for (let entry = await next(); entry !== undefined; entry = await next()) {
+      try {
+        for (const batch of unpack(recordOf(entry))) yield linkOf(batch);
+      } catch {
+        // The hash chain shows whether the log needs the rest of this record.
+      }
+    }
+  } finally {
+    await iterator.close();
+  }
 }

@@ -26,7 +26,7 @@ export function keyOf(position: number): Buffer {
   return key;
 }
 
-function recordOf([key, bytes]: readonly [Buffer, Uint8Array]): StoredRecord {
+export function recordOf([key, bytes]: readonly [Buffer, Uint8Array]): StoredRecord {
   const first = key.length === 8 ? wholeAt(key, 0, 8) : 0;
   if (first < 1 || !Number.isSafeInteger(first)) throw broken(`key ${key.toString('hex')}`, 'no batch has such a key');
   return { first, bytes };
@@ -87,7 +87,7 @@ const chunkBatchesMin = 256;
 export async function* chunks(
   database: Database,
   from: Buffer,
-  snapshot?: ReturnType<Database['snapshot']>,
+  snapshot: ReturnType<Database['snapshot']>,
 ): AsyncGenerator<readonly StoredRecord[]> {
   const iterator = database.iterator({ gte: from, lt: batchesEnd, highWaterMarkBytes: chunkBytesMax, snapshot });
   try {
@@ -104,7 +104,7 @@ export async function* chunks(
         }
         if (group.length < chunkBatchesMin && damage === undefined) continue;
         yield group;
-        // After the batches before it: a repair keeps them.
+        // After the batches before it, which are valid.
         if (damage !== undefined) throw damage;
         group = [];
       }

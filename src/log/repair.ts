@@ -14,7 +14,7 @@ import { dirname, resolve } from 'node:path';
 import { syncFolder } from '../platform/synced-files.ts';
 import { codec } from './batch-codec.ts';
 import { type DamagedStore, openDamagedStore } from './damaged-store.ts';
-import { type ChainStart, type Link, linkOf, type StoredRecord, sameHash, wholeChain } from './hash-chain.ts';
+import { type ChainStart, type Link, type StoredRecord, sameHash, wholeChain } from './hash-chain.ts';
 import { openLevelLog, writeLevelLog } from './level-log.ts';
 import { LogError, noHash } from './log.ts';
 import { copyForReading, damagedLogDirectory } from './offline-log.ts';
@@ -118,15 +118,15 @@ async function validPart(store: DamagedStore): Promise<ValidPart> {
  */
 async function* validLinks(store: DamagedStore): AsyncGenerator<Link> {
   let waiting: Link | undefined;
-  for await (const link of readableLinks(store)) {
+  const { synced } = store;
+  for await (const link of store.read()) {
+    if (waiting !== undefined && link.first !== waiting.last + 1) continue;
+    if (link.last === synced.position && !sameHash(synced.hash, noHash) && !sameHash(link.hash, synced.hash)) break;
     if (waiting === undefined) {
       if (!isBeginning(link, store)) return;
     } else {
-      const isNext = link.first === waiting.last + 1;
-      if (isNext && !sameHash(link.previousHash, waiting.hash)) return;
-      if (!canBeDecoded(waiting, store, isNext)) return;
+      if (!sameHash(link.previousHash, waiting.hash) || !canBeDecoded(waiting, store, true)) return;
       yield waiting;
-      if (!isNext) return;
     }
     waiting = link;
   }
@@ -141,22 +141,6 @@ function canBeDecoded({ bytes, first, hash }: Link, { node = '' }: DamagedStore,
   } catch (error) {
     if (isConfirmed && error instanceof LogError && error.code === 'log-too-new') throw error;
     return false;
-  }
-}
-
-/** Ends before the first batch that cannot be read. */
-async function* readableLinks({ synced, read }: DamagedStore): AsyncGenerator<Link> {
-  const hasHash = !sameHash(synced.hash, noHash);
-  try {
-    for await (const chunk of read()) {
-      for (const record of chunk) {
-        const link = linkOf(record);
-        if (hasHash && link.last === synced.position && !sameHash(link.hash, synced.hash)) return;
-        yield link;
-      }
-    }
-  } catch {
-    // The damage itself is reported by `verifyLog`.
   }
 }
 

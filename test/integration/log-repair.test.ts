@@ -141,6 +141,17 @@ describe('repair', () => {
     });
   }
 
+  it('loses nothing if records reappear that a packed one replaced', async () => {
+    await writeLarge(1_000);
+    await change(async (database) => {
+      const replaced = [...unpack({ first: 1, bytes: (await database.get(key(1))) as Buffer })][50] as StoredRecord;
+      await database.put(key(replaced.first), Buffer.from(replaced.bytes));
+      await database.put(key(replaced.first + 1), Buffer.from('no batch'));
+    });
+    const { result, last } = await repairLog(data, { dryRun: false, acceptLoss: false, now });
+    assert.deepEqual([result, last], ['repaired', 1_000]);
+  });
+
   it('ignores events whose deletion was interrupted', async () => {
     await writeLarge(10, async (log) => {
       await log.append([started()], 1_000, { sync: true });
