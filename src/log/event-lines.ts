@@ -36,6 +36,10 @@ class BadLineError extends Error {
   }
 }
 
+class LongLineError extends Error {
+  readonly remedy = 'check that the file is an export or a bundle, and remove the line';
+}
+
 /** First and last line of a bundle. */
 export interface BundleLines {
   readonly header: BundleHeader;
@@ -154,7 +158,7 @@ export const textOf = (bytes: Uint8Array): string => decoder.decode(bytes);
 
 /**
  * Divides the bytes of a file into groups of whole lines, each with its line end. Some editors write a byte order mark at the beginning,
- * which is removed. A line that is longer than the maximum ends the lines: it is rejected as it is.
+ * which is removed. Rejects at a line that is longer than the maximum, also if invalid lines are skipped.
  */
 export async function* wholeLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   /** A line can be longer than many chunks. */
@@ -176,7 +180,7 @@ export async function* wholeLines(chunks: AsyncIterable<Uint8Array>): AsyncGener
     if (end > 0) yield complete(chunk.subarray(0, end));
     if (end < chunk.length) begun.push(chunk.subarray(end));
     begunBytes += chunk.length - end;
-    if (begunBytes > lineCharactersMax) break;
+    if (begunBytes > lineCharactersMax) throw new LongLineError(`a line has more than ${lineCharactersMax} bytes`);
   }
   if (begunBytes > 0) yield complete(Uint8Array.of(lineEnd));
 }
