@@ -60,6 +60,9 @@ export function validated(packet: Buffer, anchors: Anchors, at: number): Validat
   const type = question.type as string;
   if (answer.some((record) => record.name.toLowerCase() === name && (type === 'ANY' ? record.type !== 'RRSIG' : record.type === type)))
     return 'answer';
+  // Aliases that form a loop, as a wildcard can with its own target, deny nothing.
+  const isLoop = answer.some((record) => record.type === 'CNAME' && record.name.toLowerCase() === name);
+  if (isLoop && reply.rcode === 'NOERROR') return 'answer';
   const cut = authority.find((record) => (record.type as string) === 'NS')?.name.toLowerCase();
   if (cut !== undefined) return referral(cut, signed, nsecs);
   if (!signed.some((rrset) => rrset.type === 'SOA')) bogus('a denial without a signed SOA');
