@@ -57,7 +57,7 @@ function tailCommand(): Command {
     .addOption(
       new Option('--since <moment>', 'first event: time, duration before now, or position').argParser(momentText).conflicts('from'),
     )
-    .option('--until <moment>', 'last event', momentText)
+    .addOption(new Option('--until <moment>', 'last event').argParser(momentText).conflicts('follow'))
     .addOption(new Option('--type <type>', 'only events of this type').choices(catalogue.map(({ type }) => type)))
     .option('--service <name>', 'only events about this service', serviceName)
     .action(async (flags: TailFlags) => {
