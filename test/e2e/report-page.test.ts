@@ -1,10 +1,13 @@
 /** A report is the dashboard with a bundle in it, in one file that needs no server. */
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { bundleText } from '../../src/history/write-bundle.ts';
+import { app } from '../given.ts';
+import { interruptedLog } from '../interrupted-log.ts';
 import { openPage, startBrowser, withBrowser } from './browser.ts';
 import { runProgram } from './overwatch-process.ts';
 
@@ -37,5 +40,17 @@ test('shows who changed what in a browser, without any request', withBrowser, as
     assert.deepEqual([errors, [...hosts].filter((host) => host !== '')], [[], []]);
   } finally {
     await browser.close();
+  }
+});
+
+test('shows when the node was not running', withBrowser, async (t) => {
+  const [bundle, file] = [join(folder, 'crash.ndjson'), join(folder, 'crash.html')];
+  await writeFile(bundle, bundleText(await interruptedLog(), { to: { position: 7 }, version: '1', redact: false }));
+  await runProgram('replay', bundle, '--html', file);
+  const browser = await startBrowser();
+  t.after(() => browser.close());
+  for (const path of ['', `services/${app}`]) {
+    const { page } = await openPage(browser, `${pathToFileURL(file).href}#/${path}?at=1970-01-01T00:00:09.000Z`);
+    await page.getByText('Clients received no answer from this overwatch from 00:00:03 to 00:00:26').waitFor();
   }
 });

@@ -49,3 +49,8 @@ for (const [name, { words, found }] of Object.entries(commands)) {
     assert.deepEqual(found(JSON.parse(json.stdout)), gap);
   });
 }
+
+test('replay of a period that ends meanwhile', { timeout: 60_000 }, async () => {
+  assert((await runProgram('replay', file, '--to', within)).stderr.includes(sentence));
+  assert(!(await runProgram('replay', file, '--to', gap.since)).stderr.includes(sentence));
+});

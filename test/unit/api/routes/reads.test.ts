@@ -93,6 +93,7 @@ describe('GET /services/{service}/answers', () => {
             name: app,
             algorithm: 'weighted',
             ttl: 30,
+            cached_seconds: 30,
             regions: ['eu', 'us'],
             inactive_regions: [],
             unavailable_regions: [],

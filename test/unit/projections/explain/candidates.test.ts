@@ -33,6 +33,12 @@ const [up, down] = ['healthy (health checks: passing)', 'unhealthy (health check
 const table: readonly Row[] = [
   ['a healthy and an unhealthy server', oneDomain([a, b]), [checked(a, 'ok'), ...failing(b)], [`active: ${up}`, `excluded: ${down}`]],
   [
+    'a failure below the threshold',
+    oneDomain([a]),
+    [checked(a, 'ok'), checked(a, 'failed')],
+    ['active: healthy (health checks: last check failed, below the failure threshold: status 500)'],
+  ],
+  [
     'a better tier answers',
     oneDomain([a, b]),
     [checked(a, 'ok'), overridden(b, 'drain', { reason: 'upgrade' })],
