@@ -27,6 +27,8 @@ export function* digestInSteps(state: State): Generator<undefined, string> {
   const parts = {
     ...{ ...folds, registry },
     configuration: configuration && { digest: configuration.digest, position: configuration.position },
+    // Earlier TTLs of services affect no answer, and bundles from before they were stored keep their digest.
+    keptUntil: { ...folds.keptUntil, answers: undefined },
     // Logs without monitors keep the digest that they had before monitors were added.
     ...(monitors.size > 0 && { monitors }),
     ...(leases.size > 0 && { leases }),
