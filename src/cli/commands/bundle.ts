@@ -55,12 +55,12 @@ async function run(flags: BundleFlags): Promise<void> {
     await write(async (content) => process.stdout.write(content) || once(process.stdout, 'drain')).finally(line.clear);
     return;
   }
-  await withNewFile(output, async (writeToFile) => {
+  const summary = await withNewFile(output, async (writeToFile, partial) => {
     await write(writeToFile).finally(line.clear);
-    const summary = { file: output, bytes: (await stat(output)).size, ...(await summaryOf(output)) };
-    if (json) printJson(summary);
-    else process.stdout.write(summaryText(summary));
+    return { file: output, bytes: (await stat(partial)).size, ...(await summaryOf(partial)) };
   });
+  if (json) printJson(summary);
+  else process.stdout.write(summaryText(summary));
 }
 
 async function fromNode(flags: BundleFlags): Promise<AsyncIterable<Uint8Array>> {

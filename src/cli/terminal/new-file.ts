@@ -1,21 +1,47 @@
-/** Writes the result of a command to a new file. */
-import { open, rm } from 'node:fs/promises';
+/** Writes the result of a command to a new file. The file has a temporary name until it is complete, because a part can look valid. */
+import { randomBytes } from 'node:crypto';
+import { linkSync, lstatSync, renameSync } from 'node:fs';
+import { open } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { removeAtExit } from '../../platform/remove-at-exit.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 
 export type Write = (content: string | Uint8Array) => Promise<unknown>;
 
-/** Creates the file, readable by this user only, and deletes it if the action fails. An existing file is an error. */
-export async function withNewFile(path: string, action: (write: Write) => Promise<void>): Promise<void> {
-  const file = await open(path, 'wx', 0o600).catch((error: NodeJS.ErrnoException) => {
-    if (error.code !== 'EEXIST') throw error;
-    throw new CommandFailure(`${path} already exists`, exitCodes.failed, 'select another name, or delete this file');
-  });
+/** Creates the file, readable by this user only, if the action succeeds. The action can read it at `partial`. An existing file is an error. */
+export async function withNewFile<T>(path: string, action: (write: Write, partial: string) => Promise<T>): Promise<T> {
+  rejectExisting(path);
+  const partial = join(dirname(path), `opengslb-${randomBytes(6).toString('hex')}.partial`);
+  const remove = removeAtExit(partial);
   try {
-    await action((content) => file.appendFile(content));
-  } catch (error) {
-    await rm(path, { force: true });
-    throw error;
+    const file = await open(partial, 'wx', 0o600).catch((error: Error) => {
+      throw Object.assign(error, { message: error.message.replace(partial, () => path) });
+    });
+    let result: T;
+    try {
+      result = await action((content) => file.appendFile(content), partial);
+      await file.sync();
+    } finally {
+      await file.close();
+    }
+    publish(partial, path);
+    return result;
   } finally {
-    await file.close();
+    await remove();
   }
+}
+
+/** Unlike a rename, a link never replaces a file. Some file systems, such as FAT, have no links. */
+function publish(partial: string, path: string): void {
+  try {
+    linkSync(partial, path);
+  } catch {
+    rejectExisting(path);
+    renameSync(partial, path);
+  }
+}
+
+function rejectExisting(path: string): void {
+  if (lstatSync(path, { throwIfNoEntry: false }) === undefined) return;
+  throw new CommandFailure(`${path} already exists`, exitCodes.failed, 'select another name, or delete this file');
 }

@@ -1,0 +1,53 @@
+/** An interrupted command leaves nothing that looks complete or prevents the next attempt. */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, test } from 'node:test';
+import { withNewFile } from '../../src/cli/terminal/new-file.ts';
+
+let folder: string;
+let target: string;
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'opengslb-interrupted-'));
+  target = join(folder, 'target');
+});
+afterEach(() => rmSync(folder, { recursive: true }));
+
+/** Runs a script in another process, with `target` and with the exports of a built module as `tested`. */
+function runWith(module: string, script: string) {
+  const start = `import * as tested from './dist/${module}.js'; const target = process.argv[1]; setInterval(() => {}, 1000);`;
+  return spawnSync(process.execPath, ['--input-type=module', '--eval', start + script, target], {
+    env: { ...process.env, TMPDIR: folder },
+    timeout: 30_000,
+    killSignal: 'SIGALRM',
+  });
+}
+
+const interrupt = (signal: string) => `new Promise(() => process.kill(process.pid, '${signal}'))`;
+
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGKILL']) {
+  test(`a new file does not exist after ${signal}`, async () => {
+    const script = `tested.withNewFile(target, (write) => write('part').then(() => ${interrupt(signal)}))`;
+    assert.equal(runWith('cli/terminal/new-file', script).signal, signal);
+    assert.equal(existsSync(target), false);
+    await withNewFile(target, (write) => write('all'));
+    assert.equal(readFileSync(target, 'utf8'), 'all');
+    if (signal !== 'SIGKILL') assert.deepEqual(readdirSync(folder), ['target']);
+  });
+}
+
+test('a new file does not replace one that was created meanwhile', async () => {
+  await assert.rejects(
+    withNewFile(target, async () => writeFileSync(target, 'other')),
+    /already exists/,
+  );
+  assert.equal(readFileSync(target, 'utf8'), 'other');
+});
+
+test('a process with its own signal handler decides when it ends', () => {
+  const script = `process.on('SIGTERM', () => setImmediate(() => process.exit(7))); tested.withNewFile(target, () => ${interrupt('SIGTERM')})`;
+  assert.equal(runWith('cli/terminal/new-file', script).status, 7);
+  assert.deepEqual(readdirSync(folder), []);
+});
