@@ -3,6 +3,7 @@
  * its line and the previous hash in the next batch, so the last hash authenticates the whole export. The batches are identical byte
  * for byte, and the chain ends in the same hash.
  */
+
 import type { BundleEnd, BundleHeader } from '../events/bundle.ts';
 import type { Envelope } from '../events/event.ts';
 import { type BatchMark, readStoredLine } from '../events/ndjson.ts';
@@ -11,6 +12,7 @@ import { hashOf, type StoredRecord, sameHash } from './hash-chain.ts';
 import { type LevelLogWriter, writeLevelLog } from './level-log.ts';
 import { type LogEnd, LogError, noHash } from './log.ts';
 import { linesByChunk } from './ndjson-source.ts';
+import { stageLog } from './staged-log.ts';
 
 export interface Imported {
   readonly node: string;
@@ -19,17 +21,29 @@ export interface Imported {
   readonly hash: string;
 }
 
-/**
- * `directory` must not contain a log. The export is verified while it is read; after an error the directory is
- * incomplete.
- */
+/** `directory` must not contain a log. The export is verified while it is read; the log appears only if all of it is valid. */
 export async function importLog(file: string, directory: string, onProgress: (events: number) => void = () => {}): Promise<Imported> {
+  // A file that is no export is rejected before a directory is created.
+  for await (const batch of readWholeExport(file)) {
+    if (batch.followsState) throw partOfLog(file, batch.record.first);
+    break;
+  }
+  const staged = await stageLog(directory);
+  try {
+    const imported = await writeLog(file, staged.path, onProgress);
+    staged.publish();
+    return imported;
+  } finally {
+    await staged.remove();
+  }
+}
+
+async function writeLog(file: string, directory: string, onProgress: (events: number) => void): Promise<Imported> {
   let writer: LevelLogWriter | undefined;
   let imported: Imported | undefined;
   let events = 0;
   try {
     for await (const batch of readWholeExport(file)) {
-      if (batch.followsState) throw partOfLog(file, batch.record.first);
       writer ??= await writeLevelLog(directory, batch.node, { position: batch.record.first, previousHash: batch.previousHash });
       await writer.write(batch.record, batch.end);
       events += batch.events;

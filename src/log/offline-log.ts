@@ -65,7 +65,7 @@ const spaceMargin = 1024 * 1024;
  * shared memory; the folder of the log.
  */
 async function placeForCopy(directory: string): Promise<string> {
-  const names = (await readdir(directory)).filter((name) => isCopied(name) && !isTable(name));
+  const names = (await readdir(directory)).filter((name) => isLogFile(name) && !isTable(name));
   const sizes = await Promise.all(names.map(async (name) => (await stat(join(directory, name))).size));
   const needed = spaceFactor * sizes.reduce((sum, size) => sum + size, 0) + spaceMargin;
   const places = [tmpdir(), '/dev/shm', dirname(resolve(directory))];
@@ -90,7 +90,7 @@ async function hasSpace(place: string, needed: number): Promise<boolean> {
 }
 
 /** Other names are not part of the log, such as `lost+found` if the log has a volume of its own. */
-function isCopied(name: string): boolean {
+export function isLogFile(name: string): boolean {
   return name === 'CURRENT' || name === syncedPositionFileName || /^(?:MANIFEST-\d+|\d+\.(?:log|ldb|sst))$/.test(name);
 }
 
@@ -117,7 +117,7 @@ export async function copyDirectory(directory: string, { prefix, copyTable = lin
   const remove = () => rm(path, { recursive: true, force: true });
   try {
     for (const name of await readdir(directory)) {
-      if (isCopied(name)) await (isTable(name) ? copyTable : copy)(resolve(directory, name), join(path, name));
+      if (isLogFile(name)) await (isTable(name) ? copyTable : copy)(resolve(directory, name), join(path, name));
     }
   } catch (error) {
     await remove();
@@ -141,7 +141,7 @@ async function linkOrCopy(from: string, to: string): Promise<void> {
  * LevelDB holds a lock on the file LOCK as long as it is open. Linux lists locks by process and inode; files of other file
  * systems can have the same inode, so the process must have this file open, as far as this user may see that.
  */
-async function rejectOpenLog(directory: string): Promise<void> {
+export async function rejectOpenLog(directory: string): Promise<void> {
   const locks = await readFile('/proc/locks', 'utf8').catch(() => '');
   const lock = await stat(join(directory, 'LOCK')).catch(() => undefined);
   if (lock === undefined) return;
@@ -220,7 +220,7 @@ async function logDirectory(path: string): Promise<string> {
 export async function damagedLogDirectory(path: string): Promise<string> {
   for (const directory of [path, join(path, 'log')]) {
     const names = await readdir(directory).catch(() => []);
-    if (names.some((name) => isCopied(name) && name !== syncedPositionFileName)) return directory;
+    if (names.some((name) => isLogFile(name) && name !== syncedPositionFileName)) return directory;
   }
   throw new NoSourceError(`${path} contains no log`);
 }

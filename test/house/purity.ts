@@ -26,6 +26,7 @@ const pureFolders: Readonly<Record<string, readonly string[]>> = {
     'redact',
     'repair',
     'offline-log',
+    'staged-log',
     'verify',
   ],
 };

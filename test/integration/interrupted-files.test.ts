@@ -1,4 +1,5 @@
 /** An interrupted command leaves nothing that looks complete or prevents the next attempt. */
+
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -6,7 +7,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
 import { withNewFile } from '../../src/cli/terminal/new-file.ts';
+import { importLog } from '../../src/log/import.ts';
+import { verifyLog } from '../../src/log/verify.ts';
+import { canMount, smallDisk } from '../torture/small-disk.ts';
 
+const fixture = 'replay-fixtures/outage.ndjson';
 let folder: string;
 let target: string;
 beforeEach(() => {
@@ -50,4 +55,40 @@ test('a process with its own signal handler decides when it ends', () => {
   const script = `process.on('SIGTERM', () => setImmediate(() => process.exit(7))); tested.withNewFile(target, () => ${interrupt('SIGTERM')})`;
   assert.equal(runWith('cli/terminal/new-file', script).status, 7);
   assert.deepEqual(readdirSync(folder), []);
+});
+
+async function assertImportCanBeRepeated(): Promise<void> {
+  await assert.rejects(verifyLog(target), /contains no log/);
+  await importLog(fixture, target);
+  assert.deepEqual(await verifyLog(target), await verifyLog(fixture));
+  assert.doesNotMatch(readdirSync(target).join(), /partial/);
+}
+
+test('a failed import leaves no log, also in a mount point', async () => {
+  const cut = join(folder, 'cut');
+  writeFileSync(cut, readFileSync(fixture, 'utf8').slice(0, -20));
+  const disk = canMount() ? smallDisk(target, 8) : undefined;
+  try {
+    await assert.rejects(importLog(cut, target), { code: 'log-broken' });
+    assert.deepEqual(readdirSync(target), []);
+    await assertImportCanBeRepeated();
+  } finally {
+    disk?.close();
+  }
+});
+
+for (const signal of ['SIGINT', 'SIGKILL']) {
+  test(`an import leaves no log after ${signal}`, async () => {
+    assert.equal(runWith('log/import', `tested.importLog('${fixture}', target, () => ${interrupt(signal)})`).signal, signal);
+    if (signal !== 'SIGKILL') assert.deepEqual(readdirSync(target), []);
+    await assertImportCanBeRepeated();
+  });
+}
+
+test('an import does not replace a log that was created meanwhile', async () => {
+  await assert.rejects(
+    importLog(fixture, target, () => writeFileSync(join(target, 'CURRENT'), '')),
+    /already contains a log/,
+  );
+  assert.deepEqual(readdirSync(target), ['CURRENT']);
 });
