@@ -177,28 +177,41 @@ export function hasPathSecret(path: string): boolean {
 /*
  * Secrets in URLs:
  *
- *     scheme             password   path and query
- *     http, https, ws    secret     as the path of a health check
- *     any other          secret     no secret: it names a database, a service or a DNS name
+ *     scheme             user        password   path and query
+ *     http, https, ws    secret      secret     as the path of a health check
+ *     postgres           no secret   secret     no secret: it names a database
+ *     any other          secret      secret     no secret: it names a service or a DNS name
+ *
+ * Many APIs expect a token as the user, with no password or a fixed one. The login ends at its last @.
  */
 
-const urlForm = /^([a-z]+):\/\/(?:([^/?#@]*)@)?([^/?#]*)(.*)$/is;
+const urlForm = /^([a-z]+):\/\/(?:([^/?#]*)@)?([^/?#]*)(.*)$/is;
+/** A # does not end the login here. A / or ? in it is invalid, but is still part of a password. */
+const postgresForm = /^(postgres(?:ql)?):\/\/(?:(.*)@)?([^/?]*)(.*)$/is;
+
+const urlParts = (url: string) => postgresForm.exec(url) ?? urlForm.exec(url) ?? [];
 
 /** The URL with each secret replaced. */
 function replaceUrlSecrets(url: string, replace: (secret: string) => string): string {
-  const [, scheme = '', user, host = '', path = ''] = urlForm.exec(url) ?? [];
+  const [, scheme = '', login, host = '', path = ''] = urlParts(url);
   if (scheme === '') return replace(url);
-  const [name = '', ...password] = user?.split(':') ?? [];
-  const login = user === undefined ? '' : `${name}${password.length === 0 ? '' : `:${replace(password.join(':'))}`}@`;
+  const shownLogin = login === undefined ? '' : `${replaceLoginSecrets(scheme, login, replace)}@`;
   const isPathSecret = /^(?:https?|wss?)$/i.test(scheme);
-  return `${scheme}://${login}${host}${isPathSecret ? replacePathSecrets(path, replace) : path}`;
+  return `${scheme}://${shownLogin}${host}${isPathSecret ? replacePathSecrets(path, replace) : path}`;
+}
+
+function replaceLoginSecrets(scheme: string, login: string, replace: (secret: string) => string): string {
+  const [name = '', ...password] = login.split(':');
+  const user = name === '' || /^postgres/i.test(scheme) ? name : replace(name);
+  return password.length === 0 ? user : `${user}:${replace(password.join(':'))}`;
 }
 
 function hasUrlSecret(url: string): boolean {
   return replaceUrlSecrets(url, () => '') !== url;
 }
 
-/** Whether the URL must not be in a world-readable file: it contains a password, or is that of a webhook, which often contains a token. */
+/** Whether the URL must not be in a world-readable file: its login has a secret, or it is that of a webhook, which often contains a token. */
 export function isPrivateUrl(path: Path, url: string): boolean {
-  return /^[^/]*:\/\/[^/?#@:]*:[^/?#@]+@/.test(url) || (path[0] === 'webhooks' && hasUrlSecret(url));
+  const [, scheme = '', login = ''] = urlParts(url.trim());
+  return replaceLoginSecrets(scheme, login, () => '') !== login || (path[0] === 'webhooks' && hasUrlSecret(url));
 }

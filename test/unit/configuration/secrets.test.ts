@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
 import { describe, it, test } from 'node:test';
-import { hasPathSecret, redactSecrets, replacePathSecrets, restoreSecrets } from '../../../src/configuration/secrets.ts';
+import { hasPathSecret, isPrivateUrl, redactSecrets, replacePathSecrets, restoreSecrets } from '../../../src/configuration/secrets.ts';
 import { configuration, redactedSecret } from '../../../src/events/configuration.ts';
 
 const key = new Uint8Array(32).fill(7);
@@ -159,3 +159,26 @@ describe('path of a health check', () => {
     });
   }
 });
+
+for (const url of [
+  'http://u:p@SECRET@host/',
+  'http://u@example.com:SECRET@host/',
+  'http://SECRET@host',
+  'http://SECRET:@host',
+  'https://SECRET:x-oauth-basic@host',
+  'grpc://SECRET@host:50051',
+  'postgres://u:p@SECRET@host/db',
+  'postgres://u:p#SECRET@host/db',
+]) {
+  test(`replaces and restores the login of ${url}`, () => {
+    const changed = structuredClone(whole);
+    const ownerIn = ({ postgres, monitor }: typeof whole) =>
+      (url.startsWith('postgres') ? postgres : monitor?.monitors[0]) ?? assert.fail();
+    ownerIn(changed).url = url;
+    const redacted = redactSecrets(changed, key);
+    const stored = ownerIn(configuration.parse(redacted.configuration)).url;
+    assert.doesNotMatch(stored, /SECRET/);
+    assert.equal(restoreSecrets(stored, redacted.secrets), url);
+    assert.ok(isPrivateUrl([], url));
+  });
+}
