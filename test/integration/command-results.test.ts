@@ -1,6 +1,6 @@
 /** Commands do not succeed with an incomplete, empty or differing result. */
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -58,4 +58,29 @@ test('output that cannot be written fails with a sentence', async () => {
   const { code, stderr } = await run(['replay', fixture], openSync('/dev/full', 'w'));
   assert.equal(code, 1);
   assert.match(stderr, /^opengslb: ENOSPC: no space left on device, write\n$/);
+});
+
+/** Runs a script in the folder of the test, with the command `opengslb`. */
+function shell(script: string) {
+  const start = `set -o pipefail; opengslb() { "${process.execPath}" "${program}" "$@"; };`;
+  return spawnSync('bash', ['-c', start + script], {
+    cwd: folder,
+    encoding: 'utf8',
+    env: { ...process.env, TMPDIR: folder },
+    timeout: 60_000,
+  });
+}
+
+test('an export reads times as UTC, and counts durations from the end of the log', () => {
+  const { at } = JSON.parse(readFileSync(fixture, 'utf8').trim().split('\n').at(-2) ?? '');
+  const time = new Date(at - 10_000).toISOString().slice(0, -1);
+  const from = (moment: string) => shell(`TZ=Asia/Tokyo opengslb log export data --from ${moment}`).stdout;
+  const expected = from(`${time}Z`);
+  assert.notEqual(expected, '');
+  assert.equal(from(time), expected);
+  assert.equal(from('-10s'), expected);
+});
+
+test('an export to - is written to standard output', () => {
+  assert.equal(shell('opengslb log export data --output -').stdout, readFileSync(fixture, 'utf8'));
 });

@@ -1,14 +1,17 @@
 /** `opengslb log verify|export|import|repair`: verifies the integrity of a log, moves it between nodes, and repairs it. */
+
 import { once } from 'node:events';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { catalogue } from '../../events/event.ts';
 import { type ExportOptions, exportLines, isComplete } from '../../log/export.ts';
 import { importLog } from '../../log/import.ts';
+import type { EventLog } from '../../log/log.ts';
 import { withStoppedLog } from '../../log/offline-log.ts';
 import { type RepairReport, repairLog } from '../../log/repair.ts';
 import { type PublishedHead, type VerificationReport, verifyLog } from '../../log/verify.ts';
 import { CommandFailure, exitCodes } from '../terminal/failure.ts';
 import { type Write, withNewFile } from '../terminal/new-file.ts';
+import { momentText, recordedPeriod } from '../terminal/past.ts';
 import { progress } from '../terminal/progress.ts';
 import { moment, plain, style } from '../terminal/table.ts';
 
@@ -58,30 +61,20 @@ function verificationText(path: string, { node, begins, batches, events, positio
 
 interface ExportFlags {
   readonly output?: string;
-  readonly from?: Bound;
-  readonly to?: Bound;
+  readonly from?: string;
+  readonly to?: string;
   readonly type?: string;
   readonly service?: string;
   readonly redact?: true;
-}
-
-/** A position or a timestamp. */
-type Bound = { readonly position: number } | { readonly at: number };
-
-function bound(text: string): Bound {
-  if (/^\d{1,15}$/.test(text)) return { position: Number(text) };
-  const at = Date.parse(text);
-  if (Number.isNaN(at)) throw new InvalidArgumentError('expected a position such as 1200, or a time such as 2026-11-21T03:12:00Z');
-  return { at };
 }
 
 function exportCommand(): Command {
   return new Command('export')
     .description('Export a log as NDJSON')
     .argument('<directory>', 'data directory of a stopped node')
-    .option('--output <file>', 'output file; default: standard output')
-    .option('--from <position or time>', 'first event', bound)
-    .option('--to <position or time>', 'last event', bound)
+    .option('--output <file>', 'output file; - or default: standard output')
+    .option('--from <moment>', 'first time or position', momentText)
+    .option('--to <moment>', 'last time or position', momentText)
     .addOption(new Option('--type <type>', 'only events of this type').choices(catalogue.map(({ type }) => type)))
     .option('--service <name>', 'only events about this service')
     .option('--redact', 'pseudonyms for names, addresses, keys and text')
@@ -89,30 +82,40 @@ function exportCommand(): Command {
     .action(runExport);
 }
 
-async function runExport(directory: string, { output, from, to, type, service, redact }: ExportFlags): Promise<void> {
-  const options: ExportOptions = {
+async function runExport(directory: string, flags: ExportFlags): Promise<void> {
+  const { output = '-' } = flags;
+  await withStoppedLog(directory, async (log) => {
+    const options = await exportOptions(flags, log);
+    if (output === '-') await exportTo(writeToStdout, log, options);
+    else await withNewFile(output, (write) => exportTo(write, log, options));
+    if (!isComplete(options)) process.stderr.write('note: a partial or redacted export cannot be verified or imported\n');
+  });
+}
+
+async function exportOptions({ type, service, redact, ...period }: ExportFlags, log: EventLog): Promise<ExportOptions> {
+  const { from, to } = await recordedPeriod(period, { end: async () => log.synced });
+  return {
     ...(from && ('position' in from ? { from: from.position } : { since: from.at })),
-    ...(to && ('position' in to ? { to: to.position } : { until: to.at })),
+    ...(period.to !== undefined && ('position' in to ? { to: to.position } : { until: to.at })),
     ...(type !== undefined && { type }),
     ...(service !== undefined && { service }),
     ...(redact && { redact }),
   };
-  if (output === undefined) await exportTo(writeToStdout, directory, options);
-  else await withNewFile(output, (write) => exportTo(write, directory, options));
-  if (!isComplete(options)) process.stderr.write('note: a partial or redacted export cannot be verified or imported\n');
 }
 
-async function exportTo(write: Write, directory: string, options: ExportOptions): Promise<void> {
+async function exportTo(write: Write, log: EventLog, options: ExportOptions): Promise<void> {
   const line = progress();
   let lines = 0;
-  await withStoppedLog(directory, async (log) => {
+  try {
     for await (const batch of exportLines(log, options)) {
       if (batch.length === 0) continue;
       lines += batch.length;
       await write(`${batch.join('\n')}\n`);
       line.show(() => `exporting: ${count(lines)} lines`);
     }
-  }).finally(line.clear);
+  } finally {
+    line.clear();
+  }
   if (lines === 0) throw new CommandFailure('no event matches the options', exitCodes.failed, 'check --from, --to, --type and --service');
 }
 
