@@ -2,10 +2,12 @@
  * Opens the log of a stopped node, or an exported file, for reading. Opening a LevelDB directory writes to it, so a copy is opened and
  * removed afterwards. Table files never change, so they are linked; only the few other files, some megabytes, are copied.
  */
-import { constants, type Stats } from 'node:fs';
-import { copyFile, link, mkdtemp, readdir, readFile, rm, stat, statfs, symlink } from 'node:fs/promises';
+
+import { constants, mkdtempSync, rmdirSync, type Stats } from 'node:fs';
+import { copyFile, link, readdir, readFile, stat, statfs, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
+import { removeAtExit } from '../platform/remove-at-exit.ts';
 import type { BadLines, BundleLines } from './event-lines.ts';
 import { syncedPositionFileName } from './level-integrity.ts';
 import { type EventLog, type EventSource, LogError } from './log.ts';
@@ -82,7 +84,7 @@ async function hasSpace(place: string, needed: number): Promise<boolean> {
     const { bavail, bsize } = await statfs(place);
     if (bavail * bsize < needed) return false;
     // Whether this user may write there is found out by writing.
-    await rm(await mkdtemp(join(place, 'opengslb-log-copy-')), { recursive: true });
+    rmdirSync(mkdtempSync(join(place, 'opengslb-log-copy-')));
     return true;
   } catch {
     return false;
@@ -113,8 +115,8 @@ export interface CopyOptions {
 /** Copies a log directory. Rejects with `log-in-use` if a process has opened it. */
 export async function copyDirectory(directory: string, { prefix, copyTable = linkOrCopy }: CopyOptions): Promise<CopiedDirectory> {
   await rejectOpenLog(directory);
-  const path = await mkdtemp(prefix);
-  const remove = () => rm(path, { recursive: true, force: true });
+  const path = mkdtempSync(prefix);
+  const remove = removeAtExit(path);
   try {
     for (const name of await readdir(directory)) {
       if (isLogFile(name)) await (isTable(name) ? copyTable : copy)(resolve(directory, name), join(path, name));

@@ -92,3 +92,10 @@ test('an import does not replace a log that was created meanwhile', async () => 
   );
   assert.deepEqual(readdirSync(target), ['CURRENT']);
 });
+
+test('the copy of a log is removed after a signal and after an early exit', async () => {
+  await importLog(fixture, target);
+  assert.equal(runWith('log/offline-log', `tested.withStoppedLog(target, () => ${interrupt('SIGINT')})`).signal, 'SIGINT');
+  assert.equal(runWith('log/offline-log', 'tested.withStoppedLog(target, () => process.exit(7))').status, 7);
+  assert.deepEqual(readdirSync(folder), ['target']);
+});
