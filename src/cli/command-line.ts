@@ -7,14 +7,20 @@ import { exitCodes, reportFailure } from './terminal/failure.ts';
 const flushTimeoutMs = 2_000;
 
 export async function runCommandLine(args: readonly string[]): Promise<void> {
-  // The reader closed the pipe, as `| head` does: not a failure.
+  // The reader closed the pipe, as `| head` does: not a failure, but no success either. The command continues to its own exit code.
+  // A command that streams waits for 'drain', and ends with this error.
+  let closedPipe: Error | undefined;
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-    process.exit(error.code === 'EPIPE' ? exitCodes.done : reportFailure(error));
+    if (error.code !== 'EPIPE') process.exit(reportFailure(error));
+    closedPipe = error;
   });
+  // With `2>&1` it is the same pipe.
+  process.stderr.on('error', () => {});
   try {
     const tree = await program(args);
     await tree.parseAsync();
   } catch (error) {
+    if (closedPipe !== undefined && error === closedPipe) process.exit();
     if (error instanceof CommanderError) process.exitCode = error.exitCode === 0 ? exitCodes.done : exitCodes.usage;
     else process.exitCode = reportFailure(error);
     setTimeout(() => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -84,3 +84,16 @@ test('an export reads times as UTC, and counts durations from the end of the log
 test('an export to - is written to standard output', () => {
   assert.equal(shell('opengslb log export data --output -').stdout, readFileSync(fixture, 'utf8'));
 });
+
+for (const [command, code] of [
+  ['log verify differing.ndjson', 4],
+  ['replay data --service no.example.com 2>&1', 1],
+  ['log export data', 0],
+  ['bundle --log data --output -', 0],
+] as const) {
+  test(`${command} exits with ${code} if the pipe is closed, and leaves no copy`, () => {
+    const { status, stderr } = shell(`opengslb ${command} | true`);
+    assert.deepEqual({ status, stderr }, { status: code, stderr: '' });
+    assert.doesNotMatch(readdirSync(folder).join(), /log-copy/);
+  });
+}

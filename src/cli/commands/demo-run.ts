@@ -8,7 +8,7 @@ import { canRedraw, type DemoScreen, liveScreen, plainScreen } from './demo-scre
 export const thisProgram = fileURLToPath(new URL(`../main${extname(import.meta.url)}`, import.meta.url));
 
 /**
- * Ctrl-C and other signals stop the demo in order. A second signal has no effect, because the shutdown time is
+ * Ctrl-C, other signals and a closed pipe stop the demo in order. A second signal has no effect, because the shutdown time is
  * bounded.
  */
 export function interruption(): { readonly signal: AbortSignal; release(): void } {
@@ -16,10 +16,12 @@ export function interruption(): { readonly signal: AbortSignal; release(): void 
   const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
   const abort = () => controller.abort();
   for (const name of signals) process.on(name, abort);
+  process.stdout.on('error', abort);
   return {
     signal: controller.signal,
     release: () => {
       for (const name of signals) process.off(name, abort);
+      process.stdout.off('error', abort);
     },
   };
 }
