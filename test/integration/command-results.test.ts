@@ -4,7 +4,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
 import { program } from '../e2e/overwatch-process.ts';
@@ -97,3 +97,9 @@ for (const [command, code] of [
     assert.doesNotMatch(readdirSync(folder).join(), /log-copy/);
   });
 }
+
+test('output fails if only a part of the last write fits in the file', () => {
+  const { status, stderr } = shell(`ulimit -f 1; opengslb replay "${resolve(fixture)}" --json > short`);
+  assert.equal(status, 1);
+  assert.match(stderr, /^opengslb: EFBIG/);
+});
