@@ -5,7 +5,7 @@
 import type { BundleEnd, BundleHeader } from '../events/bundle.ts';
 import type { Event } from '../events/event.ts';
 import { lineCharactersMax, readEvent, readLine, skipBatchLine } from '../events/ndjson.ts';
-import type { EventSource } from './log.ts';
+import { type EventSource, LogError } from './log.ts';
 
 /** Maximum number of invalid lines that are reported individually; the others are counted. */
 const badLinesKeptMax = 100;
@@ -170,6 +170,7 @@ export async function* wholeLines(chunks: AsyncIterable<Uint8Array>): AsyncGener
     const whole = begun.length === 0 ? lines : joined([...begun, lines]);
     begun = [];
     begunBytes = 0;
+    if (isFirst) rejectUtf16(whole);
     const marked = isFirst && byteOrderMark.every((byte, index) => whole[index] === byte);
     isFirst = false;
     return marked ? whole.subarray(byteOrderMark.length) : whole;
@@ -183,6 +184,13 @@ export async function* wholeLines(chunks: AsyncIterable<Uint8Array>): AsyncGener
     if (begunBytes > lineCharactersMax) throw new LongLineError(`a line has more than ${lineCharactersMax} bytes`);
   }
   if (begunBytes > 0) yield complete(Uint8Array.of(lineEnd));
+}
+
+/** Windows PowerShell writes UTF-16 with a byte order mark when output is redirected. */
+function rejectUtf16([first, second]: Uint8Array): void {
+  if (!((first === 0xff && second === 0xfe) || (first === 0xfe && second === 0xff))) return;
+  const remedy = 'Convert it with `iconv -f UTF-16 -t UTF-8`, or create it again with --output instead of a redirection.';
+  throw new LogError('log-closed', 'The file is encoded as UTF-16, not as UTF-8.', remedy);
 }
 
 function joined(parts: readonly Uint8Array[]): Uint8Array {

@@ -11,7 +11,7 @@ import { codec } from './batch-codec.ts';
 import { hashOf, type StoredRecord, sameHash } from './hash-chain.ts';
 import { type LevelLogWriter, writeLevelLog } from './level-log.ts';
 import { type LogEnd, LogError, noHash } from './log.ts';
-import { linesByChunk } from './ndjson-source.ts';
+import { linesByChunk, rejectUnsupportedPath } from './ndjson-source.ts';
 import { stageLog } from './staged-log.ts';
 
 export interface Imported {
@@ -23,6 +23,7 @@ export interface Imported {
 
 /** `directory` must not contain a log. The export is verified while it is read; the log appears only if all of it is valid. */
 export async function importLog(file: string, directory: string, onProgress: (events: number) => void = () => {}): Promise<Imported> {
+  await rejectUnsupportedPath(directory);
   // A file that is no export is rejected before a directory is created.
   for await (const batch of readWholeExport(file)) {
     if (batch.followsState) throw partOfLog(file, batch.record.first);

@@ -1,10 +1,12 @@
 /** Reads events from an NDJSON export or a bundle on disk. Files are streamed and may have any size; they may be compressed with gzip. */
+
 import { createReadStream } from 'node:fs';
-import { open } from 'node:fs/promises';
+import { open, stat } from 'node:fs/promises';
 import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { readLine } from '../events/ndjson.ts';
 import { type EventLines, eventLines, textOf, wholeLines } from './event-lines.ts';
+import { LogError } from './log.ts';
 
 const chunkBytes = 1 << 18;
 /** An export can end with invalid lines. */
@@ -28,7 +30,7 @@ export function ndjsonSource(file: string, { skipBad, onBytes }: NdjsonOptions):
 
 /** Returns the lines of each chunk as an array: single lines would cost more than applying them. */
 export async function* linesByChunk(file: string): AsyncGenerator<readonly string[]> {
-  for await (const lines of wholeLines(bytesOf(file))) yield textOf(lines.subarray(0, -1)).split('\n');
+  for await (const lines of wholeLines(bytesOf(file))) yield textOf(lines).replaceAll('\r\n', '\n').slice(0, -1).split('\n');
 }
 
 /** The last event in a file; zeros: the end of the file has none. */
@@ -43,7 +45,20 @@ export async function lastEventIn(file: string): Promise<LogEnd> {
   return { position: 0, at: 0 };
 }
 
+/** Rejects URLs, without repeating their passwords, and pipes, because an input is read more than once. */
+export async function rejectUnsupportedPath(path: string): Promise<void> {
+  if (/^\s*[a-z][a-z\d+.-]+:\/\//i.test(path)) {
+    const remedy = 'Pass a file or a directory. To read a postgres:// URL, use `opengslb replay`.';
+    throw new LogError('log-closed', 'This command does not support this URL.', remedy);
+  }
+  const found = await stat(path).catch(() => undefined);
+  if (found === undefined ? path !== '-' : found.isFile() || found.isDirectory()) return;
+  const remedy = 'Save the input to a file first, and pass its name.';
+  throw new LogError('log-closed', `${path} is not a file: standard input and pipes are not supported.`, remedy);
+}
+
 async function* bytesOf(file: string, onBytes: (bytes: number) => void = () => {}): AsyncGenerator<Uint8Array> {
+  await rejectUnsupportedPath(file);
   const compressed = await isCompressed(file);
   const content = createReadStream(file, { highWaterMark: chunkBytes });
   // Without a callback, an error would not end the other stream. Reading reports it.

@@ -11,7 +11,7 @@ import { removeAtExit } from '../platform/remove-at-exit.ts';
 import type { BadLines, BundleLines } from './event-lines.ts';
 import { syncedPositionFileName } from './level-integrity.ts';
 import { type EventLog, type EventSource, LogError } from './log.ts';
-import { type LogEnd, lastEventIn, ndjsonSource } from './ndjson-source.ts';
+import { type LogEnd, lastEventIn, ndjsonSource, rejectUnsupportedPath } from './ndjson-source.ts';
 import { openThreadedLog } from './threaded-log.ts';
 
 /** `path` is the data folder of a node, or the log directory in it. */
@@ -154,7 +154,7 @@ export async function rejectOpenLog(directory: string): Promise<void> {
     throw new LogError(
       'log-in-use',
       `The log in ${directory} is in use by a running node.`,
-      'Stop the node, or read its events with GET /api/v1/events.',
+      'Save its events with `opengslb bundle` and use that file, or stop the node.',
     );
   }
 }
@@ -189,6 +189,7 @@ class NoSourceError extends Error {
 
 /** Opens the input of `opengslb replay`: an NDJSON file, the data folder of a stopped node, or the log directory in it. */
 export async function openReplaySource(path: string, options: { readonly skipBad: boolean }): Promise<ReplaySource> {
+  await rejectUnsupportedPath(path);
   const found = await stat(path).catch(() => undefined);
   if (found === undefined) throw new NoSourceError(`${path} does not exist`);
   if (found.isFile()) {
@@ -212,6 +213,7 @@ export async function openReplaySource(path: string, options: { readonly skipBad
 }
 
 async function logDirectory(path: string): Promise<string> {
+  await rejectUnsupportedPath(path);
   for (const directory of [path, join(path, 'log')]) {
     if (await isLogDirectory(directory)) return directory;
   }
@@ -220,6 +222,7 @@ async function logDirectory(path: string): Promise<string> {
 
 /** Like `logDirectory`, but finds a log also without the file that LevelDB opens first. */
 export async function damagedLogDirectory(path: string): Promise<string> {
+  await rejectUnsupportedPath(path);
   for (const directory of [path, join(path, 'log')]) {
     const names = await readdir(directory).catch(() => []);
     if (names.some((name) => isLogFile(name) && name !== syncedPositionFileName)) return directory;

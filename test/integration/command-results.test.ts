@@ -103,3 +103,20 @@ test('output fails if only a part of the last write fits in the file', () => {
   assert.equal(status, 1);
   assert.match(stderr, /^opengslb: EFBIG/);
 });
+
+for (const command of ['replay INPUT', 'log verify INPUT', 'log import INPUT never']) {
+  test(`${command} rejects pipes and UTF-16 with a remedy`, () => {
+    const errorFor = (input: string) => shell(`opengslb ${command.replace('INPUT', input)}`).stderr;
+    for (const input of ['-', '<(echo)']) assert.match(errorFor(input), /what to do: Save the input to a file first/);
+    writeFileSync(join(folder, 'wide'), `\uFEFF${readFileSync(fixture, 'utf8')}`, 'utf16le');
+    assert.match(errorFor('wide'), /encoded as UTF-16.*\n.*iconv/);
+  });
+}
+
+for (const command of ['verify URL', 'export URL', 'repair URL', 'import URL never', 'import differing.ndjson URL']) {
+  test(`log ${command} does not print the password`, () => {
+    const { stderr } = shell(`opengslb log ${command.replace('URL', 'postgres://u:SECRET@127.0.0.1:1/db')}`);
+    assert.match(stderr, /does not support this URL/);
+    assert.doesNotMatch(stderr, /SECRET/);
+  });
+}

@@ -80,6 +80,13 @@ describe('complete export', () => {
     assert.deepEqual(await replayOf(`\uFEFF${text.replaceAll('\n', '\r\n')}`), await replayOf(text));
   });
 
+  it('is verified and imported with the line ends of Windows', async () => {
+    const path = await file(text.replaceAll('\n', '\r\n'));
+    const expected = await verifyLog(directory);
+    assert.deepEqual(await verifyLog(path), expected);
+    assert.equal((await importLog(path, join(folder, 'windows'))).hash, expected.hash);
+  });
+
   it('is imported as the same log, byte for byte', async () => {
     const target = join(folder, 'imported');
     const path = await file(text);
@@ -287,4 +294,9 @@ describe('log directory', () => {
       for (const disk of disks) disk.close();
     }
   });
+});
+
+it('suggests a bundle for a replay of the directory of a running node', async () => {
+  const log = await openLevelLog({ directory });
+  await assert.rejects(openReplaySource(directory, { skipBad: false }), { remedy: /opengslb bundle/ }).finally(() => log.close());
 });
