@@ -60,14 +60,23 @@ export function validated(packet: Buffer, anchors: Anchors, at: number): Validat
   const type = question.type as string;
   if (answer.some((record) => record.name.toLowerCase() === name && (type === 'ANY' ? record.type !== 'RRSIG' : record.type === type)))
     return 'answer';
-  // Aliases that form a loop, as a wildcard can with its own target, deny nothing.
-  const isLoop = answer.some((record) => record.type === 'CNAME' && record.name.toLowerCase() === name);
-  if (isLoop && reply.rcode === 'NOERROR') return 'answer';
   const cut = authority.find((record) => (record.type as string) === 'NS')?.name.toLowerCase();
   if (cut !== undefined) return referral(cut, signed, nsecs);
-  if (!signed.some((rrset) => rrset.type === 'SOA')) bogus('a denial without a signed SOA');
+  if (!signed.some((rrset) => rrset.type === 'SOA')) {
+    return reply.rcode === 'NOERROR' && isLoop(name, answer) ? 'answer' : bogus('a denial without a signed SOA');
+  }
   if (reply.rcode === 'NXDOMAIN') return nameIsDenied(name, nsecs);
   return typeIsDenied(name, type, nsecs);
+}
+
+/** Whether the target leads back to an alias of the answer, or to its wildcard. Such a response denies nothing. */
+function isLoop(target: string, answer: readonly Answer[]): boolean {
+  return answer.some((record) => {
+    if (record.type !== 'RRSIG' || rrsigOf(record).typeCovered !== 'CNAME') return false;
+    const owner = record.name.toLowerCase();
+    const signedName = owner.split('.').slice(-rrsigOf(record).labels).join('.');
+    return signedName === owner ? target === owner : isBelow(target, signedName);
+  });
 }
 
 function referral(cut: string, signed: readonly Signed[], nsecs: readonly Nsec[]): ValidationResult {
