@@ -36,10 +36,6 @@ class BadLineError extends Error {
   }
 }
 
-class LongLineError extends Error {
-  readonly remedy = 'check that the file is an export or a bundle, and remove the line';
-}
-
 /** First and last line of a bundle. */
 export interface BundleLines {
   readonly header: BundleHeader;
@@ -181,7 +177,12 @@ export async function* wholeLines(chunks: AsyncIterable<Uint8Array>): AsyncGener
     if (end > 0) yield complete(chunk.subarray(0, end));
     if (end < chunk.length) begun.push(chunk.subarray(end));
     begunBytes += chunk.length - end;
-    if (begunBytes > lineCharactersMax) throw new LongLineError(`a line has more than ${lineCharactersMax} bytes`);
+    if (begunBytes > lineCharactersMax)
+      throw new LogError(
+        'log-closed',
+        `The file has a line of more than ${lineCharactersMax} bytes.`,
+        'Check that it is an export or a bundle, and remove the line.',
+      );
   }
   if (begunBytes > 0) yield complete(Uint8Array.of(lineEnd));
 }

@@ -8,5 +8,5 @@ test('rejects an endless line instead of skipping the rest of the file', async (
     for (;;) yield chunk;
   }
   const events = eventLines(endless, { name: 'file', skipBad: true }).readEvents();
-  await assert.rejects(events[Symbol.asyncIterator]().next(), /a line has more than \d+ bytes/);
+  await assert.rejects(events[Symbol.asyncIterator]().next(), /a line of more than \d+ bytes/);
 });
