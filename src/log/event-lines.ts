@@ -58,12 +58,20 @@ export interface EventLinesOptions {
 /** `open` returns the bytes of the file from the beginning. It is called for each read. */
 export function eventLines(open: () => AsyncIterable<Uint8Array>, { name, skipBad }: EventLinesOptions): EventLines {
   const bad: BadLines = { count: 0, first: [] };
+  let countedUpTo = 0;
   let node = '';
   let bundle: BundleLines | undefined;
 
+  /** A file can be read several times. `place`: the number of the line; infinity for the end of the file. */
+  function countOnce(place: number, line: BadLine): void {
+    if (place <= countedUpTo) return;
+    countedUpTo = place;
+    addBadLine(bad, line);
+  }
+
   function reject(line: number, problem: string): void {
     if (!skipBad) throw new BadLineError(name, { line, problem });
-    addBadLine(bad, { line, problem });
+    countOnce(line, { line, problem });
   }
 
   async function* readEvents(): AsyncGenerator<readonly Event[]> {
@@ -108,7 +116,7 @@ export function eventLines(open: () => AsyncIterable<Uint8Array>, { name, skipBa
     }
     const problem = bundle && incompleteness(bundle.end, last);
     if (problem !== undefined && !skipBad) throw new BadLineError(name, { line, problem }, 'create or download the bundle again');
-    if (problem !== undefined) addBadLine(bad, { line, problem });
+    if (problem !== undefined) countOnce(Number.POSITIVE_INFINITY, { line, problem });
   }
 
   return {

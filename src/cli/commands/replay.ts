@@ -91,8 +91,7 @@ async function run(path: string, options: ReplayOptions): Promise<void> {
     line.clear();
     if (report.events === 0 && (options.from ?? options.to) !== undefined) warn(await emptyPeriodText(opened));
     const shown = options.service === undefined ? report : onlyOf(report, options.service);
-    // A copy, because reading the file again counts its lines again.
-    const bad = structuredClone(opened.bad());
+    const bad = opened.bad();
     const atEnd = options.to !== undefined && 'at' in to ? await notRunningAt(source, { ...state, at: to.at }) : undefined;
     if (atEnd !== undefined) warn(notRunningText(atEnd));
     if (options.json) process.stdout.write(`${JSON.stringify({ source: name, ...shown, badLines: bad })}\n`);

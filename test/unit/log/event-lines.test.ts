@@ -10,3 +10,12 @@ test('rejects an endless line instead of skipping the rest of the file', async (
   const events = eventLines(endless, { name: 'file', skipBad: true }).readEvents();
   await assert.rejects(events[Symbol.asyncIterator]().next(), /a line of more than \d+ bytes/);
 });
+
+test('counts an invalid line once, also if the file is read again', async () => {
+  async function* invalid() {
+    yield Buffer.from('one\ntwo\n');
+  }
+  const lines = eventLines(invalid, { name: 'file', skipBad: true });
+  for (let read = 0; read < 2; read += 1) for await (const _ of lines.readEvents());
+  assert.equal(lines.bad.count, 2);
+});
