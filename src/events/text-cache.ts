@@ -24,7 +24,7 @@ export function readAscii(bytes: Uint8Array, from: number, to: number): string |
   }
   if (all >= 0x80) return undefined;
   if (length > bytesMax) return decoder.decode(bytes.subarray(from, to));
-  // Two entries for each hash: with one, a tenth of the names of a thousand hosts would keep replacing each other.
+  // Two entries for each hash: with one, two frequent names with the same hash would keep replacing each other.
   const first = (Math.imul(hash, goldenRatio) >>> (32 - entryBits)) & ~1;
   for (let entry = first; entry <= first + 1; entry += 1) {
     const text = texts[entry] as string;

@@ -16,7 +16,7 @@ const cachedTexts = new Map<number, Map<string, string>>();
 const cachedTextsMax = 10_000;
 let cachedCount = 0;
 
-/** The same as `endpointText`, for each check result: building and hashing a new string would take a tenth of the time of a replay. */
+/** The same as `endpointText`, for each check result: a map would have to hash and compare each new string. */
 export function cachedEndpointText(address: string, port: number): string {
   const cached = cachedTexts.get(port)?.get(address);
   if (cached !== undefined) return cached;
