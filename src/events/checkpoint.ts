@@ -13,6 +13,7 @@ import { configuration } from './configuration.ts';
 import { defineEvent } from './define-event.ts';
 import { dnsNameFields } from './dns-names.ts';
 import { actor } from './envelope-parts.ts';
+import { firstCheckpoint } from './first-release.ts';
 import { geoDatabaseFields, mappingFields } from './geo.ts';
 import { validationRecorded, voteRecorded } from './health.ts';
 import { claimedBackend, claims } from './heartbeats.ts';
@@ -302,4 +303,5 @@ export const logCheckpoint = defineEvent({
     data: z.strictObject(fields),
     upcast: (data: never) => data,
   })),
+  earlier: firstCheckpoint,
 });

@@ -10,6 +10,7 @@ import { byteSizePattern, bytesOf } from './byte-size.ts';
 import { defineEvent } from './define-event.ts';
 import { docker, host, tailscale } from './discovery-settings.ts';
 import { durationMs } from './duration.ts';
+import { firstConfigurationApplied } from './first-release.ts';
 import { vantagePointsMax } from './health.ts';
 import { monitorSettings, monitorsMax } from './monitor-settings.ts';
 import { publishers } from './publisher-settings.ts';
@@ -1114,4 +1115,5 @@ export const configurationApplied = defineEvent({
   code: 4,
   meaning: 'The configuration became active. The event contains all of it, with keyed digests in place of secrets.',
   data: z.strictObject({ digest: sha256, configuration }),
+  earlier: firstConfigurationApplied,
 });

@@ -14,6 +14,17 @@ export interface OlderVersion {
   readonly upcast: (data: never) => unknown;
 }
 
+/** A second layout that was stored with the number of a version: `first-release.ts`. A new layout is always a new version instead. */
+export interface EarlierLayout {
+  readonly v: number;
+  /** The earlier names of fields of that version; null: the field did not exist. */
+  readonly names?: Readonly<Record<string, string | null>>;
+  /** Whether data, which may be invalid, has this layout. */
+  readonly matches: (data: Readonly<Record<string, unknown>>) => boolean;
+  /** Converts data whose fields are already renamed to the schema of that version. */
+  readonly upcast: (data: never) => unknown;
+}
+
 export interface EventDefinition<T extends string = string, S extends DataSchema = DataSchema> {
   /** `subject.participle`. */
   readonly type: T;
@@ -25,6 +36,7 @@ export interface EventDefinition<T extends string = string, S extends DataSchema
   readonly data: S;
   /** Older shapes, oldest first: index 0 is version 1. */
   readonly older: readonly OlderVersion[];
+  readonly earlier?: EarlierLayout;
   /** The newest version: one more than there are older ones. */
   readonly v: number;
   /**
@@ -40,6 +52,7 @@ export function defineEvent<const T extends string, S extends DataSchema>(entry:
   readonly meaning: string;
   readonly data: S;
   readonly older?: readonly OlderVersion[];
+  readonly earlier?: EarlierLayout;
   readonly rows?: Readonly<Record<string, DataSchema>>;
 }): EventDefinition<T, S> {
   const older = entry.older ?? [];

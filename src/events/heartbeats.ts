@@ -5,6 +5,7 @@
 import { z } from 'zod';
 import { agentName, mark } from './agents.ts';
 import { defineEvent } from './define-event.ts';
+import { firstHeartbeatReceived } from './first-release.ts';
 import { address, port, serviceName, timestamp } from './scalars.ts';
 
 /** Maximum number of backends for one agent. */
@@ -97,6 +98,7 @@ export const heartbeatReceived = defineEvent({
   meaning: 'Authenticated heartbeats of agents. Heartbeats without changes are batched into one event.',
   data: z.strictObject({ heartbeats: z.array(heartbeat).min(1).max(10_000) }),
   rows: { heartbeats: heartbeat },
+  earlier: firstHeartbeatReceived,
 });
 
 const drained = { agent: agentName, service: serviceName, address, port, reason: z.string().min(1).max(1_000) };

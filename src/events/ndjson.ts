@@ -10,7 +10,7 @@ import { type Cursor, type JsonReader, jsonReader } from './json-reader.ts';
 import { type QuickCheck, quickCheck } from './quick-check.ts';
 import { sha256, timestamp } from './scalars.ts';
 import { readAscii } from './text-cache.ts';
-import { type EventVersion, openCatalogue, type Versions } from './versions.ts';
+import { type EventVersion, earlierLayoutOf, openCatalogue, type Versions } from './versions.ts';
 
 /** Maximum number of characters in one line: the configuration or state of a node with some hundred thousand names. */
 export const lineCharactersMax = 256 * 1024 * 1024;
@@ -97,7 +97,7 @@ export function createLineReader(versions: Versions): LineReader {
     // The program's own string: it is compared with every event type that a projection supports.
     (line as { type: string }).type = schema.type;
     if (schema.quick?.(line)) return { event: line as unknown as Envelope };
-    const checked = check(schema.whole, line);
+    const checked = check(schema.whole, line, schema.inCurrentLayout);
     // The event as it was written: fields that were added later have defaults, which are not part of the hashed
     // bytes.
     return 'problem' in checked ? checked : { event: line as Envelope };
@@ -105,7 +105,9 @@ export function createLineReader(versions: Versions): LineReader {
 
   function upcast(event: Envelope): Event {
     const version = versions.byType.get(event.type)?.[event.v - 1] as EventVersion;
-    return (version.v === version.newest ? event : { ...event, v: version.newest, data: version.upcast(event.data) }) as Event;
+    const layout = earlierLayoutOf(version, event.data) ?? version;
+    const isNewest = layout === version && version.v === version.newest;
+    return (isNewest ? event : { ...event, v: version.newest, data: layout.upcast(event.data) }) as Event;
   }
 
   /** For each type that was read; null: its schema cannot be compiled. */
@@ -141,6 +143,8 @@ interface EventSchema {
   readonly type: string;
   readonly whole: z.ZodType<Envelope>;
   readonly quick: QuickCheck | undefined;
+  /** A line with an earlier layout is valid if its conversion is. */
+  readonly inCurrentLayout: (line: object) => object;
 }
 
 const [quote, lineEnd] = ['"'.charCodeAt(0), '\n'.charCodeAt(0)];
@@ -176,10 +180,14 @@ function eventSchema(version: EventVersion): EventSchema {
     cause: position.optional(),
     data: version.data,
   });
-  return { type: version.type, whole: whole as never, quick: quickCheck(whole) };
+  const inCurrentLayout = (line: { readonly data?: unknown }) => {
+    const earlier = earlierLayoutOf(version, line.data);
+    return earlier === undefined ? line : { ...line, data: earlier.toCurrent(line.data) };
+  };
+  return { type: version.type, whole: whole as never, quick: quickCheck(whole), inCurrentLayout };
 }
 
-function readMark(line: unknown): StoredLine {
+function readMark(line: object): StoredLine {
   const checked = check(batchMark, line);
   if ('problem' in checked) return checked;
   const { first, last, hash, previous } = checked.value.batch;
@@ -188,14 +196,14 @@ function readMark(line: unknown): StoredLine {
   return { batch: { first, last, hash: Buffer.from(hash, 'hex'), ...before } };
 }
 
-function readHeader(line: unknown): StoredLine {
+function readHeader(line: object): StoredLine {
   const checked = check(bundleHeader, line);
   return 'problem' in checked ? checked : { header: checked.value };
 }
 
-function check<T>(schema: z.ZodType<T>, value: unknown): { readonly value: T } | Problem {
+function check<T>(schema: z.ZodType<T>, value: object, convert = (line: object) => line): { readonly value: T } | Problem {
   try {
-    const checked = schema.safeParse(value);
+    const checked = schema.safeParse(convert(value));
     if (checked.success) return { value: checked.data };
     const issue = checked.error.issues[0];
     return problem(`${issue?.path.join('.') || 'the line'}: ${issue?.message}`);

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { z } from 'zod';
-import type { DataSchema, EventDefinition } from './define-event.ts';
+import type { DataSchema, EarlierLayout, EventDefinition } from './define-event.ts';
 
 /** The meaning of nil for a field: the field is absent, it is null, or nil is an error. */
 export type NilMeaning = 'absent' | 'null' | 'error';
@@ -28,7 +28,22 @@ export interface EventVersion extends Layout {
    * One entry for each field: how its list elements are stored by position; undefined: the value is stored unchanged.
    */
   readonly rows: readonly (Layout | undefined)[];
+  /** Converts data of this layout to the newest version. */
   readonly upcast: (data: unknown) => unknown;
+  /** Another layout with the same number. */
+  readonly earlier?: EarlierVersion;
+}
+
+/** `data` is the schema of the result of `toCurrent`. */
+interface EarlierVersion extends EventVersion {
+  readonly matches: EarlierLayout['matches'];
+  /** Converts to the current layout of the same version. May throw for invalid data. */
+  readonly toCurrent: (data: unknown) => unknown;
+}
+
+/** The earlier layout of a version, if the data has it. */
+export function earlierLayoutOf({ earlier }: EventVersion, data: unknown): EarlierVersion | undefined {
+  return typeof data === 'object' && data !== null && earlier?.matches(data as Record<string, unknown>) ? earlier : undefined;
 }
 
 /** All versions of one type, oldest first: index 0 is version 1. */
@@ -55,13 +70,13 @@ export function openCatalogue(definitions: readonly EventDefinition[]): Versions
 }
 
 function lineageOf(definition: EventDefinition): Lineage {
-  const { type, code, older, rows, v: newest } = definition;
+  const { type, code, older, earlier, rows, v: newest } = definition;
   const schemas = [...older.map((version) => version.data), definition.data];
   return schemas.map((data, index) => {
     const steps = older.slice(index).map((version) => version.upcast as (data: unknown) => unknown);
     const name = `${type} v${index + 1}`;
     const layout = layoutOf(name, data);
-    return {
+    const version: EventVersion = {
       type,
       code,
       v: index + 1,
@@ -71,7 +86,29 @@ function lineageOf(definition: EventDefinition): Lineage {
       rows: layout.fields.map((field) => rows[field] && layoutOf(`${name} ${field}`, rows[field])),
       upcast: (old) => steps.reduce((older, step) => step(older), old),
     };
+    return earlier?.v === version.v ? { ...version, earlier: earlierVersionOf(version, earlier) } : version;
   });
+}
+
+function earlierVersionOf(current: EventVersion, { names = {}, matches, upcast }: EarlierLayout): EarlierVersion {
+  const existed = (_: unknown, index: number) => names[current.fields[index] as string] !== null;
+  const currentNames = new Map(current.fields.filter(existed).map((field) => [names[field] ?? field, field]));
+  const toCurrent = (data: unknown) => {
+    const renamed = Object.entries(data as object).map(([field, value]) => {
+      assert(currentNames.has(field), `unknown field ${field}`);
+      return [currentNames.get(field), value];
+    });
+    return upcast(Object.fromEntries(renamed) as never);
+  };
+  return {
+    ...current,
+    fields: [...currentNames.keys()],
+    nil: current.nil.filter(existed),
+    rows: current.rows.filter(existed),
+    matches,
+    toCurrent,
+    upcast: (data) => current.upcast(toCurrent(data)),
+  };
 }
 
 function layoutOf(where: string, schema: DataSchema): Layout {

@@ -17,7 +17,7 @@ import { createEncoder, encodingOf } from '../events/encoded-value.ts';
 import { type Actor, actor, catalogue, type Envelope, type IdempotencyKey, idempotencyKey, type NewEvent } from '../events/event.ts';
 import { createLineReader, type LineReader } from '../events/ndjson.ts';
 import { quickCheck } from '../events/quick-check.ts';
-import { type EventVersion, type Layout, openCatalogue, type Versions } from '../events/versions.ts';
+import { type EventVersion, earlierLayoutOf, type Layout, openCatalogue, type Versions } from '../events/versions.ts';
 import { createBatchReader, type DecodedEvents } from './batch-reader.ts';
 import { batchFormat, hashOf } from './hash-chain.ts';
 import { type Batch, broken, noHash, type StoredBatch, tooNew } from './log.ts';
@@ -105,7 +105,7 @@ function createBatchCodec(versions: Versions): BatchCodec {
   function eventRow(event: Envelope): unknown[] {
     const version = versions.byType.get(event.type)?.[event.v - 1];
     assert(version !== undefined, `${event.type} version ${event.v} is not in the catalogue`);
-    return rowOf(event, version);
+    return rowOf(event, earlierLayoutOf(version, event.data) ?? version);
   }
 
   function decode(bytes: Uint8Array, first: number, node: string, upcast: boolean): Contents<Envelope> {
@@ -117,8 +117,8 @@ function createBatchCodec(versions: Versions): BatchCodec {
       const row = batch[index + batchHead];
       if (!Array.isArray(row) || row.length < eventHead) throw broken(`position ${position}`, 'an event is not a list');
       const version = versionOf(row, versions, position);
-      let data: unknown = readFields(row, version, position);
-      if (upcast && version.v < version.newest) data = version.upcast(data);
+      const stored = readFields(row, version, position);
+      const data = upcast ? (earlierLayoutOf(version, stored) ?? version).upcast(stored) : stored;
       const v = upcast ? version.newest : version.v;
       events[index] =
         row[2] === null
@@ -241,7 +241,8 @@ function versionOf(row: readonly unknown[], versions: Versions, position: number
   if (lineage === undefined) throw tooNew(`position ${position}`, `an event of type number ${code}`);
   const version = lineage[v - 1];
   if (version === undefined) throw tooNew(`position ${position}`, `${lineage[0]?.type} at version ${v}`);
-  return version;
+  const count = row.length - eventHead;
+  return count !== version.fields.length && count === version.earlier?.fields.length ? version.earlier : version;
 }
 
 /**

@@ -22,6 +22,7 @@ import { redactedSecret } from '../events/configuration.ts';
 import { durationPattern } from '../events/duration.ts';
 import { catalogue, type Envelope } from '../events/event.ts';
 import { connectionRejected, noAnswer, stageWords, withoutRoute } from '../events/health.ts';
+import { upcast } from '../events/ndjson.ts';
 import { redactedAnswers } from '../events/node.ts';
 
 type Schema = z.core.$ZodType;
@@ -124,7 +125,9 @@ export function createRedactor(key: Uint8Array = randomBytes(32)): (event: Envel
     return forms.some(isBase64) ? bytesFor(value).toString('base64') : textFor(value);
   }
 
-  return (event) => {
+  return (stored) => {
+    // Only the newest schema says which values are kept.
+    const event = upcast(stored);
     const schema = schemas.get(event.type);
     const { actor, request } = event;
     return {

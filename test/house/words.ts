@@ -32,8 +32,8 @@ export const terms: Readonly<Record<string, string>> = {
   whoever: 'the client, node or member that is meant',
 };
 
-/** This table, the changelog, which quotes earlier releases, and folders whose terms are not replaced yet. */
-const exempt = /^(test\/house\/words\.ts|CHANGELOG\.md)/;
+/** This table, and files that quote earlier releases. */
+const exempt = /^(src\/events\/first-release\.ts|test\/unit\/events\/first-release\.test\.ts|test\/house\/words\.ts|CHANGELOG\.md)/;
 export const isExemptFromTerms = (path: string): boolean => exempt.test(path);
 
 // A word in backquotes names a thing of other software, such as the user `nobody`.
