@@ -57,6 +57,13 @@ const groups: Readonly<Record<string, Readonly<Record<string, Load>>>> = {
   },
 };
 
+/** For the help of commands with moments. */
+const momentsHelp = `Moments, in UTC unless they have a zone:
+  2026-12-23 03:12:07, 23 Dec 2026 4:12 CET, 03:12, 3pm, yesterday 03:12
+  10m, 5 minutes ago, now-5m, now-1d/d, @1797995527, or a position: 1200
+  Times from date, journalctl, git and server logs can be pasted in quotes.
+`;
+
 /** The command tree needed for a command line; without words, the complete tree. */
 export async function program(args: readonly string[] = []): Promise<Command> {
   const root = new Command('opengslb')
@@ -78,6 +85,8 @@ export async function program(args: readonly string[] = []): Promise<Command> {
     for (const command of await Promise.all(needed.map(([, load]) => load()))) root.addCommand(command.helpGroup(heading));
   }
   for (const command of withAllBelow(root)) if (command.commands.length > 0) rejectUnknownCommands(command);
+  for (const command of withAllBelow(root))
+    if (command.options.some(({ flags }) => flags.endsWith('<moment>'))) command.addHelpText('after', momentsHelp);
   for (const command of withAllBelow(root)) command.exitOverride().showHelpAfterError('(use --help for usage)');
   return root;
 }

@@ -89,7 +89,7 @@ interface OpenedProps {
 }
 
 function Opened({ source, onFile, onClose }: OpenedProps) {
-  const [address, open] = useAddress();
+  const [address, open] = useAddress(source);
   const { revision, isConnected } = useRevision(source);
   const period = usePeriod(source, revision);
   const dashboard: Dashboard = { source, address, revision, period, open };
@@ -131,6 +131,9 @@ function Opened({ source, onFile, onClose }: OpenedProps) {
             }}
           />
         )}
+        {address.problem !== undefined && (
+          <Failure error={{ message: 'Cannot read the moment in the URL, so this page shows the newest state', remedy: address.problem }} />
+        )}
         <View address={shown} />
       </main>
       {live?.mode !== 'monitor' && <TimeDock />}
@@ -168,22 +171,22 @@ function View({ address: { page, service = '' } }: { readonly address: PageAddre
 }
 
 /** The address, in the URL and the browser's history. */
-function useAddress(): readonly [PageAddress, Dashboard['open']] {
-  const [address, setAddress] = useState(() => parseAddress(location.hash));
+function useAddress(source: HistorySource): readonly [PageAddress, Dashboard['open']] {
+  const [address, setAddress] = useState(() => parseAddress(location.hash, source.now()));
   const current = useRef(address);
   const timer = useRef<ReturnType<typeof setTimeout>>(undefined);
   useEffect(() => {
     const read = () => {
       clearTimeout(timer.current);
-      current.current = parseAddress(location.hash);
+      current.current = parseAddress(location.hash, source.now());
       setAddress(current.current);
       scrollTo(0, 0);
     };
     addEventListener('hashchange', read);
     return () => removeEventListener('hashchange', read);
-  }, []);
+  }, [source]);
   const open = useCallback<Dashboard['open']>((changes, isPassing = false) => {
-    current.current = { ...current.current, ...changes };
+    current.current = { ...current.current, problem: undefined, ...changes };
     setAddress(current.current);
     clearTimeout(timer.current);
     const write = () => history.replaceState(null, '', addressText(current.current));

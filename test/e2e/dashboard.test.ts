@@ -82,6 +82,15 @@ describe('the dashboard', withBrowser, () => {
     assert.deepEqual([errors, [...hosts]], [[], [new URL(home()).host]]);
   });
 
+  test('names the cause if it cannot read the moment of its URL', async () => {
+    const { page } = await openPage(browser, `${home()}#/?at=01/02/2026`);
+    await page.getByRole('alert').getByText('write 2026-01-02 or 2026-02-01').waitFor();
+    await page.goto(`${home()}#/?at=now-1s`);
+    await page.getByRole('button', { name: 'Go live', disabled: false }).waitFor();
+    assert.equal(await page.getByRole('alert').count(), 0);
+    await page.close();
+  });
+
   test('returns by the slider from a moment after the loaded period', async () => {
     const { page } = await openPage(browser, home());
     await page.getByRole('button', { name: 'Previous change', disabled: false }).waitFor();

@@ -4,6 +4,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { withCanonicalTimes } from '../../src/cli/terminal/moment-flag.ts';
 import { bundleText } from '../../src/history/write-bundle.ts';
 import { runProgram } from '../e2e/overwatch-process.ts';
 import { app } from '../given.ts';
@@ -50,6 +51,22 @@ test('a moment that the recording does not have is not shown as if nothing had e
   assert.match((await runProgram('diff', '--from', begin, '--log', file)).stdout, /00:00:00\.000Z is before the first event$/m);
   const { stderr } = await runProgram('replay', file, '--to', begin);
   assert.match(stderr, /no events in this time; .* is from 1970-01-01T00:00:01\.000Z to 1970-01-01T00:00:29\.000Z/);
+});
+
+test('days and ages are counted from the end of a recording', limits, async () => {
+  for (const at of ['today 0:00:09', 'Jan  1 01:00:09 CET', 'now-20s', '20 seconds ago'])
+    assert.match((await runProgram('state', '--at', at, '--log', file)).stdout, /^1970-01-01 00:00:09\.000Z /, at);
+  const { code, stderr } = await runProgram('state', '--at', '01/02/1970', '--log', file);
+  assert.deepEqual([code, /write 1970-01-02 or 1970-02-01/.test(stderr)], [2, true], stderr);
+});
+
+test('the times of a database URL are read like other moments', () => {
+  const url = (query: string) => `postgres://reader@db/history?${query}&sslmode=require`;
+  assert.equal(
+    withCanonicalTimes(url('from=2026-12&to=2026-12-23T04:12+01:00')),
+    url('from=2026-12-01T00:00:00.000Z&to=2026-12-23T03:12:00.000Z'),
+  );
+  assert.throws(() => withCanonicalTimes(url('from=2026-02-30')), /February 2026 has no day 30/);
 });
 
 test('text in a recording cannot control the terminal', limits, async () => {

@@ -22,7 +22,7 @@ export function bundleRoutes(api: Api, context: RouteContext): void {
   const schema = { querystring: query, response: { 200: file, ...errorResponses } };
   api.get('/bundle', { config: { ...viewerAccess, takesTurns: true }, schema }, async (request, reply) => {
     const { from, to, redact } = request.query;
-    const last = readMoment(to ?? 'now', context);
+    const last = readMoment(to ?? 'now', context, 'end');
     const first = from === undefined ? undefined : inOrder(readMoment(from, context), last)[0];
     const options = { from: first, to: last, redact, version, ...(restore !== undefined && { restore }) };
     const content = await scans

@@ -71,7 +71,7 @@ export function eventRoutes(api: Api, context: RouteContext): void {
       const matches = (event: Event) =>
         (type === undefined || event.type === type) && (service === undefined || serviceOf(event) === service);
       return scans.run(identityOf(request), request.socket, async (pause) => {
-        const end = until === undefined ? undefined : readMoment(until, context);
+        const end = until === undefined ? undefined : readMoment(until, context, 'end');
         const begin = since === undefined ? undefined : readMoment(since, context);
         if (begin !== undefined && end !== undefined) inOrder(begin, end);
         const first = begin === undefined ? from : await firstPositionAt(log, begin);

@@ -69,7 +69,7 @@ export function historyRoutes(api: Api, context: RouteContext): void {
   const diffSchema = { querystring: diffQuery, response: responses(differencesSchema.extend(withTime)) };
   api.get('/diff', { config: { ...viewerAccess, takesTurns: true }, schema: diffSchema }, async (request) => {
     const { from, to = 'now', limit } = request.query;
-    const [first, last] = [readMoment(from, context), readMoment(to, context)];
+    const [first, last] = [readMoment(from, context), readMoment(to, context, 'end')];
     const differences = await history(identityOf(request), request.socket, (past) => past.differences(first, last, limit));
     return { ...differences, generated_at: generatedAt() };
   });

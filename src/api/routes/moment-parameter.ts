@@ -2,16 +2,18 @@
 import { z } from 'zod';
 import { formatTime } from '../../events/format-time.ts';
 import { timeOf } from '../../history/find-position.ts';
-import { isReversed, type Moment, parseMoment, reversedPeriod } from '../../history/moment.ts';
+import { isReversed, type Moment, reversedPeriod } from '../../history/moment.ts';
+import { type Edge, fixedMoment, parseMoment, parseTime, restorePlus } from '../../history/parse-moment.ts';
 import { ApiError } from '../http/errors.ts';
 import type { RouteContext } from './route-context.ts';
 
 export const momentText = z
   .string()
-  .refine(
-    (text) => parseMoment(text, 0) !== undefined,
-    'expected a time such as 2026-12-23T03:12Z or 03:12, a duration such as -10m, or a position',
-  );
+  .overwrite(restorePlus)
+  .superRefine((text, context) => {
+    const moment = fixedMoment(text);
+    if (moment !== undefined && 'problem' in moment) context.addIssue({ code: 'custom', message: moment.problem });
+  });
 
 export interface PeriodOptions {
   readonly from?: string | undefined;
@@ -25,7 +27,7 @@ export async function readPeriod(
   { from, to = 'now', length }: PeriodOptions,
   context: Pick<RouteContext, 'clock' | 'log'>,
 ): Promise<readonly [Moment, Moment]> {
-  const last = readMoment(to, context);
+  const last = readMoment(to, context, 'end');
   if (from !== undefined) return inOrder(readMoment(from, context), last);
   const end = await timeOf(context.log, last);
   return [{ at: Math.max(end - length, Math.min(end, context.log.oldest.at)) }, last];
@@ -38,10 +40,11 @@ export function inOrder(from: Moment, to: Moment): readonly [Moment, Moment] {
 }
 
 /** Rejects a moment after the newest one: nothing is known about it. */
-export function readMoment(text: string, { clock, log }: Pick<RouteContext, 'clock' | 'log'>): Moment {
+export function readMoment(text: string, { clock, log }: Pick<RouteContext, 'clock' | 'log'>, edge?: Edge): Moment {
   const now = clock.now();
-  const moment = parseMoment(text, now) as Moment;
   const last = log.synced.position;
+  const moment = parseMoment(text, { at: now, position: last }, edge);
+  if ('problem' in moment) throw invalidMoment(text, moment.problem);
   if ('at' in moment ? moment.at <= now : moment.position <= last) return moment;
   const newest = 'at' in moment ? `it is ${formatTime(now)}` : `the last position is ${last}`;
   throw new ApiError(
@@ -49,4 +52,15 @@ export function readMoment(text: string, { clock, log }: Pick<RouteContext, 'clo
     `${text} is in the future: ${newest}`,
     'request an earlier moment, or omit it for the current state',
   );
+}
+
+/** For routes that select by time only. It may be in the future. */
+export function readTime(text: string, { clock }: Pick<RouteContext, 'clock'>, edge?: Edge): number {
+  const time = parseTime(text, clock.now(), edge);
+  if ('problem' in time) throw invalidMoment(text, time.problem);
+  return time.at;
+}
+
+function invalidMoment(text: string, problem: string): ApiError {
+  return new ApiError('request-invalid', `cannot read the moment ${text}: ${problem}`, 'correct the moment');
 }

@@ -13,6 +13,7 @@ import { ApiError, shortened } from '../http/errors.ts';
 import type { Api } from '../http/server.ts';
 import { noQuery, operatorAccess, responses, viewerAccess } from '../http/shapes.ts';
 import { pageLimit, readEventPage } from './events.ts';
+import { momentText, readTime } from './moment-parameter.ts';
 import type { RouteContext } from './route-context.ts';
 
 const ms = z.number().nonnegative();
@@ -74,10 +75,9 @@ const testSchema = z.strictObject({
   error: z.string().nullable().describe('Why it did not.'),
 });
 
-const time = z.iso.datetime({ offset: true, error: 'expected a time such as 2026-11-21T03:00:00Z' }).transform((text) => Date.parse(text));
 const resultsQuery = z.strictObject({
-  from: time.optional().describe('Default: an hour ago.'),
-  to: time.optional().describe('Default: now.'),
+  from: momentText.optional().describe('Default: an hour ago.'),
+  to: momentText.optional().describe('Default: now.'),
   after: z
     .string()
     .regex(/^\d{1,15}$/, 'expected `next` of the previous page')
@@ -161,8 +161,9 @@ function resultRoutes(api: Api, { log, scans, clock }: RouteContext, monitorOf: 
     const { params, query, socket } = request;
     const monitor = monitorOf(params.id);
     return scans.run(identityOf(request), socket, async (pause) => {
-      const first = query.after ?? (await firstPositionSince(log, query.from ?? clock.now() - hourMs));
-      const end = query.to === undefined ? log.synced.position + 1 : await firstPositionSince(log, query.to + 1);
+      const first = query.after ?? (await firstPositionSince(log, readTime(query.from ?? '-1h', { clock })));
+      const end =
+        query.to === undefined ? log.synced.position + 1 : await firstPositionSince(log, readTime(query.to, { clock }, 'end') + 1);
       const period = { oldest: log.oldest, synced: { ...log.synced, position: end - 1 }, read: log.read };
       const page = await readEventPage(period, Math.max(first, 1), query.limit, (event) => isAbout(event, params.id), pause);
       const ofType = <T extends Event['type']>(type: T) => page.events.filter((event) => event.type === type) as unknown as EventOf<T>[];
@@ -176,8 +177,6 @@ function resultRoutes(api: Api, { log, scans, clock }: RouteContext, monitorOf: 
     });
   });
 }
-
-const hourMs = 3_600_000;
 
 function isAbout({ type, data }: Event, id: string): boolean {
   return (type === 'monitor.checked' || type === 'monitor.missed') && data.monitor === id;

@@ -10,10 +10,11 @@ import { bundleText } from '../../history/write-bundle.ts';
 import { linesByChunk } from '../../log/ndjson-source.ts';
 import { version } from '../../platform/version.ts';
 import { CommandFailure, exitCodes } from '../terminal/failure.ts';
+import { momentText, nodeMoment } from '../terminal/moment-flag.ts';
 import { withNewFile } from '../terminal/new-file.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../terminal/node-flags.ts';
 import { requestOne } from '../terminal/node-selection.ts';
-import { momentText, openRecordedLog, recordedPeriod, restoreIn } from '../terminal/past.ts';
+import { openRecordedLog, recordedPeriod, restoreIn } from '../terminal/past.ts';
 import { progress } from '../terminal/progress.ts';
 import { moment, plain, seconds } from '../terminal/table.ts';
 
@@ -65,7 +66,9 @@ async function run(flags: BundleFlags): Promise<void> {
 
 async function fromNode(flags: BundleFlags): Promise<AsyncIterable<Uint8Array>> {
   const { from, to, redact } = flags;
-  return requestOne(flags, (client) => client.download({ path: '/bundle', query: { from, to, redact } }));
+  return requestOne(flags, (client) =>
+    client.download({ path: '/bundle', query: { from: nodeMoment(from), to: nodeMoment(to, 'end'), redact } }),
+  );
 }
 
 async function* fromLog(path: string, { from, to, redact }: BundleFlags): AsyncGenerator<Uint8Array> {

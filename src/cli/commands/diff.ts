@@ -4,8 +4,9 @@ import type { ShownAnswer } from '../../projections/explain/timeline.ts';
 import { differencesOf, differencesShape, entriesMax, type ShownDifferences } from '../client/history.ts';
 import { shownAnswerText } from '../terminal/answer-text.ts';
 import { exitCodes } from '../terminal/failure.ts';
+import { momentText, nodeMoment } from '../terminal/moment-flag.ts';
 import { commandWith, printJson } from '../terminal/node-flags.ts';
-import { askPast, momentText, notRunningText, type PastFlags, withPastFlags } from '../terminal/past.ts';
+import { askPast, notRunningText, type PastFlags, withPastFlags } from '../terminal/past.ts';
 import { columns, momentOf, plain, style } from '../terminal/table.ts';
 
 interface DiffFlags extends PastFlags {
@@ -22,8 +23,8 @@ export function diffCommand(): Command {
       const { from, to } = flags;
       const { origin, found } = await askPast(
         flags,
-        (client) => differencesOf(client, { from, to }),
-        async (log) => differencesShape.parse(await log.differences(await log.moment(from), await log.moment(to), entriesMax)),
+        (client) => differencesOf(client, { from: nodeMoment(from), to: nodeMoment(to, 'end') }),
+        async (log) => differencesShape.parse(await log.differences(await log.moment(from), await log.moment(to, 'end'), entriesMax)),
       );
       const rows = rowsOf(found);
       if (rows.length > 0) process.exitCode = exitCodes.difference;

@@ -4,9 +4,10 @@ import type { ShownAnswer } from '../../projections/explain/timeline.ts';
 import { type ShownTimelineEntry, timelineOf } from '../client/history.ts';
 import { changedAnswerText } from '../terminal/answer-text.ts';
 import { serviceName } from '../terminal/change.ts';
+import { momentText, nodeMoment } from '../terminal/moment-flag.ts';
 import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../terminal/node-flags.ts';
 import { requestOne } from '../terminal/node-selection.ts';
-import { momentText, notRunningText } from '../terminal/past.ts';
+import { notRunningText } from '../terminal/past.ts';
 import { momentOf, plain, style } from '../terminal/table.ts';
 
 interface ChangesFlags extends NodeFlags {
@@ -22,7 +23,9 @@ export function changesCommand(): Command {
     .option('--service <name>', 'only changes of this service', serviceName)
     .action(async (flags: ChangesFlags) => {
       const { since: from, until: to, service } = flags;
-      const timeline = await requestOne(flags, (client) => timelineOf(client, { from, to, service }));
+      const timeline = await requestOne(flags, (client) =>
+        timelineOf(client, { from: nodeMoment(from), to: nodeMoment(to, 'end'), service }),
+      );
       if (flags.json) return printJson(timeline);
       const { entries, omitted, not_running: notRunning } = timeline;
       if (omitted > 0) warn(`${omitted} earlier changes are not shown; select a shorter period`);

@@ -10,9 +10,9 @@ import { type EventsPage, eventsOf, type ShownEvent } from '../client/node-api.t
 import { NodeError } from '../client/node-error.ts';
 import { serviceName } from '../terminal/change.ts';
 import { eventLine } from '../terminal/event-text.ts';
+import { momentText, nodeMoment } from '../terminal/moment-flag.ts';
 import { commandWith, type NodeFlags, warn, withNodeFlags } from '../terminal/node-flags.ts';
 import { requestOne } from '../terminal/node-selection.ts';
-import { momentText } from '../terminal/past.ts';
 import { progress } from '../terminal/progress.ts';
 import { changesCommand } from './events-changes.ts';
 
@@ -84,7 +84,7 @@ const getEvents = (
   { type, service, until }: TailFlags,
   from: number | undefined,
   since?: string,
-): Promise<EventsPage> => eventsOf(client, { from, since, until, type, service });
+): Promise<EventsPage> => eventsOf(client, { from, since: nodeMoment(since), until: nodeMoment(until, 'end'), type, service });
 
 /** Waits until an unreachable node is back, and reports that once. */
 async function nextPage(client: NodeClient, flags: TailFlags, from: number): Promise<EventsPage> {

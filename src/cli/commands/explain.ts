@@ -20,8 +20,9 @@ import { dnsNameLines, inactiveRegionsLines } from '../terminal/answer-text.ts';
 import { serviceName } from '../terminal/change.ts';
 import { sentenceOf } from '../terminal/event-text.ts';
 import { CommandFailure, exitCodes } from '../terminal/failure.ts';
+import { momentText, nodeMoment } from '../terminal/moment-flag.ts';
 import { commandWith, printJson } from '../terminal/node-flags.ts';
-import { askPast, momentText, notRunningText, type PastFlags, type RecordedLog, recordedEvents, withPastFlags } from '../terminal/past.ts';
+import { askPast, notRunningText, type PastFlags, type RecordedLog, recordedEvents, withPastFlags } from '../terminal/past.ts';
 import { filledColumns, moment, momentOf, plain, style } from '../terminal/table.ts';
 
 /** Limit of events shown per effective status; the newest are kept. */
@@ -47,7 +48,7 @@ export function explainCommand(): Command {
         flags,
         async (client) => {
           const { at, client: address, selection } = flags;
-          const answers = await answersOf(client, name, { at, client: address, selection });
+          const answers = await answersOf(client, name, { at: nodeMoment(at), client: address, selection });
           return { answers, events: await eventsAt(client, answers.candidates.flatMap(causePositions)) };
         },
         (log) => explainRecorded(log, name, flags),

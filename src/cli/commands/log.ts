@@ -10,8 +10,9 @@ import { withStoppedLog } from '../../log/offline-log.ts';
 import { type RepairReport, repairLog } from '../../log/repair.ts';
 import { type PublishedHead, type VerificationReport, verifyLog } from '../../log/verify.ts';
 import { CommandFailure, exitCodes } from '../terminal/failure.ts';
+import { momentText } from '../terminal/moment-flag.ts';
 import { type Write, withNewFile } from '../terminal/new-file.ts';
-import { momentText, recordedPeriod } from '../terminal/past.ts';
+import { recordedPeriod } from '../terminal/past.ts';
 import { progress } from '../terminal/progress.ts';
 import { moment, plain, style } from '../terminal/table.ts';
 

@@ -1,7 +1,6 @@
 /** `opengslb monitors`: shows the monitors of a datacenter and their results, and runs a check on request. */
-import { type Command, InvalidArgumentError } from 'commander';
+import type { Command } from 'commander';
 import { certificateRemedy } from '../../events/certificate-remedy.ts';
-import { durationMs, durationPattern } from '../../events/duration.ts';
 import {
   activeMonitors,
   idOf,
@@ -15,6 +14,7 @@ import {
   testWebhook,
 } from '../client/monitors.ts';
 import { CommandFailure, exitCodes } from '../terminal/failure.ts';
+import { canonicalTime, momentText } from '../terminal/moment-flag.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../terminal/node-flags.ts';
 import { nodesOf, requestOne } from '../terminal/node-selection.ts';
 import { columns, minuteOf, momentOf, plain, style } from '../terminal/table.ts';
@@ -70,12 +70,12 @@ function showCommand(): Command {
   const examples = ['opengslb monitors show shop', 'opengslb monitors show shop --since 24h'];
   return withNodeFlags(commandWith('show', 'Show a monitor and its results', ...examples))
     .argument('<monitor>', 'monitor id, or its name')
-    .option('--since <duration>', 'age of the oldest result, such as 1h', durationOf)
+    .option('--since <moment>', 'time or age of the oldest result, such as 1h', momentText)
     .action(async (word: string, flags: ShowFlags) => {
       const { client, shown } = await activeMonitors(await nodesOf(flags));
       const id = idOf(word, shown);
       const monitor = await monitorOf(client, id);
-      const from = flags.since && new Date(Date.now() - durationMs(flags.since)).toISOString();
+      const from = flags.since && canonicalTime(flags.since);
       const recorded = from === undefined ? undefined : await resultsOf(client, id, from);
       if (flags.json) return printJson({ ...monitor, ...recorded });
       const head = `${style.strong(plain(monitor.name))} ${statusText(monitor)} since ${minuteOf(monitor.since)}: ${plain(monitor.reason)}`;
@@ -132,9 +132,4 @@ function resultCells({ ok, error, warning, http_status: status, address, timings
   const result = !ok ? style.bad(words.join(' ')) : warning === null ? style.good(words.join(' ') || 'ok') : style.odd(words.join(' '));
   const times = phases.map((phase) => (timings[phase] === null ? '-' : `${timings[phase].toFixed(1)} ms`));
   return [result, ...times, plain(address ?? '')];
-}
-
-function durationOf(text: string): string {
-  if (durationPattern.test(text)) return text;
-  throw new InvalidArgumentError('Expected a duration such as 30m or 24h.');
 }

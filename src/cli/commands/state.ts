@@ -5,8 +5,9 @@ import { answerText } from '../client/answer-text.ts';
 import { entriesMax, type ShownState, stateOf, stateShape } from '../client/history.ts';
 import { serviceName } from '../terminal/change.ts';
 import { CommandFailure, exitCodes } from '../terminal/failure.ts';
+import { momentText, nodeMoment } from '../terminal/moment-flag.ts';
 import { commandWith, printJson } from '../terminal/node-flags.ts';
-import { askPast, momentText, notRunningText, type PastFlags, withPastFlags } from '../terminal/past.ts';
+import { askPast, notRunningText, type PastFlags, withPastFlags } from '../terminal/past.ts';
 import { columns, momentOf, plain, style } from '../terminal/table.ts';
 
 interface StateFlags extends PastFlags {
@@ -23,7 +24,7 @@ export function stateCommand(): Command {
       const { at, service } = flags;
       const { origin, found } = await askPast(
         flags,
-        (client) => stateOf(client, { at, service }),
+        (client) => stateOf(client, { at: nodeMoment(at), service }),
         async (log) => stateShape.parse(await log.overview(await log.moment(at), { service, servicesMax: entriesMax })),
       );
       if (service !== undefined && found.services.length === 0)

@@ -1,17 +1,19 @@
 /** Commands about the past ask a running node, or read a recorded log with `--log`. */
 import { dirname, join } from 'node:path';
-import { type Command, InvalidArgumentError } from 'commander';
+import type { Command } from 'commander';
 import { openSnapshotFolder } from '../../engine/snapshots.ts';
 import { formatTime } from '../../events/format-time.ts';
 import { createHistoryQueries, type HistoryQueries } from '../../history/history-queries.ts';
-import { dependsOnNow, isReversed, type Moment, newestMoment, parseMoment, reversedPeriod } from '../../history/moment.ts';
+import { isReversed, type Moment, newestMoment, reversedPeriod } from '../../history/moment.ts';
 import { nearestSnapshot } from '../../history/nearest-snapshot.ts';
+import { type Edge, fixedMoment, parseMoment } from '../../history/parse-moment.ts';
 import type { EventLog, EventSource } from '../../log/log.ts';
 import { openReplaySource, type ReplaySource } from '../../log/offline-log.ts';
 import { readPrivateFile } from '../../platform/secrets-folder.ts';
 import type { NodeClient } from '../client/client.ts';
 import type { ShownEvent } from '../client/node-api.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
+import { acceptedMoment, withCanonicalTimes } from './moment-flag.ts';
 import { type NodeFlags, withNodeFlags } from './node-flags.ts';
 import { requestOne } from './node-selection.ts';
 import { progress } from './progress.ts';
@@ -28,23 +30,17 @@ export function withPastFlags(command: Command): Command {
   );
 }
 
-/** Checks a moment and returns it unchanged: a node reads it by its own clock. */
-export function momentText(text: string): string {
-  if (parseMoment(text, 0) !== undefined) return text;
-  throw new InvalidArgumentError('Expected a time such as 2026-12-23T03:12Z or 03:12, a duration such as -10m, or a position.');
-}
-
-/** `text`: checked by `momentText`; `now` is the end of the recording. Undefined: that end. */
-export async function recordedMoment(text: string | undefined, { end }: Pick<ReplaySource, 'end'>): Promise<Moment> {
+/** "Now" is the end of the recording, which is read only if it is needed. Undefined: that end. */
+export async function recordedMoment(text: string | undefined, { end }: Pick<ReplaySource, 'end'>, edge?: Edge): Promise<Moment> {
   if (text === undefined) return newestMoment;
-  return parseMoment(text, dependsOnNow(text) ? (await end()).at : 0) ?? newestMoment;
+  return acceptedMoment<Moment>(text, fixedMoment(text) ?? parseMoment(text, await end(), edge));
 }
 
 /** Rejects a moment after the end, as a node rejects one in the future: nothing is known about it. */
-async function knownMoment(text: string | undefined, opened: ReplaySource): Promise<Moment> {
+async function knownMoment(text: string | undefined, opened: ReplaySource, edge?: Edge): Promise<Moment> {
   if (text === undefined) return newestMoment;
   const end = await opened.end();
-  const moment = parseMoment(text, end.at) ?? newestMoment;
+  const moment = acceptedMoment<Moment>(text, parseMoment(text, end, edge));
   const isKnown = 'at' in moment ? moment.at <= end.at : moment.position <= end.position;
   // Reading a file without events reports why.
   if (!isKnown && end.position > 0)
@@ -62,7 +58,7 @@ export async function recordedPeriod(
   opened: Pick<ReplaySource, 'end'>,
 ): Promise<{ readonly from: Moment | undefined; readonly to: Moment }> {
   const first = from === undefined ? undefined : await recordedMoment(from, opened);
-  const last = await recordedMoment(to, opened);
+  const last = await recordedMoment(to, opened, 'end');
   if (first !== undefined && isReversed(first, last))
     throw new CommandFailure(reversedPeriod.message(first, last), exitCodes.usage, reversedPeriod.remedy);
   return { from: first, to: last };
@@ -83,7 +79,7 @@ export function notRunningText({ since, until }: { readonly since: string; reado
 
 export interface RecordedLog extends HistoryQueries {
   readonly source: EventSource;
-  readonly moment: (text: string | undefined) => Promise<Moment>;
+  readonly moment: (text: string | undefined, edge?: Edge) => Promise<Moment>;
 }
 
 /** `origin` is the URL of the node, or the path of the log. */
@@ -100,7 +96,7 @@ export async function askPast<T>(
     const pause = () => void line.show(() => `reading ${opened.name}${shareText(opened.progress())}`);
     const restore = log && restoreIn(flags.log, log);
     const past = createHistoryQueries(source, { pause, ...(restore !== undefined && { restore }) });
-    return { origin: opened.name, found: await ofLog({ ...past, source, moment: (text) => knownMoment(text, opened) }) };
+    return { origin: opened.name, found: await ofLog({ ...past, source, moment: (text, edge) => knownMoment(text, opened, edge) }) };
   } finally {
     line.clear();
     await opened.close();
@@ -127,7 +123,7 @@ export async function recordedEvents(source: EventSource, positions: readonly nu
 export async function openRecordedLog(path: string, options: { readonly skipBad: boolean }): Promise<ReplaySource> {
   if (!/^postgres(ql)?:\/\//.test(path)) return openReplaySource(path, options);
   const { openPostgresSource } = await import('../../exporters/postgres-source.ts');
-  return openPostgresSource(path, options);
+  return openPostgresSource(withCanonicalTimes(path), options);
 }
 
 export function shareText(bytes: { readonly read: number; readonly all: number } | undefined): string {

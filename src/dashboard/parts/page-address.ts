@@ -6,6 +6,7 @@
  *     #/timeline?at=2026-12-23T03:12:07.500Z        timeline, at that moment
  *     #/services/app.example.com?client=192.0.2.7   a service, and the answer for that client
  */
+import { parseTime, restorePlus } from '../../history/parse-moment.ts';
 
 const pages = ['overview', 'timeline', 'what-if', 'monitors', 'publishers'] as const;
 export type Page = (typeof pages)[number] | 'service';
@@ -17,14 +18,20 @@ export interface PageAddress {
   /** Milliseconds since 1970. Undefined: now. */
   readonly at?: number | undefined;
   readonly client?: string | undefined;
+  /** Why the moment of the URL is not shown. */
+  readonly problem?: string | undefined;
 }
 
-/** An unknown fragment is the overview. */
-export function parseAddress(fragment: string): PageAddress {
+/** An unknown fragment is the overview. `now`: the time of the node, or the end of the recording. */
+export function parseAddress(fragment: string, now: number): PageAddress {
   const [path = '', query = ''] = fragment.replace(/^#?\/?/, '').split('?');
   const parameters = new URLSearchParams(query);
-  const at = Date.parse(parameters.get('at') ?? '');
-  const shared = { at: Number.isNaN(at) ? undefined : at, client: parameters.get('client') ?? undefined };
+  const time = parseTime(restorePlus(parameters.get('at') || 'now'), now);
+  const shared = {
+    at: 'at' in time && time.at !== now ? time.at : undefined,
+    client: parameters.get('client') ?? undefined,
+    ...('problem' in time && { problem: time.problem }),
+  };
   const [first = '', name = ''] = path.split('/');
   if (first === 'services' && name !== '') return { page: 'service', service: decoded(name), ...shared };
   return { page: pages.find((page) => page === first) ?? 'overview', ...shared };

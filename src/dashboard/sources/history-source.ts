@@ -25,6 +25,8 @@ export interface HistorySource {
   readonly node: string;
   /** Undefined: a recording, which cannot be changed and does not continue. */
   readonly live: LiveNode | undefined;
+  /** The time of the node, or the end of the recording. */
+  now(): number;
   /** The first and last moment that can be shown. */
   period(): Promise<{ readonly from: number; readonly to: number }>;
   overview(at: number | undefined): Promise<Overview>;

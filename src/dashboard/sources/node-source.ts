@@ -63,6 +63,7 @@ export async function openNode(token: string | undefined): Promise<HistorySource
       request,
       follow: (onChange, onConnection) => followChanges(token, mode, onChange, onConnection),
     },
+    now,
     async period() {
       const [oldest] = (await get<EventPage>('/events', { limit: 1 })).events;
       const to = now();

@@ -49,6 +49,7 @@ export async function openRecording(file: Blob, name: string): Promise<HistorySo
     node: last.node,
     live: undefined,
     period: async () => ({ from: bundle.header?.from ?? first.at, to: last.at }),
+    now: () => last.at,
     overview: (at) => history.overview(momentOf(at), { servicesMax }),
     async explain(service, at, client) {
       const network = client === undefined ? undefined : networkOf(client);

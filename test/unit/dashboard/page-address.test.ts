@@ -4,6 +4,7 @@ import { describe, test } from 'node:test';
 import { addressText, type PageAddress, parseAddress } from '../../../src/dashboard/parts/page-address.ts';
 
 const at = Date.UTC(2026, 11, 23, 3, 12, 7, 500);
+const now = at + 300_000;
 
 describe('the address of a page', () => {
   test('is readable, and read back', () => {
@@ -18,14 +19,24 @@ describe('the address of a page', () => {
     ];
     for (const [text, address] of addresses) {
       assert.equal(addressText(address), text);
-      assert.deepEqual(parseAddress(text), address);
+      assert.deepEqual(parseAddress(text, now), address);
     }
   });
 
+  test('has a moment in any spelling', () => {
+    for (const text of ['now-5m', '2026-12-23T04:12:07.5+01:00', '2026-12-23%2003:12:07.5', '1797995527500'])
+      assert.equal(parseAddress(`#/?at=${text}`, now).at, at, text);
+  });
+
+  test('reports a moment that it cannot read', () => {
+    assert.match(parseAddress('#/?at=2026-02-30', now).problem ?? '', /February 2026 has no day 30/);
+    assert.match(parseAddress('#/?at=12', now).problem ?? '', /not a position/);
+  });
+
   test('is the overview if it is unknown', () => {
-    for (const text of ['', '#', '#/nowhere', '#/services/', '#/?at=yesterday', '#/service']) {
-      assert.deepEqual(parseAddress(text), { page: 'overview', at: undefined, client: undefined }, text);
+    for (const text of ['', '#', '#/nowhere', '#/services/', '#/service']) {
+      assert.deepEqual(parseAddress(text, now), { page: 'overview', at: undefined, client: undefined }, text);
     }
-    assert.equal(parseAddress('#/services/%E0%A4%A').service, '%E0%A4%A');
+    assert.equal(parseAddress('#/services/%E0%A4%A', now).service, '%E0%A4%A');
   });
 });

@@ -130,11 +130,15 @@ describe('routes about the past', () => {
     assert.deepEqual(await positions('?since=03:12:01'), [[6, 7], 7]);
     assert.deepEqual(await positions('?since=-2m&until=03:13:30'), [[6], 6]);
     assert.deepEqual(await positions('?until=03:12&from=-1'), [[5], 5]);
+    assert.deepEqual(await positions('?since=2026-11-21T04:12:01+01:00'), [[6, 7], 7]);
+    assert.deepEqual(await positions('?since=now-2m/m&until=now-2m/m'), [[6], 6]);
   });
 
   it('reject moments that are none, or in the future', async () => {
     const expected = 'expected a time such as 2026-12-23T03:12Z or 03:12, a duration such as -10m, or a position';
     assertError(await running.ask('GET', '/state?at=soon'), 400, 'request-invalid', `query.at: ${expected}`, 'correct the listed fields');
+    const weekday = 'cannot read the moment Fri Nov 21 03:12: 2026-11-21 is a Saturday, not Fri: correct the date, or omit the weekday';
+    assertError(await running.ask('GET', '/state?at=Fri+Nov+21+03:12'), 400, 'request-invalid', weekday, 'correct the moment');
     const remedy = 'request an earlier moment, or omit it for the current state';
     assertError(await running.ask('GET', '/state?at=8'), 400, 'request-invalid', '8 is in the future: the last position is 7', remedy);
     const error = '2026-11-22 is in the future: it is 2026-11-21T03:15:00.000Z';

@@ -74,6 +74,7 @@ describe('the API of a monitor node', () => {
       part.results.map(({ scheduled_at: at }) => at),
       ['2026-11-21T03:13:00.000Z', '2026-11-21T03:14:00.000Z'],
     );
+    assert.deepEqual(await ask('from=3:13&to=2026-11-21T04:14:30+01:00'), part);
   });
 
   it('runs a check on request, and records nothing', async (test) => {
