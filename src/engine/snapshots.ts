@@ -105,12 +105,26 @@ export function openSnapshotFolder(folder: string, key: Uint8Array, warn: Warn):
       await writeSynced(writing, pieces, key, { snapshot: 1, node, position, at, batchHash, foldVersion });
       await rename(writing, join(folder, `${String(position).padStart(16, '0')}.snapshot`));
       await syncFolder(folder);
-      for (const name of unusable) await rm(join(folder, name), { force: true });
+      const kept: SnapshotFile[] = [];
+      for (const name of await names()) {
+        const path = join(folder, name);
+        if (!(await isOfKnownVersion(path))) continue;
+        if (unusable.has(name)) await rm(path, { force: true });
+        else kept.push({ name, bytes: await sizeOf(path) });
+      }
       unusable.clear();
-      const kept = await Promise.all((await names()).map(async (name) => ({ name, bytes: await sizeOf(join(folder, name)) })));
       for (const name of surplusOf(kept, bytesMaxOf(state))) await rm(join(folder, name), { force: true });
     },
   };
+}
+
+/** Only these are removed to make room: a newer program may be able to use the others. */
+async function isOfKnownVersion(path: string): Promise<boolean> {
+  try {
+    return headerSchema.parse(JSON.parse((await readStart(path)).toString().split('\n', 1).join())).foldVersion <= foldVersion;
+  } catch {
+    return false;
+  }
 }
 
 /** Retention may have removed it meanwhile. */

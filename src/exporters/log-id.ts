@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { replaceSynced } from '../platform/synced-files.ts';
+import { keepDamaged, replaceSynced } from '../platform/synced-files.ts';
 
 export interface LogId {
   /** The current id. Throws if it cannot be stored. */
@@ -37,8 +37,10 @@ export function openLogId(directory: string): LogId {
 function readId(path: string): string | undefined {
   try {
     const text = readFileSync(path, 'utf8').trim();
-    return form.test(text) ? text : undefined;
+    if (form.test(text)) return text;
   } catch {
-    return undefined;
+    // There is none yet, or it is kept below.
   }
+  keepDamaged(path);
+  return undefined;
 }

@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import type { Clock } from '../platform/clock.ts';
 import { readPrivateFile } from '../platform/secrets-folder.ts';
-import { replaceSynced } from '../platform/synced-files.ts';
+import { keepDamaged, replaceSynced } from '../platform/synced-files.ts';
 import type { LeaseStore, Term } from './lease-store.ts';
 
 interface Lease {
@@ -62,6 +62,7 @@ function storedNotes(file: string): Map<string, string> {
     const stored = readPrivateFile(file, notesBytesMax);
     return new Map(stored && Object.entries(z.record(z.string(), z.string()).parse(JSON.parse(stored.toString()))));
   } catch {
+    keepDamaged(file);
     return new Map();
   }
 }

@@ -20,7 +20,7 @@ import { quickCheck } from '../events/quick-check.ts';
 import { type EventVersion, earlierLayoutOf, type Layout, openCatalogue, type Versions } from '../events/versions.ts';
 import { createBatchReader, type DecodedEvents } from './batch-reader.ts';
 import { batchFormat, hashOf } from './hash-chain.ts';
-import { type Batch, broken, noHash, type StoredBatch, tooNew } from './log.ts';
+import { type Batch, broken, noHash, type StoredBatch, tooNew, unknownLayout } from './log.ts';
 
 /** Larger than any realistic configuration; a batch is completely held in memory. */
 const batchBytesMax = 64 * 1024 * 1024;
@@ -252,7 +252,7 @@ function readFields(row: readonly unknown[], version: EventVersion, position: nu
   const { type, v, fields, rows } = version;
   if (row.length !== eventHead + fields.length) {
     const found = row.length - eventHead;
-    throw broken(`position ${position}`, `${type} version ${v} has ${fields.length} fields, not ${found}`);
+    throw unknownLayout(position, `${type} version ${v} has ${fields.length} fields, not ${found}`);
   }
   const data = readLayout(row, eventHead, version, `${type} version ${v}`, position);
   for (let index = 0; index < fields.length; index++) {
@@ -264,9 +264,9 @@ function readFields(row: readonly unknown[], version: EventVersion, position: nu
 }
 
 function readRows(list: unknown, layout: Layout, name: string, position: number): unknown[] {
-  if (!Array.isArray(list)) throw broken(`position ${position}`, `a field of ${name} is not a list`);
+  if (!Array.isArray(list)) throw unknownLayout(position, `a field of ${name} is not a list`);
   return list.map((row) => {
-    if (!Array.isArray(row) || row.length > layout.fields.length) throw broken(`position ${position}`, `an element of ${name} is invalid`);
+    if (!Array.isArray(row) || row.length > layout.fields.length) throw unknownLayout(position, `an element of ${name} is invalid`);
     return readLayout(row, 0, layout, name, position);
   });
 }
@@ -285,7 +285,7 @@ function readLayout(
     const field = fields[index] as string;
     if (value === null) {
       if (nil[index] === 'absent') continue;
-      if (nil[index] === 'error') throw broken(`position ${position}`, `${name} has no ${field}`);
+      if (nil[index] === 'error') throw unknownLayout(position, `${name} has no ${field}`);
     }
     data[field] = value;
   }
@@ -293,7 +293,7 @@ function readLayout(
 }
 
 function readExtras(extras: unknown, position: number): Pick<Envelope, 'actor' | 'request' | 'cause'> {
-  const wrong = (what: string) => broken(`position ${position}`, `the ${what} is invalid`);
+  const wrong = (what: string) => unknownLayout(position, `the ${what} is invalid`);
   if (!Array.isArray(extras) || extras.length !== 3) throw wrong('envelope');
   const [by, of, cause] = extras;
   if (cause !== null && !isWhole(cause)) throw wrong('cause');

@@ -4,9 +4,21 @@
  */
 import { ClassicLevel } from 'classic-level';
 import { type ChainStart, type Link, linkOf } from './hash-chain.ts';
+import { inspectFiles } from './level-files.ts';
 import { readSyncedPosition } from './level-integrity.ts';
-import { batchesEnd, beginsKey, type Database, keyOf, nodeKey, readChainPosition, recordOf, syncedKey } from './level-records.ts';
-import { type LogEnd, noHash } from './log.ts';
+import {
+  batchesEnd,
+  beginsKey,
+  type Database,
+  directoryFormat,
+  formatKey,
+  keyOf,
+  nodeKey,
+  readChainPosition,
+  recordOf,
+  syncedKey,
+} from './level-records.ts';
+import { type LogEnd, noHash, tooNew } from './log.ts';
 import { unpack } from './packed-records.ts';
 
 /** What LevelDB can still read of a damaged log. */
@@ -26,18 +38,19 @@ export interface DamagedStore {
 
 /** Opens a copy of a damaged log directory; LevelDB changes it. */
 export async function openDamagedStore(directory: string): Promise<DamagedStore> {
-  const create = () =>
-    new ClassicLevel<Buffer, Uint8Array>(directory, { keyEncoding: 'buffer', valueEncoding: 'view', createIfMissing: false });
-  let database = create();
-  try {
-    await database.open();
-  } catch {
-    // Builds a new list of files from those that exist.
+  // Builds a new manifest from the files that exist. With an outdated one, LevelDB would open the log without its newer tables.
+  if (!(await hasAllTables(directory))) await ClassicLevel.repair(directory);
+  const database: Database = new ClassicLevel(directory, { keyEncoding: 'buffer', valueEncoding: 'view', createIfMissing: false });
+  await database.open().catch(async () => {
     await ClassicLevel.repair(directory);
-    database = create();
     await database.open();
-  }
+  });
   const read = (key: Buffer) => database.get(key).catch(() => undefined);
+  const format = Number(Buffer.from((await read(formatKey)) ?? []).toString());
+  if (format > directoryFormat) {
+    await database.close();
+    throw tooNew('its directory', `format ${format}`);
+  }
   const noteOf = (key: Buffer) =>
     readChainPosition(database, key, { position: 0, hash: noHash }).catch(() => ({ position: 0, hash: noHash }));
   const [node, begins, noted] = [await read(nodeKey), await noteOf(beginsKey), await noteOf(syncedKey)];
@@ -56,6 +69,10 @@ export async function openDamagedStore(directory: string): Promise<DamagedStore>
     read: () => readableLinks(database, keyOf(start?.position ?? 0)),
     close: () => database.close(),
   };
+}
+
+async function hasAllTables(directory: string): Promise<boolean> {
+  return (await inspectFiles(directory).catch(() => undefined))?.unlisted.length === 0;
 }
 
 /** The damage itself is reported by `verifyLog`. */

@@ -27,6 +27,21 @@ const headerBytes = 7;
 /** Zero is unused preallocated space; full, first, middle, last. A write that crosses a block has several records. */
 const [fullType, firstType, lastType] = [1, 2, 4];
 
+/** The parts of all complete writes before the first damage. `isWhole`: only zeros follow them. */
+export function intactWrites(bytes: Buffer): { readonly writes: readonly Buffer[]; readonly isWhole: boolean } {
+  const parts: Buffer[] = [];
+  let complete = { parts: 0, end: 0 };
+  for (let at = 0; at + headerBytes <= bytes.length; ) {
+    const blockEnd = at - (at % blockBytes) + blockBytes;
+    const next = endOfIntact(bytes, at, Math.min(blockEnd, bytes.length));
+    if (next === undefined) break;
+    parts.push(bytes.subarray(at + headerBytes, next));
+    if (bytes[at + 6] === fullType || bytes[at + 6] === lastType) complete = { parts: parts.length, end: next };
+    at = next + headerBytes > blockEnd ? blockEnd : next;
+  }
+  return { writes: parts.slice(0, complete.parts), isWhole: isUnwritten(bytes, complete.end, bytes.length) };
+}
+
 /**
  * Returns the position of the first record that was damaged after it was synced. `syncMark` is in every record that
  * requested a sync.

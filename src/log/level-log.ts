@@ -6,7 +6,6 @@
  */
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
 import { type Codec, codec as ownCodec } from './batch-codec.ts';
@@ -14,7 +13,8 @@ import type { BatchStore } from './batch-store.ts';
 import { type Beginning, type ChainedLogOptions, openChainedLog } from './chained-log.ts';
 import { type ChainStart, type Link, linkOf, type StoredRecord, sameHash, verifiedLinks, wholeChain } from './hash-chain.ts';
 import { anotherNodes, errorFor, noLog, tailLost } from './level-errors.ts';
-import { createSyncedPositionFile, damagedAt, readSyncedPosition } from './level-integrity.ts';
+import { inspectFiles } from './level-files.ts';
+import { createSyncedPositionFile, readSyncedPosition } from './level-integrity.ts';
 import {
   batchAt,
   batchesEnd,
@@ -54,7 +54,7 @@ export interface LevelLogOptions {
   readonly codec?: Codec;
   /** Size of LevelDB's write buffer, and of one file of its own log, before it writes a table. Default 4 MiB. */
   readonly writeBufferBytes?: number;
-  /** Whether other threads of this process may open the log too; none of them may append then. Default false. */
+  /** Whether other threads may open the log too. Only for a copy that `inspectFiles` accepted, and none may append. Default false. */
   readonly multithreading?: boolean;
 }
 
@@ -74,7 +74,7 @@ export async function openLevelStore(options: LevelLogOptions): Promise<LevelSto
     const node = await readIdentity(database, options);
     const store = levelStore(database, () => openDatabase(directory, false, writeBufferBytes), writeBufferBytes);
     const end = await findEnd(database, store, codec, node);
-    const start = await findStart(database, codec, node);
+    const start = await findStart(database, store, end, codec, node);
     return { store, node, codec, end, start };
   } catch (error) {
     await database.close();
@@ -139,30 +139,22 @@ async function openDatabase(
   writeBufferSize: number,
   multithreading = false,
 ): Promise<Database> {
-  // LevelDB would create files in a directory that is only read.
-  if (!createIfMissing && !existsSync(join(directory, 'CURRENT'))) throw noLog(directory);
-  await checkRecords(directory);
-  const database: Database = new ClassicLevel(directory, {
-    keyEncoding: 'buffer',
-    valueEncoding: 'view',
-    createIfMissing,
-    writeBufferSize,
-    multithreading,
-  });
   try {
+    // Another thread may have opened it, and LevelDB then changes its files at any time.
+    const hasLog = multithreading ? existsSync(join(directory, 'CURRENT')) : (await inspectFiles(directory)) !== undefined;
+    // LevelDB would create files in a directory that is only read.
+    if (!hasLog && !createIfMissing) throw noLog(directory);
+    const database: Database = new ClassicLevel(directory, {
+      keyEncoding: 'buffer',
+      valueEncoding: 'view',
+      createIfMissing: !hasLog,
+      writeBufferSize,
+      multithreading,
+    });
     await database.open();
     return database;
   } catch (error) {
     throw errorFor(directory, error);
-  }
-}
-
-/** Detects damage that LevelDB would silently drop. If the directory cannot be read, LevelDB reports it. */
-async function checkRecords(directory: string): Promise<void> {
-  const files = (await readdir(directory).catch(() => [])).filter((name) => /^\d+\.log$/.test(name)).sort();
-  for (const name of files) {
-    const at = damagedAt(await readFile(join(directory, name)).catch(() => Buffer.alloc(0)), syncedKey);
-    if (at !== undefined) throw broken(`byte ${at} of ${join(directory, name)}`, 'the record is damaged');
   }
 }
 
@@ -234,7 +226,7 @@ async function checkSynced(database: Database, synced: LogEnd, isOurs: (hash: Ui
 }
 
 /** Finds the beginning of the log, after checking that the recorded first batch exists and may begin a log. */
-async function findStart(database: Database, codec: Codec, node: string): Promise<Beginning> {
+async function findStart(database: Database, store: BatchStore, end: LogEnd, codec: Codec, node: string): Promise<Beginning> {
   const { position, hash: previousHash } = await readChainPosition(database, beginsKey, { position: 1, hash: noHash });
   const [entry] = await database.iterator({ gte: keyOf(position), lt: batchesEnd, limit: 1 }).all();
   if (entry === undefined && position === 1) return { position, at: 0, previousHash };
@@ -244,6 +236,8 @@ async function findStart(database: Database, codec: Codec, node: string): Promis
     const found = link === undefined ? 'there are no later batches' : `the next one begins at position ${link.first}`;
     throw broken(`position ${position}`, `the first batch of the log is missing: ${found}`);
   }
+  // A damaged batch must not be mistaken for one of a newer version.
+  for await (const links of verifiedLinks(store.read(position), position, end)) if (links.length > 0) break;
   const { at, events } = codec.decodeBatch(link.bytes, link.first, node, link.hash);
   if (position > 1 && events[0]?.type !== 'log.checkpoint') {
     throw broken(`position ${position}`, 'the log begins with neither position 1 nor a checkpoint');

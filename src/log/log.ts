@@ -121,7 +121,7 @@ export type LogErrorCode =
   | 'log-unavailable'
   /** Another process has opened the directory. */
   | 'log-in-use'
-  /** Written by a newer version: unknown format, event type or event version. */
+  /** Written by a newer version: unknown format, event type, event version or layout. */
   | 'log-too-new'
   /** Hash chain or positions are inconsistent. */
   | 'log-broken'
@@ -162,6 +162,11 @@ export function timeGoesBack({ first, at }: Pick<Batch, 'first' | 'at'>, before:
 export function tooNew(location: string, what: string): LogError {
   const remedy = 'Install the version of opengslb that wrote it, or a newer one.';
   return new LogError('log-too-new', `The log contains ${what} at ${location}, which this version does not support.`, remedy);
+}
+
+/** For an event whose batch has the right hash: it is as it was written, so a repair would only lose it. */
+export function unknownLayout(position: number, problem: string): LogError {
+  return tooNew(`position ${position}`, `an event of an unknown layout (${problem})`);
 }
 
 export function unavailable(cause: unknown): LogError {

@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { removeAtExit } from '../platform/remove-at-exit.ts';
 import type { BadLines, BundleLines } from './event-lines.ts';
+import { inspectFiles, isLogFile, isTable } from './level-files.ts';
 import { syncedPositionFileName } from './level-integrity.ts';
 import { type EventLog, type EventSource, LogError } from './log.ts';
 import { type LogEnd, lastEventIn, ndjsonSource, rejectUnsupportedPath } from './ndjson-source.ts';
@@ -31,8 +32,8 @@ interface StoppedLog {
 }
 
 /** A copy that may be changed. Its tables are links, so it needs only some megabytes. */
-export async function copyForReading(directory: string): Promise<CopiedDirectory> {
-  return copyDirectory(directory, { prefix: join(await placeForCopy(directory), 'opengslb-log-copy-') });
+export async function copyForReading(directory: string, options: Pick<CopyOptions, 'isDamaged'> = {}): Promise<CopiedDirectory> {
+  return copyDirectory(directory, { ...options, prefix: join(await placeForCopy(directory), 'opengslb-log-copy-') });
 }
 
 async function openStoppedLog(directory: string): Promise<StoppedLog> {
@@ -91,15 +92,6 @@ async function hasSpace(place: string, needed: number): Promise<boolean> {
   }
 }
 
-/** Other names are not part of the log, such as `lost+found` if the log has a volume of its own. */
-export function isLogFile(name: string): boolean {
-  return name === 'CURRENT' || name === syncedPositionFileName || /^(?:MANIFEST-\d+|\d+\.(?:log|ldb|sst))$/.test(name);
-}
-
-function isTable(name: string): boolean {
-  return /\.(?:ldb|sst)$/.test(name);
-}
-
 export interface CopiedDirectory {
   readonly path: string;
   remove(): Promise<void>;
@@ -110,16 +102,23 @@ export interface CopyOptions {
   readonly prefix: string;
   /** Copies a table file; the first path is absolute. Default: links it if the file system allows, otherwise copies it. */
   readonly copyTable?: (from: string, to: string) => Promise<void>;
+  /** Copies all files without inspecting them. The copy must be repaired before it is opened. Default false. */
+  readonly isDamaged?: boolean;
 }
 
-/** Copies a log directory. Rejects with `log-in-use` if a process has opened it. */
-export async function copyDirectory(directory: string, { prefix, copyTable = linkOrCopy }: CopyOptions): Promise<CopiedDirectory> {
+/** Copies a log directory. Rejects with `log-in-use` if a process has opened it, and with `log-broken` if its files are damaged. */
+export async function copyDirectory(
+  directory: string,
+  { prefix, copyTable = linkOrCopy, isDamaged = false }: CopyOptions,
+): Promise<CopiedDirectory> {
   await rejectOpenLog(directory);
+  // LevelDB may use the name of an unlisted table again, and would write through the link.
+  const omitted = new Set(isDamaged ? [] : (await inspectFiles(directory))?.unlisted);
   const path = mkdtempSync(prefix);
   const remove = removeAtExit(path);
   try {
     for (const name of await readdir(directory)) {
-      if (isLogFile(name)) await (isTable(name) ? copyTable : copy)(resolve(directory, name), join(path, name));
+      if (isLogFile(name) && !omitted.has(name)) await (isTable(name) ? copyTable : copy)(resolve(directory, name), join(path, name));
     }
   } catch (error) {
     await remove();
@@ -212,24 +211,13 @@ export async function openReplaySource(path: string, options: { readonly skipBad
   return { name: path, source: log, log, progress: () => undefined, bad: () => ({ count: 0, first: [] }), end, close };
 }
 
-async function logDirectory(path: string): Promise<string> {
+/** `path` is a data folder, or the log directory in it. The log may be damaged. */
+export async function logDirectory(path: string): Promise<string> {
   await rejectUnsupportedPath(path);
-  for (const directory of [path, join(path, 'log')]) {
-    if (await isLogDirectory(directory)) return directory;
-  }
-  throw new NoSourceError(`${path} contains no log`);
-}
-
-/** Like `logDirectory`, but finds a log also without the file that LevelDB opens first. */
-export async function damagedLogDirectory(path: string): Promise<string> {
-  await rejectUnsupportedPath(path);
-  for (const directory of [path, join(path, 'log')]) {
-    const names = await readdir(directory).catch(() => []);
-    if (names.some((name) => isLogFile(name) && name !== syncedPositionFileName)) return directory;
-  }
+  for (const directory of [path, join(path, 'log')]) if (await isLogDirectory(directory)) return directory;
   throw new NoSourceError(`${path} contains no log`);
 }
 
 async function isLogDirectory(path: string): Promise<boolean> {
-  return (await stat(join(path, 'CURRENT')).catch(() => undefined)) !== undefined;
+  return (await readdir(path).catch(() => [])).some((name) => isLogFile(name) && name !== syncedPositionFileName);
 }

@@ -8,16 +8,17 @@
  *     files of LevelDB, all batches readable        everything                   nothing
  *     last synced batches missing                   everything that is left      the missing batches
  *     a batch changed, damaged or missing           the batches before it        it and the later ones; those stay in the old log
+ *     an intact batch that cannot be decoded        no repair: another version can read it
  */
 import { chown, readdir, rename, rm, stat, statfs } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
-import { syncFolder } from '../platform/synced-files.ts';
+import { syncFolder, timeInName } from '../platform/synced-files.ts';
 import { codec } from './batch-codec.ts';
 import { type DamagedStore, openDamagedStore } from './damaged-store.ts';
 import { type ChainStart, type Link, type StoredRecord, sameHash, wholeChain } from './hash-chain.ts';
 import { openLevelLog, writeLevelLog } from './level-log.ts';
-import { LogError, noHash } from './log.ts';
-import { copyForReading, damagedLogDirectory } from './offline-log.ts';
+import { LogError, noHash, reasonOf, unknownLayout } from './log.ts';
+import { copyForReading, logDirectory } from './offline-log.ts';
 import { type VerificationReport, verifyLog } from './verify.ts';
 
 export interface RepairReport {
@@ -47,19 +48,24 @@ export interface RepairOptions {
 }
 
 export async function repairLog(path: string, { dryRun, acceptLoss, now }: RepairOptions): Promise<RepairReport> {
-  const directory = resolve(await damagedLogDirectory(path));
+  const directory = resolve(await logDirectory(path));
   const found = await verified(directory);
   if (found?.problem === null) {
     const { begins, position: last, events } = found;
     return { result: 'valid', node: found.node ?? '', problem: null, first: begins?.position ?? 1, last, events, lost: null, oldLog: null };
   }
-  const copied = await copyForReading(directory);
+  const copied = await copyForReading(directory, { isDamaged: true });
   try {
     const store = await openDamagedStore(copied.path);
     try {
       const plan = await validPart(store);
       const report = {
-        ...{ node: plan.node, first: plan.start.position, last: plan.last, events: plan.events, lost: plan.lost, oldLog: null },
+        node: plan.node,
+        first: plan.start.position,
+        last: plan.last,
+        events: plan.events,
+        lost: plan.lost,
+        oldLog: null,
         problem: found?.problem?.error ?? 'LevelDB cannot open the log',
       };
       if (dryRun) return { ...report, result: 'planned' };
@@ -139,7 +145,7 @@ function canBeDecoded({ bytes, first, hash }: Link, { node = '' }: DamagedStore,
     codec.decodeStored(bytes, first, node, hash);
     return true;
   } catch (error) {
-    if (isConfirmed && error instanceof LogError && error.code === 'log-too-new') throw error;
+    if (isConfirmed) throw error instanceof LogError && error.code === 'log-too-new' ? error : unknownLayout(first, reasonOf(error));
     return false;
   }
 }
@@ -154,7 +160,7 @@ function isBeginning(link: Link, { node = '', start }: DamagedStore): boolean {
 /** Writes the new log beside the old one, opens it once, and exchanges both. Returns the new path of the old log. */
 async function replaceLog(directory: string, store: DamagedStore, { node, start, last }: ValidPart, now: Date): Promise<string> {
   await checkPlace(directory);
-  const time = now.toISOString().replace(/[-:]|\.\d+/g, '');
+  const time = timeInName(now);
   const [repaired, old] = [`${directory}.repaired-${time}`, `${directory}.damaged-${time}`];
   try {
     const writer = await writeLevelLog(repaired, node, start);

@@ -7,9 +7,10 @@ import { join } from 'node:path';
 import { removeAtExit } from '../platform/remove-at-exit.ts';
 import { syncFolder } from '../platform/synced-files.ts';
 import { errorFor } from './level-errors.ts';
+import { isLogFile } from './level-files.ts';
 import { syncedPositionFileName } from './level-integrity.ts';
 import { LogError } from './log.ts';
-import { isLogFile, rejectOpenLog } from './offline-log.ts';
+import { rejectOpenLog } from './offline-log.ts';
 
 const prefix = 'opengslb-partial-import-';
 

@@ -18,7 +18,7 @@ import type { Logger } from '../platform/logger.ts';
 import { openSecretsFolder } from '../platform/secrets-folder.ts';
 import { openSupervisor, type Supervisor, type SupervisorOptions } from '../platform/supervisor.ts';
 import { type Exports, prepareExports } from './exports.ts';
-import { closeToOtherUsers, openOwnLog } from './own-log.ts';
+import { checkAfterCrash, closeToOtherUsers, openOwnLog } from './own-log.ts';
 import { type RecoveredEngine, recoverEngine } from './recovered-engine.ts';
 
 export interface NodeOptions {
@@ -65,6 +65,7 @@ export async function openNode(
   engineClosers.push(() => supervisor.close());
   await limitRetainedMemory();
   closeToOtherUsers(join(folder, 'log'), logger);
+  await checkAfterCrash(join(folder, 'log'), logger);
   const log = await openOwnLog({ directory: join(folder, 'log'), node: nodeId ?? hostname(), nodeIsExplicit: nodeId !== undefined });
   engineClosers.push(() => log.close());
   const exports = prepareExports(configuration);

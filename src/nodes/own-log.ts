@@ -10,10 +10,14 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { BatchStore } from '../log/batch-store.ts';
 import { openChainedLog } from '../log/chained-log.ts';
+import { verifiedLinks } from '../log/hash-chain.ts';
+import { errorFor, inUse } from '../log/level-errors.ts';
+import { inspectFiles, isTable } from '../log/level-files.ts';
 import { type LevelLogOptions, type LevelStore, openLevelLog, openLevelStore } from '../log/level-log.ts';
 import { type EventLog, LogError } from '../log/log.ts';
-import { type CopiedDirectory, copyDirectory } from '../log/offline-log.ts';
+import { type CopiedDirectory, copyDirectory, rejectOpenLog, withStoppedLog } from '../log/offline-log.ts';
 import type { Logger } from '../platform/logger.ts';
+import { keepDamaged } from '../platform/synced-files.ts';
 
 /** Folders for the copy, in order of preference. The folder for temporary files is often on the full disk. */
 const copyFolders = ['/dev/shm', tmpdir()];
@@ -27,6 +31,30 @@ export function closeToOtherUsers(directory: string, logger: Pick<Logger, 'warn'
   } catch (error) {
     const reason = (error as Error).message;
     logger.warn({ reason, remedy: `chmod 700 ${directory}` }, 'event log is writable by all users');
+  }
+}
+
+/**
+ * Call this before the log is opened, because LevelDB then deletes unlisted tables and incomplete writes. A crash leaves both, but so does
+ * damage: rejects, and changes nothing, unless a copy shows that the log is complete without them.
+ */
+export async function checkAfterCrash(directory: string, logger: Pick<Logger, 'warn'>): Promise<void> {
+  try {
+    const { unlisted = [], torn = [] } = (await inspectFiles(directory)) ?? {};
+    if (unlisted.length + torn.length === 0) return;
+    await withStoppedLog(directory, async (log) => {
+      // Opening has checked the end. A table may be from any part of the log.
+      if (unlisted.length === 0 || log.end.position === 0) return;
+      const { read, start, end } = log.stored();
+      for await (const _ of verifiedLinks(read(start.position), start.position, end, start));
+    });
+    for (const name of torn) logger.warn({ file: name, copy: keepDamaged(join(directory, name)) }, 'incomplete write in the log skipped');
+  } catch (error) {
+    // The first start ended before it had written anything.
+    if (error instanceof LogError && error.code === 'log-closed' && !(await readdir(directory)).some(isTable)) return;
+    // The files of a running node change at any time.
+    await rejectOpenLog(directory).catch((cause: unknown) => Promise.reject(inUse(directory, cause)));
+    throw errorFor(directory, error);
   }
 }
 

@@ -2,7 +2,19 @@
  * Writes files atomically and durably: write to a temporary file, sync, rename, sync the folder. After a crash the
  * file has either the old or the new content.
  */
-import { closeSync, fsyncSync, mkdirSync, openSync, renameSync, rmSync, writeSync } from 'node:fs';
+import {
+  closeSync,
+  constants,
+  copyFileSync,
+  fsyncSync,
+  linkSync,
+  mkdirSync,
+  openSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeSync,
+} from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 
 /** Whether a write failed because the disk is full or read-only, and not because of this user or this file. */
@@ -53,6 +65,29 @@ function writeFile(path: string, content: Uint8Array | string, mode: number): vo
   } finally {
     closeSync(descriptor);
   }
+}
+
+/**
+ * Keeps a file that cannot be read under a second name, before it is replaced or deleted. Returns that name; undefined: the disk rejects
+ * it, which must not prevent a start.
+ */
+export function keepDamaged(path: string): string | undefined {
+  try {
+    const kept = `${path}.damaged-${timeInName(statSync(path).mtime)}`;
+    try {
+      linkSync(path, kept);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EEXIST') copyFileSync(path, kept, constants.COPYFILE_EXCL);
+    }
+    return kept;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Such as `20261225T190003Z`. */
+export function timeInName(time: Date): string {
+  return time.toISOString().replace(/[-:]|\.\d+/g, '');
 }
 
 export function renameSynced(from: string, to: string): void {

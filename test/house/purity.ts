@@ -14,6 +14,7 @@ const pureFolders: Readonly<Record<string, readonly string[]>> = {
   // Its logarithms need not be the same on every machine: no fold depends on them.
   'src/gossip/swim/': ['timing'],
   'src/log/': [
+    'level-files',
     'level-log',
     'level-records',
     'log-thread',

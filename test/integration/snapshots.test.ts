@@ -185,6 +185,18 @@ describe('snapshot folder', () => {
     assert.equal((await files()).length, 1);
   });
 
+  it('keeps the snapshots of a newer version', async () => {
+    const { log, engine } = await history(30);
+    const snapshot = await readFile(await newest());
+    const newer = { '0000000000000001.snapshot': { snapshot: 2 }, '0000000000900000.snapshot': { foldVersion: 1_000_000 } };
+    for (const name of await files()) await rm(join(folder, name));
+    for (const [name, changes] of Object.entries(newer)) await writeFile(join(folder, name), signedAgain(snapshot, changes));
+    const snapshots = snapshotsIn(folder);
+    assert.equal(await snapshots.restore(log), undefined);
+    await snapshots.write(engine.state, log.node, log.end);
+    assert.equal((await files()).filter((name) => name in newer).length, 2);
+  });
+
   it('causes a warning if it is not writable', async () => {
     await writeFile(join(folder, 'file'), '');
     const blocked = openSnapshotFolder(join(folder, 'file'), key, assert.fail);

@@ -8,7 +8,7 @@ import { z } from 'zod';
 import { sha256 } from '../../events/scalars.ts';
 import { toIdentityError } from '../../identity/own-certificate.ts';
 import { parseJson } from '../../platform/parse-json.ts';
-import { isDiskUnwritable, makeSyncedFolder, replaceSynced } from '../../platform/synced-files.ts';
+import { isDiskUnwritable, keepDamaged, makeSyncedFolder, replaceSynced } from '../../platform/synced-files.ts';
 
 class StateFolderError extends Error {
   /** `state-exposed`: other users can read or write it. `state-damaged`: it exists, but its content is invalid. */
@@ -178,6 +178,7 @@ function previousBoot(path: string): number {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return 0;
     throw error;
   }
-  const boot = /^\d{1,15}\n$/.test(text) ? Number(text) : 0;
-  return Number.isSafeInteger(boot) ? boot : 0;
+  if (/^\d{1,15}\n$/.test(text)) return Number(text);
+  keepDamaged(path);
+  return 0;
 }

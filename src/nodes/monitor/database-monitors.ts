@@ -10,7 +10,7 @@ import { redactedSecret } from '../../events/configuration.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { openPostgres } from '../../platform/postgres.ts';
 import { readPrivateFile } from '../../platform/secrets-folder.ts';
-import { replaceSynced } from '../../platform/synced-files.ts';
+import { keepDamaged, replaceSynced } from '../../platform/synced-files.ts';
 import type { OpenNode } from '../open-node.ts';
 import { monitorsOfRows, type RowProblem } from './database-rows.ts';
 import { monitorChannel, readMonitorRows, UnknownDatacenterError } from './database-tables.ts';
@@ -160,7 +160,7 @@ function storedSecrets(file: string, logger: Logger): ReadonlyMap<string, string
   try {
     return new Map(Object.entries(storedShape.parse(JSON.parse(stored.toString()))));
   } catch {
-    logger.warn({ file }, 'stored secrets of monitors are damaged; they are loaded from the database again');
+    logger.warn({ file, copy: keepDamaged(file) }, 'stored secrets of monitors are damaged; they are loaded from the database again');
     return new Map();
   }
 }

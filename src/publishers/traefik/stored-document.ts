@@ -5,6 +5,7 @@
 import { mkdir, open, readFile, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Logger } from '../../platform/logger.ts';
+import { keepDamaged } from '../../platform/synced-files.ts';
 import type { TraefikDocument } from './document.ts';
 import { type PublishedDocument, publishedDocument } from './published-document.ts';
 
@@ -15,7 +16,8 @@ export async function readStoredDocument(path: string, logger: Pick<Logger, 'war
     if (typeof document !== 'object' || document === null || Array.isArray(document)) throw new Error('not a document');
     return publishedDocument(document as TraefikDocument, []);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') logger.warn({ path, err: error }, 'stored Traefik document ignored');
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT')
+      logger.warn({ path, copy: keepDamaged(path), err: error }, 'stored Traefik document ignored');
     return undefined;
   }
 }

@@ -138,7 +138,7 @@ describe('bytes of a batch', () => {
     const bytesOf = (...heartbeats: unknown[]) => encode([1, noHash, at, [45, 1, null, heartbeats]]);
     assert.equal(codec.decodeBatch(bytesOf(['web-1', 1, 2, 3]), 1, 'ow-1').events.length, 1);
     for (const wrong of [['web-1', 1, 2], ['web-1', 1, 2, 3, null, null, null], 'web-1', [null, 1, 2, 3]]) {
-      assert.throws(() => codec.decodeBatch(bytesOf(wrong), 1, 'ow-1'), { code: 'log-broken' }, JSON.stringify(wrong));
+      assert.throws(() => codec.decodeBatch(bytesOf(wrong), 1, 'ow-1'), { code: 'log-too-new' }, JSON.stringify(wrong));
     }
   });
 
@@ -226,16 +226,16 @@ describe('rejects invalid bytes with the reason', () => {
     ['version 0', [1, noHash, at, [2, 0, null, 'x']], 'log-broken', /type and version/],
     ['an unknown type', [1, noHash, at, ok, [999, 1, null]], 'log-too-new', /type number 999 at position 6/],
     ['a newer version', [1, noHash, at, [2, 2, null, 'x']], 'log-too-new', /node\.stopped at version 2 at position 5/],
-    ['a missing field', [1, noHash, at, [2, 1, null]], 'log-broken', /node\.stopped version 1 has 1 fields, not 0/],
-    ['an additional field', [1, noHash, at, [2, 1, null, 'x', 'y']], 'log-broken', /1 fields, not 2/],
-    ['nil for a required field', [1, noHash, at, [2, 1, null, null]], 'log-broken', /has no reason/],
-    ['envelope data that is a number', [1, noHash, at, [2, 1, 7, 'x']], 'log-broken', /envelope/],
-    ['incomplete envelope data', [1, noHash, at, [2, 1, [null, null], 'x']], 'log-broken', /envelope/],
-    ['an unknown kind of actor', [1, noHash, at, [2, 1, [['ghost', 'x', null], null, null], 'x']], 'log-broken', /actor/],
-    ['an incomplete actor', [1, noHash, at, [2, 1, [['human', 'x'], null, null], 'x']], 'log-broken', /actor/],
-    ['an incomplete request', [1, noHash, at, [2, 1, [null, ['k'], null], 'x']], 'log-broken', /request/],
-    ['a request with an additional value', [1, noHash, at, [2, 1, [null, ['k', 'd', 'e'], null], 'x']], 'log-broken', /request/],
-    ['a cause in text', [1, noHash, at, [2, 1, [null, null, '3'], 'x']], 'log-broken', /cause/],
+    ['a missing field', [1, noHash, at, [2, 1, null]], 'log-too-new', /node\.stopped version 1 has 1 fields, not 0/],
+    ['an additional field', [1, noHash, at, [2, 1, null, 'x', 'y']], 'log-too-new', /1 fields, not 2/],
+    ['nil for a required field', [1, noHash, at, [2, 1, null, null]], 'log-too-new', /has no reason/],
+    ['envelope data that is a number', [1, noHash, at, [2, 1, 7, 'x']], 'log-too-new', /envelope/],
+    ['incomplete envelope data', [1, noHash, at, [2, 1, [null, null], 'x']], 'log-too-new', /envelope/],
+    ['an unknown kind of actor', [1, noHash, at, [2, 1, [['ghost', 'x', null], null, null], 'x']], 'log-too-new', /actor/],
+    ['an incomplete actor', [1, noHash, at, [2, 1, [['human', 'x'], null, null], 'x']], 'log-too-new', /actor/],
+    ['an incomplete request', [1, noHash, at, [2, 1, [null, ['k'], null], 'x']], 'log-too-new', /request/],
+    ['a request with an additional value', [1, noHash, at, [2, 1, [null, ['k', 'd', 'e'], null], 'x']], 'log-too-new', /request/],
+    ['a cause in text', [1, noHash, at, [2, 1, [null, null, '3'], 'x']], 'log-too-new', /cause/],
   ];
   for (const [what, batch, code, message] of rows) {
     test(what, () => {

@@ -9,7 +9,7 @@ import { basename, join } from 'node:path';
 import type { GeneratedKey } from '../../../commands/command.ts';
 import type { KeyAlgorithm } from '../../../events/keys.ts';
 import { checkPermissions, readPrivateFile, SecretsError } from '../../../platform/secrets-folder.ts';
-import { addAllSynced, makeSyncedFolder, replaceSynced } from '../../../platform/synced-files.ts';
+import { addAllSynced, keepDamaged, makeSyncedFolder, replaceSynced } from '../../../platform/synced-files.ts';
 import type { ZoneKey } from '../../../projections/key-rotation.ts';
 import { signingKey } from '../signing-key.ts';
 import type { SigningKey } from '../zone-signing.ts';
@@ -72,6 +72,7 @@ export function openKeyFiles(secrets: string): KeyFiles {
         const stored = read(path);
         if (stored !== undefined && publicPart(stored).publicKey !== publicPart(key).publicKey)
           throw damaged(path, `contains another key than the imported key ${key.keyTag} of ${zone}`);
+        if (stored === undefined) keepDamaged(path);
         replaceSynced(path, pemOf(privateKey), mode);
       });
       tags.set(zone, (tags.get(zone) ?? new Set()).add(key.keyTag));
