@@ -3,8 +3,10 @@
  * reads the state or sends a command to the engine. Responses are validated too, and every error has the body defined
  * in `errors.ts`. Rules about services and servers are in the engine.
  */
+
 import { type FastifyReply, fastify } from 'fastify';
 import { serializerCompiler, validatorCompiler, type ZodTypeProvider } from 'fastify-type-provider-zod';
+import type { OldRelease } from '../compatibility/mode.ts';
 import type { Reload } from '../configuration/reload.ts';
 import type { KeySync } from '../dns/dnssec/key-sync/key-sync.ts';
 import type { Keys } from '../dns/dnssec/keys/zone-keys.ts';
@@ -30,6 +32,7 @@ import { compatRoutingRoutes } from './compat/routing-test.ts';
 import { compatServerRoutes } from './compat/servers.ts';
 import { settingsRoutes } from './compat/settings.ts';
 import { type AccessSettings, authenticateRequests } from './http/authentication.ts';
+import { acceptOldParameters, returnOldWords } from './http/compatibility.ts';
 import { dashboardPages } from './http/dashboard-pages.ts';
 import { connectionError, errorOf, handleErrors, rawResponse, securityHeaders, sendError } from './http/errors.ts';
 import { apiLimits } from './http/limits.ts';
@@ -108,6 +111,8 @@ export interface ApiOptions {
   readonly recentChanges?: RecentChanges;
   /** Undefined: this node counts no queries. */
   readonly recentQueries?: RouteContext['recentQueries'];
+  /** The release whose words are returned. Undefined: the current one. */
+  readonly compatibility?: OldRelease | undefined;
   /** Default: the system clock. */
   readonly clock?: Clock;
 }
@@ -210,6 +215,8 @@ export function createApi(options: ApiOptions): Api {
   limitReadTime(api);
   handleErrors(api, logger);
   limitCloseTime(api, clock);
+  acceptOldParameters(api);
+  if (options.compatibility !== undefined) returnOldWords(api);
   // Before routes are collected for the OpenAPI document, because pages are not part of the API.
   if (options.dashboard !== undefined) dashboardPages(api, options.dashboard);
   const routes = collectRoutes(api);
@@ -244,6 +251,7 @@ export function createApi(options: ApiOptions): Api {
     geography,
     version,
     readiness,
+    compatibility: options.compatibility,
     generatedAt: () => formatTime(clock.now()),
   };
   void api.register(

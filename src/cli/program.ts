@@ -3,8 +3,10 @@
  * command's file is loaded, so that `version` does not wait for the modules of `replay`. `--help`, `completion` and
  * unknown commands load all of them.
  */
+
 import { Command } from 'commander';
 import { version } from '../platform/version.ts';
+import { addCompatibility } from './terminal/compatibility.ts';
 
 const exitCodesHelp = '\nExit codes: 0 success, 1 failed or rejected, 2 wrong usage, 3 unreachable, 4 difference found.\n';
 const example = '\nExample:\n  opengslb demo\n  opengslb status --api http://127.0.0.1:8080\n';
@@ -87,6 +89,7 @@ export async function program(args: readonly string[] = []): Promise<Command> {
   for (const command of withAllBelow(root)) if (command.commands.length > 0) rejectUnknownCommands(command);
   for (const command of withAllBelow(root))
     if (command.options.some(({ flags }) => flags.endsWith('<moment>'))) command.addHelpText('after', momentsHelp);
+  addCompatibility(root, withAllBelow(root));
   for (const command of withAllBelow(root)) command.exitOverride().showHelpAfterError('(use --help for usage)');
   return root;
 }

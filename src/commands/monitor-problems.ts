@@ -3,11 +3,13 @@ import type { Configuration } from '../events/configuration.ts';
 import type { MonitorSettings } from '../events/monitor-settings.ts';
 import { getOrCreate } from '../projections/endpoint.ts';
 import { cronProblem } from '../projections/schedule.ts';
-import { type ConfigurationPath, type ConfigurationProblem, error, repeated } from './configuration-problem.ts';
+import { type ConfigurationPath, type ConfigurationProblem, error, repeated, warning } from './configuration-problem.ts';
 
 export function* monitorNodeProblems(configuration: Configuration): Iterable<ConfigurationProblem> {
   const { mode, monitor, postgres } = configuration;
   if (mode !== 'monitor') return;
+  if (configuration.compatibility !== undefined)
+    yield warning(['compatibility'], 'ignored: that release had no monitor nodes', 'remove it');
   if ((monitor?.monitors ?? []).length === 0 && monitor?.from_database !== true) {
     yield error(['monitor', 'monitors'], 'at least one monitor is required', 'add one under monitor.monitors:, or set from_database: true');
   }

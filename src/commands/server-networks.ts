@@ -109,7 +109,7 @@ export function resolvedAddressProblem(configuration: NetworkSettings, address: 
 }
 
 /** As CIDRs. */
-function serverNetworks({ overwatch, dns }: NetworkSettings): readonly string[] {
+export function serverNetworks({ overwatch, dns }: NetworkSettings): readonly string[] {
   const isLocal = [dns.listen_address].flat().every((address) => isLoopback(hostOf(address)));
   return overwatch.server_networks ?? [...privateNetworks, ...(isLocal ? loopbackNetworks : [])];
 }

@@ -4,9 +4,11 @@
  * validates what the previous ones found valid, so that independent problems appear in one round. Problems that may
  * be a consequence of earlier ones are omitted.
  */
+
 import type { ConfigurationProblem } from '../commands/configuration-problem.ts';
 import { configurationProblems, problemsOfValidPart } from '../commands/configuration-problems.ts';
 import { type Configuration, configuration as configurationSchema } from '../events/configuration.ts';
+import { withCompatibility, withCurrentNames } from './compatibility.ts';
 import type { Environment } from './environment.ts';
 import { withServiceNames } from './missing-service.ts';
 import { withoutMeaninglessSettings } from './original-settings.ts';
@@ -63,13 +65,14 @@ function readWithoutLocations({
   };
   const { tree: original, files, variables } = readSources({ path, environment, report, warn: report, withLocations: false });
   if (original === undefined || !isValid) return undefined;
-  const tree = withoutMeaninglessSettings(original, report);
+  const tree = withoutMeaninglessSettings(withCurrentNames(original, report), report);
   const written = typedValue(tree, configurationSchema);
   const parsed = parseTree(configurationSchema, tree, mode === undefined ? written : { ...written, mode });
   if ('problems' in parsed) return undefined;
   rejectDigests(tree, written, report);
-  if (!isValid || configurationProblems(parsed.value).length > 0 || hostProblems(parsed.value).length > 0) return undefined;
-  return { configuration: parsed.value, files, variables: [...variables], warnings: [] };
+  const { configuration, warnings } = withCompatibility(parsed.value, written, environment);
+  if (!isValid || configurationProblems(configuration).length > 0 || hostProblems(configuration).length > 0) return undefined;
+  return { configuration, files, variables: [...variables], warnings };
 }
 
 function readWithLocations(options: ReadConfigurationOptions): ReadConfiguration {
@@ -81,7 +84,7 @@ function readWithLocations(options: ReadConfigurationOptions): ReadConfiguration
   const { tree: original, isComplete, files, variables } = sources;
   if (original === undefined) return problems.fail();
 
-  const tree = withoutMeaninglessSettings(original, warn);
+  const tree = withoutMeaninglessSettings(withCurrentNames(original, problems.report), warn);
   const written = typedValue(tree, configurationSchema);
   const withMode = mode === undefined ? written : { ...written, mode };
   const parsed = parseTree(configurationSchema, tree, withMode);
@@ -94,13 +97,14 @@ function readWithLocations(options: ReadConfigurationOptions): ReadConfiguration
     return problems.fail();
   }
   rejectDigests(tree, written, problems.report);
-  const found = [...configurationProblems(parsed.value), ...hostProblems(parsed.value)];
+  const { configuration, warnings: aboutDefaults } = withCompatibility(parsed.value, written, environment);
+  const found = [...configurationProblems(configuration), ...hostProblems(configuration)];
   for (const one of found) {
     if (one.severity === 'error' && requireConsistency) problems.report(located(one, tree));
     else warn(located(one, tree));
   }
   problems.failIfAny();
-  return { configuration: parsed.value, files, variables: [...variables], warnings };
+  return { configuration, files, variables: [...variables], warnings: [...warnings, ...aboutDefaults] };
 }
 
 function located({ path, message, remedy, related }: ConfigurationProblem, tree: MapTree): Problem {

@@ -6,6 +6,7 @@ import type { Logger } from '../platform/logger.ts';
 export const restartRequired = {
   overwatch: [
     'mode',
+    'compatibility',
     'overwatch.data_dir',
     'overwatch.identity.node_id',
     'overwatch.validation.max_concurrent',
@@ -37,6 +38,7 @@ export const restartRequired = {
   ],
   agent: [
     'mode',
+    'compatibility',
     'agent.identity.agent_id',
     'agent.identity.cert_path',
     'agent.identity.key_path',

@@ -1032,6 +1032,8 @@ const webhook = z.strictObject({
 export const configuration = z.strictObject({
   /** `overwatch`: answers DNS. `agent`: checks applications. `monitor`: checks URLs at scheduled times. */
   mode: z.enum(['agent', 'overwatch', 'monitor']).default('overwatch'),
+  /** Release whose field names, values, metrics and defaults an overwatch or agent uses. Default: the current one. */
+  compatibility: z.literal('2026-12-17', 'expected 2026-12-17, the only release with other words').optional(),
   /** Settings of a monitor node. For monitor mode only. */
   monitor: monitor.optional(),
   /** PostgreSQL, for results of monitors, leases and the history of events. */

@@ -227,7 +227,11 @@ export function keyMetrics(exposition: Exposition, { state, clock, keys, keySync
     imported.samples,
   );
   exposition.counter(
-    { name: 'dnssec_parent_queries_total', help: 'Queries to parents for a new DS record: shown, waits, failed.', labels: ['result'] },
+    {
+      name: 'dnssec_parent_queries_total',
+      help: 'Queries to parents for a new DS record: published, waiting, failed.',
+      labels: ['result'],
+    },
     () => (keys === undefined ? [] : Object.entries(keys.parentChecks).map(([result, count]) => [count, result])),
   );
 

@@ -4,6 +4,7 @@
  */
 
 import type { Agents } from '../agent-sessions/agents.ts';
+import type { OldRelease } from '../compatibility/mode.ts';
 import type { KeySync } from '../dns/dnssec/key-sync/key-sync.ts';
 import type { Keys } from '../dns/dnssec/keys/zone-keys.ts';
 import type { DnsStatistics } from '../dns/protocol/statistics.ts';
@@ -26,6 +27,7 @@ import { createExposition } from './exposition.ts';
 import { gossipMetrics } from './gossip.ts';
 import { leaseMetrics } from './leases.ts';
 import { logOutputMetrics, nodeMetrics } from './node.ts';
+import { withOldMetrics } from './old-metrics.ts';
 import { publisherMetrics } from './publishers.ts';
 import { checkMetrics, dnsNameMetrics, overrideMetrics, serverHealthMetrics } from './servers.ts';
 import { traefikMetrics } from './traefik.ts';
@@ -39,6 +41,8 @@ export interface MetricsOptions {
   readonly dns?: DnsStatistics | undefined;
   /** The version of this program. */
   readonly version: string;
+  /** The release whose metrics are exposed too. Undefined: none. */
+  readonly compatibility?: OldRelease | undefined;
   /** The last published head of the log. */
   readonly logHead?: (() => LogEnd | undefined) | undefined;
   /** Log lines dropped since the start. Default: 0. */
@@ -74,7 +78,7 @@ export interface Metrics {
 
 export function createMetrics(options: MetricsOptions): Metrics {
   const { engine, log, clock, dns: dnsNumbers, version, agents, keys, keySync, discardedResults } = options;
-  const exposition = createExposition();
+  const exposition = options.compatibility === undefined ? createExposition() : withOldMetrics(createExposition());
   logOutputMetrics(exposition, options.lostLines);
   const node = nodeMetrics(exposition, { engine, log, version, logHead: options.logHead });
   const dns = dnsNumbers && dnsMetrics(exposition, dnsNumbers, engine.state);

@@ -4,6 +4,7 @@ import type { Import, Rule, Source } from './source.ts';
 
 /** What each folder of `src/` may import, from the bottom up. A folder that is not listed does not exist. */
 const folders: Readonly<Record<string, readonly string[]>> = {
+  compatibility: [],
   events: [],
   projections: ['events'],
   commands: ['projections', 'events'],
@@ -25,6 +26,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
   dns: ['engine', 'geography', 'identity', 'log', 'commands', 'projections', 'events', 'native', 'platform'],
   'agent-sessions': ['engine', 'gossip', 'identity', 'commands', 'projections', 'events', 'platform'],
   metrics: [
+    'compatibility',
     'agent-sessions',
     'dns',
     'engine',
@@ -39,9 +41,10 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'platform',
   ],
   history: ['dns', 'engine', 'geography', 'log', 'commands', 'projections', 'events', 'platform'],
-  dashboard: ['history', 'log', 'projections', 'events'],
-  configuration: ['dns', 'engine', 'geography', 'identity', 'commands', 'projections', 'events', 'platform'],
+  dashboard: ['compatibility', 'history', 'log', 'projections', 'events'],
+  configuration: ['compatibility', 'dns', 'engine', 'geography', 'identity', 'commands', 'projections', 'events', 'platform'],
   api: [
+    'compatibility',
     'agent-sessions',
     'configuration',
     'dns',
@@ -61,6 +64,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'platform',
   ],
   nodes: [
+    'compatibility',
     'agent-sessions',
     'api',
     'configuration',
@@ -103,6 +107,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'platform',
   ],
   cli: [
+    'compatibility',
     'simulation',
     'nodes',
     'api',

@@ -3,6 +3,7 @@
 import type { Socket } from 'node:net';
 import type { z } from 'zod';
 import type { Agents } from '../../agent-sessions/agents.ts';
+import type { OldRelease } from '../../compatibility/mode.ts';
 import type { Reload } from '../../configuration/reload.ts';
 import type { KeySync } from '../../dns/dnssec/key-sync/key-sync.ts';
 import type { Keys } from '../../dns/dnssec/keys/zone-keys.ts';
@@ -93,6 +94,8 @@ export interface RouteContext {
   readonly reload: Reload | undefined;
   /** The version of this program. */
   readonly version: string;
+  /** Undefined: the compatibility mode is off. */
+  readonly compatibility: OldRelease | undefined;
   readonly readiness: () => Readiness;
   /** The changes of the most recent events; undefined if the node does not derive them. */
   readonly recentChanges: RecentChanges | undefined;

@@ -4,11 +4,14 @@
  * tokens configured, browsers send the token as a subprotocol (`authentication.ts`). Without tokens, a page must belong
  * to this API, because browsers allow any page to open a WebSocket to any host.
  */
+
 import type { Socket } from 'node:net';
 import websocket from '@fastify/websocket';
 import type { FastifyRequest } from 'fastify';
+import { oldStreamMessage } from '../../compatibility/old-outputs.ts';
 import { truncateTextToBytes } from '../../platform/truncate-text.ts';
 import { identityOf, streamProtocol } from '../http/authentication.ts';
+import { usesOldWords } from '../http/compatibility.ts';
 import { crossSiteError } from '../http/cross-site.ts';
 import { ApiError, shortened } from '../http/errors.ts';
 import { apiLimits } from '../http/limits.ts';
@@ -32,7 +35,7 @@ export const streamPath = '/events/stream';
 /** RFC 6455 section 5.5: a control frame has at most 125 bytes, of which the code takes two. */
 const closeReasonBytesMax = 123;
 
-export function streamRoutes(api: Api, { log, scans, logger, access, clock, recentChanges }: RouteContext): void {
+export function streamRoutes(api: Api, { log, scans, logger, access, clock, recentChanges, compatibility }: RouteContext): void {
   const { slices } = scans;
   const onError = (error: unknown) => logger.error({ err: error }, 'event stream failed');
   const source: StreamSource = { log, recent: recentChanges, tail: createLogTail(log, slices), slices, clock, onError };
@@ -102,7 +105,8 @@ export function streamRoutes(api: Api, { log, scans, logger, access, clock, rece
         const query = parseStreamQuery(request.query);
         const problem = 'problem' in query ? { code: closeCodes.badFilter, reason: query.problem } : positionError(query, source);
         if (problem !== undefined) return socket.close(problem.code, truncateTextToBytes(problem.reason, closeReasonBytesMax));
-        const consumer = serveStream(source, socket, request.raw.socket, query as StreamQuery);
+        const translation = compatibility !== undefined && usesOldWords(request) ? oldStreamMessage : undefined;
+        const consumer = serveStream(source, socket, request.raw.socket, query as StreamQuery, translation);
         void consumer.caughtUp.then(admitted.get(request.raw.socket)?.endScan);
         open.add(consumer);
         const endAccessChecks = closeOnAccessChange(consumer);

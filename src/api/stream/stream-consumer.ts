@@ -6,9 +6,11 @@
  *
  * Every event is processed once, in order. The close reason contains the position at which to continue.
  */
+
 import type { Socket } from 'node:net';
 import type { WebSocket } from '@fastify/websocket';
 import { z } from 'zod';
+import { type Translation, translateText } from '../../compatibility/translation.ts';
 import { catalogue, type Event, type EventType, serviceOf } from '../../events/event.ts';
 import { eventToLine } from '../../events/ndjson.ts';
 import { serviceName } from '../../events/scalars.ts';
@@ -46,8 +48,14 @@ export interface StreamConsumer {
   close(code: number, reason: string): void;
 }
 
-/** `raw` is the connection under `socket`. */
-export function serveStream(source: StreamSource, socket: WebSocket, raw: Socket, query: StreamQuery): StreamConsumer {
+/** `raw` is the connection under `socket`. `translation` applies to every message. */
+export function serveStream(
+  source: StreamSource,
+  socket: WebSocket,
+  raw: Socket,
+  query: StreamQuery,
+  translation?: Translation,
+): StreamConsumer {
   const { log, recent, tail, slices, clock } = source;
   const turns = slices.join();
   const isFiltered = query.type !== undefined || query.service !== undefined;
@@ -87,7 +95,7 @@ export function serveStream(source: StreamSource, socket: WebSocket, raw: Socket
       });
     }
     unsentMessages += 1;
-    socket.send(text, { binary: false }, messageSent);
+    socket.send(translation === undefined ? text : translateText(String(text), translation), { binary: false }, messageSent);
   }
 
   function messageSent(): void {

@@ -2,10 +2,12 @@
  * HTTP client for the REST API of one node. Responses are limited in time and size and validated against a schema;
  * every failure is a `NodeError`. The token is sent only to the named node and never follows a redirect.
  */
+
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { setTimeout } from 'node:timers/promises';
 import { z } from 'zod';
+import { compatibilityHeader, noCompatibility } from '../../compatibility/mode.ts';
 import { printable, printableLines } from '../../configuration/problem.ts';
 import { durationText } from '../../events/duration.ts';
 import { readLimited } from '../../platform/read-limited.ts';
@@ -48,7 +50,9 @@ export function createClient({ endpoint, token, timeoutMs }: ClientOptions): Nod
   async function send(options: Omit<ApiRequest<z.ZodType>, 'shape'>, limits: { signal?: AbortSignal; timeout?: number }) {
     const { method = 'GET', path, query = {}, body, key } = options;
     const headers = {
-      ...{ accept: 'application/json', ...authorization },
+      accept: 'application/json',
+      [compatibilityHeader]: noCompatibility,
+      ...authorization,
       ...(body !== undefined && { 'content-type': 'application/json' }),
       ...(key !== undefined && { 'idempotency-key': key }),
     };

@@ -44,7 +44,7 @@ function commandContexts(command: Command, above = ''): readonly CommandContext[
   const path = above === '' ? command.name() : `${above} ${command.name()}`;
   const commands = command.commands.map((inner) => ({ word: inner.name(), description: inner.description() }));
   // Commander does not list its own --help.
-  const options = [...command.options, command.createOption('-h, --help', 'display help for command')];
+  const options = [...command.options.filter(({ hidden }) => !hidden), command.createOption('-h, --help', 'display help for command')];
   const flags = options.map((option) => ({ word: option.long ?? option.short ?? '', description: option.description }));
   const choices = command.registeredArguments.flatMap((argument) => argument.argChoices ?? []);
   const values = options

@@ -3,12 +3,14 @@
  * crashes; another is drained by its agent before it stops. A client with a DNS cache measures the failed requests of
  * both.
  */
+
 import { Command } from 'commander';
 import { runAgentDemo } from '../../nodes/demo/agents/demo.ts';
 import { chooseAgentPorts } from '../../nodes/demo/agents/environment.ts';
 import { loopbackMachines } from '../../nodes/demo/agents/machines.ts';
 import { service } from '../../nodes/demo/servers.ts';
 import { systemClock } from '../../platform/clock.ts';
+import { jsonOutput } from '../terminal/compatibility.ts';
 import { exitCodes } from '../terminal/failure.ts';
 import { agentSummaryText } from './demo-agents-summary.ts';
 import { chooseScreen, interruption, noScreen, thisProgram } from './demo-run.ts';
@@ -36,7 +38,7 @@ async function run({ json }: { readonly json?: true }): Promise<void> {
     const summary = await runAgentDemo({ program: thisProgram, clock, signal, report: screen.show, machines: loopbackMachines, ports });
     screen.close();
     process.exitCode = summary.ok ? exitCodes.done : exitCodes.failed;
-    process.stdout.write(json ? `${JSON.stringify(summary)}\n` : `\n${agentSummaryText(summary)}`);
+    process.stdout.write(json ? `${JSON.stringify(jsonOutput(summary))}\n` : `\n${agentSummaryText(summary)}`);
   } finally {
     screen.close();
     interrupted.release();

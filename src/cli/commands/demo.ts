@@ -2,12 +2,14 @@
  * `opengslb demo`: shows the product in half a minute, without configuration. Real web servers are killed, restarted
  * and overridden, and a client with a DNS cache measures the effect.
  */
+
 import { Command } from 'commander';
 import { type DemoOptions, keepDemo, runDemo } from '../../nodes/demo/demo.ts';
 import { DemoError } from '../../nodes/demo/demo-error.ts';
 import type { DemoEnvironment } from '../../nodes/demo/environment.ts';
 import { overwatchAddress, servers, service, web2, web3 } from '../../nodes/demo/servers.ts';
 import { systemClock } from '../../platform/clock.ts';
+import { jsonOutput } from '../terminal/compatibility.ts';
 import { exitCodes } from '../terminal/failure.ts';
 import { style } from '../terminal/table.ts';
 import { demoAgentsCommand } from './demo-agents.ts';
@@ -70,7 +72,7 @@ async function run(flags: DemoFlags, command: Command): Promise<void> {
     const summary = await runDemo(options);
     screen.close();
     process.exitCode = summary.ok ? exitCodes.done : exitCodes.failed;
-    if (flags.json) process.stdout.write(`${JSON.stringify(summary)}\n`);
+    if (flags.json) process.stdout.write(`${JSON.stringify(jsonOutput(summary))}\n`);
     else
       process.stdout.write(
         `\n${replayOutput === '' ? '' : `${style.strong('replay of the event log')}\n${replayOutput}\n`}${summaryText(summary)}`,

@@ -1,4 +1,5 @@
 /** `opengslb events`: follows the events of a node, or exports all of them as NDJSON for replay. */
+
 import { once } from 'node:events';
 import { setTimeout } from 'node:timers/promises';
 import { type Command, Help, InvalidArgumentError, Option } from 'commander';
@@ -9,6 +10,7 @@ import { eventPages, isDropped } from '../client/events.ts';
 import { type EventsPage, eventsOf, type ShownEvent } from '../client/node-api.ts';
 import { NodeError } from '../client/node-error.ts';
 import { serviceName } from '../terminal/change.ts';
+import { jsonOutput } from '../terminal/compatibility.ts';
 import { eventLine } from '../terminal/event-text.ts';
 import { momentText, nodeMoment } from '../terminal/moment-flag.ts';
 import { commandWith, type NodeFlags, warn, withNodeFlags } from '../terminal/node-flags.ts';
@@ -107,7 +109,7 @@ async function nextPage(client: NodeClient, flags: TailFlags, from: number): Pro
 }
 
 async function show({ events }: Pick<EventsPage, 'events'>, { json }: TailFlags): Promise<void> {
-  for (const event of events) await print(json ? eventToLine(event) : eventLine(event));
+  for (const event of events) await print(json ? eventToLine(jsonOutput(event)) : eventLine(event));
 }
 
 /** Respects backpressure of the output. */

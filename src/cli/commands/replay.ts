@@ -2,6 +2,7 @@
  * `opengslb replay FILE|DIR|URL`: replays events and shows how answers changed, why, and for how long clients were
  * affected.
  */
+
 import { Command } from 'commander';
 import { type ReplayReport, replay } from '../../engine/replay.ts';
 import { formatTime } from '../../events/format-time.ts';
@@ -12,6 +13,7 @@ import { whatIf } from '../../history/what-if.ts';
 import type { ReplaySource } from '../../log/offline-log.ts';
 import type { ServiceSummary } from '../../projections/explain/timeline.ts';
 import { initialState } from '../../projections/state.ts';
+import { findingExitCode, jsonOutput } from '../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../terminal/failure.ts';
 import { momentText } from '../terminal/moment-flag.ts';
 import { warn } from '../terminal/node-flags.ts';
@@ -95,7 +97,7 @@ async function run(path: string, options: ReplayOptions): Promise<void> {
     const bad = opened.bad();
     const atEnd = options.to !== undefined && 'at' in to ? await notRunningAt(source, { ...state, at: to.at }) : undefined;
     if (atEnd !== undefined) warn(notRunningText(atEnd));
-    if (options.json) process.stdout.write(`${JSON.stringify({ source: name, ...shown, badLines: bad })}\n`);
+    if (options.json) process.stdout.write(`${JSON.stringify(jsonOutput({ source: name, ...shown, badLines: bad }))}\n`);
     else process.stdout.write(reportText(name, shown, performance.now() - began));
     if (bad.count > 0 && !options.json) process.stdout.write(invalidLinesText(bad));
     if (options.service !== undefined && shown.services.length === 0)
@@ -111,7 +113,8 @@ async function run(path: string, options: ReplayOptions): Promise<void> {
     const bundle = opened.bundle?.();
     const isSame = bundle?.end === undefined || bundle.end.position !== report.position || bundle.end.digest === report.digest;
     if (!isSame) warn(`the state differs from that in the bundle, which version ${bundle.header.version} wrote`);
-    if (!isSame || report.recordedDigests.firstDifference !== null) process.exitCode = exitCodes.difference;
+    if (!isSame) process.exitCode = exitCodes.difference;
+    else if (report.recordedDigests.firstDifference !== null) process.exitCode = findingExitCode(exitCodes.difference);
   } finally {
     line.clear();
     await opened.close();

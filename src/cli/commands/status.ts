@@ -1,6 +1,7 @@
 /**
  * `opengslb status`: shows what is wrong on all nodes of a context, then their services; with `--all`, the differences between them.
  */
+
 import type { Command } from 'commander';
 import { unavailableText } from '../client/answer-text.ts';
 import type { NodeClient } from '../client/client.ts';
@@ -18,6 +19,7 @@ import {
   type SeenProblem,
   serviceOverviewOf,
 } from '../client/problems.ts';
+import { findingExitCode } from '../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../terminal/failure.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../terminal/node-flags.ts';
 import { nodesOf } from '../terminal/node-selection.ts';
@@ -62,10 +64,14 @@ async function statusOfNodes(clients: readonly NodeClient[], { json }: StatusFla
     const shown = nodes.map(({ status: { endpoint, node, ready, version, position } }) => ({ endpoint, node, ready, version, position }));
     printJson({ ...first.status, unavailable, problems, problem_counts: countProblems(problems, nodes), nodes: shown });
   } else process.stdout.write(statusText(nodes, problems, clients.length - unavailable.length, clients.length));
-  failIfUnavailable(unavailable.length, clients.length);
+  failIfUnavailable(unavailable.length, clients.length, findingExitCode(exitCodes.unreachable));
   const { critical } = countProblems(problems, nodes);
   if (critical === 0) return;
-  throw new CommandFailure(counted(critical, 'critical problem'), exitCodes.failed, 'run the command that is shown with each problem');
+  throw new CommandFailure(
+    counted(critical, 'critical problem'),
+    findingExitCode(exitCodes.failed),
+    'run the command that is shown with each problem',
+  );
 }
 
 async function statusOfMonitors(nodes: readonly NodeClient[], { json }: StatusFlags): Promise<void> {
@@ -76,7 +82,7 @@ async function statusOfMonitors(nodes: readonly NodeClient[], { json }: StatusFl
     const lines = problems.map(({ endpoint, problem }) => style.bad(`${endpoint}: ${plain(problem)}`));
     process.stdout.write(`${[`monitor node at ${client.endpoint}`, ...lines, '', monitorRows(shown)].join('\n')}\n`);
   }
-  failIfUnavailable(problems.length, nodes.length);
+  failIfUnavailable(problems.length, nodes.length, exitCodes.unreachable);
 }
 
 interface NodeProblem {
@@ -93,11 +99,11 @@ function nodeProblem(outcome: NodeOutcome<Pick<NodeStatus, 'ready'> & { readonly
 }
 
 /** A node that serves nothing is a failure of the command, so that scripts can rely on its exit code. */
-function failIfUnavailable(unavailable: number, all: number): void {
+function failIfUnavailable(unavailable: number, all: number, exitCode: number): void {
   if (unavailable === 0) return;
   throw new CommandFailure(
     all === 1 ? 'the node is not ready' : `${unavailable} of ${all} nodes are unreachable or not ready`,
-    exitCodes.unreachable,
+    exitCode,
     'start them, wait until they are ready, or remove them from the context',
   );
 }
@@ -250,7 +256,8 @@ async function statusOfAll(flags: StatusFlags): Promise<void> {
   }
   if (differences.length > 0) throw new CommandFailure('the nodes differ', exitCodes.difference, remedyOf(differences));
   if (failed.length === outcomes.length) throw noneReachable(failed);
-  failIfUnavailable(failed.length + answered.filter(({ status }) => !status.ready).length, outcomes.length);
+  const exitCode = failed.length > 0 ? exitCodes.unreachable : findingExitCode(exitCodes.unreachable);
+  failIfUnavailable(failed.length + answered.filter(({ status }) => !status.ready).length, outcomes.length, exitCode);
 }
 
 /** Most likely causes first: a difference of one kind often explains those of the kinds below it. */

@@ -1,4 +1,5 @@
 /** Sends commands to the agent of this host over its control socket, and prints its status. */
+
 import { existsSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
 import type { Command } from 'commander';
@@ -19,6 +20,7 @@ import {
 } from '../../nodes/agent/control-socket.ts';
 import { hostPath } from '../../platform/host-path.ts';
 import { endpointText } from '../../projections/endpoint.ts';
+import { findingExitCode } from './compatibility.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 import { printStep } from './follow-drain.ts';
 import { printJson } from './node-flags.ts';
@@ -60,9 +62,10 @@ export async function sendAndShow(
   if (json && wait) printStep(true, 'accepted', status, '');
   else if (json) printJson(status);
   else process.stdout.write(`${done === undefined ? '' : `${style.good(done)}\n\n`}${agentStatusText(status)}\n`);
-  if (!isAccepted(status)) throw new CommandFailure(notAccepted, exitCodes.unreachable, 'see above what to do for each overwatch');
-  if (isPending())
-    throw new CommandFailure('an overwatch has not stored the change yet', exitCodes.unreachable, 'check "opengslb agent status" again');
+  // With --wait, 0 means that the server is safe to stop.
+  const exitCode = wait ? exitCodes.unreachable : findingExitCode(exitCodes.unreachable);
+  if (!isAccepted(status)) throw new CommandFailure(notAccepted, exitCode, 'see above what to do for each overwatch');
+  if (isPending()) throw new CommandFailure('an overwatch has not stored the change yet', exitCode, 'check "opengslb agent status" again');
   return status;
 }
 

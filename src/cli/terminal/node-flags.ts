@@ -1,6 +1,8 @@
 /** Shared parts of command definitions: examples, and the flags of all commands that connect to nodes. */
+
 import { Command, Option } from 'commander';
 import type { ClientFlags } from '../client/settings.ts';
+import { jsonOutput } from './compatibility.ts';
 import { plain, stderrStyle } from './table.ts';
 
 export interface NodeFlags extends ClientFlags {
@@ -33,5 +35,5 @@ export function warn(text: string): void {
 }
 
 export function printJson(value: unknown): void {
-  process.stdout.write(`${JSON.stringify(value, null, 2)}\n`);
+  process.stdout.write(`${JSON.stringify(jsonOutput(value), null, 2)}\n`);
 }

@@ -1,4 +1,5 @@
 /** A running node as a source: its public API and its event stream, with the token of the user. */
+import { compatibilityHeader, noCompatibility } from '../../compatibility/mode.ts';
 import type { Event } from '../../events/event.ts';
 import type { PastTimeline } from '../../history/past-timeline.ts';
 import { checksOf } from './checks.ts';
@@ -29,7 +30,7 @@ interface EventPage {
 
 /** Rejects with a `RequestError`: `token-missing` if the node requires a token, `token-unknown` if it is a wrong one. */
 export async function openNode(token: string | undefined): Promise<HistorySource> {
-  const headers: Record<string, string> = token === undefined ? {} : { authorization: `Bearer ${token}` };
+  const headers = { [compatibilityHeader]: noCompatibility, ...(token !== undefined && { authorization: `Bearer ${token}` }) };
   let clockOffsetMs = 0;
   const now = () => Date.now() + clockOffsetMs;
 

@@ -2,7 +2,9 @@
  * Opens the files and sockets of an agent, and starts it. `agent-core.ts` connects its other parts. The agent also runs while no overwatch
  * is reachable. It never serves DNS.
  */
+
 import { join } from 'node:path';
+import { oldAgentReply } from '../../compatibility/old-outputs.ts';
 import type { Environment } from '../../configuration/environment.ts';
 import { ConfigurationError } from '../../configuration/problem.ts';
 import { readConfiguration } from '../../configuration/read.ts';
@@ -22,7 +24,7 @@ import { startAgentGossip } from './agent-gossip.ts';
 import type { AgentSettings } from './agent-settings.ts';
 import { executeControl, executeKeyRequest, isKeyRequest } from './control-commands.ts';
 import type { AgentStatus } from './control-messages.ts';
-import { controlPath, openControlSocket } from './control-socket.ts';
+import { type ControlHandler, controlPath, openControlSocket } from './control-socket.ts';
 import { type Drains, drainBeforeStop, stopDrainMs, watchDrainFile } from './drains.ts';
 import { type OverwatchAddresses, openOverwatchAddresses } from './overwatch-addresses.ts';
 import { countBoot, openStateFolder } from './state-folder.ts';
@@ -105,7 +107,7 @@ async function openListeners(options: ListenerOptions): Promise<Agent> {
   const { name, boot, drains, links, containers, metrics, report, status } = core;
 
   let keys: GossipKeys | undefined;
-  const socket = await openControlSocket(controlPath(settings), (request) => {
+  const execute: ControlHandler = (request) => {
     if (isKeyRequest(request)) return executeKeyRequest(request, keys, status);
     const services = new Set(
       report()
@@ -113,7 +115,8 @@ async function openListeners(options: ListenerOptions): Promise<Agent> {
         .map(({ service }) => service),
     );
     return executeControl(request, { drains, services, status });
-  });
+  };
+  const socket = await openControlSocket(controlPath(settings), execute, configuration.compatibility && oldAgentReply);
   closers.push(() => socket.close());
   const metricsListener = configuration.metrics.enabled ? await listenMetrics(metrics, configuration.metrics.address) : undefined;
   closers.push(() => metricsListener?.close());

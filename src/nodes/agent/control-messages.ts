@@ -137,14 +137,13 @@ export const notAccepted = 'no overwatch accepts this agent and all of its backe
 
 const gossipKey = z.object({ fingerprint: z.string(), primary: z.boolean() });
 
-const rejectionCodes = [
-  'malformed-request',
-  'gossip-key-rejected',
-  'unknown-service',
-  'not-draining',
-  'drained-as-a-whole',
-  'state-unavailable',
-] as const;
+type RejectionCode =
+  | 'malformed-request'
+  | 'gossip-key-rejected'
+  | 'unknown-service'
+  | 'not-draining'
+  | 'drained-as-a-whole'
+  | 'state-unavailable';
 
 export const controlReply = z.discriminatedUnion('ok', [
   /** The request was executed; the status is the one after it. */
@@ -153,11 +152,11 @@ export const controlReply = z.discriminatedUnion('ok', [
     /** Only for requests about keys. The primary key encrypts. */
     keys: z.array(gossipKey).optional(),
   }),
-  z.object({ ok: z.literal(false), code: z.enum(rejectionCodes), error: z.string(), remedy: z.string() }),
+  z.object({ ok: z.literal(false), code: z.string(), error: z.string(), remedy: z.string() }),
 ]);
 export type ControlReply = z.output<typeof controlReply>;
 export type ControlRejection = Extract<ControlReply, { ok: false }>;
 
-export function rejectControl(code: ControlRejection['code'], error: string, remedy: string): ControlRejection {
+export function rejectControl(code: RejectionCode, error: string, remedy: string): ControlRejection {
   return { ok: false, code, error, remedy };
 }

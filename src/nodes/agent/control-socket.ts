@@ -3,9 +3,11 @@
  * Only the agent's user and root can open it; there is no other authentication. A socket left by a killed agent is replaced; a
  * socket in use stops the second start. On Windows it is a named pipe with the same path.
  */
+
 import { lstatSync, rmSync } from 'node:fs';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { join, resolve } from 'node:path';
+import { type Translation, translate } from '../../compatibility/translation.ts';
 import type { Environment } from '../../configuration/environment.ts';
 import { ConfigurationError, type Problem } from '../../configuration/problem.ts';
 import { readSources } from '../../configuration/read-sources.ts';
@@ -83,8 +85,8 @@ export function checkControlPath(path: string): void {
   if (Buffer.byteLength(absolute) > controlLimits.pathBytesMax) throw unusable(absolute, 'the path is too long for a socket');
 }
 
-/** Throws `ControlSocketError`. */
-export async function openControlSocket(path: string, handler: ControlHandler): Promise<ControlSocket> {
+/** `translation` applies to every reply. Throws `ControlSocketError`. */
+export async function openControlSocket(path: string, handler: ControlHandler, translation: Translation = {}): Promise<ControlSocket> {
   const absolute = resolve(path);
   checkControlPath(absolute);
   const open = new Set<Socket>();
@@ -93,7 +95,7 @@ export async function openControlSocket(path: string, handler: ControlHandler): 
     socket.once('close', () => open.delete(socket));
     // A client that disconnects early needs no reply.
     socket.on('error', () => socket.destroy());
-    void serve(socket, handler);
+    void serve(socket, handler, translation);
   });
   server.maxConnections = controlLimits.connectionsMax;
   await listen(server, absolute);
@@ -108,13 +110,13 @@ export async function openControlSocket(path: string, handler: ControlHandler): 
   };
 }
 
-async function serve(socket: Socket, handler: ControlHandler): Promise<void> {
+async function serve(socket: Socket, handler: ControlHandler, translation: Translation): Promise<void> {
   // The timeout includes the reply: clients that do not read it are disconnected.
   const timeout = setTimeout(() => socket.destroy(), controlLimits.requestMs);
   socket.once('close', () => clearTimeout(timeout));
   const line = await readLine(socket, controlLimits.requestBytesMax);
   if (line === undefined) socket.destroy();
-  else socket.end(`${JSON.stringify(await replyTo(line, handler))}\n`, () => socket.destroySoon());
+  else socket.end(`${JSON.stringify(translate(await replyTo(line, handler), translation))}\n`, () => socket.destroySoon());
 }
 
 async function replyTo(line: string, handler: ControlHandler): Promise<ControlReply> {

@@ -4,6 +4,8 @@ import { type ApiOptions, createApi } from '../../api/api.ts';
 import { builtDashboard } from '../../api/http/dashboard-pages.ts';
 import { listenApi } from '../../api/http/server.ts';
 import { createRecentChanges } from '../../api/stream/changes.ts';
+import { oldQueryLine } from '../../compatibility/old-outputs.ts';
+import { translate } from '../../compatibility/translation.ts';
 import type { TableReaders } from '../../dns/server/table-readers.ts';
 import { startTableServer } from '../../dns/server/table-server.ts';
 import type { Configuration } from '../../events/configuration.ts';
@@ -42,15 +44,22 @@ export async function serveDns(
   >,
 ): Promise<DnsAndMetrics> {
   const { listen_address: listenAddress, query_log: queryLog, dnstap } = configuration.dns;
+  const { compatibility } = configuration;
+  const formatters = { log: (fields: object) => translate(fields, oldQueryLine) as object };
   const dns = await startTableServer({
-    ...{ listenAddress, readers, onAddresses, logger, clock: world.clock, random: world.random },
+    listenAddress,
+    readers,
+    onAddresses,
+    clock: world.clock,
+    random: world.random,
+    logger: compatibility === undefined ? logger : logger.child({}, { formatters }),
     sample: queryLog.enabled ? queryLog.sample : 0,
     dnstap: dnstap && { ...dnstap, identity: world.log.node, version: `opengslb ${version}` },
   });
   listenerClosers.push(() => dns.close());
   listenerClosers.push(recentQueries.follow(dns.numbers));
   const metrics = configuration.metrics.enabled
-    ? createMetrics({ engine, ...world, dns: dns.numbers, version, lostLines, ...sources })
+    ? createMetrics({ engine, ...world, dns: dns.numbers, version, lostLines, compatibility, ...sources })
     : undefined;
   if (metrics !== undefined) listeners.push(metrics.listener);
   const metricsListener = metrics && (await listenMetrics(metrics, configuration.metrics.address));
@@ -90,6 +99,7 @@ export async function serveApi(
     logger,
     tls,
     version,
+    compatibility: configuration.compatibility,
     recentChanges,
     dashboard: builtDashboard,
     snapshots,

@@ -51,7 +51,8 @@ test('completes every command and option', () => {
     const script = completionScript(shell, tree);
     for (const command of withAllBelow(tree)) {
       assert(script.includes(command.name()), `${shell}: ${command.name()}`);
-      for (const { long } of command.options) assert(script.includes((long ?? '').slice(2)), `${shell}: ${command.name()} ${long}`);
+      for (const { long } of command.options.filter(({ hidden }) => !hidden))
+        assert(script.includes((long ?? '').slice(2)), `${shell}: ${command.name()} ${long}`);
     }
   }
 });

@@ -1,0 +1,48 @@
+/** Applies the tables of `compatibility/` to the command line: old flags always, old output and exit codes in the compatibility mode. */
+import { type Command, Option } from 'commander';
+import { compatibilityVariable, oldRelease } from '../../compatibility/mode.ts';
+import { oldFlags } from '../../compatibility/old-inputs.ts';
+import { oldJson } from '../../compatibility/old-outputs.ts';
+import { type Translation, translate } from '../../compatibility/translation.ts';
+
+/** Of the running command; a process runs only one. Undefined: the mode is off, or the command has no old output. */
+let translation: Translation | undefined;
+
+/** `commands`: the root and all its descendants. */
+export function addCompatibility(root: Command, commands: readonly Command[]): void {
+  for (const command of commands) for (const [flag, old] of Object.entries(oldFlags[pathOf(command)] ?? {})) addOldFlag(command, flag, old);
+  root.hook('preAction', (_root, command) => {
+    const release = process.env[compatibilityVariable] || undefined;
+    if (release !== undefined && release !== oldRelease)
+      root.error(`error: ${compatibilityVariable} has the unknown value ${JSON.stringify(release)}. Set it to ${oldRelease}, or unset it.`);
+    translation = release === undefined ? undefined : oldJson[pathOf(command)];
+  });
+}
+
+/** Such as `servers list`. */
+export function pathOf(command: Command): string {
+  return command.parent === null ? '' : `${pathOf(command.parent)} ${command.name()}`.trim();
+}
+
+function addOldFlag(command: Command, flag: string, oldFlag: string): void {
+  const option = command.options.find(({ long }) => long === flag) as Option;
+  const old = new Option(option.flags.replace(flag, oldFlag)).hideHelp();
+  if (option.parseArg !== undefined) old.argParser(option.parseArg);
+  command.addOption(old).hook('preAction', () => {
+    const value: unknown = command.getOptionValue(old.attributeName());
+    if (value === undefined) return;
+    if ((command.getOptionValue(option.attributeName()) ?? value) !== value)
+      command.error(`error: ${oldFlag} is the old name of ${flag}, and has another value. Use only ${flag}.`);
+    command.setOptionValue(option.attributeName(), value);
+  });
+}
+
+/** The output of `--json` as it is printed. */
+export function jsonOutput<T>(value: T): T {
+  return translation === undefined ? value : (translate(value, translation) as T);
+}
+
+/** The exit code of a command that did its work and found a problem. For the old release, that was a success. */
+export function findingExitCode(exitCode: number): number {
+  return translation === undefined ? exitCode : 0;
+}
