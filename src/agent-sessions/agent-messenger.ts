@@ -1,12 +1,14 @@
 /**
  * Sends messages to agents. Answers go to the source of the message, because any holder of the gossip key can claim the name of
  * an agent in the gossip. Only the challenge of an enrollment can go to the claimed address, which proves that the agent has it.
+ *
+ * Agents of release 5d6005b read no answers on their own TCP connections. They get them on a new connection to the same host.
  */
 import type { Gossip, MemberUpdate, UserMessage } from '../gossip/host/gossip.ts';
 import type { Address } from '../gossip/swim/address.ts';
 import type { Member } from '../gossip/swim/swim-interface.ts';
 import { encodePlain, type MessageOf } from '../identity/agent-messages.ts';
-import { memberNameOf } from '../identity/member-metadata.ts';
+import { isOfFirstRelease, memberNameOf } from '../identity/member-metadata.ts';
 import { hostOf, isReachable } from '../projections/agent-terms.ts';
 
 /** The source of a message. */
@@ -14,9 +16,9 @@ export type Sender = UserMessage['from'];
 
 export interface AgentMessenger {
   /** Answers a message on its stream, or over UDP. */
-  answer(from: Sender, kind: 'accept' | 'ack' | 'latency-ack', bytes: Uint8Array): void;
+  answer(agent: string, from: Sender, kind: 'accept' | 'ack' | 'latency-ack', bytes: Uint8Array): void;
   /** The same, without authentication. */
-  answerPlain(from: Sender, message: MessageOf<'challenge'> | MessageOf<'reject'>): void;
+  answerPlain(agent: string, from: Sender, message: MessageOf<'challenge'> | MessageOf<'reject'>): void;
   /** Sends the challenge to the gossip member with the agent's name, over TCP. */
   challengeMember(agent: string, message: MessageOf<'challenge'>): void;
   /** The gossip address of the member with this name; undefined: none is alive. Not authenticated. */
@@ -54,7 +56,7 @@ export function createAgentMessenger(gossip: () => Pick<Gossip, 'send' | 'answer
   const byName = new Map<string, Member>();
   const namesAt = new Map<string, Set<string>>();
   const counts = new Map<SentKind, number>();
-  /** The last reported address of each agent. */
+  /** The last reported address of each member. */
   const reported = new Map<string, string>();
   const isAlive = ({ state }: Member) => state === 'alive' || state === 'suspect';
 
@@ -68,20 +70,27 @@ export function createAgentMessenger(gossip: () => Pick<Gossip, 'send' | 'answer
     if (names?.size === 0) namesAt.delete(address);
   }
 
-  const aliveMember = (agent: string) => {
-    const member = byName.get(memberNameOf(agent));
+  const alive = (name: string) => {
+    const member = byName.get(name);
     return member !== undefined && isAlive(member) ? member : undefined;
   };
+  const firstReleaseMember = (agent: string) => {
+    const member = alive(agent);
+    return member !== undefined && isOfFirstRelease(member.meta) ? member : undefined;
+  };
+  const aliveMember = (agent: string) => alive(memberNameOf(agent)) ?? firstReleaseMember(agent);
   const count = (kind: SentKind) => counts.set(kind, (counts.get(kind) ?? 0) + 1);
-  const answer = (from: Sender, kind: SentKind, bytes: Uint8Array) => {
+  const answer = (agent: string, from: Sender, kind: SentKind, bytes: Uint8Array) => {
     count(kind);
     gossip()?.answer(from, bytes);
+    const needsConnection = from.stream !== undefined && aliveMember(agent)?.name === agent;
+    if (needsConnection && byName.get(agent)?.address === from.address) gossip()?.send(agent, bytes, { reliable: true });
   };
   const membersAt = (address: string) => [...(namesAt.get(address) ?? [])].map((name) => byName.get(name) as Member);
 
   return {
     answer,
-    answerPlain: (from, message) => answer(from, message.type, encodePlain(message)),
+    answerPlain: (agent, from, message) => answer(agent, from, message.type, encodePlain(message)),
     challengeMember(agent, message) {
       count('challenge');
       gossip()?.send(memberNameOf(agent), encodePlain(message), { reliable: true });
@@ -97,9 +106,10 @@ export function createAgentMessenger(gossip: () => Pick<Gossip, 'send' | 'answer
       if (!isAuthentic && from.stream !== undefined) return;
       const address = isAuthentic ? member : from;
       const text = addressText(address);
-      if (reported.get(agent) === text) return;
-      reported.set(agent, text);
-      gossip()?.authenticated(memberNameOf(agent), { address: address.address, port: address.port });
+      const name = isAuthentic ? member.name : memberNameOf(agent);
+      if (reported.get(name) === text) return;
+      reported.set(name, text);
+      gossip()?.authenticated(name, { address: address.address, port: address.port });
     },
     isConnected(agent, address) {
       const member = aliveMember(agent);

@@ -90,7 +90,7 @@ export function createEnrollmentHandler(options: EnrollmentOptions): EnrollmentH
   function reject({ agent, agentNonce }: MessageOf<'enroll'>, from: Sender, reason: AgentRejectionReason): void {
     counts.rejected.set(reason, (counts.rejected.get(reason) ?? 0) + 1);
     rejections.record(agent, reason, sourceText(from));
-    messenger.answerPlain(from, { type: 'reject', overwatch: self().overwatch, agentNonce, reason });
+    messenger.answerPlain(agent, from, { type: 'reject', overwatch: self().overwatch, agentNonce, reason });
   }
 
   /** Executes the commands in sequence, then sends `accept`. */
@@ -111,7 +111,7 @@ export function createEnrollmentHandler(options: EnrollmentOptions): EnrollmentH
     if (session === undefined) return;
     recordEnrollment(session, mark);
     counts.accepted += 1;
-    messenger.answer(from, 'accept', bytes);
+    messenger.answer(agent, from, 'accept', bytes);
   }
 
   return {
@@ -120,7 +120,7 @@ export function createEnrollmentHandler(options: EnrollmentOptions): EnrollmentH
       if (!takeHello()) return void (counts.skipped += 1);
       const member = from.stream === undefined ? messenger.addressOf(message.agent) : undefined;
       const challenge = createChallenge(identityAt(member ?? from.address), message, clock.systemNow());
-      if (member === undefined) messenger.answerPlain(from, challenge);
+      if (member === undefined) messenger.answerPlain(message.agent, from, challenge);
       else messenger.challengeMember(message.agent, challenge);
     },
     receiveEnroll(decoded, from) {

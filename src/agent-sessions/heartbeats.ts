@@ -80,9 +80,9 @@ export function createHeartbeatReceiver(options: HeartbeatOptions): HeartbeatRec
   const reject = (agent: string, from: Sender, reason: AgentRejectionReason) => rejections.record(agent, reason, sourceText(from));
   const takeHint = createTokenBucket(clock, agentLimits.hintBurst, agentLimits.hintsPerSecond);
   /** Sends an unauthenticated hint: agents do not trust it, but they enroll again. */
-  const hint = (from: Sender, reason: AgentRejectionReason): boolean => {
+  const hint = (agent: string, from: Sender, reason: AgentRejectionReason): boolean => {
     if (!takeHint()) return false;
-    messenger.answerPlain(from, { type: 'reject', overwatch, agentNonce: noNonce, reason });
+    messenger.answerPlain(agent, from, { type: 'reject', overwatch, agentNonce: noNonce, reason });
     return true;
   };
   /** A reload may have added the token that the agent could not prove at enrollment. */
@@ -92,7 +92,7 @@ export function createHeartbeatReceiver(options: HeartbeatOptions): HeartbeatRec
     const claimed = [...(state.claims.get(agent)?.backends.values() ?? [])];
     const pin = state.trust.get(agent) ?? { services: [] };
     const isMissing = claimed.some(({ service }) => !hasProven(configuration, pin, service) && hasToken(state, service));
-    if (!isMissing || hint(from, 'agent-unknown')) session.tokensCheckedFor = configuration;
+    if (!isMissing || hint(agent, from, 'agent-unknown')) session.tokensCheckedFor = configuration;
   }
 
   /** Returns the session of the agent if the message is new, authentic and within the budget. */
@@ -103,20 +103,20 @@ export function createHeartbeatReceiver(options: HeartbeatOptions): HeartbeatRec
     if (session === undefined) {
       const reason = state.trust.get(agent)?.revokedAt == null ? 'agent-unknown' : 'revoked';
       reject(agent, from, reason);
-      hint(from, reason);
+      hint(agent, from, reason);
       return undefined;
     }
     const order = checkReplay(session.mark, message);
     if (order !== 'newer') {
       reject(agent, from, order);
       // An agent whose files were copied to another host learns it from its next enrollment.
-      if (order === 'too-old-boot') hint(from, order);
+      if (order === 'too-old-boot') hint(agent, from, order);
       return undefined;
     }
     if (!isAuthentic(decoded, session.key)) {
       reject(agent, from, 'wrong-mac');
       // The agent may have pinned an earlier certificate of this node.
-      hint(from, 'agent-unknown');
+      hint(agent, from, 'agent-unknown');
       return undefined;
     }
     recordMessage(session, message);
@@ -142,12 +142,12 @@ export function createHeartbeatReceiver(options: HeartbeatOptions): HeartbeatRec
       counts.acknowledged += 1;
       const rejected = rejectedBackend(state, agent, outcome.events);
       const ack = { type: 'ack', overwatch, boot, sequence, ttlSeconds: longestTtl(state, agent), rejected } as const;
-      messenger.answer(from, 'ack', encodeAuthenticated(ack, key));
+      messenger.answer(agent, from, 'ack', encodeAuthenticated(ack, key));
     });
   }
 
   function receiveLatencies({ agent, boot, sequence, networks: reported }: MessageOf<'latency'>, from: Sender, { key }: Session): void {
-    messenger.answer(from, 'latency-ack', encodeAuthenticated({ type: 'latency-ack', overwatch, boot, sequence }, key));
+    messenger.answer(agent, from, 'latency-ack', encodeAuthenticated({ type: 'latency-ack', overwatch, boot, sequence }, key));
     const networks = reported.filter(({ network }) => clientNetwork.test(network));
     if (networks.length === 0) return;
     budget.spend(agent, 1, latencyBytes * networks.length);
@@ -178,7 +178,7 @@ export function createHeartbeatReceiver(options: HeartbeatOptions): HeartbeatRec
       received(agent, from);
       budget.spend(agent, 1, heartbeatBytes);
       batcher.add(heartbeat, { atOnce: staleSinceOf(state.liveness, agent) !== null });
-      if (!state.claims.has(agent)) hint(from, 'agent-unknown');
+      if (!state.claims.has(agent)) hint(agent, from, 'agent-unknown');
     },
   };
 }

@@ -18,6 +18,12 @@ export function memberNameOf(agent: string): string {
   return `agent:${agent}`;
 }
 
+/** For a member whose name is that of an agent, without the prefix: whether it is an agent of release 5d6005b. */
+export function isOfFirstRelease(metadata: Uint8Array): boolean {
+  const read = readMetadata(metadata);
+  return read?.role === 'agent' && read.version === '0.1.0';
+}
+
 /** `at`: milliseconds since 1970. The region is omitted if the metadata would be too long. */
 export function writeMetadata({ role, region, version }: MemberMetadata, at: number): Uint8Array {
   const timestamp = new Date(at).toISOString();

@@ -166,7 +166,7 @@ function claimsText({ reached, current }: AgentStatus['overwatches'][number]): s
   return reached ? style.good('up to date') : style.odd('up to date when last connected');
 }
 
-/** A reachable node without a response is not an overwatch, or does not accept agents. */
+/** Agents before 0.2.0 report no problem for a node that is reachable and does not respond. */
 function problemLines({ address, reached, failures, problem }: AgentStatus['overwatches'][number]): string[] {
   const noResponse = reached || failures === 0 ? null : `${address} does not respond to enrollment: check that it is an overwatch`;
   const sentence = problem ?? noResponse;

@@ -14,7 +14,7 @@ import type { AgentRejectionReason } from '../../events/agents.ts';
 import { type Decoded, encodePlain, type MessageOf } from '../../identity/agent-messages.ts';
 import { createEnrollment, createHello, verifyAcceptance } from '../../identity/handshake.ts';
 import { isEqual } from '../../identity/proofs.ts';
-import type { Link, LinkOptions } from './link.ts';
+import { isEnrolled, type Link, type LinkOptions } from './link.ts';
 import { unknownDiscovered } from './service-tokens.ts';
 
 export interface Enroller {
@@ -24,10 +24,10 @@ export interface Enroller {
   sendHello(link: Link): void;
   /** The same, at most every five seconds, because unauthenticated messages can cause it. */
   enrollAgain(link: Link): void;
-  /** Repeats unanswered `hello` messages. */
-  repeatHellos(): void;
-  /** Time of the next repetition; undefined: none. */
-  repeatAt(): number | undefined;
+  /** Repeats unanswered `hello` messages, and reports enrollments without an answer. */
+  runDue(): void;
+  /** When `runDue` has work; undefined: never. */
+  nextDeadline(): number | undefined;
   /** `isConnectedBack`: the overwatch opened a connection to this agent. */
   receiveChallenge(message: MessageOf<'challenge'>, isConnectedBack: boolean): void;
   receiveAccept(decoded: Decoded, message: MessageOf<'accept'>): void;
@@ -35,6 +35,8 @@ export interface Enroller {
 }
 
 const enrollAgainMs = 5_000;
+/** Time from the join until a missing answer is reported. The attempt continues. */
+const answerMs = 5_000;
 /** Delay of the first repetition, which doubles each time, and the time after which the repetitions end. */
 const repeatFirstMs = 250;
 const repeatForMs = 15_000;
@@ -45,6 +47,7 @@ export function createEnroller(links: readonly Link[], options: LinkOptions, res
 
   const failed = (link: Link) => {
     link.attempt = undefined;
+    link.answerBy = undefined;
     reconnect.failed(link.node, clock.now(), random());
     rescheduled();
   };
@@ -75,16 +78,20 @@ export function createEnroller(links: readonly Link[], options: LinkOptions, res
   return {
     sendHello,
     enrollAgain,
-    repeatHellos() {
+    runDue() {
       const now = clock.now();
+      for (const link of links.filter(({ answerBy = Infinity }) => answerBy <= now)) {
+        link.answerBy = undefined;
+        report({ kind: 'unanswered', node: link.node });
+      }
       for (const { address, attempt } of unanswered().filter(({ attempt: { repeatAt } }) => repeatAt <= now)) {
         attempt.repeatMs *= 2;
         attempt.repeatAt = now + attempt.repeatMs;
         transport.send(address, encodePlain(createHello(identity().agent, attempt.nonce)), 'tcp-with-answer');
       }
     },
-    repeatAt() {
-      const times = unanswered().map(({ attempt: { repeatAt } }) => repeatAt);
+    nextDeadline() {
+      const times = [...unanswered().map(({ attempt: { repeatAt } }) => repeatAt), ...links.flatMap(({ answerBy }) => answerBy ?? [])];
       return times.length === 0 ? undefined : Math.min(...times);
     },
     async connect(link) {
@@ -97,6 +104,7 @@ export function createEnroller(links: readonly Link[], options: LinkOptions, res
       }
       // The node was removed meanwhile.
       if (!links.includes(link)) return;
+      if (!isEnrolled(link, reconnect)) link.answerBy = clock.now() + answerMs;
       sendHello(link);
       rescheduled();
     },
@@ -125,6 +133,7 @@ export function createEnroller(links: readonly Link[], options: LinkOptions, res
       const declined = accepted.declined.filter(({ service }) => isConfigured(service));
       const ofContainers = accepted.declined.filter(({ service }) => !isConfigured(service));
       if (pins.pin(message.overwatch, certificate.fingerprint, pinned) === 'refused') return reject(link, 'agent', 'fingerprint-mismatch');
+      link.answerBy = undefined;
       Object.assign(link, { attempt: undefined, unacknowledgedSince: undefined, session: { overwatch: message.overwatch, key } });
       // The overwatch may advertise an address that this host cannot reach. One with several links keeps its first address.
       const isFirst = links.find(({ session }) => session?.overwatch === message.overwatch) === link;

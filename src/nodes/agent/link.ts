@@ -83,6 +83,8 @@ export interface Link {
   attempt?: EnrollmentAttempt | undefined;
   session?: Session | undefined;
   helloAt?: number;
+  /** When a node that was joined counts as not answering the enrollment; undefined: no answer is awaited. */
+  answerBy?: number | undefined;
   /** Start of the wait for an acknowledgement; undefined: none is missing. Each `hello` message restarts it. */
   unacknowledgedSince?: number | undefined;
   /** When the oldest unacknowledged claims were sent; undefined: all claims are acknowledged. */
@@ -126,6 +128,8 @@ export type LinkEvent =
       readonly unknownDiscovered?: readonly string[];
     }
   | { readonly kind: 'unreachable'; readonly node: string; readonly error: string }
+  /** The node is a member of the gossip, but neither accepts nor rejects the agent. */
+  | { readonly kind: 'unanswered'; readonly node: string }
   /** `by`: which side rejected the other. */
   | { readonly kind: 'rejected'; readonly node: string; readonly by: 'agent' | 'overwatch'; readonly reason: AgentRejectionReason }
   | { readonly kind: 'lost'; readonly node: string; readonly error: string }
@@ -139,7 +143,7 @@ export type LinkEvent =
  * Returns the problem of a link after an event, as a sentence for the status.
  *
  *     event                                           problem
- *     unreachable, rejected, lost                     the reason
+ *     unreachable, unanswered, rejected, lost         the reason
  *     enrolled, with declined services                the services and reasons
  *     enrolled                                        none
  *     any other                                       as before
@@ -149,6 +153,8 @@ export function problemAfter(event: LinkEvent, before: string | undefined, agent
   switch (event.kind) {
     case 'unreachable':
       return `${node} cannot be reached: ${event.error}`;
+    case 'unanswered':
+      return `${node} does not answer the enrollment: ${unansweredRemedy}`;
     case 'rejected': {
       const text = event.by === 'agent' ? `${node} failed authentication` : `${node} rejected this agent`;
       return `${text} (${event.reason}): ${remedyOf(event, agent)}`;
@@ -169,6 +175,9 @@ export function problemAfter(event: LinkEvent, before: string | undefined, agent
   }
 }
 
+const unansweredRemedy =
+  'An overwatch of 2026-12-17 (5d6005b) cannot answer newer agents: upgrade all overwatches first, then the agents. Otherwise check that the node is an overwatch, and read its log.';
+
 function remedyOf({ by, reason }: LinkEvent & { readonly kind: 'rejected' }, agent: string): string {
   return by === 'agent' && reason === 'fingerprint-mismatch' ? overwatchMismatch : rejectionText(reason, agent);
 }
@@ -183,6 +192,7 @@ function remedyOf({ by, reason }: LinkEvent & { readonly kind: 'rejected' }, age
  *     udp-blocked               warn     always
  *     udp-open                  info     always
  *     unreachable, rejected     warn     once, until the problem changes
+ *     unanswered                warn     once, until the problem changes
  *     sent, acknowledged        debug    always
  */
 export function createLinkLog(logger: Pick<Logger, 'info' | 'warn' | 'debug'>, agent: string): (event: LinkEvent) => void {
@@ -203,6 +213,8 @@ export function createLinkLog(logger: Pick<Logger, 'info' | 'warn' | 'debug'>, a
         return;
       case 'unreachable':
         return warnOnce(node, { error: event.error }, 'overwatch unreachable');
+      case 'unanswered':
+        return warnOnce(node, { remedy: unansweredRemedy }, 'enrollment not answered');
       case 'rejected': {
         const fields = { reason: event.reason, remedy: remedyOf(event, agent) };
         return warnOnce(node, fields, event.by === 'agent' ? 'overwatch failed authentication' : 'enrollment rejected by overwatch');

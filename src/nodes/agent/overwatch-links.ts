@@ -78,9 +78,9 @@ export function createOverwatchLinks(linkOptions: LinkOptions): OverwatchLinks {
     for (const heartbeat of outbox.take(now)) sendHeartbeat(links, heartbeat, options, enroller, udpChecks.check);
     const due = reconnect.take(now, random);
     for (const link of links) if (due.includes(link.node)) void enroller.connect(link);
-    enroller.repeatHellos();
+    enroller.runDue();
     cancel();
-    const deadlines = [outbox.nextDeadline(), reconnect.nextDeadline(), enroller.repeatAt()].filter((at) => at !== undefined);
+    const deadlines = [outbox.nextDeadline(), reconnect.nextDeadline(), enroller.nextDeadline()].filter((at) => at !== undefined);
     cancel = deadlines.length === 0 ? () => {} : clock.schedule(Math.min(...deadlines), sendDue);
   };
   const enroller = createEnroller(links, options, sendDue);

@@ -150,6 +150,24 @@ describe('links', () => {
     });
   });
 
+  test('reports an overwatch that does not answer, with the order of upgrading, until it accepts the agent', async () => {
+    links.start();
+    await settle();
+    await clock.moveTo(start + 4_999);
+    assert.equal(links.status()[0]?.problem, null);
+    await clock.moveTo(start + 5_000);
+    assert.deepEqual(kinds(), ['unanswered']);
+    assert.match(links.status()[0]?.problem ?? '', /^192\.0\.2\.53:7946 does not answer the enrollment: .*upgrade all overwatches first/);
+    enroll();
+    assert.equal(links.status()[0]?.problem, null);
+  });
+
+  test('reports no missing answer after an acceptance', async () => {
+    await startEnrolled();
+    await clock.moveTo(start + 6_000);
+    assert(!kinds().includes('unanswered'));
+  });
+
   test('knows when no overwatch uses its reports, so that a stop does not wait', async () => {
     assert.equal(links.longestTtlSeconds(), 0, 'not enrolled');
     await startEnrolled();
