@@ -160,7 +160,7 @@ export function createHealthChecker({ clock, random, checks, maxConcurrent, reco
       check.discarded += 1;
       discarded?.('stalled');
       for (const key of check.backends) moveCallers(key, callersOfRunning, callers);
-      queue(check);
+      slots.wait(check, check.lane, true);
     } else {
       if (result.ok || !isStalled) check.discarded = 0;
       const isDiscarded = isWithoutResources(result.error);

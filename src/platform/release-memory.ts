@@ -5,6 +5,7 @@
  */
 import { Session } from 'node:inspector';
 import { setImmediate as turn } from 'node:timers/promises';
+import { getHeapStatistics } from 'node:v8';
 import { trimFreeMemory } from '../native/free-memory.ts';
 
 /** One collection compacts the heap only partly; another one follows if the last was worthwhile. */
@@ -16,7 +17,8 @@ export async function releaseUnusedMemory(): Promise<void> {
   const session = new Session();
   session.connect();
   try {
-    let [before, after] = [Number.POSITIVE_INFINITY, process.memoryUsage().heapTotal];
+    // Not `process.memoryUsage`: it opens a file, and throws if no descriptor is left.
+    let [before, after] = [Number.POSITIVE_INFINITY, getHeapStatistics().total_heap_size];
     for (let round = 0; round < roundsMax && isWorthIt(before, after); round += 1) {
       await new Promise<void>((resolve) => {
         // If the inspector is not available, memory is released by normal garbage collection.
@@ -24,7 +26,7 @@ export async function releaseUnusedMemory(): Promise<void> {
       });
       await turn();
       before = after;
-      after = process.memoryUsage().heapTotal;
+      after = getHeapStatistics().total_heap_size;
     }
   } finally {
     session.disconnect();

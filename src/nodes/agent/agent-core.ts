@@ -13,6 +13,7 @@ import type { Claims } from '../../identity/agent-messages.ts';
 import type { RenewingIdentity } from '../../identity/node-identity.ts';
 import type { Clock, RandomSource } from '../../platform/clock.ts';
 import type { Closer } from '../../platform/close-all.ts';
+import { concurrentChecksWithinFileLimit } from '../../platform/file-limit.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Supervisor } from '../../platform/supervisor.ts';
 import { type AgentContainers, openAgentContainers } from './agent-containers.ts';
@@ -109,6 +110,7 @@ export function createAgentCore(options: AgentCoreOptions): AgentCore {
   const reportFor = (active: Configuration) =>
     createAgentReport({
       ...{ configuration: active, clock, random, checks, drains, containers },
+      maxConcurrent: concurrentChecksWithinFileLimit(active.overwatch.validation.max_concurrent, logger),
       ...{ changed: publish, checked: metrics.checked, discarded: discarded.add, hostAddress: overwatches.hostAddress },
     });
   let report = reportFor(configuration);

@@ -47,6 +47,7 @@ export interface AgentReportOptions {
   readonly clock: Clock;
   readonly random: RandomSource;
   readonly checks: Checks;
+  readonly maxConcurrent: number;
   readonly drains: Pick<Drains, 'reasonOf'>;
   readonly containers: Pick<AgentContainers, 'backends' | 'isEngineReachable' | 'restarts'>;
   /** The Tailscale address of this host; undefined: none, or not known yet. */
@@ -77,6 +78,7 @@ export function createAgentReport(options: AgentReportOptions): AgentReport {
   };
   const backends = watchBackends({
     ...{ configuration, clock, random, checks, checked, discarded },
+    maxConcurrent: options.maxConcurrent,
     failed: (at) => failures.failed(at),
     changed() {
       checkCompleteness();

@@ -49,6 +49,8 @@ export interface WatchedBackendsOptions {
   readonly clock: Clock;
   readonly random: RandomSource;
   readonly checks: Checks;
+  /** Default: that of the configuration. */
+  readonly maxConcurrent?: number;
   /** Called after a check that changed whether a backend is healthy. */
   readonly changed: () => void;
   /** Called when a backend changes from healthy to unhealthy; not for further failed checks. */
@@ -82,7 +84,7 @@ export function watchBackends(options: WatchedBackendsOptions): WatchedBackends 
     changed();
   };
 
-  const { max_concurrent: maxConcurrent } = configuration.overwatch.validation;
+  const { maxConcurrent = configuration.overwatch.validation.max_concurrent } = options;
   const checker = createHealthChecker({
     ...{ clock, random, checks, maxConcurrent, discarded },
     record: (results) => results.forEach(record),

@@ -13,6 +13,7 @@ import { listenMetrics } from '../../metrics/listen.ts';
 import { createMonitorMetrics } from '../../metrics/monitors.ts';
 import type { Notifier } from '../../notifications/notifier.ts';
 import { type Closer, closeAll } from '../../platform/close-all.ts';
+import { concurrentChecksWithinFileLimit } from '../../platform/file-limit.ts';
 import { accessOf } from '../api-access.ts';
 import { configureNode, type NodeOptions, type OpenNode, openNode } from '../open-node.ts';
 import { type DatabaseMonitors, followDatabaseMonitors } from './database-monitors.ts';
@@ -90,7 +91,7 @@ async function run(node: OpenNode, parts: Parts): Promise<MonitorNode> {
 
   let database: DatabaseMonitors | undefined;
   const secrets: Secrets = { get: (digest) => node.secrets.current.get(digest) ?? database?.secrets().get(digest) };
-  const { max_concurrent: maxConcurrent } = settings;
+  const maxConcurrent = concurrentChecksWithinFileLimit(settings.max_concurrent, logger);
   const monitoring = prepareMonitoring(recovered, { maxConcurrent, secrets, checkStarted: metrics.checkStarted });
   database = await openDatabaseMonitors(node, parts, monitoring.assign);
   monitoring.assign();

@@ -22,6 +22,7 @@ import type { Configuration } from '../../events/configuration.ts';
 import { createGeography, type Geography } from '../../geography/geography.ts';
 import { systemClock } from '../../platform/clock.ts';
 import { type Closer, closeAll } from '../../platform/close-all.ts';
+import { concurrentChecksWithinFileLimit } from '../../platform/file-limit.ts';
 import { reachableListenAddresses } from '../../platform/listen.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { openKeyFile } from '../../platform/secrets-folder.ts';
@@ -135,7 +136,7 @@ async function serve(node: OpenNode, parts: Parts & { readonly dnsNames: DnsName
   const { configuration, logger, dnsNames, listenerClosers, engineClosers } = parts;
   const { log, recovered, supervisor, secrets } = node;
   const { engine, world, listeners } = recovered;
-  const { max_concurrent: maxConcurrent } = configuration.overwatch.validation;
+  const maxConcurrent = concurrentChecksWithinFileLimit(configuration.overwatch.validation.max_concurrent, logger);
   const checking = prepareChecks(recovered, { maxConcurrent, secrets, logger });
   const attester = createAttester(world.clock);
   const securityEvents = createSecurityEvents({ folder: join(parts.folder, 'security'), warn: (sentence) => logger.warn(sentence) });

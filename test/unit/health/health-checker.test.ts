@@ -333,6 +333,14 @@ test('discards a failure during a stall and repeats the check immediately', asyn
   assert.ok(!('isStalled' in (recorded[0] as ServerCheckResult)));
 });
 
+test('repeats a discarded check before those that wait for a slot', async () => {
+  const behaviour = (port: number, at: number) => (port !== 1 ? dead : at === 0 ? { ...dead, isStalled: true } : live);
+  const { clock, validator, startsOf } = world(2, behaviour);
+  validator.setChecks([1, 2, 3, 4].map((port) => target(port)));
+  await clock.moveTo(1_500);
+  assert.deepEqual(startsOf(1), [0, 1_000]);
+});
+
 test('records a success during a stall', async () => {
   const { clock, validator, recorded, discarded } = world(4, () => ({ ...live, isStalled: true }));
   validator.setChecks([target(1)]);

@@ -1,0 +1,88 @@
+/** The built program with `ulimit -n 200`: its modules are more than that, and so are the servers that hang. */
+import assert from 'node:assert/strict';
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFile } from 'node:fs/promises';
+import { createServer, type Socket } from 'node:net';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { openAgentStage } from '../e2e/agent-process.ts';
+import { followProcess, saying } from '../e2e/monitor-process.ts';
+import { api, collectOutput, freePort, program, resolve, startOverwatchProcess, startWebServer, until } from '../e2e/overwatch-process.ts';
+
+const limited = (files = 200) => ['-c', `ulimit -n ${files}; exec "$@"`, 'sh', process.execPath, program];
+const hanging = Array.from({ length: 250 }, (_, index) => `127.0.1.${index + 1}`);
+const lowered = 'max_concurrent lowered to fit ulimit -n';
+
+/** A folder, and a port that accepts connections and never answers. */
+async function openStage(context: TestContext) {
+  const stage = await openAgentStage();
+  const sockets = new Set<Socket>();
+  const port = await freePort();
+  const server = createServer((socket) => sockets.add(socket.on('error', () => {}))).listen(port);
+  await once(server, 'listening');
+  context.after(() => {
+    for (const socket of sockets) socket.destroy();
+    server.close();
+    return stage.close();
+  });
+  const write = async (configuration: object) => {
+    const path = join(stage.folder, 'config.json');
+    await writeFile(path, JSON.stringify(configuration), { mode: 0o600 });
+    return path;
+  };
+  return { stage, port, write, isBusy: () => until('checks hang', () => sockets.size >= 50 || undefined) };
+}
+
+test('loads every command with 40 files', () => {
+  assert.match(execFileSync('sh', [...limited(40), '--help'], { encoding: 'utf8' }), /overwatch/);
+});
+
+test('an overwatch answers, explains the past and reloads while servers hang', async (context) => {
+  const { stage, port, write, isBusy } = await openStage(context);
+  const web = await startWebServer('127.0.0.1', stage.webPort);
+  context.after(() => web.close());
+  const slow = hanging.map((address) => ({ service: 'hangs.test', address, port, health_check: { interval: '60s', timeout: '50s' } }));
+  const file = await write({
+    dns: { listen_address: `127.0.0.1:${stage.dnsPort}`, workers: 4 },
+    api: { enabled: true, address: '127.0.0.1:0' },
+    overwatch: { data_dir: join(stage.folder, 'data'), validation: { max_concurrent: 1_000 } },
+    regions: [{ name: 'r', servers: [{ service: 'good.test', address: '127.0.0.1', port: stage.webPort }, ...slow] }],
+    domains: ['good.test', 'hangs.test'].map((name) => ({ name, regions: ['r'] })),
+  });
+  const overwatch = await startOverwatchProcess(file, { command: ['sh', ...limited()] });
+  try {
+    await isBusy();
+    assert(overwatch.output().includes(lowered));
+    assert.equal(await resolve(overwatch.dnsPort, 'good.test'), '127.0.0.1');
+    const explain = ['explain', 'good.test', '--at', new Date().toISOString(), '--api', new URL(overwatch.apiUrl).origin];
+    const { code, stderr } = await collectOutput(spawn('sh', [...limited(), ...explain]));
+    assert.equal(code, 0, stderr);
+    assert.equal((await api(`${overwatch.apiUrl}/config/reload`, 'POST')).status, 200);
+  } finally {
+    await overwatch.end('SIGKILL');
+  }
+});
+
+test('a monitor node answers while servers hang', async (context) => {
+  const { stage, port, write, isBusy } = await openStage(context);
+  const address = `127.0.0.1:${await freePort()}`;
+  const monitors = hanging.map((host, index) => ({ id: `m${index}`, url: `http://${host}:${port}/`, interval: '10s', timeout: '9s' }));
+  const monitor = { datacenter: 'a', data_dir: join(stage.folder, 'data'), monitors };
+  const file = await write({ mode: 'monitor', monitor, api: { enabled: true, address } });
+  const node = followProcess(context, 'sh', [...limited(), 'monitor', '--config', file], {});
+  await saying(node, 'serving');
+  await isBusy();
+  assert(node.messages.includes(lowered));
+  assert.equal((await api(`http://${address}/api/v1/monitors`)).status, 200);
+  node.child.kill('SIGKILL');
+});
+
+test('an agent starts', async (context) => {
+  const { stage } = await openStage(context);
+  const file = await stage.writeConfig({ name: 'a', address: '127.0.0.2' });
+  const node = followProcess(context, 'sh', [...limited(), 'agent', '--config', file], {});
+  await saying(node, 'agent started');
+  assert(node.messages.includes(lowered));
+  node.child.kill('SIGKILL');
+});
