@@ -3,11 +3,11 @@
 FROM node:24-bookworm-slim AS build
 WORKDIR /build
 COPY .npmrc package.json package-lock.json ./
-RUN npm ci
+RUN npm ci --ignore-scripts
 COPY tsconfig.json tsconfig.build.json ./
 COPY scripts/dashboard.mjs scripts/
 COPY src src
-RUN npx tsc -p tsconfig.build.json && node scripts/dashboard.mjs && npm prune --omit=dev
+RUN node node_modules/@typescript/native/bin/tsc -p tsconfig.build.json && node scripts/dashboard.mjs && npm prune --omit=dev --ignore-scripts
 
 FROM node:24-bookworm-slim
 ENV NODE_ENV=production

@@ -15,6 +15,8 @@ export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const lockFile = join(root, 'package-lock.json');
 const modules = join(root, 'node_modules');
 const installStamp = join(modules, '.opengslb-installed');
+/** TypeScript 7. The package `typescript` is version 6, whose API knip and some tests use; both name their command `tsc`. */
+const compiler = join(modules, '@typescript', 'native', 'bin', 'tsc');
 const output = join(root, 'dist');
 const buildStamp = join(output, '.opengslb-built');
 
@@ -87,8 +89,9 @@ export function install() {
   const reason = reasonToInstall();
   if (reason !== undefined) {
     console.error(`opengslb: installing dependencies (npm ci): ${reason}`);
-    // With NODE_ENV=production, npm would omit the compiler and the test tools.
-    runNpm(['ci', '--include=dev'], 'npm ci failed, see the output above. Check the connection to the npm registry.');
+    // Settings of the calling npm are inherited, such as --global; with NODE_ENV=production it would omit the compiler.
+    const here = ['--prefix', root, '--global=false', '--location=project', '--dry-run=false', '--include=dev', '--include=optional'];
+    runNpm(['ci', ...here, '--ignore-scripts'], 'npm ci failed, see the output above. Check the connection to the npm registry.');
   }
   const digest = digestOf([lockFile]);
   if (contentOf(installStamp) === digest) return;
@@ -112,7 +115,7 @@ export function build() {
   console.error(`opengslb: building (tsc -p tsconfig.build.json): ${reason}`);
   rmSync(buildStamp, { force: true });
   for (const project of ['tsconfig.build.json', 'tsconfig.types.json']) {
-    run(process.execPath, [join(modules, 'typescript', 'bin', 'tsc'), '-p', project], 'build failed. Correct the errors above.');
+    run(process.execPath, [compiler, '-p', project], 'build failed. Correct the errors above.');
   }
   run(process.execPath, [join(root, 'scripts', 'dashboard.mjs')], 'build of the dashboard failed. Correct the errors above.');
   removeOrphans();

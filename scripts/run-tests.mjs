@@ -17,7 +17,8 @@
  *
  * `--property-times 0.2` tries properties a fifth as often as their files say, unless `OPENGSLB_PROPERTY_TIMES` is set.
  *
- * Tests run in a network namespace with only a loopback interface, if available.
+ * Tests run in a network namespace with only a loopback interface, if available; with `--registry` they can reach the npm registry, and
+ * must start nodes in such a namespace themselves.
  */
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
@@ -38,6 +39,7 @@ const { values, positionals: filters } = parseArgs({
     'file-minutes': { type: 'string', default: '6' },
     attempts: { type: 'string', default: '1' },
     'property-times': { type: 'string' },
+    registry: { type: 'boolean', default: false },
   },
   allowPositionals: true,
 });
@@ -144,7 +146,7 @@ const { NODE_TEST_CONTEXT: _, ...inherited } = process.env;
 const propertyTimes = values['property-times'];
 const environment = { ...(propertyTimes !== undefined && { OPENGSLB_PROPERTY_TIMES: propertyTimes }), ...inherited };
 const reporter = join(root, 'scripts', 'test-reporter.mjs');
-const { within, reason: noNetwork } = ownNetwork();
+const { within, reason: noNetwork } = values.registry ? { within: [] } : ownNetwork();
 if (noNetwork !== undefined) console.error(`run-tests: tests share this machine's network: ${noNetwork}`);
 const compiled = join(folder, 'compiled');
 /** Tests in a folder elsewhere import nothing from here. */

@@ -80,7 +80,7 @@ describe('ready --build', () => {
   const output = () => spawnSync(process.execPath, [join(project, 'dist', 'cli', 'main.js')], { encoding: 'utf8' }).stdout;
 
   test('builds if dist is missing or a source has changed', () => {
-    symlinkSync(join(repository, 'node_modules', 'typescript'), join(project, 'node_modules', 'typescript'));
+    symlinkSync(join(repository, 'node_modules', '@typescript'), join(project, 'node_modules', '@typescript'));
     symlinkSync(join(repository, 'node_modules', '@types'), join(project, 'node_modules', '@types'));
     assert.deepEqual(said('--build'), ['opengslb: building (tsc -p tsconfig.build.json): dist is missing or unfinished']);
     assert.equal(output(), 'one\n');
