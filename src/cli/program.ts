@@ -4,7 +4,8 @@
  * unknown commands load all of them.
  */
 
-import { Command } from 'commander';
+import { Command, Option } from 'commander';
+import { ignoreFileModes } from '../platform/file-modes.ts';
 import { version } from '../platform/version.ts';
 import { addCompatibility } from './terminal/compatibility.ts';
 
@@ -91,7 +92,17 @@ export async function program(args: readonly string[] = []): Promise<Command> {
     if (command.options.some(({ flags }) => flags.endsWith('<moment>'))) command.addHelpText('after', momentsHelp);
   addCompatibility(root, withAllBelow(root));
   for (const command of withAllBelow(root)) command.exitOverride().showHelpAfterError('(use --help for usage)');
+  for (const command of withAllBelow(root)) addFileModesOption(command);
   return root;
+}
+
+/** Any command may read a file with a mode check, such as `cli.yaml`. The help lists the option where a configuration is read. */
+function addFileModesOption(command: Command): void {
+  const isListed = command.parent?.name() === 'config' || command.options.some(({ long }) => long === '--config');
+  const option = new Option(ignoreFileModes.flag, 'no checks of file permissions, for mounts without modes').hideHelp(!isListed);
+  command.addOption(option).on(`option:${option.name()}`, () => {
+    process.env[ignoreFileModes.variable] = 'true';
+  });
 }
 
 /**

@@ -10,7 +10,7 @@ import { type Configuration, configuration as configurationSchema } from '../eve
 import { encodeValue } from '../events/encoded-value.ts';
 import { reachableListenAddresses } from '../platform/listen.ts';
 import { ConfigurationError } from './problem.ts';
-import { type ReadConfiguration, readConfiguration } from './read.ts';
+import { type ReadConfiguration, readConfigurationAgain } from './read.ts';
 import type { ConfigurationPiece, PackedConfiguration, PreparationProblem, PreparationRequest } from './reload.ts';
 import { changesNeedingRestart } from './restart-required.ts';
 import { redactSecrets } from './secrets.ts';
@@ -57,7 +57,7 @@ function prepare({ path, redactionKey, started }: PreparationRequest): PackedCon
 
 function readOrProblem(path: string, mode: Configuration['mode']): ReadConfiguration | PreparationProblem {
   try {
-    return readConfiguration({ path, mode, environment: process.env });
+    return readConfigurationAgain({ path, mode, environment: process.env });
   } catch (error) {
     if (error instanceof ConfigurationError) return { error: error.message, remedy: 'correct the file and reload again' };
     throw error;

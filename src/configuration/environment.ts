@@ -2,9 +2,10 @@
  * Expands `${NAME}`, `${NAME:-default}` and `${file:PATH}` in a text that was already parsed from YAML. The value is
  * never parsed as syntax, so it cannot add keys. `$${` is an escaped `${`. The default also replaces an empty
  * variable, as in a shell. Expansion is not recursive. A line end at the end of a value is removed: files and
- * secret stores often add one, and it is never part of a token. PATH may contain `$NAME`.
+ * secret stores often add one, and it is never part of a token. PATH may contain `$NAME`, and begin with `~/`.
  */
 import { resolve } from 'node:path';
+import { homeFolder } from '../platform/host-path.ts';
 import { configurationLimits } from './limits.ts';
 import { readSourceFile } from './source-file.ts';
 
@@ -43,10 +44,13 @@ export function expand(text: string, environment: Environment, folder = '.', isS
     if (content?.startsWith(filePrefix)) {
       references += 1;
       whole ||= match === text;
-      const path = content.slice(filePrefix.length).replace(/\$([A-Za-z_]\w*)/g, (_, name: string) => {
-        if (environment[name] === undefined) problems.push(notSet(name));
-        return environment[name] ?? '';
-      });
+      const path = content
+        .slice(filePrefix.length)
+        .replace(/^~(?=\/)/, () => homeFolder(environment))
+        .replace(/\$([A-Za-z_]\w*)/g, (_, name: string) => {
+          if (environment[name] === undefined) problems.push(notSet(name));
+          return environment[name] ?? '';
+        });
       return problems.length > 0 ? '' : readValueFile(resolve(folder, path), (problem) => problems.push(problem));
     }
     const [, name, fallback] = variable.exec(content ?? '') ?? [];

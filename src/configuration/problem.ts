@@ -25,6 +25,12 @@ export interface Problem extends Location {
   readonly remedy?: string;
 }
 
+/** A problem without its location. */
+export interface Explanation {
+  readonly message: string;
+  readonly remedy: string;
+}
+
 /** Reports a problem. */
 export type Report = (problem: Problem) => void;
 
@@ -127,9 +133,9 @@ export function quoted(value: unknown): string {
   return truncateWithEllipsis(printable(typeof value === 'string' ? JSON.stringify(value) : String(value)), quotedCharactersMax);
 }
 
-/** Escapes control and direction characters, because names of files and keys are untrusted. */
+/** Escapes control, direction and invisible characters, because names of files and keys are untrusted. */
 export function printable(text: string): string {
-  return text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (character) => `\\u{${(character.codePointAt(0) ?? 0).toString(16)}}`);
+  return text.replace(/(?! )[\p{Cc}\p{Cf}\p{Z}]/gu, (character) => `\\u{${(character.codePointAt(0) ?? 0).toString(16)}}`);
 }
 
 /** The same for several lines, such as the problems of a configuration that a node returns. */

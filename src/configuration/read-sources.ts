@@ -3,17 +3,18 @@
  * folder of the file that contains them. Files are in the order of the list, those of one pattern sorted, each file
  * once. A circular include is an error; two files may include the same third file.
  */
-import { dirname } from 'node:path';
 import { configuration } from '../events/configuration.ts';
 import { knownKeys } from '../events/known-keys.ts';
+import { modeRemedy } from '../platform/file-modes.ts';
 import type { Environment } from './environment.ts';
 import { isPattern, matchFiles } from './glob.ts';
 import { configurationLimits } from './limits.ts';
 import { formatLocation, type Location, type Path, pathText, printable, quoted, type Report } from './problem.ts';
 import { fileKeys, unknownKeyProblem } from './schema-problems.ts';
 import { isPrivateUrl, mustBePrivate, secretLocations, urlLocations } from './secrets.ts';
-import { fileIdentity, type ReportFile, readSourceFile } from './source-file.ts';
+import { fileIdentity, folderOf, type ReportFile, readArgumentFile } from './source-file.ts';
 import { isEmpty, keyLocationAt, type MapEntry, type MapTree, plainValue, type Tree, treeAt } from './tree.ts';
+import { writtenPath } from './written-path.ts';
 import { jsonTree, type YamlSource, yamlTree } from './yaml-tree.ts';
 
 export interface Sources {
@@ -62,13 +63,13 @@ export function readSources({ path, environment, report, warn, withLocations = t
     }
     trees.push(withoutIncludes(tree));
     for (const { pattern, origin } of includesOf(tree, report)) {
-      for (const inner of matches(pattern, dirname(file), origin)) load(inner, [...above, identity], origin);
+      for (const inner of matches(pattern, folderOf(file), origin)) load(inner, [...above, identity], origin);
     }
   };
 
   const read = (file: string): MapTree | undefined => {
     const reportFile: ReportFile = (message, remedy, line = 1) => report({ file, line, column: 1, path: '', message, remedy });
-    const source = readSourceFile(file, reportFile);
+    const source = readArgumentFile(file, reportFile);
     if (source === undefined) return undefined;
     bytes += source.bytes;
     if (bytes > configurationLimits.totalBytesMax) {
@@ -78,15 +79,17 @@ export function readSources({ path, environment, report, warn, withLocations = t
       );
       return undefined;
     }
-    const tree = treeOf({ text: source.text, file, environment, variables, report, withLocations });
+    const tree = treeOf({ text: source.text, file, environment, variables, report, warn, withLocations });
     if (tree !== undefined && source.worldReadable) rejectReadableSecrets(tree, file, report);
     return tree;
   };
 
   const matches = (pattern: string, folder: string, from: Origin): readonly string[] => {
-    const { files: found, isTruncated: givenUp } = matchFiles(pattern, folder);
+    const { path, error } = writtenPath(pattern, folder, environment);
+    const { files: found, isTruncated: givenUp } = matchFiles(path, folder);
     const at = { ...from, value: quoted(pattern) };
-    if (givenUp) {
+    if (error !== undefined) report({ ...at, ...error });
+    else if (givenUp) {
       const message = `this pattern searches more than ${configurationLimits.globEntriesMax} files`;
       report({ ...at, message, remedy: 'use a folder that contains only configuration files' });
     } else if (found.length === 0) {
@@ -167,7 +170,7 @@ function rejectReadableSecrets(tree: MapTree, file: string, report: Report): voi
       ...location,
       path: pathText(path),
       message,
-      remedy: `chmod o-r ${printable(file)}, or use a variable, as in \${NAME}`,
+      remedy: modeRemedy(`chmod o-r ${printable(file)}, or use a variable, as in \${NAME}`),
     });
   }
 }

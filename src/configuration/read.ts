@@ -12,10 +12,12 @@ import { withCompatibility, withCurrentNames } from './compatibility.ts';
 import type { Environment } from './environment.ts';
 import { withServiceNames } from './missing-service.ts';
 import { withoutMeaninglessSettings } from './original-settings.ts';
-import { formatLocation, formatProblem, type Problem, pathText, problemList } from './problem.ts';
+import { ConfigurationError, formatLocation, formatProblem, type Problem, pathText, problemList } from './problem.ts';
 import { readSources } from './read-sources.ts';
+import { relativePaths } from './relative-paths.ts';
 import { parseTree } from './schema-problems.ts';
 import { checkPathLocations, secretLocations, urlLocations } from './secrets.ts';
+import { isPipe } from './source-file.ts';
 import { tlsFileProblems } from './tls-file-problems.ts';
 import { locationAt, type MapTree } from './tree.ts';
 import { typedValue } from './typed-values.ts';
@@ -42,6 +44,8 @@ export interface ReadConfiguration {
   readonly variables: readonly string[];
   /** Values that are valid but probably unintended, one line each, with their location. */
   readonly warnings: readonly string[];
+  /** Where relative paths lead, if that is not beside their file; one line each. */
+  readonly notes: readonly string[];
 }
 
 /**
@@ -50,6 +54,13 @@ export interface ReadConfiguration {
  */
 export function readConfiguration(options: ReadConfigurationOptions): ReadConfiguration {
   return readWithoutLocations(options) ?? readWithLocations(options);
+}
+
+/** The same for a running node, which has read a pipe to its end. */
+export function readConfigurationAgain(options: ReadConfigurationOptions): ReadConfiguration {
+  if (!isPipe(options.path)) return readConfiguration(options);
+  const explanation = { message: 'is a pipe, which cannot be read again', remedy: 'restart the node; start it with a file to use reloads' };
+  throw new ConfigurationError([{ file: options.path, line: 1, column: 1, path: '', ...explanation }]);
 }
 
 /** Undefined if there is any problem or warning. */
@@ -66,26 +77,28 @@ function readWithoutLocations({
   const { tree: original, files, variables } = readSources({ path, environment, report, warn: report, withLocations: false });
   if (original === undefined || !isValid) return undefined;
   const tree = withoutMeaninglessSettings(withCurrentNames(original, report), report);
-  const written = typedValue(tree, configurationSchema);
+  const { onFilePath, notes } = relativePaths(report);
+  const written = typedValue(tree, configurationSchema, { environment, folder: '.', report, warn: report, onFilePath });
   const parsed = parseTree(configurationSchema, tree, mode === undefined ? written : { ...written, mode });
   if ('problems' in parsed) return undefined;
   rejectDigests(tree, written, report);
   const { configuration, warnings } = withCompatibility(parsed.value, written, environment);
   if (!isValid || configurationProblems(configuration).length > 0 || hostProblems(configuration).length > 0) return undefined;
-  return { configuration, files, variables: [...variables], warnings };
+  return { configuration, files, variables: [...variables], warnings, notes: linesOf(notes) };
 }
 
 function readWithLocations(options: ReadConfigurationOptions): ReadConfiguration {
   const { path, mode, environment, requireConsistency = true, hostProblems = tlsFileProblems } = options;
   const problems = problemList();
-  const warnings: string[] = [];
-  const warn = (problem: Problem) => warnings.push(formatProblem(problem));
+  const warnings = new Set<string>();
+  const warn = (problem: Problem) => warnings.add(formatProblem(problem));
   const sources = readSources({ path, environment, report: problems.report, warn, withLocations: true });
   const { tree: original, isComplete, files, variables } = sources;
   if (original === undefined) return problems.fail();
 
   const tree = withoutMeaninglessSettings(withCurrentNames(original, problems.report), warn);
-  const written = typedValue(tree, configurationSchema);
+  const { onFilePath, notes } = relativePaths(warn);
+  const written = typedValue(tree, configurationSchema, { environment, folder: '.', report: problems.report, warn, onFilePath });
   const withMode = mode === undefined ? written : { ...written, mode };
   const parsed = parseTree(configurationSchema, tree, withMode);
   if ('problems' in parsed || !isComplete) {
@@ -98,13 +111,23 @@ function readWithLocations(options: ReadConfigurationOptions): ReadConfiguration
   }
   rejectDigests(tree, written, problems.report);
   const { configuration, warnings: aboutDefaults } = withCompatibility(parsed.value, written, environment);
-  const found = [...configurationProblems(configuration), ...hostProblems(configuration)];
+  const found = [...configurationProblems(configuration), ...hostProblems(configuration).map((problem) => withNote(problem, notes))];
   for (const one of found) {
     if (one.severity === 'error' && requireConsistency) problems.report(located(one, tree));
     else warn(located(one, tree));
   }
   problems.failIfAny();
-  return { configuration, files, variables: [...variables], warnings: [...warnings, ...aboutDefaults] };
+  return { configuration, files, variables: [...variables], warnings: [...warnings, ...aboutDefaults], notes: linesOf(notes) };
+}
+
+function linesOf(notes: ReadonlyMap<string, string>): readonly string[] {
+  return Array.from(notes, ([setting, note]) => `${setting}: ${note}`);
+}
+
+/** A file that is not found may have been searched in another folder than the user expects. */
+function withNote(problem: ConfigurationProblem, notes: ReadonlyMap<string, string>): ConfigurationProblem {
+  const [, note] = [...notes].find(([setting]) => setting.startsWith(pathText(problem.path))) ?? [];
+  return note === undefined ? problem : { ...problem, message: `${problem.message} (${note})` };
 }
 
 function located({ path, message, remedy, related }: ConfigurationProblem, tree: MapTree): Problem {

@@ -5,7 +5,9 @@
 import type { z } from 'zod';
 import { closestMatch } from '../events/closest-match.ts';
 import { knownKeys } from '../events/known-keys.ts';
+import { messageFor, typeNames, unionChoices } from '../events/schema-message.ts';
 import { withHostPaths } from '../platform/host-path.ts';
+import { invisibleCharacterIn } from './misreadings.ts';
 import { type Path, type Problem, pathText, quoted } from './problem.ts';
 import { mayHoldSecret } from './secrets.ts';
 import { isEmpty, keyLocationAt, locationAt, type MapTree, type Tree, treeAt } from './tree.ts';
@@ -101,65 +103,30 @@ export function unknownKeyProblem(key: string, known: readonly string[]): { read
 /** The value as written, unless it may be a secret; for a variable, its name. */
 function shown(found: Tree, path: Path): { readonly value?: string } {
   if (found.kind !== 'scalar') return { value: found.kind === 'list' ? 'a list' : 'a map' };
-  return mayHoldSecret(path) ? {} : { value: quoted(found.reference ?? found.value) };
+  return mayHoldSecret(path)
+    ? {}
+    : {
+        value:
+          found.reference === undefined && found.source !== undefined ? found.source.slice(0, 80) : quoted(found.reference ?? found.value),
+      };
 }
 
 function remedyFor(issue: Issue, found: Tree): string | undefined {
+  const text = found.kind === 'scalar' && typeof found.value === 'string' ? found.value : '';
+  const invisible = invisibleCharacterIn(text);
+  if (invisible !== undefined) return `it ${invisible.message}`;
+  if (typeof issue.path.at(-1) === 'number' && text.includes(',')) return 'write each element by itself: [a, b]';
   if (issue.code === 'invalid_type' && found.kind === 'scalar' && found.value !== null) {
     if (issue.expected === 'string' && issue.message === typeNames.string) return 'put it in quotes';
-    if (isNumeric(issue.expected) && typeof found.value === 'string' && /^-?\d+$/.test(found.value)) return 'write it without quotes';
+    if (isNumeric(issue.expected) && /^-?\d+[,.' ][\d,.' ]+$/.test(text))
+      return 'write it without separators of thousands, and with a dot before decimals';
     if (issue.expected === 'array') return 'write it as a list, each element after a dash';
   }
   const choices = issue.code === 'invalid_value' ? issue.values.map(String) : issue.code === 'invalid_union' ? unionChoices(issue) : [];
-  const intended = found.kind === 'scalar' && typeof found.value === 'string' ? closestMatch(found.value, choices) : undefined;
+  const intended = text === '' ? undefined : closestMatch(text, choices);
   return intended === undefined ? undefined : `did you mean ${intended}?`;
 }
 
 function isNumeric(expected: string): boolean {
   return expected === 'number' || expected === 'int';
-}
-
-/** Messages for errors that the schema has no message for. */
-const messageFor: z.core.$ZodErrorMap = (issue) => {
-  switch (issue.code) {
-    case 'invalid_type':
-      return typeNames[issue.expected] ?? `expected ${issue.expected}`;
-    case 'invalid_value':
-      return choiceText(issue.values.map(String));
-    case 'invalid_union':
-      return choiceText(unionChoices(issue));
-    case 'too_small':
-      return sizeText(issue.origin, issue.inclusive === false ? 'more than' : 'at least', issue.minimum);
-    case 'too_big':
-      return sizeText(issue.origin, issue.inclusive === false ? 'less than' : 'at most', issue.maximum);
-    case 'invalid_format':
-      return `expected a text in the form ${issue.format}`;
-    default:
-      return 'is not valid here';
-  }
-};
-
-const typeNames: Readonly<Record<string, string>> = {
-  string: 'expected a text',
-  number: 'expected a number',
-  int: 'expected a whole number',
-  boolean: 'expected true or false',
-  array: 'expected a list',
-  object: 'expected a map of keys',
-  record: 'expected a map of keys',
-};
-
-function unionChoices(issue: object): readonly string[] {
-  const options = 'options' in issue && Array.isArray(issue.options) ? issue.options : [];
-  return options.map(String);
-}
-
-function choiceText(choices: readonly string[]): string {
-  if (choices.length === 0) return 'matches no allowed form';
-  return choices.length === 1 ? `expected ${choices[0]}` : `expected one of ${choices.join(', ')}`;
-}
-
-function sizeText(origin: string, bound: string, size: number | bigint): string {
-  if (origin === 'string') return bound === 'at least' && size === 1 ? 'must not be empty' : `expected ${bound} ${size} characters`;
-  return origin === 'array' ? `expected a list of ${bound} ${size}` : `expected ${bound} ${size}`;
 }

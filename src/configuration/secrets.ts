@@ -113,7 +113,7 @@ export function urlLocations(configuration: unknown): readonly Path[] {
 
 function fill(pattern: readonly string[], value: unknown, path: Path): readonly Path[] {
   const [step, ...rest] = pattern;
-  if (step === undefined) return typeof value === 'string' ? [path] : [];
+  if (step === undefined) return typeof value === 'string' || typeof value === 'number' ? [path] : [];
   if (typeof value !== 'object' || value === null) return [];
   const keys = step === '*' ? Object.keys(value) : Object.hasOwn(value, step) ? [step] : [];
   return keys.flatMap((key) => {
@@ -127,6 +127,7 @@ function fill(pattern: readonly string[], value: unknown, path: Path): readonly 
 
 /** Whether a value at this path may contain a secret, including one that was written a level too high or too low. */
 export function mayHoldSecret(path: Path): boolean {
+  if (String(path[0]).startsWith('x-')) return true;
   return [...secretPaths, ...checkPaths, ...urlPaths].some((pattern) =>
     pattern.every((step, index) => index >= path.length || step === '*' || step === path[index]),
   );

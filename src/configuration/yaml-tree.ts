@@ -1,25 +1,28 @@
 /**
- * Parses YAML to a tree with locations. The only file that uses the `yaml` package. It rejects duplicate keys, tags
- * and multiple documents, and limits nesting and aliases. Variables are expanded here, one scalar at a time, so that
- * a value can never become syntax.
+ * Converts YAML to a tree with locations. It rejects duplicate keys and keys without a colon, and limits nesting and aliases. Variables
+ * are expanded here, one scalar at a time, so that a value can never become syntax. Keys that begin with `x-` at the top level only hold
+ * anchors, as in Docker Compose, and are left out.
  */
-import { dirname } from 'node:path';
-import { isAlias, isMap, isScalar, isSeq, LineCounter, type Pair, parseDocument, Scalar, type YAMLMap } from 'yaml';
-import { truncateText } from '../platform/truncate-text.ts';
-import { type Environment, expand } from './environment.ts';
+import { isAlias, isMap, isScalar, isSeq, type Pair, Scalar, type YAMLMap } from 'yaml';
+import { type Environment, type Expansion, expand } from './environment.ts';
 import { configurationLimits } from './limits.ts';
-import { type Location, type Path, pathText, printable, quoted, type Report } from './problem.ts';
+import { continuedLineIn, invisibleCharacter, invisibleCharacterIn, typographicQuotesIn } from './misreadings.ts';
+import { type Explanation, type Location, type Path, pathText, printable, type Report } from './problem.ts';
 import { mayHoldSecret } from './secrets.ts';
+import { folderOf } from './source-file.ts';
 import { isEmpty, type MapEntry, type MapTree, type ScalarTree, type Tree } from './tree.ts';
-import { independentFaults, type YamlFault } from './yaml-faults.ts';
+import { isEmptyDocument, tooDeep, yamlDocument } from './yaml-document.ts';
 
 export interface YamlSource {
   readonly text: string;
   readonly file: string;
-  readonly environment: Environment;
+  /** Undefined: variables are not expanded. */
+  readonly environment: Environment | undefined;
   /** The names of variables in the text are added to it. */
   readonly variables?: Set<string>;
   readonly report: Report;
+  /** Reports what is valid, but probably not meant. */
+  readonly warn: Report;
   /**
    * Whether to record line and column. Without them the first pass is four times as fast and needs a tenth of the
    * memory. Default true.
@@ -29,85 +32,30 @@ export interface YamlSource {
 
 /** The tree of one file; undefined if its text is not YAML or not a map. Problems are reported. */
 export function yamlTree(source: YamlSource): MapTree | undefined {
-  const { file, report } = source;
-  const lines = new LineCounter();
-  const somewhere: Location = { file, line: 1, column: 1 };
-  const locationOf = (offset: number): Location => {
-    if (source.withLocations === false) return somewhere;
-    const { line, col } = lines.linePos(offset);
-    return { file, line: Math.max(line, 1), column: Math.max(col, 1) };
-  };
-  const document = parse(source, lines);
-  if (document === undefined) return undefined;
-  const faults = faultsOf(document);
-  if (faults.length > 0) {
-    for (const { code, message, offset } of independentFaults(source.text, faults, parsePart))
-      report({ ...locationOf(offset), path: '', ...syntaxProblem(code, message, lineOf(source.text, offset)) });
-    return undefined;
-  }
-  const start = locationOf(0);
-  if (document.contents === null || (isScalar(document.contents) && document.contents.value === null)) {
-    return { kind: 'map', location: start, entries: new Map() };
-  }
-  const tree = treeBuilder(source, locationOf)(document.contents, []);
-  if (tree.kind === 'map') return tree;
+  const { text, file, report } = source;
+  const parsed = yamlDocument(text, file, report);
+  if (parsed === undefined) return undefined;
+  const start: Location = { file, line: 1, column: 1 };
+  if (isEmptyDocument(parsed.document)) return { kind: 'map', location: start, entries: new Map() };
+  const tree = treeBuilder(source, source.withLocations === false ? () => start : parsed.locationOf)(parsed.document.contents, []);
+  if (tree.kind === 'map') return withoutExtensions(tree);
   report({ ...tree.location, path: '', message: 'expected a map of keys', remedy: 'begin with a key such as domains:' });
   return undefined;
 }
 
-function parse({ text, file, report }: YamlSource, lineCounter: LineCounter): ReturnType<typeof parseDocument> | undefined {
-  try {
-    // Duplicate keys are detected below; the parser would take quadratic time.
-    return parseDocument(text, { lineCounter, prettyErrors: false, uniqueKeys: false, schema: 'core', logLevel: 'error' });
-  } catch (error) {
-    // The parser is recursive: too deep nesting ends here, as does any internal error of the parser.
-    const reason = error instanceof RangeError ? 'it nests too deeply' : String(error);
-    report({ file, line: 1, column: 1, path: '', message: `cannot be read as YAML: ${quoted(reason)}` });
-    return undefined;
-  }
-}
-
-function faultsOf({ errors, warnings }: ReturnType<typeof parseDocument>): readonly YamlFault[] {
-  return [...errors, ...warnings].map(({ code, message, pos }) => ({ code, message, offset: pos[0] }));
-}
-
-function parsePart(text: string): readonly YamlFault[] {
-  return faultsOf(parseDocument(text, { prettyErrors: false, uniqueKeys: false, schema: 'core', logLevel: 'error' }));
-}
-
-const syntaxRemedies: Readonly<Record<string, string>> = {
-  TAB_AS_INDENT: 'indent with spaces',
-  MULTIPLE_DOCS: 'keep one document a file, without a --- in the middle',
-  TAG_RESOLVE_FAILED: 'leave the tag (!name) out, or quote the text if it should begin with !',
-  BAD_INDENT: 'indent it like the other keys of the same map',
-  BAD_ALIAS: 'quote a text that begins with * or &',
-  BLOCK_AS_IMPLICIT_KEY: 'check the indentation of this line; quote a text that contains a colon and a space',
-  MULTILINE_IMPLICIT_KEY: 'check the indentation of this line and the next',
-  MISSING_CHAR: 'check for a missing quote, bracket, comma or colon before this position',
-  BAD_SCALAR_START: 'put the text in quotes',
-};
-
-function syntaxProblem(code: string, message: string, line: string): { message: string; remedy?: string } {
-  if (code === 'MULTIPLE_DOCS') return { message: 'contains more than one YAML document', remedy: syntaxRemedies.MULTIPLE_DOCS as string };
-  if (code === 'MISSING_COLON') return { message: `has no colon after ${printable(message)}`, remedy: `write ${printable(message)}:` };
-  // The message contains the tag, which may be the beginning of a secret.
-  if (code === 'TAG_RESOLVE_FAILED') return { message: 'has an unknown tag', remedy: syntaxRemedies.TAG_RESOLVE_FAILED as string };
-  const inBrackets = /[[{,].*(?<!")\$\{/.test(line);
-  const remedy = inBrackets ? `between [ ] or { }, put \${NAME} in quotes` : syntaxRemedies[code];
-  return { message: `is not valid YAML: ${truncateText(printable(message), 200)}`, ...(remedy !== undefined && { remedy }) };
-}
-
-function lineOf(text: string, offset: number): string {
-  const end = text.indexOf('\n', offset);
-  return text.slice(text.lastIndexOf('\n', offset - 1) + 1, end === -1 ? undefined : end).slice(0, 1000);
+function withoutExtensions(tree: MapTree): MapTree {
+  return { ...tree, entries: new Map([...tree.entries].filter(([key]) => !key.startsWith('x-'))) };
 }
 
 /** Converts the nodes of one document to trees, in document order: an alias refers to the last anchor before it. */
 function treeBuilder(
-  { file, environment, variables: allVariables, report, withLocations = true }: YamlSource,
+  { text: fileText, file, environment, variables: allVariables, report, warn, withLocations = true }: YamlSource,
   locationOf: (offset: number) => Location,
 ): (node: unknown, path: Path) => Tree {
   const anchors = new Map<string, unknown>();
+  /** An alias inside an anchored value keeps its target when the anchor's name is used again. */
+  const targets = new Map<unknown, unknown>();
+  const folder = folderOf(file);
   let aliasDepth = 0;
   let aliasedValues = 0;
   let aliasLimitReported = false;
@@ -136,13 +84,13 @@ function treeBuilder(
 
   function build(node: unknown, path: Path): Tree {
     if (path.length > configurationLimits.nestingMax) {
-      return reject(node, path.slice(0, 4), `nests deeper than ${configurationLimits.nestingMax} levels`, 'flatten it');
+      return reject(node, path.slice(0, 4), tooDeep.message, tooDeep.remedy);
     }
     if (aliasDepth > 0) aliasedValues += 1;
     if (isAlias(node)) return buildAlias(node, node.source, path);
     const tree = buildNode(node, path);
     const anchor = (node as { anchor?: string } | null)?.anchor;
-    if (anchor !== undefined) anchors.set(anchor, node);
+    if (anchor !== undefined && aliasDepth === 0) anchors.set(anchor, node);
     return tree;
   }
 
@@ -153,12 +101,14 @@ function treeBuilder(
       const message = `the aliases of this file repeat more than ${configurationLimits.aliasedValuesMax} values`;
       return reject(node, path, message, 'write the values out, or split the file');
     }
-    if (!anchors.has(name)) {
+    const target = aliasDepth === 0 ? anchors.get(name) : targets.get(node);
+    if (target === undefined) {
       const alias = mayHoldSecret(path) ? 'the text after *' : `*${printable(name)}`;
       return reject(node, path, `${alias} refers to no previous anchor`, 'mark the value with &NAME, or quote a text that begins with *');
     }
+    targets.set(node, target);
     aliasDepth += 1;
-    const tree = build(anchors.get(name), path);
+    const tree = build(target, path);
     aliasDepth -= 1;
     return tree;
   }
@@ -174,34 +124,71 @@ function treeBuilder(
   function buildEntries(map: YAMLMap, path: Path): ReadonlyMap<string, MapEntry> {
     const entries = new Map<string, MapEntry>();
     const merged: Tree[] = [];
+    let previous: string | undefined;
     for (const { key, value } of map.items as Pair[]) {
       const name = nameOf(key, path);
       const first = name === undefined ? undefined : entries.get(name);
       if (name === undefined || name === '__proto__') reject(key, path, 'this cannot be a key', 'expected a word');
       else if (name === '<<' && isScalar(key) && key.type === Scalar.PLAIN) merged.push(build(value, [...path, name]));
-      else if (value === null && /^\S+ +\S/.test(name)) {
-        const [word = ''] = name.split(' ');
-        reject(key, [...path, word], 'has no colon', `write ${printable(name.replace(' ', ': '))}`);
-      } else if (first !== undefined) {
+      else if (value === null) rejectLoneKey(key, name, path, previous);
+      else if (first !== undefined) {
         reject(key, [...path, name], 'is a duplicate key', `keep one; the other is on line ${first.keyLocation.line}`);
       } else {
         const keyLocation = locationOf(offsetOf(key));
-        const inner = value === null ? nothing(key) : build(value, [...path, name]);
-        entries.set(name, entryFor(keyLocation, inner));
+        entries.set(name, entryFor(keyLocation, build(value, [...path, name])));
+        previous = name;
       }
     }
     for (const tree of merged) mergeInto(entries, tree, path);
     return entries;
   }
 
+  /** Between `{ }`, `port:8081` is a key without a value, and so is the rest of a text after its comma, which may be a part of a secret. */
+  function rejectLoneKey(key: unknown, name: string, path: Path, previous: string | undefined): void {
+    const [, word, separator, rest] = /^([a-z_]+)( *= *|:| +)(\S.*)$/.exec(name) ?? [];
+    const isSecret = word !== undefined && [word, previous ?? word].some((step) => mayHoldSecret([...path, step]));
+    const comma = previous === undefined ? '' : `put ${printable(previous)} in quotes if the comma is a part of it`;
+    if (word !== undefined && !isSecret) {
+      const remedy = `write ${word}: ${printable(rest ?? '')}${comma && `, or ${comma}`}`;
+      reject(key, [...path, word], separator === ':' ? 'has no space after its colon' : 'has no colon', remedy);
+    } else {
+      const remedy = `write key: value, with a space after the colon${comma && `; ${comma}; write numbers without commas`}`;
+      reject(key, path, 'between { }, this is a key without a value', remedy);
+    }
+  }
+
   /** Variables in keys make names such as `*.${DOMAIN}` possible. Unlike other values of variables, problems show them. */
   function nameOf(key: unknown, path: Path): string | undefined {
-    const written = keyText(key);
-    if (written === undefined || !/\$\{/.test(written)) return written;
-    const { text, variables, problems } = expand(written, environment, dirname(file));
-    for (const variable of variables) allVariables?.add(variable);
-    for (const problem of problems) report({ ...locationOf(offsetOf(key)), path: pathText(path), ...problem });
-    return problems.length > 0 ? written : text;
+    if (!isScalar(key) || key.value === null) return undefined;
+    const written = typeof key.value === 'string' ? key.value : (key.source ?? '');
+    checkCharacters(key, written, path, true);
+    const expansion = expanded(key, written, path, () => false);
+    return expansion === undefined || expansion.problems.length > 0 ? written : expansion.text;
+  }
+
+  /** Undefined: the text has no variable. */
+  function expanded(node: Scalar, written: string, path: Path, isSecret: () => boolean): Expansion | undefined {
+    if (environment === undefined || !written.includes('${')) return undefined;
+    const expansion = expand(written, environment, folder, isSecret);
+    for (const variable of expansion.variables) allVariables?.add(variable);
+    for (const problem of expansion.problems) note(report, node, path, problem);
+    return expansion;
+  }
+
+  function note(to: Report, node: Scalar, path: Path, explanation: Explanation | undefined): void {
+    if (explanation !== undefined) to({ ...locationOf(offsetOf(node)), path: pathText(path), ...explanation });
+  }
+
+  /** An invisible character may be meant inside a value, or as an escape sequence, which is not in the source. */
+  function checkCharacters(node: Scalar, written: string, path: Path, isKey: boolean): void {
+    if (!/[^!-~]/.test(written)) return;
+    const source = fileText.slice(offsetOf(node), node.range?.[1]);
+    const isPlain = node.type === Scalar.PLAIN;
+    const isAtEdge = isPlain && [written.slice(0, 1), written.slice(-1)].some((edge) => invisibleCharacter.test(edge));
+    note(isKey || isAtEdge ? report : warn, node, path, invisibleCharacterIn(source));
+    if (!isPlain) return;
+    note(report, node, path, typographicQuotesIn(written));
+    note(warn, node, path, continuedLineIn(source));
   }
 
   /** `<<: *defaults`: adds the keys of another map that this one does not define. */
@@ -221,26 +208,31 @@ function treeBuilder(
 
   function buildScalar(node: Scalar, path: Path): ScalarTree {
     const location = locationOf(offsetOf(node));
-    const { value } = node;
-    if (typeof value === 'number' || typeof value === 'boolean' || value === null) return literal(location, value);
-    const written = typeof value === 'string' ? value : (node.source ?? '');
-    const { text, expanded, whole, fromEnvironment, variables, problems } = expand(written, environment, dirname(file), () =>
-      mayHoldSecret(path),
-    );
-    for (const variable of variables) allVariables?.add(variable);
-    for (const problem of problems) report({ ...location, path: pathText(path), ...problem });
-    if (!expanded) return literal(location, written);
+    const { value, source = '', type, anchor } = node;
+    if (anchor !== undefined && (source === '' || /[^\w.-]/.test(anchor)))
+      note(warn, node, path, { message: 'the text after & is read as the name of an anchor', remedy: 'quote a text that begins with &' });
+    const tree = typeof value === 'string' ? buildText(node, value, path) : literal(location, value as ScalarTree['value']);
+    const isUnusual = (typeof value === 'number' && source !== String(value)) || (value === null && source === '~');
+    const end = node.range?.[1] ?? 0;
+    const isCut = type === Scalar.PLAIN && Boolean(node.comment) && /^ ?#[^\s#]/.test(fileText.slice(end, end + 3));
+    return isUnusual || isCut ? { ...tree, ...(isUnusual && { source }), ...(isCut && { isCut }) } : tree;
+  }
+
+  function buildText(node: Scalar, value: string, path: Path): ScalarTree {
+    const location = locationOf(offsetOf(node));
+    // Block text (`|`, `>`) ends with a line end, which only `|+` and `>+` ask for.
+    const isClipped = /^[|>](?!\d?\+)/.test(fileText.slice(offsetOf(node), offsetOf(node) + 3));
+    const written = isClipped ? value.replace(/\n$/, '') : value;
+    checkCharacters(node, written, path, false);
+    const expansion = expanded(node, written, path, () => mayHoldSecret(path));
+    if (!expansion?.expanded) return literal(location, written);
+    const { text, whole, fromEnvironment, problems } = expansion;
     // Without quotes, an empty variable counts as not written, like a key without a value.
     const isOmitted = whole && node.type === Scalar.PLAIN && text === '' && problems.length === 0;
     return { kind: 'scalar', location, value: isOmitted ? null : text, reference: written, literal: !fromEnvironment };
   }
 
   return build;
-}
-
-function keyText(key: unknown): string | undefined {
-  if (!isScalar(key) || key.value === null) return undefined;
-  return typeof key.value === 'string' ? key.value : key.source;
 }
 
 /*
@@ -251,10 +243,10 @@ function keyText(key: unknown): string | undefined {
 /** The tree without locations; undefined: use the YAML parser. */
 export function jsonTree({ text, file }: Pick<YamlSource, 'text' | 'file'>): MapTree | undefined {
   const written = text.trim();
-  if (!written.startsWith('{') || /\$\{|null|__proto__/.test(written)) return undefined;
+  if (!written.startsWith('{') || /\$\{|null|__proto__/.test(written) || invisibleCharacter.test(written)) return undefined;
   const value = parsed(written);
   if (typeof value !== 'object' || value === null || !isShallow(value, 0)) return undefined;
-  return mapTree(value, { file, line: 1, column: 1 });
+  return withoutExtensions(mapTree(value, { file, line: 1, column: 1 }));
 }
 
 /** Undefined if the text is not in canonical form, because it may then contain duplicate keys. */
@@ -276,11 +268,13 @@ function isShallow(value: unknown, depth: number): boolean {
 
 /** Lists and maps stay trees, because those of several files are merged; objects inside a list are plain values. */
 function mapTree(value: object, location: Location): MapTree {
-  const entries = Object.entries(value).map(([key, inner]) => [key, { keyLocation: location, value: treeOf(inner, location) }] as const);
-  return { kind: 'map', location, entries: new Map(entries) };
+  const entries = new Map<string, MapEntry>();
+  for (const key of Object.keys(value)) entries.set(key, { keyLocation: location, value: treeOf(Reflect.get(value, key), location) });
+  return { kind: 'map', location, entries };
 }
 
-function treeOf(value: unknown, location: Location): Tree {
+/** One level of a plain value as a tree. */
+export function treeOf(value: unknown, location: Location): Tree {
   if (Array.isArray(value)) return { kind: 'list', location, items: value.map((item) => itemOf(item, location)) };
   if (typeof value === 'object' && value !== null) return mapTree(value, location);
   return { kind: 'scalar', location, value: value as string | number | boolean, literal: true };

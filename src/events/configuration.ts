@@ -6,7 +6,7 @@
  */
 import { z } from 'zod';
 import { agentName } from './agents.ts';
-import { byteSizePattern, bytesOf } from './byte-size.ts';
+import { byteSizePattern, bytesOf, canonicalByteSize } from './byte-size.ts';
 import { defineEvent } from './define-event.ts';
 import { docker, host, tailscale } from './discovery-settings.ts';
 import { durationMs } from './duration.ts';
@@ -18,6 +18,7 @@ import { genericData, genericType } from './record-data.ts';
 import {
   address,
   addressBesideName,
+  asciiName,
   canonicalAddress,
   domainName,
   duration,
@@ -72,10 +73,12 @@ const resolverAddress = dnsServer.refine(
 
 const cidr = z.union([z.cidrv4(), z.cidrv6()], 'expected a network such as 10.0.0.0/8 or 2001:db8::/32');
 
+const bytesExpected = 'expected bytes, such as 1048576, 512MiB (powers of 1024) or 512MB (powers of 1000)';
+
 /** Number of bytes, or text such as `512MiB`. Text of another form aborts the validation, because later rules compute with bytes. */
 const byteSize = z.union(
-  [z.int().positive(), z.string().regex(byteSizePattern, { abort: true })],
-  'expected bytes, such as 1048576 or 512MiB',
+  [z.int().positive(), z.string().overwrite(canonicalByteSize).regex(byteSizePattern, { abort: true })],
+  bytesExpected,
 );
 
 /** Types of health checks. `health/check-kinds.ts` has the check of each. */
@@ -106,7 +109,8 @@ export const healthCheck = z.strictObject({
   /** http and https: requested path. Default `/health`. */
   path: z
     .string()
-    .regex(/^\/[\x21-\x7e]*$/, 'expected a path that starts with / and holds no spaces')
+    .overwrite((text) => text.replace(/(?![ -~])[\p{L}\p{M}\p{N}]/gu, encodeURIComponent))
+    .regex(/^\/[\x21-\x7e]*$/, 'expected a path that starts with /; percent-encode spaces and symbols outside ASCII, as in %20')
     .optional(),
   /** http, https and gRPC: Host header and TLS server name. Default: the server's `host`, else its address. */
   host: z.string().min(1).optional(),
@@ -338,7 +342,7 @@ const hostTargetOrOwner = z.union(
 
 /** Hexadecimal digits, normalized to lower case without spaces. */
 const hexBytes = (bytesMax: number) =>
-  z.string({ error: 'expected hexadecimal digits; quote what looks like a number' }).transform((text, context) => {
+  z.string({ error: 'expected hexadecimal digits' }).transform((text, context) => {
     const digits = text.replace(/\s+/g, '').toLowerCase();
     if (/^(?:[0-9a-f]{2})+$/.test(digits) && digits.length <= 2 * bytesMax) return digits;
     context.issues.push({ code: 'custom', input: text, message: `expected 1 to ${bytesMax} bytes, each as two hexadecimal digits` });
@@ -373,7 +377,7 @@ export type ServiceParameters = z.output<typeof serviceParameters>;
 
 const recordBase = {
   /** Name relative to the zone, or fully qualified with a final dot; `@` is the zone itself. */
-  name: z.string().toLowerCase().default('@'),
+  name: z.string().overwrite(asciiName).toLowerCase().default('@'),
   /** TTL in seconds. Default `dns.default_ttl`. */
   ttl: ttlSeconds.optional(),
 };
@@ -407,7 +411,10 @@ const recordWithFields = z.discriminatedUnion('type', [
   z.strictObject({
     ...recordBase,
     type: z.literal('TXT'),
-    text: z.union([z.string(), z.array(z.string()).min(1)], 'expected a text, or a list of texts; quote what looks like a number'),
+    text: z.union(
+      [z.string(), z.array(z.string()).min(1)],
+      'expected a text, or a list of texts; quote true, false and a text with a colon',
+    ),
   }),
   z.strictObject({
     ...recordBase,
@@ -449,16 +456,19 @@ const recordWithFields = z.discriminatedUnion('type', [
 ]);
 
 /** Static records, beside the load-balanced names. Types without fields have the generic form of RFC 3597. */
-const staticRecord = z.union([
-  recordWithFields,
-  z.strictObject({
-    ...recordBase,
-    /** Other types by their number, such as `TYPE65280`, with `data`. */
-    type: genericType,
-    /** Value of a type such as `TYPE65`: `\#`, the number of bytes, and the bytes in hexadecimal. */
-    data: genericData,
-  }),
-]);
+const staticRecord = z.union(
+  [
+    recordWithFields,
+    z.strictObject({
+      ...recordBase,
+      /** Other types by their number, such as `TYPE65280`, with `data`. */
+      type: genericType,
+      /** Value of a type such as `TYPE65`: `\#`, the number of bytes, and the bytes in hexadecimal. */
+      data: genericData,
+    }),
+  ],
+  'expected a record such as { name: www, type: A, address: 192.0.2.7 }',
+);
 export type StaticRecord = z.output<typeof staticRecord>;
 
 const fullZone = z.strictObject({
@@ -477,7 +487,7 @@ const zone = z.union(
 export type Zone = z.output<typeof fullZone>;
 
 /** The format is not validated here: events contain a digest in its place. */
-const cookieSecret = z.string({ error: 'expected 16 bytes as 32 hexadecimal digits, in quotes; make them with: openssl rand -hex 16' });
+const cookieSecret = z.string({ error: 'expected 16 bytes as 32 hexadecimal digits; make them with: openssl rand -hex 16' });
 
 const dns = z.strictObject({
   /**

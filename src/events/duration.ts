@@ -13,10 +13,36 @@ const unitMs: Readonly<Record<string, number>> = {
 
 export const durationPattern = /^(?:\d+(?:\.\d+)?(?:ns|us|µs|ms|s|m|h|d))+$/;
 
+/** Units as people write them. `M` is not among them: it is a month in many tools. */
+const unitSpellings: readonly (readonly [spelling: RegExp, unit: string, factor?: number])[] = [
+  [/^ns$/, 'ns'],
+  [/^[uµμ]s$/, 'us'],
+  [/^(?:ms|msecs?|millis|milliseconds?)$/i, 'ms'],
+  [/^(?:s|secs?|seconds?)$/i, 's'],
+  [/^m$/, 'm'],
+  [/^(?:mins?|minutes?)$/i, 'm'],
+  [/^(?:h|hrs?|hours?)$/i, 'h'],
+  [/^(?:d|days?)$/i, 'd'],
+  [/^(?:w|weeks?)$/i, 'd', 7],
+];
+
+/** Converts `1m 30s`, `2 hours`, `1w`, `PT5M` (ISO 8601) and `0` to the notation of `durationPattern`. Other text stays as it is. */
+export function canonicalDuration(text: string): string {
+  if (durationPattern.test(text) || text.length > 100) return text;
+  if (text === '0') return '0s';
+  const isIso = /^P(?:\d+W)?(?:\d+D)?(?:T(?:[\d.]+[HMS])+)?$/.test(text);
+  const written = isIso ? text.replace(/[PT]/g, '').toLowerCase() : text.trim();
+  const converted = written.replace(/(\d+(?:\.\d+)?)\s*(\p{L}+)\s*/gu, (part: string, amount: string, word: string) => {
+    const [, unit, factor] = unitSpellings.find(([spelling]) => spelling.test(word)) ?? [];
+    return unit === undefined ? part : `${factor === undefined ? amount : Number(amount) * factor}${unit}`;
+  });
+  return durationPattern.test(converted) ? converted : text;
+}
+
 /** Milliseconds, rounded to a whole number. `text` must match `durationPattern`; the schemas ensure it. */
 export function durationMs(text: string): number {
   let total = 0;
-  for (const [, amount, unit] of text.matchAll(/(\d+(?:\.\d+)?)(ns|us|µs|ms|s|m|h|d)/g)) {
+  for (const [, amount, unit] of text.matchAll(/(\d+(?:\.\d+)?)(ns|us|µs|ms|s|m|h|d)/gy)) {
     total += Number(amount) * (unitMs[unit as string] as number);
   }
   return Math.round(total);

@@ -29,6 +29,7 @@ export function schemasAt(schema: Schema, path: SettingPath, value: unknown): re
 function schemaAt(schema: Schema, step: string | number): Schema | undefined {
   if (schema instanceof z.ZodObject) return Object.hasOwn(schema.shape, step) ? schema.shape[step] : undefined;
   if (schema instanceof z.ZodArray) return schema.element;
+  if (schema instanceof z.ZodTuple) return schema.def.items[Number(step)];
   if (schema instanceof z.ZodRecord) return schema.valueType;
   return undefined;
 }

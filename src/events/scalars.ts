@@ -2,7 +2,7 @@
 import { domainToASCII } from 'node:url';
 import ipaddr from 'ipaddr.js';
 import { z } from 'zod';
-import { durationMs, durationPattern, durationText } from './duration.ts';
+import { canonicalDuration, durationMs, durationPattern, durationText } from './duration.ts';
 
 /** Canonical IPv4 notation. Most addresses match it, and addresses are validated often. */
 const canonicalIpv4 = /^(?:(?:25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)(?:\.(?!$)|$)){4}$/;
@@ -72,17 +72,32 @@ export function isServiceName(name: string): boolean {
   return name.length <= 253 && isDomainName(name.startsWith('*.') ? name.slice(2) : name);
 }
 
-/** Text that is converted to canonical form: lower case, without a final dot. */
+/**
+ * The name with its international labels as DNS has them (IDNA): `bücher` is `xn--bcher-kva`. A label stays as it is if it contains
+ * symbols, or Latin letters beside Cyrillic or Greek ones: these look alike, so it is a typing error.
+ */
+export function asciiName(name: string): string {
+  if (!/[^ -~]/.test(name)) return name;
+  const isInternational = (label: string) =>
+    /^[\p{L}\p{M}\p{N}_-]+$/u.test(label) && /[^ -~]/.test(label) && !(/[a-z]/i.test(label) && /[\p{sc=Cyrl}\p{sc=Grek}]/u.test(label));
+  return name.replace(/[^.]+/g, (label) => (isInternational(label) && domainToASCII(label)) || label);
+}
+
+/** Text that is converted to canonical form: ASCII, lower case, without a final dot. */
 const canonicalName = (isValid: (name: string) => boolean, expected: string) =>
   z.string().transform((text, context) => {
-    const name = text.toLowerCase().replace(/\.$/, '');
+    const name = asciiName(text).toLowerCase().replace(/\.$/, '');
     if (isValid(name)) return name;
-    const ascii = domainToASCII(name);
-    const isInternational = ascii !== name && isValid(ascii);
-    const message = isInternational ? `expected the name as DNS has it: ${ascii}` : expected;
-    context.issues.push({ code: 'custom', input: text, message });
+    const [foreign] = /[^ -~]/u.exec(name) ?? [];
+    const cause = foreign === undefined ? '' : `, without the character ${codePointText(foreign)}`;
+    context.issues.push({ code: 'custom', input: text, message: `${expected}${cause}` });
     return z.NEVER;
   });
+
+/** Such as `U+00A0`. */
+export function codePointText(character: string): string {
+  return `U+${(character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0')}`;
+}
 
 /** A DNS name without a wildcard. */
 export const domainName = canonicalName(isDomainName, 'expected a DNS name such as app.example.com');
@@ -92,16 +107,20 @@ export const serviceName = canonicalName(isServiceName, 'expected a DNS name suc
 
 const durationExpected = 'expected a duration such as 500ms, 30s or 5m';
 
-/** Error for a number without a unit, which could mean seconds or milliseconds. */
+/** Names the cause for a number without a unit, which could mean seconds or milliseconds, and for months and years. */
 function notDurationText({ input }: { readonly input?: unknown }): string {
-  return typeof input === 'number' ? `expected a duration with its unit: write ${input}s if seconds are meant` : durationExpected;
+  const text = typeof input === 'number' || typeof input === 'string' ? String(input) : '';
+  if (/^\d{1,20}(?:\.\d{1,20})?$/.test(text)) return `expected a duration with its unit: write ${text}s if seconds are meant`;
+  if (/\d ?(?:M|mo|months?|y|years?)$/.test(text)) return 'expected m for minutes, or d for days: months and years have no fixed length';
+  return durationExpected;
 }
 
-/** A duration in text, at least `minMs` milliseconds. */
+/** A duration in text, at least `minMs` milliseconds. Other spellings are converted to the notation of `durationPattern`. */
 export function duration(minMs = 0): z.ZodString {
   return z
     .string({ error: notDurationText })
-    .regex(durationPattern, durationExpected)
+    .overwrite(canonicalDuration)
+    .regex(durationPattern, { error: notDurationText })
     .refine((text) => !durationPattern.test(text) || durationMs(text) >= minMs, `expected at least ${durationText(minMs)}`);
 }
 
@@ -112,16 +131,24 @@ export const sha256 = z.string().regex(sha256Pattern, 'expected 64 hexadecimal d
 /** A timestamp: whole milliseconds since 1970, UTC. */
 export const timestamp = z.int().nonnegative();
 
-/** One HTTP status, or a range from low to high. */
+const statusExpected = 'expected a status such as 204, or a range such as 200-299';
+
+/** One HTTP status, or a range from low to high. A class such as `2xx` and a status as text become ranges. */
 export const statusRange = z.union(
   [
     z.int().min(100).max(599),
     z
       .string()
-      .regex(/^[1-5]\d\d-[1-5]\d\d$/)
-      .refine((text) => text.slice(0, 3) <= text.slice(4)),
+      .overwrite((text) =>
+        text
+          .replace(/^(\d)xx$/i, (_, digit) => `${digit}00-${digit}99`)
+          .replace(/^\d{3}$/, '$&-$&')
+          .replace(/^(\d{3}) ?[-–] ?/, '$1-'),
+      )
+      .regex(/^[1-5]\d\d-[1-5]\d\d$/, statusExpected)
+      .refine((text) => !/^\d{3}-\d{3}$/.test(text) || text.slice(0, 3) <= text.slice(4), statusExpected),
   ],
-  'expected a status such as 204, or a range such as 200-299',
+  statusExpected,
 );
 
 /** Request headers, with values of the characters that HTTP allows. */

@@ -1,6 +1,7 @@
 /** Settings of the publisher for Traefik. */
 import { z } from 'zod';
 import { network, serviceName } from './scalars.ts';
+import { messageFor } from './schema-message.ts';
 
 const entryPoints = z.array(z.string().min(1).max(100)).min(1);
 /** Names of other providers contain it: `auth@file`. */
@@ -65,7 +66,7 @@ const kinds = {
     })
     .refine((headers) => Object.keys(headers).length > 0, 'expected at least one setting'),
   inFlightReq: z.strictObject({ amount: count }),
-  ipAllowList: z.strictObject({ sourceRange: z.array(z.union([z.cidrv4(), z.cidrv6()])).min(1) }),
+  ipAllowList: z.strictObject({ sourceRange: z.array(z.union([z.cidrv4(), z.cidrv6()], 'expected a network such as 10.0.0.0/8')).min(1) }),
   rateLimit: z.strictObject({ average: count, burst: count.optional(), period: goDuration.optional() }),
   redirectScheme: z.strictObject({
     scheme: z.enum(['http', 'https']),
@@ -86,7 +87,7 @@ const middlewareSchema = z
 
 /** Validated as a whole: Traefik's documentation describes the elements. */
 const middleware = z.record(z.string(), z.json()).superRefine((definition, context) => {
-  const { error } = middlewareSchema.safeParse(definition);
+  const { error } = middlewareSchema.safeParse(definition, { error: messageFor });
   for (const { message, path } of error?.issues ?? []) context.addIssue({ code: 'custom', message, path: [...path] });
 });
 

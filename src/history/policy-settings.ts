@@ -20,6 +20,8 @@ import {
   healthCheck,
 } from '../events/configuration.ts';
 import { knownKeys, type SettingPath, schemasAt } from '../events/known-keys.ts';
+import { messageFor } from '../events/schema-message.ts';
+import { settingType, typedArgument } from '../events/setting-type.ts';
 import type { OtherPolicy } from './other-policy.ts';
 
 /** Setting paths with their values. */
@@ -187,17 +189,13 @@ function set(configuration: Configuration, path: SettingPath, value: unknown): v
 function typed(value: unknown, path: SettingPath, configuration: Configuration | undefined): unknown {
   if (value === null || value === '') return undefined;
   if (typeof value !== 'string') return value;
-  const forms = schemasAt(configurationSchema, path, configuration);
-  if (forms.some((form) => form instanceof z.ZodNumber) && /^-?\d+(?:\.\d+)?$/.test(value)) return Number(value);
-  if (forms.some((form) => form instanceof z.ZodBoolean) && /^(?:true|false)$/.test(value)) return value === 'true';
-  if (forms.some((form) => form instanceof z.ZodArray)) return value.replace(/^\[|\]$/g, '').split(/\s*,\s*/);
-  return value;
+  return typedArgument(value, settingType(...schemasAt(configurationSchema, path, configuration)));
 }
 
 /** Problems that the recorded configuration has as well do not count: it contains digests instead of secrets. */
 function validated(recorded: Configuration, changed: Configuration, entries: readonly (readonly [string, unknown])[]): Configuration {
   const settings = entries.map(([path, value]) => `${path}=${textOf(value)}`).join(' ');
-  const parsed = configurationSchema.safeParse(changed);
+  const parsed = configurationSchema.safeParse(changed, { error: messageFor });
   if (!parsed.success) {
     const { path = [], message = '' } = parsed.error.issues[0] ?? {};
     throw new SettingError(

@@ -3,9 +3,11 @@
  * readable by this user only (0600, PKCS#8). Both are on disk before they are used. A mismatched pair, or a key that others can
  * read, stops the start: it is never replaced automatically, because other nodes have pinned it.
  */
+
 import { createPrivateKey, createPublicKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { lstatSync, readFileSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { checkedMode, modeRemedy } from '../platform/file-modes.ts';
 import { makeSyncedFolder, renameSynced, replaceSynced, writeSynced } from '../platform/synced-files.ts';
 import type { Rotation } from './agent-messages.ts';
 import { type Certificate, commonNameOf, isP256, makeCertificate, type OwnCertificate, type Role, readCertificate } from './certificate.ts';
@@ -207,9 +209,13 @@ function readText(path: string): string | undefined {
 function readKey(path: string): KeyObject | undefined {
   const text = readText(path);
   if (text === undefined) return undefined;
-  const mode = lstatSync(path).mode & 0o777;
-  if (process.platform !== 'win32' && (mode & 0o077) !== 0)
-    throw new IdentityError('identity-exposed', `${path} is open to other users (mode ${mode.toString(8)})`, `chmod 600 ${path}`);
+  const mode = checkedMode(lstatSync(path).mode);
+  if ((mode & 0o077) !== 0)
+    throw new IdentityError(
+      'identity-exposed',
+      `${path} is open to other users (mode ${mode.toString(8)})`,
+      modeRemedy(`chmod 600 ${path}`),
+    );
   try {
     const key = createPrivateKey(text);
     if (isP256(createPublicKey(key))) return key;

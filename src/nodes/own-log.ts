@@ -16,6 +16,7 @@ import { inspectFiles, isTable } from '../log/level-files.ts';
 import { type LevelLogOptions, type LevelStore, openLevelLog, openLevelStore } from '../log/level-log.ts';
 import { type EventLog, LogError } from '../log/log.ts';
 import { type CopiedDirectory, copyDirectory, rejectOpenLog, withStoppedLog } from '../log/offline-log.ts';
+import { checkedMode } from '../platform/file-modes.ts';
 import type { Logger } from '../platform/logger.ts';
 import { keepDamaged } from '../platform/synced-files.ts';
 
@@ -25,7 +26,7 @@ const copyFolders = ['/dev/shm', tmpdir()];
 /** Other users who can write to an existing log could change the history. The folder can only be closed by its owner. */
 export function closeToOtherUsers(directory: string, logger: Pick<Logger, 'warn'>): void {
   const status = statSync(directory, { throwIfNoEntry: false });
-  if (status === undefined || process.platform === 'win32' || (status.mode & 0o002) === 0) return;
+  if (status === undefined || (checkedMode(status.mode) & 0o002) === 0) return;
   try {
     chmodSync(directory, status.mode & 0o770);
   } catch (error) {

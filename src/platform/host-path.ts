@@ -5,6 +5,7 @@
  *     /etc/opengslb, /var/lib/opengslb, /run/opengslb       %ProgramData%\opengslb
  *     any other path                                        the same
  */
+import { homedir } from 'node:os';
 import { win32 } from 'node:path';
 
 const systemFolder = /^\/(?:etc|var\/lib|run)\/opengslb(?=\/|$)/;
@@ -26,4 +27,14 @@ export function withHostPaths<T>(value: T, host: Host = process): T {
     return Object.fromEntries(Object.entries(each).map(([key, part]) => [key, convert(part)]));
   };
   return convert(value) as T;
+}
+
+/** A container's user may have neither `HOME` nor an account; container runtimes then use `/`. */
+export function homeFolder({ HOME: home }: Host['env']): string {
+  if (home) return home;
+  try {
+    return homedir();
+  } catch {
+    return '/';
+  }
 }

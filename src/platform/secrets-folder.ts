@@ -6,6 +6,7 @@
 import { randomBytes } from 'node:crypto';
 import { closeSync, constants, existsSync, fstatSync, lstatSync, openSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { checkedMode, modeRemedy } from './file-modes.ts';
 import { makeSyncedFolder, replaceSynced } from './synced-files.ts';
 
 /** One stable code for each cause; programs match on the code. */
@@ -38,7 +39,6 @@ export interface SecretsFolder {
 
 const keyBytes = 32;
 const redactionKeyRemedy = 'restore it from a backup, or delete it; then every secret counts as changed once';
-const hasModes = process.platform !== 'win32';
 
 /** Opens the folder at `folder`, or creates it and its parents. Throws `SecretsError`. */
 export function openSecretsFolder(folder: string): SecretsFolder {
@@ -78,11 +78,11 @@ function inspectFolder(path: string): void {
 }
 
 export function checkPermissions(path: string, mode: number, expectedMode: string): void {
-  if (!hasModes || (mode & 0o077) === 0) return;
+  if ((checkedMode(mode) & 0o077) === 0) return;
   throw new SecretsError(
     'secrets-exposed',
     `${path} is accessible to other users (mode ${(mode & 0o777).toString(8)})`,
-    `chmod ${expectedMode} ${path}`,
+    modeRemedy(`chmod ${expectedMode} ${path}`),
   );
 }
 

@@ -1,12 +1,11 @@
 /** Reads a scenario from a YAML file, or one of those that the package contains, and validates its names against a configuration. */
 import { existsSync, readdirSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { type Path, type Problem, pathText, problemList, quoted } from '../configuration/problem.ts';
-import { parseTree } from '../configuration/schema-problems.ts';
-import { readSourceFile } from '../configuration/source-file.ts';
-import { locationAt, type MapTree, plainValue } from '../configuration/tree.ts';
-import { yamlTree } from '../configuration/yaml-tree.ts';
+import { formatProblem, type Path, type Problem, pathText, problemList, quoted } from '../configuration/problem.ts';
+import { readDocument } from '../configuration/read-document.ts';
+import { folderOf, readArgumentFile } from '../configuration/source-file.ts';
+import { locationAt, type MapTree } from '../configuration/tree.ts';
 import { closestMatch } from '../events/closest-match.ts';
 import type { Configuration } from '../events/configuration.ts';
 import { publishingParties } from './published-zone.ts';
@@ -19,6 +18,8 @@ export interface ReadScenario {
   readonly scenario: Scenario;
   /** The configuration that it brings; undefined: none. */
   readonly configurationPath: string | undefined;
+  /** Values that are valid but probably unintended, one line each, with their location. */
+  readonly warnings: readonly string[];
   /** Throws a `ConfigurationError` if a step names a server or node that does not exist. */
   validate(configuration: Configuration): void;
 }
@@ -33,30 +34,26 @@ export function shippedScenarios(): readonly string[] {
 
 /** `source`: a path, or the name of a scenario in the package. Throws a `ConfigurationError`. */
 export function readScenario(source: string): ReadScenario {
-  const isName = /^[\w-]+$/.test(source) && !existsSync(source);
+  const isName = /^\w[\w-]*$/.test(source) && !existsSync(source);
   const file = isName ? resolve(shippedFolder, `${source}.yaml`) : source;
   const problems = problemList('scenario');
   const remedyOfName = `the scenarios are ${shippedScenarios().join(', ')}`;
-  const text = readSourceFile(file, (message, remedy, line = 1) =>
+  const text = readArgumentFile(file, (message, remedy, line = 1) =>
     problems.report({ file: isName ? source : file, line, column: 1, path: '', message, remedy: isName ? remedyOfName : remedy }),
   )?.text;
   if (text === undefined) return problems.fail();
-  const tree = yamlTree({ text, file, environment: {}, report: problems.report });
-  if (tree === undefined) return problems.fail();
+  const { value, tree, warnings } =
+    readDocument(schema, { text, file, environment: process.env, report: problems.report }) ?? problems.fail();
   problems.failIfAny();
-  const parsed = parseTree(schema, tree, plainValue(tree));
-  if ('problems' in parsed) {
-    parsed.problems.forEach(problems.report);
-    return problems.fail();
-  }
-  const { configuration: path } = parsed.value;
+  const late = value.steps.flatMap(({ at }, index) => (at > value.duration ? [['steps', index, 'at']] : []));
+  const neverRuns = { message: 'is after the end of the scenario, so the step never runs', remedy: 'increase duration' };
   return {
-    scenario: parsed.value,
-    configurationPath: path === undefined ? undefined : resolve(dirname(file), path),
+    scenario: value,
+    configurationPath: value.configuration === undefined ? undefined : resolve(folderOf(file), value.configuration),
+    warnings: [...warnings, ...late.map((path) => formatProblem({ ...locationAt(tree, path), path: pathText(path), ...neverRuns }))],
     validate(configuration) {
       const ownNames = `copy ${file} and name your own in it, or omit --config`;
-      for (const problem of unknownNames(parsed.value, configuration, tree))
-        problems.report(isName ? { ...problem, remedy: ownNames } : problem);
+      for (const problem of unknownNames(value, configuration, tree)) problems.report(isName ? { ...problem, remedy: ownNames } : problem);
       problems.failIfAny();
     },
   };

@@ -3,7 +3,7 @@
  * which lasts for `for`, or to the end.
  */
 import { z } from 'zod';
-import { durationMs } from '../events/duration.ts';
+import { canonicalDuration, durationMs } from '../events/duration.ts';
 import { address, domainName, duration, port, serviceName } from '../events/scalars.ts';
 
 const simulationLimits = {
@@ -24,6 +24,7 @@ const node = z.string().min(1);
 
 const share = z
   .string({ error: 'expected a share such as 30%' })
+  .overwrite((text) => text.replace(/\s%$/, '%'))
   .regex(/^(?:100|\d{1,2})%$/, 'expected a share such as 30%')
   .transform((text) => Number(text.slice(0, -1)) / 100);
 
@@ -32,6 +33,7 @@ const positiveTime = duration(1).transform(durationMs);
 
 const signedTime = z
   .string({ error: 'expected a duration such as 2h or -5m' })
+  .overwrite((text) => text.replace(/^\+?(-?)(.*)/, (_, sign, amount) => `${sign}${canonicalDuration(amount)}`))
   .refine((text) => duration(1).safeParse(text.replace(/^-/, '')).success, 'expected a duration such as 2h or -5m')
   .transform((text) => (text.startsWith('-') ? -durationMs(text.slice(1)) : durationMs(text)));
 

@@ -6,15 +6,15 @@
 import { dirname, resolve } from 'node:path';
 import { z } from 'zod';
 import type { Environment } from '../../configuration/environment.ts';
+import { invisibleCharacterIn } from '../../configuration/misreadings.ts';
 import { type Problem, problemList, type Report } from '../../configuration/problem.ts';
-import { parseTree } from '../../configuration/schema-problems.ts';
+import { readDocument } from '../../configuration/read-document.ts';
 import { readSourceFile, type SourceFile } from '../../configuration/source-file.ts';
-import { locationAt, type MapTree, plainValue, treeAt } from '../../configuration/tree.ts';
-import { yamlTree } from '../../configuration/yaml-tree.ts';
+import { locationAt, type MapTree, treeAt } from '../../configuration/tree.ts';
 import { duration } from '../../events/scalars.ts';
+import { modeRemedy } from '../../platform/file-modes.ts';
 import { endpointExpected, parseEndpoint } from './endpoint.ts';
 import { clientLimits } from './limits.ts';
-import { homeFolder } from './settings-path.ts';
 import { isToken, tokenExpected } from './token.ts';
 
 const context = z
@@ -66,6 +66,8 @@ export interface SettingsFile {
   /** The file's text and the line of `context:`, for editing. */
   readonly text: string;
   readonly currentLine?: number;
+  /** Values that are valid but probably unintended, one line each, with their location. */
+  readonly warnings?: readonly string[];
 }
 
 /** Throws a `ConfigurationError`. A missing file has no contexts. */
@@ -85,22 +87,16 @@ export function readSettingsFile(path: string, environment: Environment): Settin
 export function parseSettings({ path, source, environment }: { path: string; source: SourceFile; environment: Environment }): SettingsFile {
   const problems = problemList();
   const report: Report = ({ value: _, ...problem }: Problem) => problems.report(problem);
-  const tree = yamlTree({ text: source.text, file: path, environment, report });
-  if (tree === undefined) return problems.fail();
-  problems.failIfAny();
-  const parsed = parseTree(settings, tree, plainValue(tree));
-  if ('problems' in parsed) {
-    parsed.problems.forEach(report);
-    return problems.fail();
-  }
-  const { context: current, contexts } = parsed.value;
+  const { value, tree, warnings } = readDocument(settings, { text: source.text, file: path, environment, report }) ?? problems.fail();
+  const { context: current, contexts } = value;
   if (source.worldReadable) for (const name of Object.keys(contexts)) rejectReadableToken(tree, name, path, report);
   problems.failIfAny();
   const entry = tree.entries.get('context');
   return {
     path,
     text: source.text,
-    contexts: new Map(Object.entries(contexts).map(([name, written]) => [name, contextSettings(written, dirname(path), environment)])),
+    ...(warnings.length > 0 && { warnings }),
+    contexts: new Map(Object.entries(contexts).map(([name, written]) => [name, contextSettings(written, dirname(path))])),
     ...(current !== undefined && { current }),
     ...(entry !== undefined && { currentLine: entry.keyLocation.line }),
   };
@@ -112,15 +108,15 @@ function rejectReadableToken(tree: MapTree, name: string, file: string, report: 
   const token = treeAt(tree, path);
   if (token?.kind !== 'scalar' || !token.literal) return;
   const message = 'contains a token, but all users can read the file';
-  report({ ...locationAt(tree, path), path: path.join('.'), message, remedy: `run chmod 600 ${file}, or use token_file` });
+  report({ ...locationAt(tree, path), path: path.join('.'), message, remedy: modeRemedy(`run chmod 600 ${file}, or use token_file`) });
 }
 
-function contextSettings(written: z.output<typeof context>, folder: string, environment: Environment): ContextSettings {
+function contextSettings(written: z.output<typeof context>, folder: string): ContextSettings {
   const { endpoints, token, token_file: tokenFile, timeout } = written;
   return {
     endpoints: endpoints.map((text) => parseEndpoint(text) as string),
     ...(token && { token }),
-    ...(tokenFile !== undefined && { tokenFile: resolve(folder, tokenFile.replace(/^~(?=\/)/, homeFolder(environment))) }),
+    ...(tokenFile !== undefined && { tokenFile: resolve(folder, tokenFile) }),
     ...(timeout !== undefined && { timeout }),
   };
 }
@@ -133,8 +129,13 @@ export function readTokenFile(path: string): string {
   problems.failIfAny();
   const token = source?.text.trim() ?? '';
   if (source?.worldReadable)
-    problems.report({ ...location, message: 'contains a token, but all users can read the file', remedy: `run chmod 600 ${path}` });
-  if (!isToken(token)) problems.report({ ...location, message: 'contains no valid token', remedy: tokenExpected });
+    problems.report({
+      ...location,
+      message: 'contains a token, but all users can read the file',
+      remedy: modeRemedy(`run chmod 600 ${path}`),
+    });
+  if (!isToken(token))
+    problems.report({ ...location, message: 'contains no valid token', remedy: tokenExpected, ...invisibleCharacterIn(token) });
   problems.failIfAny();
   return token;
 }

@@ -1,7 +1,7 @@
 /** The path of the client's settings file. */
-import { homedir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
 import type { Environment } from '../../configuration/environment.ts';
+import { homeFolder } from '../../platform/host-path.ts';
 
 /**
  * `$XDG_CONFIG_HOME/opengslb/cli.yaml`. A relative path in that variable is ignored, as the XDG specification
@@ -11,14 +11,4 @@ export function settingsPath(environment: Environment): string {
   const configured = environment.XDG_CONFIG_HOME ?? '';
   const folder = isAbsolute(configured) ? configured : join(homeFolder(environment), '.config');
   return join(folder, 'opengslb', 'cli.yaml');
-}
-
-/** A container's user may have neither `HOME` nor an account; container runtimes then use `/`. */
-export function homeFolder({ HOME: home }: Environment): string {
-  if (home) return home;
-  try {
-    return homedir();
-  } catch {
-    return '/';
-  }
 }

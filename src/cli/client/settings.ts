@@ -12,7 +12,7 @@
 import { existsSync } from 'node:fs';
 import type { Environment } from '../../configuration/environment.ts';
 import { closestMatch } from '../../events/closest-match.ts';
-import { durationMs, durationPattern, durationText } from '../../events/duration.ts';
+import { canonicalDuration, durationMs, durationPattern, durationText } from '../../events/duration.ts';
 import { truncateText } from '../../platform/truncate-text.ts';
 import { endpointExpected, parseEndpoint } from './endpoint.ts';
 import { clientLimits } from './limits.ts';
@@ -35,20 +35,23 @@ export interface ClientSettings {
   readonly timeoutMs: number;
   /** The source of the node selection, for messages: `--api`, `context production`. */
   readonly source: string;
+  /** About the settings file. */
+  readonly warnings?: readonly string[];
 }
 
 interface Nodes {
   readonly endpoints: readonly string[];
   readonly source: string;
   readonly context?: ContextSettings;
+  readonly warnings?: readonly string[] | undefined;
 }
 
 /** Rejects with a `SettingsError`, or a `ConfigurationError` for a file. */
 export async function clientSettings(flags: ClientFlags, environment: Environment): Promise<ClientSettings> {
-  const { context, endpoints, source } = await selectNodes(flags, environment);
+  const { context, endpoints, source, warnings } = await selectNodes(flags, environment);
   const token = await selectToken(flags, environment, context);
   const timeoutMs = selectTimeout(flags, environment, context);
-  return { endpoints, source, timeoutMs, ...(token !== undefined && { token }) };
+  return { endpoints, source, timeoutMs, ...(token !== undefined && { token }), ...(warnings !== undefined && { warnings }) };
 }
 
 /** The nodes of the first source that names any. */
@@ -99,7 +102,8 @@ async function explicitNodes(
 
 function inContext(file: SettingsFile, name: string, option: string): Nodes {
   const context = file.contexts.get(name);
-  if (context !== undefined) return { endpoints: [...new Set(context.endpoints)], source: `context ${name}`, context };
+  if (context !== undefined)
+    return { endpoints: [...new Set(context.endpoints)], source: `context ${name}`, context, warnings: file.warnings };
   const closest = closestMatch(name, [...file.contexts.keys()]);
   const known = file.contexts.size === 0 ? 'add contexts to this file' : `known contexts: ${[...file.contexts.keys()].join(', ')}`;
   const remedy = closest === undefined ? known : `did you mean ${closest}?`;
@@ -133,7 +137,7 @@ function selectTimeout(flags: ClientFlags, environment: Environment, context: Co
   const text = flags.timeout ?? (environment.OPENGSLB_TIMEOUT || context?.timeout);
   if (text === undefined) return clientLimits.timeoutMsDefault;
   // A number without a unit means seconds, as in the original's client.
-  const written = /^\d{1,6}$/.test(text) ? `${text}s` : text;
+  const written = /^\d{1,6}$/.test(text) ? `${text}s` : canonicalDuration(text);
   const ms = durationPattern.test(written) ? durationMs(written) : Number.NaN;
   if (ms >= clientLimits.timeoutMsMin && ms <= clientLimits.timeoutMsMax) return ms;
   const where = flags.timeout !== undefined ? '--timeout' : environment.OPENGSLB_TIMEOUT ? 'OPENGSLB_TIMEOUT' : 'timeout of the context';

@@ -26,11 +26,14 @@ export function useContext(path: string, name: string, environment: Environment)
 }
 
 function withCurrent(text: string, line: number | undefined, name: string): string {
-  const lines = text.split('\n');
+  const lines = text.split(/\r\n?|\n/);
+  const [lineEnd = '\n'] = /\r\n?|\n/.exec(text) ?? [];
   const written = `context: ${name}`;
-  if (line === undefined) return `${written}\n${text}`;
+  // A new key must be inside the document, which may begin with ---.
+  const first = lines.findIndex((each) => /^[\w"']/.test(each));
+  if (line === undefined) return lines.toSpliced(/^---/m.test(text) ? Math.max(first, 0) : 0, 0, written).join(lineEnd);
   const comment = /\s+#.*$/.exec(lines[line - 1] ?? '')?.[0] ?? '';
-  return lines.with(line - 1, `${written}${comment}`).join('\n');
+  return lines.with(line - 1, `${written}${comment}`).join(lineEnd);
 }
 
 function selects(text: string, name: string, path: string, environment: Environment): boolean {

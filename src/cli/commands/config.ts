@@ -15,7 +15,7 @@ export function configCommand(): Command {
   return commandWith('config', 'Manage configurations', example)
     .addCommand(
       commandWith('validate', 'Validate a configuration file', example)
-        .argument('<file>', 'configuration file')
+        .argument('<file>', 'configuration file, or - for standard input')
         .option('--no-host', 'without the files, folders and addresses of this host')
         .option('--json', 'output as JSON')
         .action(validate),
@@ -42,6 +42,7 @@ async function validate(path: string, { json, host }: ValidateOptions): Promise<
   found.warnings.forEach(warn);
   const files = found.files.length === 1 ? '' : ` (${found.files.length} files)`;
   process.stdout.write(`${style.good('valid')}: ${path}${files}, ${found.configuration.mode} with ${contentsOf(found.configuration)}\n`);
+  if (host) for (const note of found.notes) process.stdout.write(`note: ${note}\n`);
 }
 
 function contentsOf({ mode, domains, agent, monitor }: Configuration): string {

@@ -18,9 +18,9 @@ import {
   syncKeys,
   zoneKeysOf,
 } from '../client/dnssec.ts';
-import { applyToNodes, durationFlag, idempotencyKey, serviceName } from '../terminal/change.ts';
+import { applyToNodes, idempotencyKey, serviceName } from '../terminal/change.ts';
 import { CommandFailure, exitCodes } from '../terminal/failure.ts';
-import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../terminal/node-flags.ts';
+import { commandWith, durationFlag, type NodeFlags, printJson, warn, withNodeFlags } from '../terminal/node-flags.ts';
 import { requestOne } from '../terminal/node-selection.ts';
 import { ago, columns, minuteOf, plain, style } from '../terminal/table.ts';
 

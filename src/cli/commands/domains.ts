@@ -2,14 +2,15 @@
  * `opengslb domains` and `opengslb regions`: list them, and change them on every node without a new configuration file. Settings have
  * the names of the file: `ttl=30 regions=eu,us health_check.interval=5s`.
  */
-import { type Command, InvalidArgumentError } from 'commander';
-import { z } from 'zod';
+import type { Command } from 'commander';
 import { domainSettings, regionSettings } from '../../events/runtime-changes.ts';
+import { settingType, typedArgument } from '../../events/setting-type.ts';
 import { changeItem, type ItemChange, itemOf, itemsOf, type ShownItem, type Subject, tryChangeItem } from '../client/domains.ts';
 import { applyToNodes, type ChangeFlags, requireReason, serviceName, withChangeFlags } from '../terminal/change.ts';
 import { CommandFailure, exitCodes } from '../terminal/failure.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../terminal/node-flags.ts';
 import { requestOne } from '../terminal/node-selection.ts';
+import { settingArguments } from '../terminal/setting-arguments.ts';
 import { filledColumns, plain } from '../terminal/table.ts';
 
 interface SubjectWords {
@@ -125,26 +126,16 @@ function changeCommand({ subject, name }: SubjectWords, action: ItemChange['acti
 
 /** `health_check.interval=5s` becomes `{health_check: {interval: '5s'}}`. */
 function settingsIn(subject: Subject, texts: readonly string[]): ItemChange['settings'] {
-  const settings: Record<string, unknown> = {};
-  for (const text of texts) {
-    const [, setting = '', inner, value = ''] = /^([a-z_]+)(?:\.([a-z_]+))?=(.*)$/s.exec(text) ?? [];
-    if (setting === '') throw new InvalidArgumentError(`Expected SETTING=VALUE, such as ttl=30, not ${plain(text)}.`);
-    const shape: Readonly<Record<string, unknown>> = subject === 'domain' ? domainSettings.shape : regionSettings.shape;
-    const schema = inner === undefined ? shape[setting] : regionSettings.shape.health_check.unwrap().shape[inner as 'interval'];
-    const parsed = parsedValue(value, isList(schema));
-    settings[setting] = inner === undefined ? parsed : { ...(settings[setting] as object | undefined), [inner]: parsed };
+  const settings = new Map<string, unknown>();
+  const types = settingType(subject === 'domain' ? domainSettings : regionSettings);
+  const written = settingArguments(texts, 'ttl=30');
+  for (const [name, text] of written) {
+    const [, setting, inner] = /^([a-z_]+)(?:\.([a-z_]+))?$/.exec(name) ?? [];
+    if (setting === undefined) throw new CommandFailure(`there is no setting ${plain(name)}`, exitCodes.usage, 'write a name such as ttl');
+    if (inner !== undefined && written.has(setting)) throw new CommandFailure(`${setting} is set twice`, exitCodes.usage, 'keep one');
+    // Null selects the default.
+    const value = text === '' ? null : typedArgument(text, inner === undefined ? types.below(setting) : types.below(setting).below(inner));
+    settings.set(setting, inner === undefined ? value : { ...(settings.get(setting) as object | undefined), [inner]: value });
   }
-  return settings;
-}
-
-function isList(schema: unknown): boolean {
-  if (schema instanceof z.ZodDefault || schema instanceof z.ZodOptional) return isList(schema.unwrap());
-  return schema instanceof z.ZodArray || schema instanceof z.ZodTuple;
-}
-
-/** Empty: null, for the default. */
-function parsedValue(text: string, isOfList: boolean): unknown {
-  if (text === '') return null;
-  if (isOfList) return text.split(',').map((item) => parsedValue(item, false));
-  return /^(?:true|false|-?\d+(?:\.\d+)?)$/.test(text) ? JSON.parse(text) : text;
+  return Object.fromEntries(settings);
 }

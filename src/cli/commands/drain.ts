@@ -7,17 +7,9 @@ import { targetText } from '../../projections/endpoint.ts';
 import type { NodeClient } from '../client/client.ts';
 import { clearOverride, overridesOf, tryClearOverride } from '../client/node-api.ts';
 import { NodeError } from '../client/node-error.ts';
-import {
-  applyToNodes,
-  type ChangeFlags,
-  durationFlag,
-  serverTarget,
-  serviceName,
-  withChangeFlags,
-  withWaitFlag,
-} from '../terminal/change.ts';
+import { applyToNodes, type ChangeFlags, serverTarget, serviceName, withChangeFlags, withWaitFlag } from '../terminal/change.ts';
 import { CommandFailure, exitCodes } from '../terminal/failure.ts';
-import { commandWith } from '../terminal/node-flags.ts';
+import { commandWith, durationFlag } from '../terminal/node-flags.ts';
 import { drainOffCommand, drainOnCommand } from './host-drain.ts';
 import { setOnEach } from './overrides.ts';
 

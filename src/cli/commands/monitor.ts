@@ -27,7 +27,7 @@ export function monitorCommand(): Command {
       if (config === undefined && fromEnvironment === undefined && !existsSync(defaultConfiguration)) throw withoutConfiguration();
       if (fromEnvironment === undefined) return runNode({ config: config ?? defaultConfiguration, mode: 'monitor' });
       const { runMonitor } = await import('./run-monitor.ts');
-      return runMonitor({ configuration: fromEnvironment, warnings: [] }, undefined);
+      return runMonitor({ configuration: fromEnvironment, warnings: [], notes: [] }, undefined);
     });
 }
 

@@ -2,16 +2,8 @@
 import { Argument, type Command } from 'commander';
 import { parseTarget } from '../../api/http/shapes.ts';
 import { clearOverride, overridesOf, setOverride, tryClearOverride, trySetOverride } from '../client/node-api.ts';
-import {
-  applyToNodes,
-  type ChangeFlags,
-  durationFlag,
-  requireReason,
-  serverTarget,
-  serviceName,
-  withChangeFlags,
-} from '../terminal/change.ts';
-import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../terminal/node-flags.ts';
+import { applyToNodes, type ChangeFlags, requireReason, serverTarget, serviceName, withChangeFlags } from '../terminal/change.ts';
+import { commandWith, durationFlag, type NodeFlags, printJson, withNodeFlags } from '../terminal/node-flags.ts';
 import { requestOne } from '../terminal/node-selection.ts';
 import { overrideRows } from '../terminal/override-rows.ts';
 

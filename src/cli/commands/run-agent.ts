@@ -14,10 +14,11 @@ const stopTimeoutMs = 10_000;
 const leaveTimeoutMs = 5_000;
 const shortLeaveTimeoutMs = 300;
 
-export async function runAgent({ configuration, warnings }: ReadConfiguration, path: string): Promise<void> {
+export async function runAgent({ configuration, warnings, notes }: ReadConfiguration, path: string): Promise<void> {
   const [{ openLog }, { startAgent }] = await Promise.all([import('../../platform/logger.ts'), import('../../nodes/agent/agent.ts')]);
   const { logger, lostLines } = openLog(configuration.logging);
   for (const warning of warnings) logger.warn(warning);
+  if (notes.length > 0) logger.info({ paths: notes }, 'relative paths resolved');
   const agent = await startAgent({ path, configuration, version, logger, lostLines, environment: process.env });
   reloadAtSignal(() => void agent.reload());
   void agent.broken.then((error) => {

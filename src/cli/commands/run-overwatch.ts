@@ -8,7 +8,7 @@ export async function runOverwatch(read: ReadConfiguration, path: string): Promi
 }
 
 /** A separate function, so that the configuration text can be freed when it returns. */
-async function start({ configuration, warnings }: ReadConfiguration, path: string): Promise<StartedNode> {
+async function start({ configuration, warnings, notes }: ReadConfiguration, path: string): Promise<StartedNode> {
   // Modules that only a node needs are loaded here, so that other commands start quickly.
   const [{ openLog }, { startOverwatch }, { releaseUnusedMemory }] = await Promise.all([
     import('../../platform/logger.ts'),
@@ -17,6 +17,7 @@ async function start({ configuration, warnings }: ReadConfiguration, path: strin
   ]);
   const { logger, lostLines } = openLog(configuration.logging);
   for (const warning of warnings) logger.warn(warning);
+  if (notes.length > 0) logger.info({ paths: notes }, 'relative paths resolved');
   const node = await startOverwatch({ path, configuration, version, logger, lostLines, environment: process.env });
   return { node, logger, settleMemory: releaseUnusedMemory };
 }

@@ -13,7 +13,7 @@ import { type MergedChange, mergeTimeline } from '../../simulation/timeline.ts';
 import { changedAnswerText, shownAnswerText } from '../terminal/answer-text.ts';
 import { CommandFailure, exitCodes } from '../terminal/failure.ts';
 import { withNewFile } from '../terminal/new-file.ts';
-import { commandWith, printJson } from '../terminal/node-flags.ts';
+import { commandWith, printJson, warn } from '../terminal/node-flags.ts';
 import { progress } from '../terminal/progress.ts';
 import { columns, plain, seconds, style } from '../terminal/table.ts';
 
@@ -112,8 +112,14 @@ function configurationOf(read: ReadScenario, { config = read.configurationPath }
       exitCodes.usage,
       'name one with --config, or with configuration: in the scenario',
     );
-  const { configuration } = readConfiguration({ path: config, mode: 'overwatch', environment: process.env, hostProblems: () => [] });
+  const { configuration, warnings } = readConfiguration({
+    path: config,
+    mode: 'overwatch',
+    environment: process.env,
+    hostProblems: () => [],
+  });
   read.validate(configuration);
+  [...read.warnings, ...warnings].forEach(warn);
   return configuration;
 }
 

@@ -13,6 +13,8 @@ import { encodeWhatIf } from '../../history/what-if-result.ts';
 import { detectionMs, recoveryMs } from '../../history/wrong-answers.ts';
 import type { TimelineEntry } from '../../projections/explain/timeline.ts';
 import { CommandFailure, exitCodes } from '../terminal/failure.ts';
+import { warn } from '../terminal/node-flags.ts';
+import { settingArguments } from '../terminal/setting-arguments.ts';
 import { columns, moment, plain, seconds, style } from '../terminal/table.ts';
 import { entryLines } from '../terminal/timeline-text.ts';
 
@@ -31,16 +33,18 @@ const policiesMax = 20;
 export function policiesOf({ config, set = [], sweep }: PolicyOptions): readonly OtherPolicy[] | undefined {
   if (config === undefined && set.length === 0 && sweep === undefined) return undefined;
   const base = config === undefined ? undefined : policyOfConfiguration(config, readOther(config));
-  const settings: Settings = Object.fromEntries(set.map(settingOf));
+  const written = settingArguments(sweep === undefined ? set : [...set, sweep], 'failure_threshold=2');
+  const settings: Settings = Object.fromEntries(written);
   if (sweep === undefined) return [policyOf(settings, base)];
-  const [path, values] = settingOf(sweep);
+  const [path, values] = [...written].at(-1) as [string, string];
   return valuesOf(values).map((value) => policyOf({ ...settings, [path]: value }, base));
 }
 
 /** Secrets do not affect answers, so those in variables need not be set here. */
 function readOther(path: string, secrets: Readonly<Record<string, string>> = {}): Configuration {
   try {
-    const { configuration } = readConfiguration({ path, environment: { ...process.env, ...secrets }, hostProblems: () => [] });
+    const { configuration, warnings } = readConfiguration({ path, environment: { ...process.env, ...secrets }, hostProblems: () => [] });
+    warnings.forEach(warn);
     if (configuration.mode === 'overwatch') return configuration;
     throw new CommandFailure(
       `${path} is the configuration of a node with mode: ${configuration.mode}`,
@@ -57,13 +61,6 @@ function readOther(path: string, secrets: Readonly<Record<string, string>> = {})
       ...Object.fromEntries(missing.map((name) => [name, createHash('sha256').update(name).digest('base64')])),
     });
   }
-}
-
-function settingOf(text: string): readonly [path: string, value: string] {
-  const [, path, value] = /^([^=]+)=(.*)$/s.exec(text) ?? [];
-  if (path === undefined || value === undefined)
-    throw new CommandFailure(`${plain(text)} is no setting`, exitCodes.usage, 'write PATH=VALUE, such as failure_threshold=2');
-  return [path.trim(), value.trim()];
 }
 
 function valuesOf(text: string): readonly string[] {

@@ -6,7 +6,6 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { type Command, InvalidArgumentError } from 'commander';
 import { parseTarget } from '../../api/http/shapes.ts';
-import { durationPattern } from '../../events/duration.ts';
 import { serviceName as serviceNameSchema } from '../../events/scalars.ts';
 import { targetText } from '../../projections/endpoint.ts';
 import { answerText } from '../client/answer-text.ts';
@@ -176,11 +175,6 @@ export function serverTarget(text: string): string {
   const parsed = parseTarget(text);
   if (parsed !== undefined) return targetText(parsed.address, parsed.port);
   throw new InvalidArgumentError('Expected ADDRESS or ADDRESS:PORT, with an IPv6 address in brackets.');
-}
-
-export function durationFlag(text: string): string {
-  if (durationPattern.test(text)) return text;
-  throw new InvalidArgumentError('Expected a duration such as 90s, 10m or 1h30m.');
 }
 
 export function idempotencyKey(text: string): string {

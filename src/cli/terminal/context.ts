@@ -4,7 +4,7 @@ import { clientSettings } from '../client/settings.ts';
 import { type ContextSettings, readSettingsFile, type SettingsFile } from '../client/settings-file.ts';
 import { settingsPath } from '../client/settings-path.ts';
 import { useContext } from '../client/use-context.ts';
-import { commandWith, type NodeFlags, printJson, withNodeFlags } from './node-flags.ts';
+import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from './node-flags.ts';
 import { columns, style } from './table.ts';
 
 interface JsonFlag {
@@ -30,6 +30,7 @@ export function contextCommand(): Command {
 }
 
 function list(file: SettingsFile, json: true | undefined): void {
+  file.warnings?.forEach(warn);
   const shown = [...file.contexts].map(([name, context]) => ({
     ...{ name, current: name === file.current, endpoints: context.endpoints, token: tokenSource(context) },
     timeout: context.timeout ?? null,
@@ -52,7 +53,8 @@ function tokenSource({ token, tokenFile }: ContextSettings): string {
 }
 
 async function show(flags: NodeFlags): Promise<void> {
-  const { endpoints, source, timeoutMs, token } = await clientSettings(flags, process.env);
+  const { endpoints, source, timeoutMs, token, warnings } = await clientSettings(flags, process.env);
+  warnings?.forEach(warn);
   if (flags.json) {
     printJson({ source, endpoints, token: token !== undefined, timeout_ms: timeoutMs });
     return;

@@ -1,6 +1,7 @@
 /** Shared parts of command definitions: examples, and the flags of all commands that connect to nodes. */
 
-import { Command, Option } from 'commander';
+import { Command, InvalidArgumentError, Option } from 'commander';
+import { canonicalDuration, durationPattern } from '../../events/duration.ts';
 import type { ClientFlags } from '../client/settings.ts';
 import { jsonOutput } from './compatibility.ts';
 import { plain, stderrStyle } from './table.ts';
@@ -27,6 +28,12 @@ export function withClientFlags(command: Command): Command {
     .option('--context <name>', 'context name')
     .option('--token <token>', 'API token (visible in ps; prefer OPENGSLB_TOKEN)')
     .option('--timeout <duration>', 'timeout per request, such as 5s');
+}
+
+export function durationFlag(text: string): string {
+  const duration = canonicalDuration(text);
+  if (durationPattern.test(duration)) return duration;
+  throw new InvalidArgumentError('Expected a duration such as 90s, 10m or 1h30m.');
 }
 
 /** Prints a note. It may contain text of others, such as a file: control characters are shown, not executed. */

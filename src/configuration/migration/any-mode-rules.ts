@@ -27,7 +27,7 @@ const booleanKeys = ['enabled', 'ecs_enabled', 'return_last_healthy', 'trust_pro
 function* wordsForBooleans(settings: Settings): Iterable<Edit> {
   for (const [path, value] of scalarsIn(settings, [])) {
     const meant = booleanKeys.includes(String(path.at(-1))) ? booleans[String(value).toLowerCase()] : undefined;
-    if (meant !== undefined) yield { path, action: 'set', value: meant, reason: 'only true and false are accepted' };
+    if (meant !== undefined) yield { path, action: 'set', value: meant, reason: 'true and false are the usual spelling' };
   }
 }
 

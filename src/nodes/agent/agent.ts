@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { oldAgentReply } from '../../compatibility/old-outputs.ts';
 import type { Environment } from '../../configuration/environment.ts';
 import { ConfigurationError } from '../../configuration/problem.ts';
-import { readConfiguration } from '../../configuration/read.ts';
+import { readConfigurationAgain } from '../../configuration/read.ts';
 import { changesNeedingRestart, logVariables } from '../../configuration/restart-required.ts';
 import type { Configuration } from '../../events/configuration.ts';
 import { durationMs } from '../../events/duration.ts';
@@ -188,7 +188,7 @@ function drainFileOptions(path: string, drains: Drains, clock: Clock) {
 function createReload({ path, environment, configuration: started, logger, core }: ListenerOptions): () => Promise<boolean> {
   const reload = async (): Promise<boolean> => {
     try {
-      const { configuration, variables, warnings } = readConfiguration({ path, mode: 'agent', environment });
+      const { configuration, variables, warnings } = readConfigurationAgain({ path, mode: 'agent', environment });
       for (const warning of warnings) logger.warn(warning);
       await core.apply(configuration);
       logger.info({ needRestart: changesNeedingRestart('agent', started, configuration) }, 'configuration reloaded');

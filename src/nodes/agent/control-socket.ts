@@ -11,7 +11,8 @@ import { type Translation, translate } from '../../compatibility/translation.ts'
 import type { Environment } from '../../configuration/environment.ts';
 import { ConfigurationError, type Problem } from '../../configuration/problem.ts';
 import { readSources } from '../../configuration/read-sources.ts';
-import { plainValue, treeAt } from '../../configuration/tree.ts';
+import { typedValue } from '../../configuration/typed-values.ts';
+import { configuration } from '../../events/configuration.ts';
 import { hostPath, withHostPaths } from '../../platform/host-path.ts';
 import { parseJson } from '../../platform/parse-json.ts';
 import {
@@ -43,11 +44,12 @@ export function controlPath({ control_socket: socket, state_dir: folder }: Contr
 export function controlPathIn(path: string, environment: Environment): string {
   const problems: Problem[] = [];
   const { tree } = readSources({ path, environment, report: (problem) => problems.push(problem), warn: () => {} });
+  const typing = { environment, folder: '.', report: () => {}, warn: () => {} };
+  const agent: unknown = Reflect.get(tree === undefined ? {} : typedValue(tree, configuration, typing), 'agent');
   const relevant = problems.filter((problem) => ['agent.control_socket', 'agent.state_dir'].includes(problem.path));
   if (tree === undefined || relevant.length > 0) throw new ConfigurationError(tree === undefined ? problems : relevant);
   const setting = (name: string): string | undefined => {
-    const found = treeAt(tree, ['agent', name]);
-    const value = found === undefined ? null : plainValue(found);
+    const value: unknown = Reflect.get(Object(agent), name);
     return typeof value === 'string' && value !== '' ? value : undefined;
   };
   return controlPath(withHostPaths({ control_socket: setting('control_socket'), state_dir: setting('state_dir') ?? defaultStateFolder }));

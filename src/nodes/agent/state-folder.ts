@@ -2,11 +2,13 @@
  * The agent's state folder (`agent.state_dir`, mode 0700) with small files: drains, pinned overwatches and the boot number.
  * Writes are atomic and durable. A damaged JSON file stops the start, because losing a drain or a pin is worse than not starting.
  */
+
 import { existsSync, lstatSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { z } from 'zod';
 import { sha256 } from '../../events/scalars.ts';
 import { toIdentityError } from '../../identity/own-certificate.ts';
+import { checkedMode, modeRemedy } from '../../platform/file-modes.ts';
 import { parseJson } from '../../platform/parse-json.ts';
 import { isDiskUnwritable, keepDamaged, makeSyncedFolder, replaceSynced } from '../../platform/synced-files.ts';
 
@@ -72,9 +74,9 @@ function withStateErrors<T>(path: string, action: () => T): T {
 function checkFolder(path: string): void {
   const status = lstatSync(path);
   if (!status.isDirectory()) throw new StateFolderError('state-damaged', `${path} is not a folder`, 'move it away');
-  if (process.platform !== 'win32' && (status.mode & 0o077) !== 0) {
+  if ((checkedMode(status.mode) & 0o077) !== 0) {
     const mode = (status.mode & 0o777).toString(8);
-    throw new StateFolderError('state-exposed', `${path} is open to other users (mode ${mode})`, `chmod 700 ${path}`);
+    throw new StateFolderError('state-exposed', `${path} is open to other users (mode ${mode})`, modeRemedy(`chmod 700 ${path}`));
   }
 }
 

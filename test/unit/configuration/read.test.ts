@@ -65,7 +65,7 @@ test('a secret has no line end at its end', (t) => {
 
 test('reports independent problems of all stages at once, and no consequences', (t) => {
   const text = valid
-    .replace('  - name: eu', '  - { name: 5 }\n  - name: eu\n    health_check: { intervall: 60s, timeout: 45s }')
+    .replace('  - name: eu', '  - { name: true }\n  - name: eu\n    health_check: { intervall: 60s, timeout: 45s }')
     .concat(
       'api: { enabled: true, address: "127.0.0.1:9000" }\nmetrics: { enabled: true, address: "127.0.0.1:9000" }\nlogging: { level: x }\n',
     );
@@ -115,12 +115,15 @@ const schemaRows: readonly (readonly [what: string, text: string, expected: read
     ['9:14 log.retention: expected a duration with its unit: write 30s if seconds are meant'],
   ],
   ['a duration below its least', `${valid}log:\n  retention: 59s\n`, ['9:14 log.retention: expected at least 1m']],
-  ['bytes below nothing', `${valid}log:\n  max_bytes: -8GiB\n`, ['9:14 log.max_bytes: expected bytes, such as 1048576 or 512MiB']],
-  ['a log that may take less than LevelDB needs', `${valid}log:\n  max_bytes: 63MiB\n`, ['9:14 log.max_bytes: expected at least 64MiB']],
-  ['a number in quotes', `${valid}dns:\n  workers: "4"\n`, ['9:12 dns.workers: expected a number; write it without quotes']],
   [
-    'a text that is a number',
-    valid.replaceAll(': eu', ': 5').replace('[eu]', '["5"]'),
+    'bytes below nothing',
+    `${valid}log:\n  max_bytes: -8GiB\n`,
+    ['9:14 log.max_bytes: expected bytes, such as 1048576, 512MiB (powers of 1024) or 512MB (powers of 1000)'],
+  ],
+  ['a log that may take less than LevelDB needs', `${valid}log:\n  max_bytes: 63MiB\n`, ['9:14 log.max_bytes: expected at least 64MiB']],
+  [
+    'a text that is a boolean',
+    valid.replaceAll(': eu', ': true').replace('[eu]', '["true"]'),
     ['3:11 regions[0].name: expected a text; put it in quotes'],
   ],
   [
@@ -202,11 +205,6 @@ const schemaRows: readonly (readonly [what: string, text: string, expected: read
     'a digest that is none',
     `${valid}dns:\n  zones: [{ name: example.com, records: [{ type: DS, name: a, key_tag: 1, algorithm: 13, digest_type: 2, digest: abc }] }]\n`,
     ['9:114 dns.zones[0].records[0].digest: expected 1 to 255 bytes, each as two hexadecimal digits'],
-  ],
-  [
-    'a digest that YAML takes for a number',
-    `${valid}dns:\n  zones: [{ name: example.com, records: [{ type: DS, name: a, key_tag: 1, algorithm: 13, digest_type: 5, digest: 1234 }] }]\n`,
-    ['9:114 dns.zones[0].records[0].digest: expected hexadecimal digits; quote what looks like a number'],
   ],
   [
     'a misspelled key that chooses the form',
@@ -377,7 +375,7 @@ test('rejects a named pipe without waiting for a writer', { skip: process.platfo
   execFileSync('mkfifo', [join(folder, 'main.yaml')]);
   assert.deepEqual(
     complaints(() => readIn(folder)),
-    ['1:1 : is not a regular file; use a YAML file'],
+    ['1:1 : the pipe is empty; check the command that writes to it'],
   );
 });
 

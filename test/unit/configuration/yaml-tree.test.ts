@@ -24,7 +24,7 @@ const environment = {
 
 function grown(text: string): { value: unknown; problems: readonly string[]; whole: readonly Problem[] } {
   const whole: Problem[] = [];
-  const tree = yamlTree({ text, file: 'f.yaml', environment, report: (problem) => whole.push(problem) });
+  const tree = yamlTree({ text, file: 'f.yaml', environment, report: (problem) => whole.push(problem), warn: () => {} });
   const problems = whole.map(({ line, column, path, message, remedy }) => `${line}:${column} ${path}: ${message}; ${remedy}`);
   return { value: tree && plainValue(tree), problems, whole };
 }
@@ -52,7 +52,9 @@ const values: readonly (readonly [what: string, text: string, value: unknown])[]
   ['a variable in quotes is text', `a: "$\{PORT}"\nb: '$\{FLAG}'\n`, { a: '8080', b: 'true' }],
   ['a variable in the middle is text', `a: 1$\{PORT}\n`, { a: '18080' }],
   ['a variable is never syntax', `a: $\{INJECTED}\nb: $\{ANCHOR}\nc: $\{FLOW}\n`, { a: 'x\nadmin: true\n#', b: '*all', c: '[a, b]' }],
-  ['a variable in a block', `a: |\n  $\{TEXT}\n`, { a: 'plain words\n' }],
+  ['a variable in a block', `a: |\n  $\{TEXT}\n`, { a: 'plain words' }],
+  ['the line end of a block only on request', 'a: |+\n  b\n', { a: 'b\n' }],
+  ['an alias by the anchor that preceded it', 'a: &x 1\nb: &y [*x]\nc: &x 2\nd: *y\n', { a: 1, b: [1], c: 2, d: [1] }],
   ['an escaped reference', `a: $$\{PORT}\n`, { a: `$\{PORT}` }],
   ['a variable in a key, and none in a comment', `# $\{NONE}\n"*.$\{PORT}": 1\n`, { '*.8080': 1 }],
 ];
@@ -164,7 +166,7 @@ describe('fast path for JSON', () => {
         const read = plain(text);
         if (read === undefined) return;
         const problems: unknown[] = [];
-        const tree = yamlTree({ text, file, environment: {}, report: (problem) => void problems.push(problem) });
+        const tree = yamlTree({ text, file, environment: {}, report: (problem) => void problems.push(problem), warn: () => {} });
         assert.deepEqual(problems, []);
         assert.deepEqual(read, tree && plainValue(tree));
       }),

@@ -42,14 +42,14 @@ test('rejects a folder that other users can access', (t) => {
   const folder = join(newFolder(t), 'secrets');
   openSecretsFolder(folder);
   chmodSync(folder, 0o750);
-  assert.throws(() => openSecretsFolder(folder), refused('secrets-exposed', /^chmod 700 .*secrets$/));
+  assert.throws(() => openSecretsFolder(folder), refused('secrets-exposed', /^chmod 700 .*secrets; on a mount/));
 });
 
 test('rejects a key that other users can read', (t) => {
   const folder = join(newFolder(t), 'secrets');
   openSecretsFolder(folder);
   chmodSync(join(folder, 'redaction.key'), 0o640);
-  assert.throws(() => openSecretsFolder(folder), refused('secrets-exposed', /^chmod 600 .*redaction\.key$/));
+  assert.throws(() => openSecretsFolder(folder), refused('secrets-exposed', /^chmod 600 .*redaction\.key; on a mount/));
 });
 
 for (const [what, content] of [

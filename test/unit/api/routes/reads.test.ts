@@ -325,7 +325,10 @@ describe('GET /events', () => {
     ['limit=1001', limit],
     ['limit=', limit],
     ['service=a..b', 'query.service: expected a DNS name such as app.example.com or *.example.com'],
-    ['service=M%C3%BCnchen.example.com', 'query.service: expected the name as DNS has it: xn--mnchen-3ya.example.com'],
+    [
+      'service=a%C2%A0.example.com',
+      'query.service: expected a DNS name such as app.example.com or *.example.com, without the character U+00A0',
+    ],
     ['types=x', 'query: Unrecognized key: "types"'],
   ];
   for (const [query, error] of response) {

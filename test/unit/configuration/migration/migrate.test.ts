@@ -122,11 +122,11 @@ for (const [what, text, expected] of rows) {
 
 test('merges included files, whose servers may need domains of other files', (t) => {
   const { configuration, changes } = migrated(t, {
-    'main.yaml': 'includes: ["conf.d/**/*.yaml"]\ndomains: [{ name: app.example.com, regions: [eu, us] }]\n',
+    'main.yaml': 'includes: ["conf.d/**/*.yaml", none.yaml]\ndomains: [{ name: app.example.com, regions: [eu, us] }]\n',
     'conf.d/eu.yaml': 'regions: [{ name: eu, servers: [{ address: 192.0.2.1 }] }]\ndns: { default_ttl: 5 }\n',
     'conf.d/far/us.yaml': 'regions: [{ name: us, servers: [{ address: 192.0.2.2 }] }]\n',
   });
-  assert.equal(changes[0], 'removed includes');
+  assert.deepEqual(changes.slice(0, 3), ['check dns', 'check includes', 'removed includes']);
   assert.deepEqual(
     configuration.regions.map(({ name, servers }) => [name, servers[0]?.service]),
     [
@@ -135,6 +135,26 @@ test('merges included files, whose servers may need domains of other files', (t)
     ],
   );
   assert.equal(configuration.dns.default_ttl, 60, 'the original ignores other settings of included files');
+});
+
+test('keeps what aliases and merge keys refer to', (t) => {
+  const text = `x-server: &server { address: 192.0.2.1, weight: 0, port: 81 }
+regions: [{ name: eu, servers: [*server, { <<: *server, port: 82 }] }]
+domains: [{ name: app.example.com, regions: [eu] }]
+---
+`;
+  const servers = migrated(t, { 'main.yaml': text }).configuration.regions[0]?.servers;
+  assert.deepEqual(
+    servers?.map(({ address, port, weight }) => `${address}:${port} ${weight}`),
+    ['192.0.2.1:81 100', '192.0.2.1:82 100'],
+  );
+});
+
+test('rejects what a node would misread, and files past the limits', (t) => {
+  const levels = Array.from({ length: 9 }, (_, level) => `l${level + 1}: &l${level + 1} [${Array(10).fill(`*l${level}`)}]\n`);
+  assert.throws(() => migrated(t, { 'main.yaml': `l0: &l0 x\n${levels.join('')}` }), /the aliases of this file repeat more/);
+  assert.throws(() => migrated(t, { 'main.yaml': '['.repeat(9_000) }), /nests deeper than 64 levels/);
+  assert.throws(() => migrated(t, { 'main.yaml': `${site}dns: { default_ttl:5 }` }), /has no space after its colon/);
 });
 
 test('keeps comments, also those above a removed setting, and shows no secrets', (t) => {

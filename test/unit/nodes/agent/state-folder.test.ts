@@ -40,7 +40,7 @@ test('rejects a folder that other users can read, with the chmod command', () =>
   const path = join(root, 'open');
   mkdirSync(path);
   chmodSync(path, 0o750);
-  assert.throws(() => openStateFolder(path), { code: 'state-exposed', message: /mode 750/, remedy: `chmod 700 ${path}` });
+  assert.throws(() => openStateFolder(path), { code: 'state-exposed', message: /mode 750/, remedy: new RegExp(`^chmod 700 ${path}; `) });
 });
 
 test('rejects a file in place of the folder, and a folder in place of a file', () => {

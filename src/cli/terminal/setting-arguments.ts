@@ -1,0 +1,16 @@
+/** Splits the `SETTING=VALUE` arguments of a command. */
+import { CommandFailure, exitCodes } from './failure.ts';
+import { plain } from './table.ts';
+
+/** The values by their settings, in the order of the arguments. A shell does not remove typographic quotes, so that is done here. */
+export function settingArguments(texts: readonly string[], example: string): ReadonlyMap<string, string> {
+  const settings = new Map<string, string>();
+  for (const text of texts) {
+    const [, name, value] = /^([^=]+)=(.*)$/s.exec(text)?.map((part) => part.trim()) ?? [];
+    if (!name || value === undefined)
+      throw new CommandFailure(`${plain(text)} is no setting`, exitCodes.usage, `write SETTING=VALUE, such as ${example}`);
+    if (settings.has(name)) throw new CommandFailure(`${plain(name)} is set twice`, exitCodes.usage, 'keep one; write a list with commas');
+    settings.set(name, value.replace(/^[“„](.+)[”“]$/s, '$1'));
+  }
+  return settings;
+}
