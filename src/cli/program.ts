@@ -64,8 +64,7 @@ const groups: Readonly<Record<string, Readonly<Record<string, Load>>>> = {
 const momentsHelp = `Moments, in UTC unless they have a zone:
   2026-12-23 03:12:07, 23 Dec 2026 4:12 CET, 03:12, 3pm, yesterday 03:12
   10m, 5 minutes ago, now-5m, now-1d/d, @1797995527, or a position: 1200
-  Times from date, journalctl, git and server logs can be pasted in quotes.
-`;
+  Times from date, journalctl, git and server logs can be pasted in quotes.`;
 
 /** The command tree needed for a command line; without words, the complete tree. */
 export async function program(args: readonly string[] = []): Promise<Command> {
