@@ -8,7 +8,7 @@
  */
 import { logCheckpoint } from '../events/checkpoint.ts';
 import type { Envelope, Event, EventOf } from '../events/event.ts';
-import { batchLine, eventToLine, upcast } from '../events/ndjson.ts';
+import { batchLine, eventToLine, readStoredLine, upcast } from '../events/ndjson.ts';
 import type { Batch, EventLog, StoredBatch } from '../log/log.ts';
 import { createRedactor } from '../log/redact.ts';
 import { checkpointOf } from '../projections/checkpoint.ts';
@@ -82,13 +82,25 @@ async function* textInSteps(source: BundleSource, options: BundleOptions): Async
     const written = batch.events.map(redact);
     for (const event of written) evolve(state, upcast(event));
     events += written.length;
-    yield `${[...written.map(eventToLine), ...markOf(batch, events === written.length)].join('\n')}\n`;
+    yield `${[...written.map(readableLine), ...markOf(batch, events === written.length)].join('\n')}\n`;
   }
   if (events === 0) throw new BundleError('the log has no events in this time', 'select a longer time');
   const steps = digestInSteps(state);
   let step = steps.next();
   for (; !step.done; step = steps.next()) await pause?.();
   yield `${JSON.stringify({ end: { events, position: state.position, at: state.at, digest: step.value } })}\n`;
+}
+
+/** A client of the API may not read the bundle before it needs it. */
+function readableLine(event: Envelope): string {
+  const line = eventToLine(event);
+  const reading = readStoredLine(line);
+  if ('problem' in reading)
+    throw new BundleError(
+      `event ${event.position} cannot be read again: ${reading.problem}`,
+      'select a time without it, and report this error',
+    );
+  return line;
 }
 
 /** The state before the first event of the bundle; empty if that is the first event of the source. */

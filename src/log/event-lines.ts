@@ -47,6 +47,8 @@ export interface EventLines extends EventSource {
   readonly bad: BadLines;
   /** Undefined until the first line was read, and for an export. */
   readonly bundle: BundleLines | undefined;
+  /** Whether the file was read to its end, and does not state where it ends. */
+  readonly mayBeCut: boolean;
 }
 
 export interface EventLinesOptions {
@@ -61,6 +63,7 @@ export function eventLines(open: () => AsyncIterable<Uint8Array>, { name, skipBa
   let countedUpTo = 0;
   let node = '';
   let bundle: BundleLines | undefined;
+  let mayBeCut = false;
 
   /** A file can be read several times. `place`: the number of the line; infinity for the end of the file. */
   function countOnce(place: number, line: BadLine): void {
@@ -77,6 +80,7 @@ export function eventLines(open: () => AsyncIterable<Uint8Array>, { name, skipBa
   async function* readEvents(): AsyncGenerator<readonly Event[]> {
     let line = 0;
     let last: Event | undefined;
+    let stated: BundleEnd | undefined;
 
     /** An event is accepted only if it can be the next one: same node, higher position, and not earlier in time. */
     function isNext(event: Event): boolean {
@@ -86,13 +90,17 @@ export function eventLines(open: () => AsyncIterable<Uint8Array>, { name, skipBa
       return problem === undefined;
     }
 
-    function readOther(text: string): Event | undefined {
+    function readOther(bytes: Uint8Array): Event | undefined {
+      const text = textOf(bytes).trim();
       if (text === '') return undefined;
-      const reading = readLine(text);
+      const reading = isUtf8(bytes, text) ? readLine(text) : { problem: 'the line is not encoded as UTF-8' };
       if ('event' in reading) return reading.event;
       if ('problem' in reading) reject(line, reading.problem);
       else if ('header' in reading) bundle = { header: reading.header, end: undefined };
-      else if ('end' in reading && bundle !== undefined) bundle = { ...bundle, end: reading.end };
+      else if ('end' in reading) {
+        stated = reading.end;
+        if (bundle !== undefined) bundle = { ...bundle, end: stated };
+      }
       return undefined;
     }
 
@@ -105,7 +113,7 @@ export function eventLines(open: () => AsyncIterable<Uint8Array>, { name, skipBa
         let event = skipBatchLine(from) ? undefined : readEvent(from);
         if (from.at === start || bytes[from.at] !== lineEnd) {
           const end = bytes.indexOf(lineEnd, start);
-          event = readOther(textOf(bytes.subarray(start, end)));
+          event = readOther(bytes.subarray(start, end));
           from.at = end;
         }
         from.at += 1;
@@ -114,8 +122,10 @@ export function eventLines(open: () => AsyncIterable<Uint8Array>, { name, skipBa
       node = last?.node ?? node;
       if (events.length > 0) yield events;
     }
-    const problem = bundle && incompleteness(bundle.end, last);
-    if (problem !== undefined && !skipBad) throw new BadLineError(name, { line, problem }, 'create or download the bundle again');
+    mayBeCut = bundle === undefined && stated === undefined && last !== undefined;
+    const kind = bundle === undefined ? 'export' : 'bundle';
+    const problem = incompleteness(kind, stated, last?.position ?? 0);
+    if (problem !== undefined && !skipBad) throw new BadLineError(name, { line, problem }, `create or download the ${kind} again`);
     if (problem !== undefined) countOnce(Number.POSITIVE_INFINITY, { line, problem });
   }
 
@@ -126,15 +136,21 @@ export function eventLines(open: () => AsyncIterable<Uint8Array>, { name, skipBa
     get bundle() {
       return bundle;
     },
+    get mayBeCut() {
+      return mayBeCut;
+    },
     bad,
     readEvents,
   };
 }
 
-function incompleteness(end: BundleEnd | undefined, last: Event | undefined): string | undefined {
-  const position = last?.position ?? 0;
-  if (end === undefined) return `the bundle is incomplete: it breaks off after position ${position}`;
-  return end.position === position ? undefined : `the bundle is incomplete: it ends with position ${position} instead of ${end.position}`;
+/** Why a file whose last event has this position is not whole; undefined: it is, or it is an export that does not state its end. */
+export function incompleteness(kind: 'export' | 'bundle', stated: BundleEnd | undefined, position: number): string | undefined {
+  if (stated === undefined) return kind === 'export' ? undefined : `the bundle is incomplete: it breaks off after position ${position}`;
+  if (position > stated.position) return `the ${kind} continues after its end, position ${stated.position}`;
+  return position === stated.position
+    ? undefined
+    : `the ${kind} is incomplete: it ends with position ${position} instead of ${stated.position}`;
 }
 
 /** Why an event cannot follow the one before it; undefined: it can. */
@@ -155,32 +171,38 @@ export function misplaced(event: Event, before: Event | undefined, gapsAllowed: 
 }
 
 const lineEnd = 0x0a;
-const byteOrderMark = Uint8Array.of(0xef, 0xbb, 0xbf);
 
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 export const textOf = (bytes: Uint8Array): string => decoder.decode(bytes);
 
+/** `text`: the decoded bytes, in which invalid ones were replaced. */
+function isUtf8(bytes: Uint8Array, text: string): boolean {
+  if (!text.includes('\uFFFD')) return true;
+  try {
+    new TextDecoder('utf-8', { fatal: true }).decode(bytes);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 /**
- * Divides the bytes of a file into groups of whole lines, each with its line end. Some editors write a byte order mark at the beginning,
- * which is removed. Rejects at a line that is longer than the maximum, also if invalid lines are skipped.
+ * Divides the bytes of a file into groups of whole lines, in UTF-8 and each with its line end. Rejects at a line that is longer than the
+ * maximum, also if invalid lines are skipped.
  */
 export async function* wholeLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   /** A line can be longer than many chunks. */
   let begun: Uint8Array[] = [];
   let begunBytes = 0;
-  let isFirst = true;
 
   function complete(lines: Uint8Array): Uint8Array {
     const whole = begun.length === 0 ? lines : joined([...begun, lines]);
     begun = [];
     begunBytes = 0;
-    if (isFirst) rejectUtf16(whole);
-    const marked = isFirst && byteOrderMark.every((byte, index) => whole[index] === byte);
-    isFirst = false;
-    return marked ? whole.subarray(byteOrderMark.length) : whole;
+    return whole;
   }
 
-  for await (const chunk of chunks) {
+  for await (const chunk of withFirstBytes(chunks, backupMark.length, inUtf8)) {
     const end = chunk.lastIndexOf(lineEnd) + 1;
     if (end > 0) yield complete(chunk.subarray(0, end));
     if (end < chunk.length) begun.push(chunk.subarray(end));
@@ -195,11 +217,50 @@ export async function* wholeLines(chunks: AsyncIterable<Uint8Array>): AsyncGener
   if (begunBytes > 0) yield complete(Uint8Array.of(lineEnd));
 }
 
-/** Windows PowerShell writes UTF-16 with a byte order mark when output is redirected. */
-function rejectUtf16([first, second]: Uint8Array): void {
-  if (!((first === 0xff && second === 0xfe) || (first === 0xfe && second === 0xff))) return;
-  const remedy = 'Convert it with `iconv -f UTF-16 -t UTF-8`, or create it again with --output instead of a redirection.';
-  throw new LogError('log-closed', 'The file is encoded as UTF-16, not as UTF-8.', remedy);
+/** A tar file begins with the name of its first entry. */
+const backupMark = 'backup.json\0';
+
+/**
+ * Windows PowerShell writes UTF-16 with a byte order mark when output is redirected. Without the mark, the zero byte of the first character
+ * shows the encoding. The mark of UTF-8 remains: it is white space.
+ */
+async function* inUtf8(first: Uint8Array, all: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const start = String.fromCharCode(...first.subarray(0, backupMark.length));
+  if (start === backupMark) {
+    const remedy = 'Verify it with `opengslb restore FILE --dry-run`. To read its events, restore it to a new directory with --data-dir.';
+    throw new LogError('log-closed', 'The file is a backup, not an export or a bundle.', remedy);
+  }
+  if (start.slice(0, 4).includes('\0\0') && /^(\xff\xfe|\0\0\xfe\xff)/.test(start))
+    throw new LogError('log-closed', 'The file is encoded as UTF-32.', 'Convert it with `iconv -f UTF-32 -t UTF-8`.');
+  const encoding = /^(\xff\xfe|[{\s]\0)/.test(start) ? 'utf-16le' : /^(\xfe\xff|\0[{\s])/.test(start) ? 'utf-16be' : undefined;
+  if (encoding === undefined) return yield* all;
+  const [wide, encoder] = [new TextDecoder(encoding), new TextEncoder()];
+  for await (const chunk of all) yield encoder.encode(wide.decode(chunk, { stream: true }));
+  yield encoder.encode(wide.decode());
+}
+
+/** Calls `convert` with at least `count` bytes from the beginning, if there are so many, and with all chunks. */
+export async function* withFirstBytes(
+  chunks: AsyncIterable<Uint8Array>,
+  count: number,
+  convert: (first: Uint8Array, all: AsyncIterable<Uint8Array>) => AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
+  const iterator = chunks[Symbol.asyncIterator]();
+  let first: Uint8Array = new Uint8Array();
+  async function* all(): AsyncGenerator<Uint8Array> {
+    yield first;
+    yield* { [Symbol.asyncIterator]: () => iterator };
+  }
+  try {
+    while (first.length < count) {
+      const next = await iterator.next();
+      if (next.done) break;
+      first = joined([first, next.value]);
+    }
+    yield* convert(first, all());
+  } finally {
+    await iterator.return?.();
+  }
 }
 
 function joined(parts: readonly Uint8Array[]): Uint8Array {

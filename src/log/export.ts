@@ -2,6 +2,11 @@
  * Exports a log as NDJSON. A complete export contains the hash of every batch and can be verified and imported. A
  * filtered or redacted export has no batch lines, so it cannot be mistaken for a complete one. If the log no longer
  * begins at position 1, the first batch line also contains the previous hash.
+ *
+ * A complete export states its end before the first batch line, so that a file that was cut is detected. The line has the form of the last line
+ * of a bundle, which version 0.1 skips, and leaves the first and last line of the file as they were in that version.
+ *
+ *     {"end":{"events":216,"position":216,"at":...,"digest":"hash of the last batch"}}
  */
 import type { Envelope } from '../events/event.ts';
 import { formatTime } from '../events/format-time.ts';
@@ -33,13 +38,15 @@ export async function* exportLines(log: EventLog, options: ExportOptions): Async
   const redact = options.redact ? createRedactor() : (event: Envelope) => event;
   rejectDeletedRange(log, options);
   const { position: begin } = log.oldest;
+  const { position, at, hash: lastHash } = log.synced;
+  const endLine = JSON.stringify({ end: { events: position - begin + 1, position, at, digest: Buffer.from(lastHash).toString('hex') } });
   for await (const { first, last, previousHash, hash, events } of log.readStored(
     options.from === undefined ? {} : { from: options.from },
   )) {
     if (first > (options.to ?? Number.POSITIVE_INFINITY)) return;
     const lines = events.filter((event) => isSelected(event, options)).map((event) => eventToLine(redact(event)));
     const mark = first === begin && first > 1 ? { first, last, hash, previous: previousHash } : { first, last, hash };
-    yield whole ? [...lines, batchLine(mark)] : lines;
+    yield whole ? [...lines, ...(first === begin ? [endLine] : []), batchLine(mark)] : lines;
   }
 }
 

@@ -8,54 +8,50 @@ import type { BundleEnd, BundleHeader } from '../events/bundle.ts';
 import type { Envelope } from '../events/event.ts';
 import { type BatchMark, readStoredLine } from '../events/ndjson.ts';
 import { codec } from './batch-codec.ts';
+import { incompleteness } from './event-lines.ts';
 import { hashOf, type StoredRecord, sameHash } from './hash-chain.ts';
 import { type LevelLogWriter, writeLevelLog } from './level-log.ts';
 import { type LogEnd, LogError, noHash } from './log.ts';
-import { linesByChunk, rejectUnsupportedPath } from './ndjson-source.ts';
-import { stageLog } from './staged-log.ts';
+import { bytesOf, linesByChunk, rejectUrl } from './ndjson-source.ts';
+import { type StagedLog, stageLog } from './staged-log.ts';
 
 export interface Imported {
   readonly node: string;
   readonly events: number;
   readonly position: number;
   readonly hash: string;
+  /** Whether the export states its end. Those of version 0.1 do not, so their last batches may be missing. */
+  readonly endChecked: boolean;
 }
 
 /** `directory` must not contain a log. The export is verified while it is read; the log appears only if all of it is valid. */
 export async function importLog(file: string, directory: string, onProgress: (events: number) => void = () => {}): Promise<Imported> {
-  await rejectUnsupportedPath(directory);
-  // A file that is no export is rejected before a directory is created.
-  for await (const batch of readWholeExport(file)) {
-    if (batch.followsState) throw partOfLog(file, batch.record.first);
-    break;
-  }
-  const staged = await stageLog(directory);
-  try {
-    const imported = await writeLog(file, staged.path, onProgress);
-    staged.publish();
-    return imported;
-  } finally {
-    await staged.remove();
-  }
-}
-
-async function writeLog(file: string, directory: string, onProgress: (events: number) => void): Promise<Imported> {
+  rejectUrl(directory);
+  let staged: StagedLog | undefined;
   let writer: LevelLogWriter | undefined;
-  let imported: Imported | undefined;
+  let last: ExportedBatch | undefined;
   let events = 0;
   try {
-    for await (const batch of readWholeExport(file)) {
-      writer ??= await writeLevelLog(directory, batch.node, { position: batch.record.first, previousHash: batch.previousHash });
-      await writer.write(batch.record, batch.end);
-      events += batch.events;
-      imported = { node: batch.node, events, position: batch.end.position, hash: Buffer.from(batch.end.hash).toString('hex') };
-      onProgress(events);
+    try {
+      for await (last of readWholeExport(file)) {
+        if (last.followsState) throw partOfLog(file, last.record.first);
+        // A file that is no export is rejected before a directory is created.
+        staged ??= await stageLog(directory);
+        writer ??= await writeLevelLog(staged.path, last.node, { position: last.record.first, previousHash: last.previousHash });
+        await writer.write(last.record, last.end);
+        events += last.events;
+        onProgress(events);
+      }
+    } finally {
+      await writer?.close();
     }
+    if (last === undefined) throw emptyExport(file);
+    staged?.publish();
+    const { node, end, endChecked } = last;
+    return { node, events, position: end.position, hash: Buffer.from(end.hash).toString('hex'), endChecked };
   } finally {
-    await writer?.close();
+    await staged?.remove();
   }
-  if (imported === undefined) throw emptyExport(file);
-  return imported;
 }
 
 export interface ExportedBatch {
@@ -68,6 +64,8 @@ export interface ExportedBatch {
   readonly events: number;
   /** Whether this is the first batch of a bundle, which contains a state instead of earlier events. */
   readonly followsState: boolean;
+  /** Whether reading fails if the last batches of the file are missing. */
+  readonly endChecked: boolean;
 }
 
 /** Creates an error for an export, with the line number. */
@@ -96,19 +94,24 @@ function emptyExport(file: string): LogError {
   return new LogError('log-closed', `${file} is empty: the export failed.`, 'Export the log again, and check the exit code.');
 }
 
+export function readWholeExport(file: string): AsyncGenerator<ExportedBatch> {
+  return verifiedBatches(linesByChunk(bytesOf(file), file), file);
+}
+
 /** Throws `log-broken` at the first invalid line, and `log-closed` if the file is empty or not a complete export. */
-export async function* readWholeExport(file: string): AsyncGenerator<ExportedBatch> {
+export async function* verifiedBatches(lines: AsyncIterable<readonly string[]>, file: string): AsyncGenerator<ExportedBatch> {
   let end: LogEnd | undefined;
   let node: string | undefined;
   let events: Envelope[] = [];
   let line = 0;
   let bundle: BundleHeader | undefined;
-  let lastLine: BundleEnd | undefined;
+  let stated: BundleEnd | undefined;
+  let count = 0;
   /**
    * Errors before the first batch line. They count only if there is one, because only then is the export complete.
    */
   let early: LogError | undefined;
-  for await (const texts of linesByChunk(file)) {
+  for await (const texts of lines) {
     for (const text of texts) {
       line += 1;
       if (text === '' || (early !== undefined && !text.startsWith('{"batch"'))) continue;
@@ -120,7 +123,7 @@ export async function* readWholeExport(file: string): AsyncGenerator<ExportedBat
         continue;
       }
       if ('end' in reading) {
-        lastLine = reading.end;
+        stated = reading.end;
         continue;
       }
       // The hash chain begins after the state.
@@ -133,7 +136,9 @@ export async function* readWholeExport(file: string): AsyncGenerator<ExportedBat
           node: node as string,
           events: events.length,
           followsState: end === undefined && typeof bundle?.state === 'number',
+          endChecked: bundle !== undefined || stated !== undefined,
         };
+        count += events.length;
         end = next.end;
         events = [];
         continue;
@@ -152,11 +157,14 @@ export async function* readWholeExport(file: string): AsyncGenerator<ExportedBat
       early = found;
     }
   }
-  if (early !== undefined || (events.length > 0 && end === undefined)) throw incompleteExport(file);
+  if (early !== undefined || (events.length > 0 && end === undefined && stated === undefined)) throw incompleteExport(file);
   if (events.length > 0) throw wrong(file, line, `the file ends in the middle of a batch, after position ${events.at(-1)?.position}`);
   if (end === undefined) throw emptyExport(file);
-  if (bundle !== undefined && lastLine?.position !== end.position)
-    throw wrong(file, line, `the bundle is incomplete: it breaks off after position ${end.position}`);
+  const problem = incompleteness(bundle === undefined ? 'export' : 'bundle', stated, end.position);
+  if (problem !== undefined) throw wrong(file, line, problem);
+  if (stated === undefined || bundle !== undefined) return;
+  if (stated.events !== count || stated.at !== end.at || !sameHash(Buffer.from(stated.digest, 'hex'), end.hash))
+    throw wrong(file, line, 'the events differ from the line that states the end of the export');
 }
 
 /** A repeated key would hide a value that a reader of the file sees. */

@@ -1,11 +1,11 @@
-/** Reads events from an NDJSON export or a bundle on disk. Files are streamed and may have any size; they may be compressed with gzip. */
+/** Reads an NDJSON export or a bundle from a file or a pipe. Inputs are streamed and may have any size; they may be compressed with gzip. */
 
 import { createReadStream } from 'node:fs';
-import { open, stat } from 'node:fs/promises';
-import { pipeline } from 'node:stream';
+import { stat } from 'node:fs/promises';
+import { pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { readLine } from '../events/ndjson.ts';
-import { type EventLines, eventLines, textOf, wholeLines } from './event-lines.ts';
+import { type EventLines, eventLines, textOf, wholeLines, withFirstBytes } from './event-lines.ts';
 import { LogError } from './log.ts';
 
 const chunkBytes = 1 << 18;
@@ -20,24 +20,34 @@ export interface LogEnd {
 
 interface NdjsonOptions {
   readonly skipBad: boolean;
+  /** The name in errors. Default: the path. */
+  readonly name?: string;
   /** Receives the number of bytes that were read from the file. */
   readonly onBytes?: (bytes: number) => void;
 }
 
-export function ndjsonSource(file: string, { skipBad, onBytes }: NdjsonOptions): EventLines {
-  return eventLines(() => bytesOf(file, onBytes), { name: file, skipBad });
+export function ndjsonSource(file: string, { skipBad, name = file, onBytes }: NdjsonOptions): EventLines {
+  return eventLines(() => decompressed(bytesOf(file, onBytes), name), { name, skipBad });
 }
 
 /** Returns the lines of each chunk as an array: single lines would cost more than applying them. */
-export async function* linesByChunk(file: string): AsyncGenerator<readonly string[]> {
-  for await (const lines of wholeLines(bytesOf(file))) yield textOf(lines).replaceAll('\r\n', '\n').slice(0, -1).split('\n');
+export async function* linesByChunk(bytes: AsyncIterable<Uint8Array>, name: string): AsyncGenerator<readonly string[]> {
+  for await (const lines of wholeLines(decompressed(bytes, name)))
+    yield textOf(lines)
+      .slice(0, -1)
+      .split('\n')
+      .map((line) => line.trim());
 }
 
-/** The last event in a file; zeros: the end of the file has none. */
-export async function lastEventIn(file: string): Promise<LogEnd> {
-  let end: readonly string[] = [];
-  for await (const lines of linesByChunk(file)) end = [...end, ...lines].slice(-linesAtEnd);
-  for (const line of end.toReversed()) {
+/** The end that a file states, otherwise its last event; zeros: the end of the file has none. */
+export async function lastEventIn(file: string, name: string): Promise<LogEnd> {
+  let last: readonly string[] = [];
+  let stated: readonly string[] = [];
+  for await (const lines of linesByChunk(bytesOf(file), name)) {
+    last = [...last, ...lines].slice(-linesAtEnd);
+    stated = [...stated, ...lines.filter((line) => line.startsWith('{"end"'))].slice(-1);
+  }
+  for (const line of [...stated, ...last.toReversed()]) {
     const reading = readLine(line);
     if ('event' in reading) return reading.event;
     if ('end' in reading) return reading.end;
@@ -45,45 +55,48 @@ export async function lastEventIn(file: string): Promise<LogEnd> {
   return { position: 0, at: 0 };
 }
 
-/** Rejects URLs, without repeating their passwords, and pipes, because an input is read more than once. */
-export async function rejectUnsupportedPath(path: string): Promise<void> {
-  if (/^\s*[a-z][a-z\d+.-]+:\/\//i.test(path)) {
-    const remedy = 'Pass a file or a directory. To read a postgres:// URL, use `opengslb replay`.';
-    throw new LogError('log-closed', 'This command does not support this URL.', remedy);
-  }
-  const found = await stat(path).catch(() => undefined);
-  if (found === undefined ? path !== '-' : found.isFile() || found.isDirectory()) return;
-  const remedy = 'Save the input to a file first, and pass its name.';
-  throw new LogError('log-closed', `${path} is not a file: standard input and pipes are not supported.`, remedy);
+/** Rejects URLs, without repeating their passwords. */
+export function rejectUrl(path: string): void {
+  if (!/^\s*[a-z][a-z\d+.-]+:\/\//i.test(path)) return;
+  const remedy = 'Pass a file or a directory. To read a postgres:// URL, use `opengslb replay`.';
+  throw new LogError('log-closed', 'This command does not support this URL.', remedy);
 }
 
-async function* bytesOf(file: string, onBytes: (bytes: number) => void = () => {}): AsyncGenerator<Uint8Array> {
-  await rejectUnsupportedPath(file);
-  const compressed = await isCompressed(file);
-  const content = createReadStream(file, { highWaterMark: chunkBytes });
-  // Without a callback, an error would not end the other stream. Reading reports it.
-  const chunks = compressed ? pipeline(content, createGunzip({ chunkSize: chunkBytes }), () => {}) : content;
-  try {
-    for await (const chunk of chunks) {
-      onBytes(content.bytesRead);
-      yield chunk as Buffer;
-    }
-  } catch (error) {
-    throw compressed && isDamage(error) ? new DamagedFileError(file, error.message) : error;
+/** `/dev/stdin` cannot be opened if it is a socket. */
+const isStandardInput = (path: string): boolean => path === '-' || path === '/dev/stdin';
+
+/** A pipe can be read only once. `other`: a directory, a device, or nothing. */
+export async function kindOfInput(path: string): Promise<'file' | 'pipe' | 'other'> {
+  if (isStandardInput(path)) return 'pipe';
+  const found = await stat(path).catch(() => undefined);
+  return found?.isFile() ? 'file' : found?.isFIFO() ? 'pipe' : 'other';
+}
+
+/** The content of a file or a pipe; `-` is standard input. */
+export async function* bytesOf(path: string, onBytes: (bytes: number) => void = () => {}): AsyncGenerator<Uint8Array> {
+  rejectUrl(path);
+  let bytes = 0;
+  for await (const chunk of isStandardInput(path) ? process.stdin : createReadStream(path, { highWaterMark: chunkBytes })) {
+    bytes += (chunk as Buffer).length;
+    onBytes(bytes);
+    yield chunk as Buffer;
   }
 }
 
 /** Every gzip file begins with these bytes, and no text does. */
 const gzipMark = Uint8Array.of(0x1f, 0x8b);
 
-async function isCompressed(path: string): Promise<boolean> {
-  const file = await open(path);
-  try {
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(gzipMark.length), 0, gzipMark.length, 0);
-    return bytesRead === gzipMark.length && buffer.equals(gzipMark);
-  } finally {
-    await file.close();
-  }
+/** Returns other content than gzip unchanged. */
+export function decompressed(bytes: AsyncIterable<Uint8Array>, name: string): AsyncGenerator<Uint8Array> {
+  return withFirstBytes(bytes, gzipMark.length, async function* (first, all) {
+    if (!gzipMark.every((byte, index) => first[index] === byte)) return yield* all;
+    try {
+      // Without a callback, an error would not end the other stream. Reading reports it.
+      yield* pipeline(Readable.from(all, { objectMode: false }), createGunzip({ chunkSize: chunkBytes }), () => {});
+    } catch (error) {
+      throw isDamage(error) ? new DamagedFileError(name, error.message) : error;
+    }
+  });
 }
 
 function isDamage(error: unknown): error is Error {

@@ -3,8 +3,8 @@
  * removed afterwards. Table files never change, so they are linked; only the few other files, some megabytes, are copied.
  */
 
-import { constants, mkdtempSync, rmdirSync, type Stats } from 'node:fs';
-import { copyFile, link, readdir, readFile, stat, statfs, symlink } from 'node:fs/promises';
+import { constants, existsSync, mkdtempSync, rmdirSync, type Stats, statSync } from 'node:fs';
+import { copyFile, link, readdir, readFile, stat, statfs, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { removeAtExit } from '../platform/remove-at-exit.ts';
@@ -12,7 +12,7 @@ import type { BadLines, BundleLines } from './event-lines.ts';
 import { inspectFiles, isLogFile, isTable } from './level-files.ts';
 import { syncedPositionFileName } from './level-integrity.ts';
 import { type EventLog, type EventSource, LogError } from './log.ts';
-import { type LogEnd, lastEventIn, ndjsonSource, rejectUnsupportedPath } from './ndjson-source.ts';
+import { bytesOf, kindOfInput, type LogEnd, lastEventIn, ndjsonSource, rejectUrl } from './ndjson-source.ts';
 import { openThreadedLog } from './threaded-log.ts';
 
 /** `path` is the data folder of a node, or the log directory in it. */
@@ -179,6 +179,10 @@ export interface ReplaySource {
   end(): Promise<LogEnd>;
   /** The first and last line of a bundle, once they are read; undefined: the source is no bundle. */
   bundle?(): BundleLines | undefined;
+  /** The file, or the copy of a pipe; undefined: the source is a log or a database. */
+  readonly file?: string;
+  /** Whether the source was read to its end, and does not state where it ends. */
+  mayBeCut?(): boolean;
   close(): Promise<void>;
 }
 
@@ -186,26 +190,39 @@ class NoSourceError extends Error {
   readonly remedy = 'pass an NDJSON file, or the data_dir of a stopped node';
 }
 
-/** Opens the input of `opengslb replay`: an NDJSON file, the data folder of a stopped node, or the log directory in it. */
+function openFile(file: string, name: string, { skipBad }: { readonly skipBad: boolean }, close: () => Promise<void>): ReplaySource {
+  const { size } = statSync(file);
+  let read = 0;
+  const onBytes = (bytes: number) => {
+    read = bytes;
+  };
+  const source = ndjsonSource(file, { skipBad, name, onBytes });
+  return {
+    name,
+    source,
+    file,
+    progress: () => ({ read, all: size }),
+    bad: () => source.bad,
+    end: () => lastEventIn(file, name),
+    bundle: () => source.bundle,
+    mayBeCut: () => source.mayBeCut,
+    close,
+  };
+}
+
+/** Opens the input of `opengslb replay`: an NDJSON file, a pipe, the data folder of a stopped node, or the log directory in it. */
 export async function openReplaySource(path: string, options: { readonly skipBad: boolean }): Promise<ReplaySource> {
-  await rejectUnsupportedPath(path);
-  const found = await stat(path).catch(() => undefined);
-  if (found === undefined) throw new NoSourceError(`${path} does not exist`);
-  if (found.isFile()) {
-    let read = 0;
-    const onBytes = (bytes: number) => {
-      read = bytes;
-    };
-    const source = ndjsonSource(path, { ...options, onBytes });
-    return {
-      ...{ name: path, source },
-      progress: () => ({ read, all: found.size }),
-      bad: () => source.bad,
-      end: () => lastEventIn(path),
-      bundle: () => source.bundle,
-      close: async () => {},
-    };
+  rejectUrl(path);
+  const kind = await kindOfInput(path);
+  if (kind === 'file') return openFile(path, path, options, async () => {});
+  if (kind === 'pipe') {
+    // An input is read more than once.
+    const folder = mkdtempSync(join(tmpdir(), 'opengslb-input-'));
+    const remove = removeAtExit(folder);
+    await writeFile(join(folder, 'input'), bytesOf(path));
+    return openFile(join(folder, 'input'), path, options, remove);
   }
+  if (!existsSync(path)) throw new NoSourceError(`${path} does not exist`);
   const { log, close } = await openStoppedLog(await logDirectory(path));
   const end = async () => log.synced;
   return { name: path, source: log, log, progress: () => undefined, bad: () => ({ count: 0, first: [] }), end, close };
@@ -213,7 +230,7 @@ export async function openReplaySource(path: string, options: { readonly skipBad
 
 /** `path` is a data folder, or the log directory in it. The log may be damaged. */
 export async function logDirectory(path: string): Promise<string> {
-  await rejectUnsupportedPath(path);
+  rejectUrl(path);
   for (const directory of [path, join(path, 'log')]) if (await isLogDirectory(directory)) return directory;
   throw new NoSourceError(`${path} contains no log`);
 }

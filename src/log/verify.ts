@@ -1,7 +1,7 @@
 /** Verifies a log or a complete export: the hash of every batch, all positions and all timestamps. */
-import { stat } from 'node:fs/promises';
 import { readWholeExport } from './import.ts';
 import { type LogEnd, LogError, noHash } from './log.ts';
+import { kindOfInput } from './ndjson-source.ts';
 import { withStoppedLog } from './offline-log.ts';
 
 export interface VerificationReport {
@@ -15,6 +15,8 @@ export interface VerificationReport {
   readonly position: number;
   readonly at: number;
   readonly hash: string;
+  /** False for an export of version 0.1: it does not state its end, so its last batches may be missing. */
+  readonly endChecked: boolean;
   /** The first error; null: everything is valid. */
   readonly problem: { readonly code: string; readonly error: string; readonly remedy: string } | null;
 }
@@ -28,7 +30,7 @@ export interface PublishedHead {
 }
 
 /**
- * `path` is a data folder, a log directory, or an NDJSON file. With `head`, the log must also contain the batch that was its
+ * `path` is a data folder, a log directory, an NDJSON file or a pipe. With `head`, the log must also contain the batch that was its
  * head then. Rejects if it cannot be read or verified.
  */
 export async function verifyLog(
@@ -41,6 +43,7 @@ export async function verifyLog(
     begins: null as VerificationReport['begins'],
     batches: 0,
     events: 0,
+    endChecked: true,
     end: { position: 0, at: 0, hash: noHash } as LogEnd,
   };
   let hashAtHead: string | undefined;
@@ -54,8 +57,9 @@ export async function verifyLog(
   };
   let problem: VerificationReport['problem'] = null;
   try {
-    if ((await stat(path).catch(() => undefined))?.isFile()) {
-      for await (const { node, end, events } of readWholeExport(path)) {
+    if ((await kindOfInput(path)) !== 'other') {
+      for await (const { node, end, events, endChecked } of readWholeExport(path)) {
+        seen.endChecked = endChecked;
         seen.node = node;
         record(end, events);
       }
@@ -69,9 +73,9 @@ export async function verifyLog(
     if (!(error instanceof LogError) || !differences.includes(error.code)) throw error;
     problem = { code: error.code, error: error.message, remedy: error.remedy };
   }
-  const { node, begins, batches, events, end } = seen;
+  const { node, begins, batches, events, end, endChecked } = seen;
   if (head !== undefined) problem ??= headProblem(head, hashAtHead, begins?.position ?? 1, end.position);
-  return { node, begins, batches, events, position: end.position, at: end.at, hash: hexOf(end.hash), problem };
+  return { node, begins, batches, events, position: end.position, at: end.at, hash: hexOf(end.hash), endChecked, problem };
 }
 
 /**

@@ -24,6 +24,7 @@ const pureFolders: Readonly<Record<string, readonly string[]>> = {
     'export',
     'import',
     'ndjson-source',
+    'read-back',
     'redact',
     'repair',
     'offline-log',

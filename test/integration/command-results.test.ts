@@ -12,12 +12,16 @@ import { program } from '../e2e/overwatch-process.ts';
 const fixture = 'replay-fixtures/outage.ndjson';
 let folder: string;
 let differing: string;
+/** The fixture, exported by this version. */
+let exported: string;
 
 before(async () => {
   folder = mkdtempSync(join(tmpdir(), 'opengslb-results-'));
   differing = join(folder, 'differing.ndjson');
-  writeFileSync(differing, readFileSync(fixture, 'utf8').replace(/("type":"node\.attested".*?"answers":")[0-9a-f]{8}/, '$100000000'));
+  exported = join(folder, 'exported.ndjson');
   assert.equal((await run(['log', 'import', fixture, join(folder, 'data')])).code, 0);
+  assert.equal((await run(['log', 'export', join(folder, 'data'), '--output', exported])).code, 0);
+  writeFileSync(differing, readFileSync(exported, 'utf8').replace(/("type":"node\.attested".*?"answers":")[0-9a-f]{8}/, '$100000000'));
 });
 after(() => rmSync(folder, { recursive: true }));
 
@@ -55,7 +59,7 @@ test('an export leaves no file if it fails, and never replaces one', async () =>
 });
 
 test('output that cannot be written fails with a sentence', async () => {
-  const { code, stderr } = await run(['replay', fixture], openSync('/dev/full', 'w'));
+  const { code, stderr } = await run(['replay', exported], openSync('/dev/full', 'w'));
   assert.equal(code, 1);
   assert.match(stderr, /^opengslb: ENOSPC: no space left on device, write\n$/);
 });
@@ -82,7 +86,7 @@ test('an export reads times as UTC, and counts durations from the end of the log
 });
 
 test('an export to - is written to standard output', () => {
-  assert.equal(shell('opengslb log export data --output -').stdout, readFileSync(fixture, 'utf8'));
+  assert.equal(shell('opengslb log export data --output -').stdout.replace(/^\{"end".*\n/m, ''), readFileSync(fixture, 'utf8'));
 });
 
 for (const [command, code] of [
@@ -99,17 +103,29 @@ for (const [command, code] of [
 }
 
 test('output fails if only a part of the last write fits in the file', () => {
-  const { status, stderr } = shell(`ulimit -f 1; opengslb replay "${resolve(fixture)}" --json > short`);
+  const { status, stderr } = shell(`ulimit -f 1; opengslb replay exported.ndjson --json > short`);
   assert.equal(status, 1);
   assert.match(stderr, /^opengslb: EFBIG/);
 });
 
-for (const command of ['replay INPUT', 'log verify INPUT', 'log import INPUT never']) {
-  test(`${command} rejects pipes and UTF-16 with a remedy`, () => {
-    const errorFor = (input: string) => shell(`opengslb ${command.replace('INPUT', input)}`).stderr;
-    for (const input of ['-', '<(echo)']) assert.match(errorFor(input), /what to do: Save the input to a file first/);
-    writeFileSync(join(folder, 'wide'), `\uFEFF${readFileSync(fixture, 'utf8')}`, 'utf16le');
-    assert.match(errorFor('wide'), /encoded as UTF-16.*\n.*iconv/);
+for (const command of ['replay INPUT', 'log verify INPUT', 'log import INPUT "$(mktemp -d -p .)"']) {
+  test(`${command} reads pipes, UTF-16 and gzip`, () => {
+    const resultOf = (input: string) => {
+      const { status, stdout, stderr } = shell(`opengslb ${command.replace('INPUT', input)} --json`);
+      assert.deepEqual({ status, stderr }, { status: 0, stderr: '' });
+      const { position, hash, digest } = JSON.parse(stdout);
+      return [position, hash ?? digest];
+    };
+    const expected = resultOf('exported.ndjson');
+    writeFileSync(join(folder, 'wide'), `\uFEFF${readFileSync(exported, 'utf8').replaceAll('\n', '\r\n')}`, 'utf16le');
+    for (const input of ['- < wide', '<(gzip < wide)']) assert.deepEqual(resultOf(input), expected, input);
+    assert.doesNotMatch(readdirSync(folder).join(), /opengslb-input/);
+  });
+
+  test(`${command} notes that an export does not state its end`, () => {
+    const { status, stderr } = shell(`cat "${resolve(fixture)}" | opengslb ${command.replace('INPUT', '-')}`);
+    assert.equal(status, 0);
+    assert.match(stderr, /^note: the end of - cannot be checked/);
   });
 }
 

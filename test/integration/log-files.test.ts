@@ -4,6 +4,7 @@ import { mkdtemp, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { gzipSync } from 'node:zlib';
 import { ClassicLevel } from 'classic-level';
 import { replay } from '../../src/engine/replay.ts';
 import type { NewEvent } from '../../src/events/event.ts';
@@ -14,6 +15,7 @@ import { openLevelLog } from '../../src/log/level-log.ts';
 import { keyOf } from '../../src/log/level-records.ts';
 import { openReplaySource, withStoppedLog } from '../../src/log/offline-log.ts';
 import { unpack } from '../../src/log/packed-records.ts';
+import { writeChecked } from '../../src/log/read-back.ts';
 import { verifyLog } from '../../src/log/verify.ts';
 import { evolve } from '../../src/projections/evolve.ts';
 import { initialState } from '../../src/projections/state.ts';
@@ -53,7 +55,7 @@ const exportedFrom = (path: string, options: ExportOptions) =>
   });
 
 let files = 0;
-async function file(content: string): Promise<string> {
+async function file(content: string | Buffer): Promise<string> {
   const path = join(folder, `${++files}.ndjson`);
   await writeFile(path, content);
   return path;
@@ -65,18 +67,76 @@ const events = (lines: string) =>
     .split('\n')
     .map((line) => JSON.parse(line));
 
+/** As version 0.1 wrote it. */
+const withoutEnd = (lines: string) => lines.replace(/^\{"end".*\n/m, '');
+const replayOf = async (content: string | Buffer) => replay((await openReplaySource(await file(content), { skipBad: false })).source);
+
+describe('writing an export', () => {
+  async function* parts(content: string): AsyncGenerator<string> {
+    yield content;
+  }
+
+  it('passes on what can be read again', async () => {
+    const written: Uint8Array[] = [];
+    await writeChecked(parts(text), async (bytes) => written.push(bytes), true);
+    assert.equal(Buffer.concat(written).toString(), text);
+  });
+
+  it('fails for a line or a hash that a reader would reject', async () => {
+    const write = (content: string, hasChain: boolean) => writeChecked(parts(content), async () => {}, hasChain);
+    await assert.rejects(write(text.replace('"reason"', '"why"'), false), /cannot be read again: output:8: data/);
+    await assert.rejects(write(text.replace('because', 'no'), true), /cannot be read again: output:9: the hash/);
+  });
+});
+
 describe('complete export', () => {
+  it('is neither verified, imported nor replayed if it is cut after any batch', async () => {
+    const cuts = [...text.matchAll(/^\{"batch".*\n/gm)].map(({ index, 0: line }) => text.slice(0, index + line.length)).slice(0, -1);
+    assert.equal(cuts.length, 3);
+    const incomplete = /the export is incomplete: it ends with position \d instead of 7/;
+    for (const cut of cuts) {
+      assert.match((await verifyLog(await file(cut))).problem?.error ?? '', incomplete);
+      await assert.rejects(importLog(await file(cut), join(folder, 'cut')), incomplete);
+      await assert.rejects(replayOf(cut), incomplete);
+    }
+    await assert.rejects(verifyLog(join(folder, 'cut')), /contains no log/);
+  });
+
+  it('is read without the line of its end, which is then not checked', async () => {
+    assert.deepEqual(await verifyLog(await file(withoutEnd(text))), { ...(await verifyLog(directory)), endChecked: false });
+    assert.deepEqual(await replayOf(withoutEnd(text)), await replayOf(text));
+  });
+
+  it('is read in the forms in which editors and shells save it', async () => {
+    const wide = Buffer.from(`\uFEFF${text}`, 'utf16le');
+    const forms = [text.replaceAll('\n', ' \n \t\n'), `\uFEFF${text}`, wide, wide.subarray(2), Buffer.from(wide).swap16(), gzipSync(wide)];
+    for (const form of forms) {
+      assert.deepEqual(await verifyLog(await file(form)), await verifyLog(directory));
+      assert.deepEqual(await replayOf(form), await replayOf(text));
+    }
+    await assert.rejects(replayOf(Buffer.from(text.replace('because', 'caf\u00e9'), 'latin1')), /:8: the line is not encoded as UTF-8/);
+  });
+
   it('is verified with the same result as its log', async () => {
     const ofLog = await verifyLog(directory);
     assert.deepEqual(
       { ...ofLog, hash: ofLog.hash.length },
-      { node: 'ow-1', begins: { position: 1, at: 1_000 }, batches: 4, events: 7, position: 7, at: 4_000, hash: 64, problem: null },
+      {
+        node: 'ow-1',
+        begins: { position: 1, at: 1_000 },
+        batches: 4,
+        events: 7,
+        position: 7,
+        at: 4_000,
+        hash: 64,
+        endChecked: true,
+        problem: null,
+      },
     );
     assert.deepEqual(await verifyLog(await file(text)), ofLog);
   });
 
   it('is replayed with the byte order mark and line ends of a Windows editor', async () => {
-    const replayOf = async (content: string) => replay((await openReplaySource(await file(content), { skipBad: false })).source);
     assert.deepEqual(await replayOf(`\uFEFF${text.replaceAll('\n', '\r\n')}`), await replayOf(text));
   });
 
@@ -91,7 +151,7 @@ describe('complete export', () => {
     const target = join(folder, 'imported');
     const path = await file(text);
     const { hash } = await verifyLog(directory);
-    assert.deepEqual(await importLog(path, target), { node: 'ow-1', events: 7, position: 7, hash });
+    assert.deepEqual(await importLog(path, target), { node: 'ow-1', events: 7, position: 7, hash, endChecked: true });
     assert.deepEqual(await verifyLog(target), await verifyLog(directory));
     await assert.rejects(importLog(path, target), { code: 'log-in-use', message: /already contains a log/ });
     const log = await openLevelLog({ directory: target, node: 'ow-1' });
@@ -100,7 +160,7 @@ describe('complete export', () => {
   });
 
   it('is rejected if it was changed, with the line of the change', async () => {
-    const lines = text.trimEnd().split('\n');
+    const lines = withoutEnd(text).trimEnd().split('\n');
     const without = (index: number) => lines.filter((_, at) => at !== index);
     const rows: readonly [content: readonly string[], problem: RegExp, soundUpTo: number][] = [
       [lines.map((line) => line.replace('"reason":"because"', '"reason":"no"')), /:8: the hash of positions 5 to 5 does not match/, 4],
@@ -184,7 +244,9 @@ describe('log whose oldest events were deleted', () => {
     await log.append([overridden(a, 'down')], 3_000, { sync: true });
     await log.deleteBefore(4);
     await log.close();
-    lines = (await exportedFrom(dropped, {})).trimEnd().split('\n');
+    lines = withoutEnd(await exportedFrom(dropped, {}))
+      .trimEnd()
+      .split('\n');
   });
 
   it('is verified with its start, as is its export, whose first batch line has the previous hash', async () => {
@@ -193,7 +255,7 @@ describe('log whose oldest events were deleted', () => {
       [verification.begins, verification.position, verification.events, verification.problem],
       [{ position: 4, at: 2_000 }, 5, 2, null],
     );
-    assert.deepEqual(await verifyLog(await file(`${lines.join('\n')}\n`)), verification);
+    assert.deepEqual(await verifyLog(await file(await exportedFrom(dropped, {}))), verification);
     assert.match(lines[1] as string, /^\{"batch":\{"first":4,"last":4,"hash":"[0-9a-f]{64}","previous":"[0-9a-f]{64}"\}\}$/);
     assert.doesNotMatch(lines[3] as string, /previous/);
   });

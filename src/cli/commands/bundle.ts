@@ -1,17 +1,14 @@
 /** `opengslb bundle`: writes a part of the log to one file, from a running node or from the log of a stopped one. */
-import { once } from 'node:events';
-import { stat } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { createGzip } from 'node:zlib';
 import type { Command } from 'commander';
 import type { BundleEnd, BundleHeader } from '../../events/bundle.ts';
-import { readLine } from '../../events/ndjson.ts';
 import { bundleText } from '../../history/write-bundle.ts';
-import { linesByChunk } from '../../log/ndjson-source.ts';
+import { writeChecked } from '../../log/read-back.ts';
 import { version } from '../../platform/version.ts';
 import { CommandFailure, exitCodes } from '../terminal/failure.ts';
 import { momentText, nodeMoment } from '../terminal/moment-flag.ts';
-import { withNewFile } from '../terminal/new-file.ts';
+import { withOutput } from '../terminal/new-file.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../terminal/node-flags.ts';
 import { requestOne } from '../terminal/node-selection.ts';
 import { openRecordedLog, recordedPeriod, restoreIn } from '../terminal/past.ts';
@@ -44,22 +41,18 @@ export function bundleCommand(): Command {
 async function run(flags: BundleFlags): Promise<void> {
   const { output, json, log } = flags;
   const line = progress();
-  const write = async (write: (content: Uint8Array) => Promise<unknown>) => {
-    let bytes = 0;
-    for await (const chunk of log === undefined ? await fromNode(flags) : fromLog(log, flags)) {
-      await write(chunk);
+  let bytes = 0;
+  const summary = await withOutput(output, async (write): Promise<Summary> => {
+    const counting = (chunk: Uint8Array) => {
       bytes += chunk.length;
       line.show(() => `writing: ${(bytes / 1024 / 1024).toFixed(1)} MiB`);
-    }
-  };
-  if (output === '-') {
-    await write(async (content) => process.stdout.write(content) || once(process.stdout, 'drain')).finally(line.clear);
-    return;
-  }
-  const summary = await withNewFile(output, async (writeToFile, partial) => {
-    await write(writeToFile).finally(line.clear);
-    return { file: output, bytes: (await stat(partial)).size, ...(await summaryOf(partial)) };
-  });
+      return write(chunk);
+    };
+    const { first, last } = await writeChecked(log === undefined ? await fromNode(flags) : fromLog(log, flags), counting, !flags.redact);
+    if (first && last && 'header' in first && 'end' in last) return { file: output, bytes, header: first.header, ...last.end };
+    throw new CommandFailure('the bundle is incomplete: the node ended the response', exitCodes.failed, 'repeat the command');
+  }).finally(line.clear);
+  if (output === '-') return;
   if (json) printJson(summary);
   else process.stdout.write(summaryText(summary));
 }
@@ -92,19 +85,6 @@ interface Summary extends BundleEnd {
   readonly file: string;
   readonly bytes: number;
   readonly header: BundleHeader;
-}
-
-/** Reads the written file: an interrupted download has no last line. */
-async function summaryOf(path: string): Promise<Pick<Summary, 'header' | keyof BundleEnd>> {
-  let first = '';
-  let last = '';
-  for await (const lines of linesByChunk(path)) {
-    first ||= lines[0] ?? '';
-    last = lines.at(-1) ?? last;
-  }
-  const [header, end] = [readLine(first), readLine(last)];
-  if ('header' in header && 'end' in end) return { header: header.header, ...end.end };
-  throw new CommandFailure('the bundle is incomplete: the node ended the response', exitCodes.failed, 'repeat the command');
 }
 
 function summaryText({ file, bytes, header, events, position, at, digest }: Summary): string {

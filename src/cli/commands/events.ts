@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { setTimeout } from 'node:timers/promises';
 import { type Command, Help, InvalidArgumentError, Option } from 'commander';
 import { catalogue } from '../../events/event.ts';
-import { eventToLine } from '../../events/ndjson.ts';
+import { eventToLine, readLine } from '../../events/ndjson.ts';
 import type { NodeClient } from '../client/client.ts';
 import { eventPages, isDropped } from '../client/events.ts';
 import { type EventsPage, eventsOf, type ShownEvent } from '../client/node-api.ts';
@@ -12,6 +12,7 @@ import { NodeError } from '../client/node-error.ts';
 import { serviceName } from '../terminal/change.ts';
 import { jsonOutput } from '../terminal/compatibility.ts';
 import { eventLine } from '../terminal/event-text.ts';
+import { CommandFailure, exitCodes } from '../terminal/failure.ts';
 import { momentText, nodeMoment } from '../terminal/moment-flag.ts';
 import { commandWith, type NodeFlags, warn, withNodeFlags } from '../terminal/node-flags.ts';
 import { requestOne } from '../terminal/node-selection.ts';
@@ -156,7 +157,13 @@ async function writeEvents(client: NodeClient, from: number | undefined, to: num
 }
 
 async function printAll(events: readonly ShownEvent[]): Promise<void> {
-  if (events.length > 0) await print(events.map(eventToLine).join('\n'));
+  const lines = events.map(eventToLine);
+  for (const [index, reading] of lines.map(readLine).entries()) {
+    if (!('problem' in reading)) continue;
+    const remedy = 'use the command line of the version that the node runs';
+    throw new CommandFailure(`event ${events[index]?.position} cannot be read again: ${reading.problem}`, exitCodes.failed, remedy);
+  }
+  if (lines.length > 0) await print(lines.join('\n'));
 }
 
 function position(text: string): number {

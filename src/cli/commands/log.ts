@@ -1,18 +1,18 @@
 /** `opengslb log verify|export|import|repair`: verifies the integrity of a log, moves it between nodes, and repairs it. */
 
-import { once } from 'node:events';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { catalogue } from '../../events/event.ts';
 import { type ExportOptions, exportLines, isComplete } from '../../log/export.ts';
 import { importLog } from '../../log/import.ts';
 import type { EventLog } from '../../log/log.ts';
 import { withStoppedLog } from '../../log/offline-log.ts';
+import { writeChecked } from '../../log/read-back.ts';
 import { type RepairReport, repairLog } from '../../log/repair.ts';
 import { type PublishedHead, type VerificationReport, verifyLog } from '../../log/verify.ts';
 import { CommandFailure, exitCodes } from '../terminal/failure.ts';
 import { momentText } from '../terminal/moment-flag.ts';
-import { type Write, withNewFile } from '../terminal/new-file.ts';
-import { recordedPeriod } from '../terminal/past.ts';
+import { withOutput } from '../terminal/new-file.ts';
+import { recordedPeriod, warnOfUncheckedEnd } from '../terminal/past.ts';
 import { progress } from '../terminal/progress.ts';
 import { moment, plain, style } from '../terminal/table.ts';
 
@@ -28,7 +28,7 @@ const count = (events: number) => events.toLocaleString('en');
 function verifyCommand(): Command {
   return new Command('verify')
     .description('Verify the hash chain of a log')
-    .argument('<path>', 'data directory of a stopped node, bundle, or NDJSON file')
+    .argument('<path>', 'data directory of a stopped node, bundle, NDJSON file, or - for standard input')
     .option('--head <position:hash>', 'last head that the node published before the export', publishedHead)
     .option('--json', 'output as JSON')
     .addHelpText('after', '\nExample:\n  opengslb log verify replay-fixtures/outage.ndjson\n')
@@ -38,6 +38,7 @@ function verifyCommand(): Command {
       const report = await verifyLog(path, onProgress, head).finally(line.clear);
       process.stdout.write(json ? `${JSON.stringify({ source: path, ...report })}\n` : verificationText(path, report));
       if (report.problem !== null) process.exitCode = exitCodes.difference;
+      else if (!report.endChecked && head?.position !== report.position) warnOfUncheckedEnd(path);
     });
 }
 
@@ -87,8 +88,7 @@ async function runExport(directory: string, flags: ExportFlags): Promise<void> {
   const { output = '-' } = flags;
   await withStoppedLog(directory, async (log) => {
     const options = await exportOptions(flags, log);
-    if (output === '-') await exportTo(writeToStdout, log, options);
-    else await withNewFile(output, (write) => exportTo(write, log, options));
+    await withOutput(output, (write) => writeChecked(exportText(log, options), write, isComplete(options)));
     if (!isComplete(options)) process.stderr.write('note: a partial or redacted export cannot be verified or imported\n');
   });
 }
@@ -104,14 +104,14 @@ async function exportOptions({ type, service, redact, ...period }: ExportFlags, 
   };
 }
 
-async function exportTo(write: Write, log: EventLog, options: ExportOptions): Promise<void> {
+async function* exportText(log: EventLog, options: ExportOptions): AsyncGenerator<string> {
   const line = progress();
   let lines = 0;
   try {
     for await (const batch of exportLines(log, options)) {
       if (batch.length === 0) continue;
       lines += batch.length;
-      await write(`${batch.join('\n')}\n`);
+      yield `${batch.join('\n')}\n`;
       line.show(() => `exporting: ${count(lines)} lines`);
     }
   } finally {
@@ -120,14 +120,10 @@ async function exportTo(write: Write, log: EventLog, options: ExportOptions): Pr
   if (lines === 0) throw new CommandFailure('no event matches the options', exitCodes.failed, 'check --from, --to, --type and --service');
 }
 
-async function writeToStdout(text: string | Uint8Array): Promise<void> {
-  if (!process.stdout.write(text)) await once(process.stdout, 'drain');
-}
-
 function importCommand(): Command {
   return new Command('import')
     .description('Import a complete export')
-    .argument('<file>', 'complete export')
+    .argument('<file>', 'complete export; -: standard input')
     .argument('<directory>', 'new log directory')
     .option('--json', 'output as JSON')
     .addHelpText('after', '\nExample:\n  opengslb log import incident.ndjson /tmp/incident/log\n')
@@ -138,6 +134,7 @@ function importCommand(): Command {
       );
       const text = `${count(imported.events)} events of ${plain(imported.node)}, up to position ${imported.position}: ${imported.hash}\n`;
       process.stdout.write(json ? `${JSON.stringify({ directory, ...imported })}\n` : text);
+      if (!imported.endChecked) warnOfUncheckedEnd(file);
     });
 }
 

@@ -36,7 +36,10 @@ interface ReplayOptions extends PolicyOptions {
 export function replayCommand(): Command {
   return new Command('replay')
     .description('Replay an event log')
-    .argument('<path>', 'bundle, NDJSON file, data directory of a stopped node, or URL of a PostgreSQL database with events')
+    .argument(
+      '<path>',
+      'bundle, NDJSON file, - for standard input, data directory of a stopped node, or URL of a PostgreSQL database with events',
+    )
     .option('--json', 'output as JSON')
     .option('--skip-bad', 'skip and count invalid lines')
     .option('--service <name>', 'only this service')
@@ -107,7 +110,7 @@ async function run(path: string, options: ReplayOptions): Promise<void> {
         'run the command without --service to see all',
       );
     if (options.html !== undefined) {
-      await writeReportPage(path, options.html);
+      await writeReportPage(opened.file ?? path, options.html);
       warn(`${options.html} shows this in a browser, without a server`);
     }
     const bundle = opened.bundle?.();

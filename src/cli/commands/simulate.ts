@@ -5,6 +5,7 @@ import type { Configuration } from '../../events/configuration.ts';
 import { durationText } from '../../events/duration.ts';
 import { exportLines } from '../../log/export.ts';
 import type { EventLog } from '../../log/log.ts';
+import { writeChecked } from '../../log/read-back.ts';
 import type { ClientExperience } from '../../simulation/clients.ts';
 import { guarantees, type Violation } from '../../simulation/guarantees.ts';
 import { type ReadScenario, readScenario, shippedScenarios } from '../../simulation/read-scenario.ts';
@@ -130,9 +131,10 @@ function logOf({ logs }: SimulationReport, name: string): EventLog {
 }
 
 async function writeLog(path: string, log: EventLog): Promise<void> {
-  await withNewFile(path, async (write) => {
-    for await (const lines of exportLines(log, {})) await write(`${lines.join('\n')}\n`);
-  });
+  async function* text(): AsyncGenerator<string> {
+    for await (const lines of exportLines(log, {})) yield `${lines.join('\n')}\n`;
+  }
+  await withNewFile(path, (write) => writeChecked(text(), write, true));
 }
 
 function repeatingCommand({ scenario, config, seed }: SimulateOptions): string {

@@ -1,5 +1,6 @@
 /** Writes the result of a command to a new file. The file has a temporary name until it is complete, because a part can look valid. */
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { linkSync, lstatSync, renameSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -8,8 +9,8 @@ import { CommandFailure, exitCodes } from './failure.ts';
 
 export type Write = (content: string | Uint8Array) => Promise<unknown>;
 
-/** Creates the file, readable by this user only, if the action succeeds. The action can read it at `partial`. An existing file is an error. */
-export async function withNewFile<T>(path: string, action: (write: Write, partial: string) => Promise<T>): Promise<T> {
+/** Creates the file, readable by this user only, if the action succeeds. An existing file is an error. */
+export async function withNewFile<T>(path: string, action: (write: Write) => Promise<T>): Promise<T> {
   rejectExisting(path);
   const partial = join(dirname(path), `opengslb-${randomBytes(6).toString('hex')}.partial`);
   const remove = removeAtExit(partial);
@@ -19,7 +20,7 @@ export async function withNewFile<T>(path: string, action: (write: Write, partia
     });
     let result: T;
     try {
-      result = await action((content) => file.appendFile(content), partial);
+      result = await action((content) => file.appendFile(content));
       await file.sync();
     } finally {
       await file.close();
@@ -29,6 +30,13 @@ export async function withNewFile<T>(path: string, action: (write: Write, partia
   } finally {
     await remove();
   }
+}
+
+/** Writes to a new file, or to standard output for `-`. */
+export function withOutput<T>(path: string, action: (write: Write) => Promise<T>): Promise<T> {
+  return path === '-'
+    ? action(async (content) => process.stdout.write(content) || once(process.stdout, 'drain'))
+    : withNewFile(path, action);
 }
 
 /** Unlike a rename, a link never replaces a file. Some file systems, such as FAT, have no links. */

@@ -14,7 +14,7 @@ import type { NodeClient } from '../client/client.ts';
 import type { ShownEvent } from '../client/node-api.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 import { acceptedMoment, withCanonicalTimes } from './moment-flag.ts';
-import { type NodeFlags, withNodeFlags } from './node-flags.ts';
+import { type NodeFlags, warn, withNodeFlags } from './node-flags.ts';
 import { requestOne } from './node-selection.ts';
 import { progress } from './progress.ts';
 import { momentOf } from './table.ts';
@@ -119,9 +119,20 @@ export async function recordedEvents(source: EventSource, positions: readonly nu
   return found;
 }
 
+export function warnOfUncheckedEnd(name: string): void {
+  warn(`the end of ${name} cannot be checked: only bundles, and complete exports since version 0.2, state their last position`);
+}
+
 /** The driver is loaded only for a database. */
 export async function openRecordedLog(path: string, options: { readonly skipBad: boolean }): Promise<ReplaySource> {
-  if (!/^postgres(ql)?:\/\//.test(path)) return openReplaySource(path, options);
+  if (!/^postgres(ql)?:\/\//.test(path)) {
+    const opened = await openReplaySource(path, options);
+    const close = () => {
+      if (opened.mayBeCut?.()) warnOfUncheckedEnd(opened.name);
+      return opened.close();
+    };
+    return { ...opened, close };
+  }
   const { openPostgresSource } = await import('../../exporters/postgres-source.ts');
   return openPostgresSource(withCanonicalTimes(path), options);
 }
