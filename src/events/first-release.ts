@@ -14,17 +14,20 @@ interface StoredConfiguration extends Data {
   readonly guards: Data;
 }
 
-/** Omits the section `agent`, which an overwatch does not use and whose limits are narrower now. */
+/**
+ * Omits the section `agent`, which an overwatch does not use and whose limits are narrower now. Later settings are kept: an event that was
+ * saved in the compatibility mode has them beside the old name.
+ */
 function upcastConfiguration({ agent: _unused, overwatch, dns, domains, guards, ...others }: StoredConfiguration): Data {
   const { min_fit_servers: minimum, ...otherGuards } = guards;
   return {
-    ...others,
-    overwatch: { ...overwatch, lease: { ttl: '15s' } },
-    dns: { ...dns, cookies: {}, rate_limit: { mode: 'report', network_responses_per_second: 10_000, responses_per_second: 200 } },
-    domains: domains.map((domain) => ({ ...domain, failover_between: 'servers' })),
-    guards: { ...otherGuards, max_shift: 1, min_healthy_servers: minimum },
     publishers: { cloudflare: [], dns_update: [] },
     webhooks: [],
+    ...others,
+    overwatch: { lease: { ttl: '15s' }, ...overwatch },
+    dns: { cookies: {}, rate_limit: { mode: 'report', network_responses_per_second: 10_000, responses_per_second: 200 }, ...dns },
+    domains: domains.map((domain) => ({ failover_between: 'servers', ...domain })),
+    guards: { max_shift: 1, ...otherGuards, min_healthy_servers: minimum },
   };
 }
 
