@@ -87,6 +87,7 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
     access: () => access,
     ...(options.tls !== undefined && { tls: options.tls }),
     version: '1.2.3',
+    compatibility: options.configuration.compatibility,
     readiness: options.readiness ?? (() => ({ dns: true, health: true })),
     clock,
     ...(options.checkNow !== undefined && { checkNow: options.checkNow }),

@@ -65,6 +65,8 @@ export interface AgentSettingsOfTest {
   readonly ownPort?: number;
   /** Further lines below `agent:`. */
   readonly lines?: readonly string[];
+  /** Further lines at the top level. */
+  readonly topLines?: readonly string[];
 }
 
 export async function openAgentStage(): Promise<AgentStage> {
@@ -81,10 +83,10 @@ export async function openAgentStage(): Promise<AgentStage> {
 
   async function writeConfig(
     host: AgentHost,
-    { token = secrets.token, ownPort = gossipPort, lines = [] }: AgentSettingsOfTest = {},
+    { token = secrets.token, ownPort = gossipPort, lines = [], topLines = [] }: AgentSettingsOfTest = {},
   ): Promise<string> {
     const settings = { ...host, folder, gossipPort, ownPort, webPort, key: secrets.key, token, drainFile: drainFileOf(host), lines };
-    await writeFile(configOf(host), agentText(settings), { mode: 0o600 });
+    await writeFile(configOf(host), agentText(settings) + topLines.join('\n'), { mode: 0o600 });
     return configOf(host);
   }
 
