@@ -203,6 +203,7 @@ const tally = record({
   ...{ run: fc.nat(), ok: fc.boolean(), reason: fc.option(sentence(200)) },
 });
 const checkpoint = record({
+  version: label,
   previous: fc.option(record({ position, at: moment })),
   configuration: fc.option(record({ position, at: moment, digest: sha256, configuration: wholeConfiguration })),
   registry: few(registeredServer),
@@ -332,6 +333,9 @@ const facts: { readonly [T in EventType]: fc.Arbitrary<NewEventOf<T>['data']> } 
   'node.started': record({ version: sentence(20), configuration: sha256 }),
   'node.stopped': record({ reason: sentence(100) }),
   'node.attested': record({ answers: sha256 }),
+  'primaries.recorded': record({
+    primaries: few(record({ service: label, allowed: few(label), A: fc.option(address), AAAA: fc.option(address) })),
+  }),
   'node.stalled': record({ forMs: fc.integer({ min: 1 }) }),
   'clock.stepped': record({ fromMs: fc.maxSafeNat(), toMs: fc.maxSafeNat() }),
   'log.gap': record({

@@ -123,6 +123,12 @@ export interface AttestAnswers {
   readonly kind: 'attestAnswers';
 }
 
+/** Records the current primaries of these services, so that an upgrade keeps them. */
+export interface RecordPrimaries {
+  readonly kind: 'recordPrimaries';
+  readonly services: readonly string[];
+}
+
 /** Restates the state, so that older events can be deleted. */
 export interface TakeCheckpoint {
   readonly kind: 'takeCheckpoint';
@@ -333,6 +339,7 @@ export type Command =
   | StartNode
   | StopNode
   | AttestAnswers
+  | RecordPrimaries
   | TakeCheckpoint
   | PinAgent
   | RotateAgent

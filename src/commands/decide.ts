@@ -21,7 +21,7 @@ import { recordGeoDatabase, removeGeoMapping, setGeoMapping } from './geo-mappin
 import { recordGossipKey } from './gossip-keys.ts';
 import { guard } from './guard.ts';
 import { defineMonitors } from './monitors.ts';
-import { attestAnswers, startNode, stopNode } from './node.ts';
+import { attestAnswers, recordPrimaries, startNode, stopNode } from './node.ts';
 import { clearOverride, setOverride } from './overrides.ts';
 import { changeAtRunTime } from './runtime-changes.ts';
 import { deregisterServer, registerServer, updateServer } from './servers.ts';
@@ -83,6 +83,8 @@ function* decisionOn(command: Command, state: State): Steps<Decision> {
       return stopNode(command, state);
     case 'attestAnswers':
       return yield* attestAnswers(state);
+    case 'recordPrimaries':
+      return recordPrimaries(command, state);
     case 'takeCheckpoint':
       return takeCheckpoint(state);
     case 'pinAgent':

@@ -1,8 +1,11 @@
 /** Events of a node about itself: its start, its stop and its current answers. */
+
+import type { NewEvent } from '../events/event.ts';
 import { answersDigestInSteps } from '../projections/answer-text.ts';
+import { primariesOf, type RecordedPrimary } from '../projections/primaries.ts';
 import type { State } from '../projections/state.ts';
 import { runSteps, type Steps } from '../projections/steps.ts';
-import type { Decision, StartNode, StopNode } from './command.ts';
+import type { Decision, RecordPrimaries, StartNode, StopNode } from './command.ts';
 
 const noConfiguration = {
   rejected: 'no-configuration',
@@ -21,8 +24,17 @@ export function* attestAnswers(state: State): Steps<Decision> {
   return [{ type: 'node.attested', data: { answers: yield* answersDigestInSteps(state) } }];
 }
 
-/** A node records its last answers when it stops. */
+export function recordPrimaries({ services }: RecordPrimaries, state: State): Decision {
+  const included = new Set(services);
+  return primariesEvents(primariesOf(state).filter(({ service }) => included.has(service)));
+}
+
+function primariesEvents(primaries: RecordedPrimary[]): readonly NewEvent[] {
+  return primaries.length === 0 ? [] : [{ type: 'primaries.recorded', data: { primaries } }];
+}
+
+/** A node records its primaries and its last answers when it stops: another version may start next. */
 export function stopNode({ reason }: StopNode, state: State): Decision {
   const attested = runSteps(attestAnswers(state));
-  return [...('rejected' in attested ? [] : attested), { type: 'node.stopped', data: { reason } }];
+  return [...primariesEvents(primariesOf(state)), ...('rejected' in attested ? [] : attested), { type: 'node.stopped', data: { reason } }];
 }

@@ -4,11 +4,9 @@
  */
 
 import type { Event } from '../events/event.ts';
-import { redactedAnswers } from '../events/node.ts';
 import type { EventSource } from '../log/log.ts';
 import { openMemoryLog } from '../log/memory-log.ts';
 import { virtualClock } from '../platform/clock.ts';
-import { answersDigest } from '../projections/answer-text.ts';
 import { digest } from '../projections/digest.ts';
 import {
   beginTimeline,
@@ -18,7 +16,8 @@ import {
   summarize,
   type TimelineEntry,
 } from '../projections/explain/timeline.ts';
-import type { State } from '../projections/state.ts';
+import { beginComparison, compareRecorded, type RecomputedPeriod } from '../projections/recorded-answers.ts';
+import { initialState, type State } from '../projections/state.ts';
 import { createEngine, type Listener } from './engine.ts';
 
 export interface ReplayReport {
@@ -44,6 +43,8 @@ export interface ReplayReport {
     /** The first difference: from there on, this version gives other answers. */
     readonly firstDifference: { readonly position: number; readonly at: number } | null;
   };
+  /** The periods of these differences. */
+  readonly recomputed: readonly RecomputedPeriod[];
 }
 
 export interface ReplayOptions {
@@ -57,7 +58,7 @@ export interface ReplayOptions {
 
 export async function replay(source: EventSource, { onProgress, state: begin, isIncluded }: ReplayOptions = {}): Promise<ReplayReport> {
   const timeline = emptyTimeline();
-  const recordedDigests = { compared: 0, firstDifference: null as { position: number; at: number } | null };
+  const comparison = beginComparison(begin ?? initialState());
   const notRunning: { since: number; until: number }[] = [];
   let livedAt = begin?.livedAt ?? 0;
   let isFirst = true;
@@ -68,11 +69,7 @@ export async function replay(source: EventSource, { onProgress, state: begin, is
     if ('event' in cause && cause.event.type === 'node.started' && livedAt > 0) notRunning.push({ since: livedAt, until: cause.event.at });
     livedAt = state.livedAt;
     if (services.length > 0) recordChange(timeline, state, services, cause);
-    if (!('event' in cause) || cause.event.type !== 'node.attested') return;
-    if (cause.event.data.answers === redactedAnswers) return;
-    recordedDigests.compared += 1;
-    if (cause.event.data.answers === answersDigest(state)) return;
-    recordedDigests.firstDifference ??= { position: cause.event.position, at: cause.event.at };
+    if ('event' in cause) compareRecorded(comparison, cause.event, state);
   };
   const world = { clock: virtualClock(0), random: () => 0, log: openMemoryLog({ node: source.node }) };
   const engine = createEngine(world, [listener], () => {}, begin && { state: begin });
@@ -97,7 +94,8 @@ export async function replay(source: EventSource, { onProgress, state: begin, is
     timeline: [...timeline.entries],
     services: summarize(timeline, state.at),
     notRunning,
-    recordedDigests,
+    recordedDigests: { compared: comparison.compared, firstDifference: comparison.firstDifference },
+    recomputed: comparison.periods,
   };
 }
 

@@ -294,12 +294,18 @@ const version7 = {
     .optional(),
 };
 
+const version8 = {
+  ...version7,
+  /** The version of the program at its last start; omitted: unknown. */
+  version: z.string().optional(),
+};
+
 export const logCheckpoint = defineEvent({
   type: 'log.checkpoint',
   code: 8,
   meaning: 'The complete state at this time. Replay can start here, so older events can be deleted.',
-  data: z.strictObject(version7),
-  older: [version1, version2, version3, version4, version5, version6].map((fields) => ({
+  data: z.strictObject(version8),
+  older: [version1, version2, version3, version4, version5, version6, version7].map((fields) => ({
     data: z.strictObject(fields),
     upcast: (data: never) => data,
   })),

@@ -17,7 +17,7 @@ import { containerRestarted, drainEnded, drainStarted, heartbeatReceived } from 
 import { keyGenerated, keyImported, keyRefused, keyRemoved, keyStageEntered } from './keys.ts';
 import { latencyReported } from './latency.ts';
 import { leaseGained, leaseLost, monitorChecked, monitorDefined, monitorMissed, monitorRemoved } from './monitors.ts';
-import { clockStepped, logGap, nodeAttested, nodeStalled, nodeStarted, nodeStopped } from './node.ts';
+import { clockStepped, logGap, nodeAttested, nodeStalled, nodeStarted, nodeStopped, primariesRecorded } from './node.ts';
 import { overrideCleared, overrideSet } from './overrides.ts';
 import { recordsPublished } from './publishers.ts';
 import { domainChanged, domainReset, domainSuspended, regionChanged, regionReset, regionSuspended } from './runtime-changes.ts';
@@ -31,6 +31,7 @@ export const catalogue = [
   nodeStarted,
   nodeStopped,
   nodeAttested,
+  primariesRecorded,
   nodeStalled,
   clockStepped,
   logGap,

@@ -1,7 +1,7 @@
 /** Events about the node itself: when it ran, and what it served. */
 import { z } from 'zod';
 import { defineEvent } from './define-event.ts';
-import { sha256, timestamp } from './scalars.ts';
+import { address, serviceName, sha256, timestamp } from './scalars.ts';
 
 export const nodeStarted = defineEvent({
   type: 'node.started',
@@ -30,6 +30,23 @@ export const nodeAttested = defineEvent({
   code: 3,
   meaning: 'Digest of all DNS answers at this time. Replay compares it with its own.',
   data: z.strictObject({ answers: sha256 }),
+});
+
+export const primariesRecorded = defineEvent({
+  type: 'primaries.recorded',
+  code: 9,
+  meaning: 'The primaries that the node used for these failover services. They stay if a later version derives others from earlier events.',
+  data: z.strictObject({
+    primaries: z.array(
+      z.strictObject({
+        service: serviceName,
+        /** For clients that may receive servers of these regions only; omitted: for the others. */
+        allowed: z.array(z.string()).optional(),
+        A: address.nullable(),
+        AAAA: address.nullable(),
+      }),
+    ),
+  }),
 });
 
 export const logGap = defineEvent({

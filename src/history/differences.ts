@@ -15,6 +15,7 @@ import { allServers } from '../projections/registry.ts';
 import type { State } from '../projections/state.ts';
 import { shownAnswerSchema, timestamp } from './answer-shapes.ts';
 import { notRunningField } from './not-running.ts';
+import { recomputedField } from './recomputed.ts';
 
 const count = z.int().nonnegative();
 
@@ -33,7 +34,7 @@ const agentValue = z.strictObject({
 });
 
 const changed = <S extends z.ZodType>(value: S) => ({ before: value.nullable(), after: value.nullable() });
-const moment = z.strictObject({ position: count, at: timestamp, ...notRunningField });
+const moment = z.strictObject({ position: count, at: timestamp, ...notRunningField, ...recomputedField });
 
 /** `before` and `after` are null where the subject did not exist. */
 export const differencesSchema = z.strictObject({

@@ -39,6 +39,7 @@ import {
 import { clientLocationSchema, locateClient } from './client-location.ts';
 import { decidingEvents } from './deciding-events.ts';
 import { notRunningField } from './not-running.ts';
+import { recomputedField } from './recomputed.ts';
 
 /** Why the addresses of a DNS name may be outdated. Only the running node knows it. */
 export interface DnsNameProblem {
@@ -143,6 +144,7 @@ export const explanationSchema = z.strictObject({
   position: z.int().describe('Position of the last event that is applied.'),
   at: timestamp.describe('Time at which this is the answer.'),
   ...notRunningField,
+  ...recomputedField,
 });
 export type Explanation = z.output<typeof explanationSchema>;
 

@@ -8,9 +8,10 @@ import { figuresBetween, type PastFigures } from './figures.ts';
 import type { Moment } from './moment.ts';
 import { notRunningAt } from './not-running.ts';
 import { type Overview, type OverviewOptions, overviewOf } from './overview.ts';
-import { type PastStateOptions, type StateSource, stateAt } from './past-state.ts';
+import { type StateSource, stateAt } from './past-state.ts';
 import { type PastTimeline, type TimelineOptions, timelineBetween } from './past-timeline.ts';
 import { policyOf, type Settings } from './policy-settings.ts';
+import { type RecomputedOptions, recomputedAt } from './recomputed.ts';
 import { whatIf } from './what-if.ts';
 import { encodeWhatIf, type WhatIfResult } from './what-if-result.ts';
 
@@ -28,7 +29,7 @@ export interface HistoryQueries {
   whatIf(from: Moment, to: Moment, settings: Settings, entriesMax: number): Promise<WhatIfResult>;
 }
 
-export interface HistoryOptions extends PastStateOptions {
+export interface HistoryOptions extends RecomputedOptions {
   /** The current one: a log contains only the digest of the one that it used. Default: none. */
   readonly countryDatabase?: () => CountryDatabase | undefined;
 }
@@ -38,14 +39,15 @@ export function createHistoryQueries(
   { countryDatabase = () => undefined, ...options }: HistoryOptions = {},
 ): HistoryQueries {
   const at = (moment: Moment): Promise<State> => stateAt(source, moment, options);
-  const withNotRunning = async <T extends object>(shown: T, state: State): Promise<T> => {
+  const withMarks = async <T extends object>(shown: T, state: State): Promise<T> => {
     const notRunning = await notRunningAt(source, state);
-    return notRunning === undefined ? shown : { ...shown, not_running: notRunning };
+    const recomputed = await recomputedAt(source, state, options);
+    return { ...shown, ...(notRunning !== undefined && { not_running: notRunning }), ...(recomputed !== undefined && { recomputed }) };
   };
   const compared = async (moment: Moment): Promise<ComparedState> => {
     const state = await at(moment);
     const found = comparedStateOf(state);
-    return { ...found, moment: await withNotRunning(found.moment, state) };
+    return { ...found, moment: await withMarks(found.moment, state) };
   };
   return {
     async explain(moment, service, client) {
@@ -53,11 +55,11 @@ export function createHistoryQueries(
       const geography = createGeography(state);
       geography.replaceDatabase(countryDatabase());
       const explanation = explainService({ state, geography }, service, client);
-      return explanation && withNotRunning(explanation, state);
+      return explanation && withMarks(explanation, state);
     },
     async overview(moment, limits) {
       const state = await at(moment);
-      return withNotRunning(overviewOf(state, limits), state);
+      return withMarks(overviewOf(state, limits), state);
     },
     differences: async (from, to, limit) => differencesBetween(await compared(from), await compared(to), limit),
     timeline: (from, to, limits) => timelineBetween(source, from, to, { ...options, ...limits }),

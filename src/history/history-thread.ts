@@ -8,6 +8,7 @@ import { codec } from '../log/batch-codec.ts';
 import { LogError, type StoredLog } from '../log/log.ts';
 import { unpack } from '../log/packed-records.ts';
 import { openStoredLog } from '../log/stored-log.ts';
+import { version } from '../platform/version.ts';
 import { createHistoryQueries, type HistoryQueries } from './history-queries.ts';
 import { nearestSnapshot } from './nearest-snapshot.ts';
 import type { HistoryRequest, SnapshotPlace, ThreadMessage, ThreadReply } from './open-history.ts';
@@ -40,6 +41,7 @@ async function answer({ query, parameters, log: stored, countryDatabase: changed
   const queries = createHistoryQueries(log, {
     ...(snapshots !== undefined && { restore: nearestSnapshot(snapshots, log) }),
     isRunning: true,
+    version,
     countryDatabase: () => countryDatabase,
   });
   const ask = queries[query] as (...of: readonly unknown[]) => ReturnType<HistoryQueries[typeof query]>;

@@ -100,6 +100,8 @@ export function policyEvents({ configurationFor, check }: OtherPolicy): PolicyEv
         case 'log.checkpoint':
           // A later one restates what the recorded policy led to.
           return position === 0 ? checkpointInstead(event) : undefined;
+        case 'primaries.recorded':
+          return undefined;
         case 'server.registered': {
           const data = serverInstead(event.data, event.data.dns_name);
           return data && { ...event, data };

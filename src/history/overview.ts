@@ -13,6 +13,7 @@ import { suspendedChanges } from '../projections/runtime-changes.ts';
 import type { State } from '../projections/state.ts';
 import { encodeFamilies, encodeStatus, familiesSchema, statusSchema, timestamp } from './answer-shapes.ts';
 import { notRunningField } from './not-running.ts';
+import { recomputedField } from './recomputed.ts';
 import { problemsOf, type ServiceProblem } from './service-problems.ts';
 import { severities } from './severities.ts';
 
@@ -40,6 +41,7 @@ export const overviewSchema = z.strictObject({
   position: count.describe('Position of the last event that is applied.'),
   at: timestamp.describe('Time of the state.'),
   ...notRunningField,
+  ...recomputedField,
   configuration: z.strictObject({ digest: z.string(), position: count, since: timestamp }).nullable(),
   regions: z.array(z.string()),
   totals: z.strictObject({ services: count, critical: count, warning: count, notice: count }).describe('Services by their worst problem.'),

@@ -19,7 +19,8 @@ import {
 import { shownAnswerSchema, timestamp } from './answer-shapes.ts';
 import { isAfter, type Moment } from './moment.ts';
 import { notRunningAt, notRunningField } from './not-running.ts';
-import { type PastStateOptions, type StateSource, stateAt } from './past-state.ts';
+import { type StateSource, stateAt } from './past-state.ts';
+import { encodePeriods, periodStartOf, type RecomputedOptions, recomputedBetween, recomputedPeriodsSchema } from './recomputed.ts';
 
 const count = z.int().nonnegative();
 
@@ -63,11 +64,12 @@ export const timelineSchema = z.strictObject({
     .array(z.strictObject({ service: z.string(), changes: count, outages: count, without_healthy_ms: count }))
     .describe('Services whose answer changed or that had no healthy server, by name. `without_healthy_ms`: total time without one.'),
   not_running: notRunningField.not_running.describe('Set if the node was not running at the end of the period.'),
+  recomputed: recomputedPeriodsSchema,
 });
 export type PastTimeline = z.output<typeof timelineSchema>;
 type Entry = PastTimeline['entries'][number];
 
-export interface TimelineOptions extends PastStateOptions {
+export interface TimelineOptions extends RecomputedOptions {
   /** Only this service; an alias is not resolved. Default: all. */
   readonly service?: string | undefined;
   /** Without requests and restarts. Default: false. */
@@ -84,7 +86,7 @@ export async function timelineBetween(
   { service, answersOnly = false, entriesMax, ...options }: TimelineOptions,
 ): Promise<PastTimeline> {
   const state = await stateAt(source, from, options);
-  const begin = state.at;
+  const start = periodStartOf(state);
   const timeline = emptyTimeline();
   const begins = () => beginTimeline(timeline, state, service === undefined ? undefined : [service]);
   begins();
@@ -128,12 +130,15 @@ export async function timelineBetween(
   if (timePassed && 'at' in to && to.at !== Number.MAX_SAFE_INTEGER) passTime(to.at);
   const entries = [...Array.from(timeline.entries, encodeEntry), ...others].sort((a, b) => (a.at < b.at ? -1 : Number(a.at > b.at)));
   const notRunning = await notRunningAt(source, state);
+  const recomputed = await recomputedBetween(source, start, state, options);
   const shown = entries.slice(-entriesMax);
   return {
-    ...{ from: formatTime(begin), to: formatTime(state.at) },
+    from: formatTime(start.at),
+    to: formatTime(state.at),
     ...{ entries: shown, omitted: omitted + entries.length - shown.length },
     services: summarize(timeline, state.at).filter(isNoteworthy).map(encodeSummary),
     ...(notRunning !== undefined && { not_running: notRunning }),
+    ...(recomputed.length > 0 && { recomputed: encodePeriods(recomputed) }),
   };
 }
 

@@ -17,9 +17,11 @@ import type { Closer } from '../platform/close-all.ts';
 import type { Logger } from '../platform/logger.ts';
 import { openSecretsFolder } from '../platform/secrets-folder.ts';
 import { openSupervisor, type Supervisor, type SupervisorOptions } from '../platform/supervisor.ts';
+import { allServers } from '../projections/registry.ts';
 import { type Exports, prepareExports } from './exports.ts';
 import { checkAfterCrash, closeToOtherUsers, openOwnLog } from './own-log.ts';
 import { type RecoveredEngine, recoverEngine } from './recovered-engine.ts';
+import { reportExcludedServers } from './upgrade.ts';
 
 export interface NodeOptions {
   /** Configuration with secrets. */
@@ -54,7 +56,7 @@ export interface OpenNode {
  * receives the functions that close the parts, in the order of opening, also if the start fails.
  */
 export async function openNode(
-  { configuration, logger, environment = {} }: NodeOptions,
+  { configuration, version, logger, environment = {} }: NodeOptions,
   { folder, nodeId }: DataFolder,
   engineClosers: Closer[],
 ): Promise<{ readonly node: OpenNode; readonly redacted: Configuration }> {
@@ -70,7 +72,7 @@ export async function openNode(
   engineClosers.push(() => log.close());
   const exports = prepareExports(configuration);
   const { firstNeeded } = exports;
-  const recovered = await recoverEngine(log, { folder, redactionKey, logger, supervisor, firstNeeded, engineClosers });
+  const recovered = await recoverEngine(log, { folder, redactionKey, version, logger, supervisor, firstNeeded, engineClosers });
   const node = { log, recovered, supervisor, redactionKey, secrets: { current: redacted.secrets }, exports };
   return { node, redacted: redacted.configuration };
 }
@@ -82,8 +84,11 @@ export async function configureNode(
   { version, logger }: Pick<NodeOptions, 'version' | 'logger'>,
 ): Promise<void> {
   const actor = { kind: 'system', name: configuration.mode } as const;
+  const added = allServers(engine.state.registry).filter(({ source }) => source !== 'static');
+  const isUpgrade = engine.state.version !== version;
   const events = await executeAtStart(engine, { actor, command: { kind: 'applyConfiguration', configuration, force: true } });
   logReplaced(logger, replacedIn(events));
+  if (isUpgrade || events.length > 0) reportExcludedServers(added, engine.state, logger);
   // Agents do not become stale because of the node's own downtime.
   await executeAtStart(engine, { actor, command: { kind: 'startNode', version } });
 }

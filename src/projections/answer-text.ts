@@ -30,17 +30,17 @@ function answerSetText({ selection, variants }: AnswerSet): string {
   return `${selection} ${variants.map((variant) => `${variant.addresses.join(',')}*${variant.weight}`).join(' ')}`;
 }
 
-/** SHA-256 of all answers of the state. */
-export function answersDigest(state: State): string {
-  return runSteps(answersDigestInSteps(state));
+/** SHA-256 of all answers of the state. `spell` changes the text of each. */
+export function answersDigest(state: State, spell?: (text: string) => string): string {
+  return runSteps(answersDigestInSteps(state, spell));
 }
 
 /** The same, one service per step. The state must not change before the last step. */
-export function* answersDigestInSteps(state: State): Steps<string> {
+export function* answersDigestInSteps(state: State, spell = (text: string) => text): Steps<string> {
   const hash = createHash('sha256');
   for (const service of [...servicesOf(state.configuration)].sort()) {
     const answer = answerOf(state, service);
-    if (answer !== undefined) hash.update(answerText(answer)).update('\n');
+    if (answer !== undefined) hash.update(spell(answerText(answer))).update('\n');
     yield;
   }
   return hash.digest('hex');

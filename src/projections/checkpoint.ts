@@ -13,14 +13,15 @@ import type { ZoneKey } from './key-rotation.ts';
 import type { Tally } from './monitors.ts';
 import { type Override, overrideKey } from './overrides.ts';
 import { setPendingDeadlines } from './pending-deadlines.ts';
+import { evolvePrimaries, primariesOf } from './primaries.ts';
 import { noCachedRecords } from './record-ttls.ts';
 import { allServers, registryOf, type Server } from './registry.ts';
 import { completeConfiguration, noChanges } from './runtime-changes.ts';
 import type { State } from './state.ts';
 
 type Data = DataOf<'log.checkpoint'>;
-/** The position and time of the event, and derived fields, have no section. */
-type Restated = Omit<State, 'position' | 'at' | 'checkpoint' | 'deadlines'>;
+/** The position and time of the event, references to earlier events, and derived fields have no section. */
+type Restated = Omit<State, 'position' | 'at' | 'checkpoint' | 'attested' | 'deadlines'>;
 
 interface Section<Fold, Restatement> {
   restate(fold: Fold): Restatement;
@@ -36,6 +37,7 @@ const sections: { readonly [Field in keyof Restated]: Section<Restated[Field], D
     },
     restore: (restated) => (restated === null ? undefined : activeConfigurationOf(restated)),
   },
+  version: { restate: (version) => version, restore: (version) => version },
   keptUntil: { restate: (stored) => ({ ...stored }), restore: (stored) => stored ?? noCachedRecords },
   registry: {
     restate: (registry) => allServers(registry).map(restatedServer),
@@ -254,8 +256,13 @@ export function checkpointOf(state: State): Data {
   return { previous: state.checkpoint ?? null, ...Object.fromEntries(restated.filter(([, section]) => section !== undefined)) };
 }
 
-/** Replaces the whole state with the content of the checkpoint. */
-export function evolveCheckpoint(state: State, { data, position, at }: EventOf<'log.checkpoint'>): void {
+/**
+ * Replaces the whole state with the content of the checkpoint. That changes nothing, unless an earlier release wrote it: returns the
+ * services for which this one had derived another primary.
+ */
+export function evolveCheckpoint(state: State, { data, position, at }: EventOf<'log.checkpoint'>): readonly string[] {
+  const { version } = state;
+  const recomputed = new Map(state.failoverStates);
   for (const [name, { restore }] of Object.entries(sections)) {
     const field = name as keyof Restated;
     const restored = restore(data[field] as never);
@@ -264,7 +271,9 @@ export function evolveCheckpoint(state: State, { data, position, at }: EventOf<'
   }
   completeConfiguration(state);
   state.checkpoint = { position, at };
+  state.version ??= version;
   setPendingDeadlines(state);
+  return evolvePrimaries({ failoverStates: recomputed }, primariesOf(state));
 }
 
 function refill<K, V>(map: Map<K, V>, entries: ReadonlyMap<K, V>): void {

@@ -25,7 +25,11 @@ export function* digestInSteps(state: State): Generator<undefined, string> {
   const hash = createHash('sha256');
   const registry = new Map(Array.from(folds.registry.keys(), (service) => [service, byEndpoint(folds.registry, service)]));
   const parts = {
-    ...{ ...folds, registry },
+    ...folds,
+    registry,
+    // These describe the recording, and affect no answer.
+    version: undefined,
+    attested: undefined,
     configuration: configuration && { digest: configuration.digest, position: configuration.position },
     // Earlier TTLs of services affect no answer, and bundles from before they were stored keep their digest.
     keptUntil: { ...folds.keptUntil, answers: undefined },

@@ -30,6 +30,7 @@ import { updateLatencySelection } from './latency-selection.ts';
 import { evolveLeases } from './leases.ts';
 import { evolveMonitors } from './monitors.ts';
 import { endOverridesOfOthers, evolveOverrides, expireOverride } from './overrides.ts';
+import { evolvePrimaries } from './primaries.ts';
 import { cachedUntilAfter } from './record-ttls.ts';
 import { evolveRegistry, type Server, serverOf, serversOf } from './registry.ts';
 import { replaceInFailoverState } from './replaced-servers.ts';
@@ -123,9 +124,12 @@ function fold(state: State, event: Event): Services {
       evolveOverrides(state.overrides, state.deadlines, event, assignedAgent(state, event.data));
       return [event.data.service];
     case 'log.checkpoint':
-      // A checkpoint restates the state, so it changes no answer. A replay that begins here starts with the answers
-      // that it leads to.
-      evolveCheckpoint(state, event);
+      // A replay that begins here starts with the answers that it leads to.
+      return evolveCheckpoint(state, event);
+    case 'primaries.recorded':
+      return evolvePrimaries(state, event.data.primaries);
+    case 'node.attested':
+      state.attested = { position: event.position, at: event.at, answers: event.data.answers };
       return none;
     case 'heartbeat.received':
       return evolveHeartbeats(state, event);
@@ -152,6 +156,7 @@ function fold(state: State, event: Event): Services {
       evolveRestarted(state.claims, event.data);
       return none;
     case 'node.started':
+      state.version = event.data.version;
       return evolveNodeStarted(state, event);
     case 'node.stalled':
       extendDuringStall(state.liveness, state.deadlines, event.data.forMs);
@@ -188,7 +193,6 @@ function fold(state: State, event: Event): Services {
     case 'key.refused':
     case 'gossip_key.rotated':
     case 'node.stopped':
-    case 'node.attested':
     case 'clock.stepped':
     case 'log.gap':
     case 'export.gap':

@@ -222,7 +222,7 @@ export function awaitsCheck({ failoverStates }: State, service: string): boolean
  *     some, long enough      delay     the first of those
  *     some, not long enough  delay     unchanged; due when the earliest of them is
  */
-function failBack(
+export function failBack(
   primary: Candidate,
   healthy: readonly Candidate[],
   domain: Domain,

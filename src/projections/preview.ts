@@ -98,6 +98,8 @@ function copyOfServices(state: State, services: readonly string[], agents: Reado
     at: state.at,
     livedAt: state.livedAt,
     checkpoint: state.checkpoint,
+    version: state.version,
+    attested: state.attested,
     configuration: state.configuration,
     keptUntil: state.keptUntil,
     registry: only(state.registry, copyOfServers),

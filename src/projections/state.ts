@@ -65,6 +65,10 @@ export interface State {
   livedAt: number;
   /** Links to the previous checkpoint, and so on, without a search. */
   checkpoint: LastCheckpoint | undefined;
+  /** The version of the program at its last start: the release that answered. */
+  version: string | undefined;
+  /** The last digest of the answers that the node recorded. */
+  attested: { readonly position: number; readonly at: number; readonly answers: string } | undefined;
   configuration: ActiveConfiguration | undefined;
   /** Until when resolvers may cache records of earlier configurations. */
   keptUntil: CachedUntil;
@@ -105,6 +109,8 @@ export function initialState(): State {
     at: 0,
     livedAt: 0,
     checkpoint: undefined,
+    version: undefined,
+    attested: undefined,
     configuration: undefined,
     keptUntil: noCachedRecords,
     registry: new Map(),

@@ -1,13 +1,14 @@
 /** What the command line shows of a past state, and of the differences between two. Additional fields of newer nodes are ignored. */
 import { z } from 'zod';
 import type { NodeClient } from './client.ts';
-import { familiesShape, healthShape, notRunningShape } from './node-api.ts';
+import { familiesShape, healthShape, notRunningShape, recomputedShape } from './node-api.ts';
 
 const count = z.number();
 const time = z.string();
 
-export const stateShape = z.looseObject({
-  ...{ position: count, at: time, not_running: notRunningShape },
+const moment = z.looseObject({ position: count, at: time, not_running: notRunningShape, recomputed: recomputedShape.optional() });
+
+export const stateShape = moment.extend({
   totals: z.looseObject({ services: count, critical: count, warning: count, notice: count }),
   services: z.array(
     z.looseObject({
@@ -39,7 +40,6 @@ const answer = z.record(
 
 const changeOf = <S extends z.ZodRawShape, V extends z.ZodType>(subject: S, value: V) =>
   z.array(z.looseObject({ ...subject, before: value.nullable(), after: value.nullable() }));
-const moment = z.looseObject({ position: count, at: time, not_running: notRunningShape });
 
 export const differencesShape = z.looseObject({
   ...{ from: moment, to: moment, omitted: count },
@@ -79,6 +79,7 @@ const timelineShape = z.looseObject({
   ),
   omitted: count,
   not_running: notRunningShape,
+  recomputed: z.array(recomputedShape.extend({ since: time, until: time })).optional(),
 });
 export type ShownTimelineEntry = z.output<typeof timelineShape>['entries'][number];
 

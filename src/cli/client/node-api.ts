@@ -106,6 +106,8 @@ const clientShape = z.looseObject({
 export type AnswersClient = z.output<typeof clientShape>;
 /** Undefined: the node was running at that moment. */
 export const notRunningShape = z.looseObject({ since: moment, until: moment }).optional();
+/** Set if the node recorded other answers at that moment. */
+export const recomputedShape = z.looseObject({ version: z.string().nullable() });
 export const answersShape = z.looseObject({
   name: z.string(),
   behind,
@@ -121,6 +123,7 @@ export const answersShape = z.looseObject({
   position: z.number().optional(),
   at: moment.optional(),
   not_running: notRunningShape,
+  recomputed: recomputedShape.optional(),
   candidates: z.array(candidateShape),
   client: clientShape.optional(),
 });

@@ -6,7 +6,7 @@ import { shownAnswerText } from '../terminal/answer-text.ts';
 import { exitCodes } from '../terminal/failure.ts';
 import { momentText, nodeMoment } from '../terminal/moment-flag.ts';
 import { commandWith, printJson } from '../terminal/node-flags.ts';
-import { askPast, notRunningText, type PastFlags, withPastFlags } from '../terminal/past.ts';
+import { askPast, notRunningText, type PastFlags, recomputedText, withPastFlags } from '../terminal/past.ts';
 import { columns, momentOf, plain, style } from '../terminal/table.ts';
 
 interface DiffFlags extends PastFlags {
@@ -30,9 +30,10 @@ export function diffCommand(): Command {
       if (rows.length > 0) process.exitCode = exitCodes.difference;
       if (flags.json) return printJson({ source: origin, ...found });
       const head = `${style.strong(momentOf(found.from.at))} to ${style.strong(momentOf(found.to.at))} (${plain(origin)})`;
-      const down = [found.from, found.to].flatMap(({ at, position, not_running: notRunning }) => [
+      const down = [found.from, found.to].flatMap(({ at, position, not_running: notRunning, recomputed }) => [
         ...(position === 0 ? [style.bad(`${momentOf(at)} is before the first event`)] : []),
         ...(notRunning === undefined ? [] : [style.bad(`at ${momentOf(at)}, ${notRunningText(notRunning)}`)]),
+        ...(recomputed === undefined ? [] : [style.odd(`at ${momentOf(at)}, ${recomputedText(recomputed)}`)]),
       ]);
       const table = rows.length === 0 ? 'no differences' : columns(['', 'subject', 'before', 'after'], rows);
       const omitted = found.omitted === 0 ? '' : `\n\n${found.omitted} more differences`;

@@ -22,7 +22,15 @@ import { sentenceOf } from '../terminal/event-text.ts';
 import { CommandFailure, exitCodes } from '../terminal/failure.ts';
 import { momentText, nodeMoment } from '../terminal/moment-flag.ts';
 import { commandWith, printJson } from '../terminal/node-flags.ts';
-import { askPast, notRunningText, type PastFlags, type RecordedLog, recordedEvents, withPastFlags } from '../terminal/past.ts';
+import {
+  askPast,
+  notRunningText,
+  type PastFlags,
+  type RecordedLog,
+  recomputedText,
+  recordedEvents,
+  withPastFlags,
+} from '../terminal/past.ts';
 import { filledColumns, moment, momentOf, plain, style } from '../terminal/table.ts';
 
 /** Limit of events shown per effective status; the newest are kept. */
@@ -91,6 +99,7 @@ function explanation(origin: string, answers: ServiceAnswers, events: ReadonlyMa
   const head = `${style.strong(plain(name))}: ${label}${style.strong(plain(byDefault))}${hasAnswer ? `, TTL ${ttl} s` : ''}, ${plain(algorithm)} (${plain(origin)})`;
   const time = isPast && answers.at !== undefined ? [`at ${momentOf(answers.at)}, after event #${answers.position}`] : [];
   const down = notRunning === undefined ? [] : [style.bad(`${notRunningText(notRunning)}: it would have answered as follows`)];
+  const recomputed = answers.recomputed === undefined ? [] : [style.odd(recomputedText(answers.recomputed))];
   const records = client === undefined ? answers.records.map((record) => `  ${plain(record)}`) : [];
   const rows = candidates.map(({ address, tier, answers: isAnswered, standby, explanation, servers }) => [
     plain(address),
@@ -111,6 +120,7 @@ function explanation(origin: string, answers: ServiceAnswers, events: ReadonlyMa
     head,
     ...time,
     ...down,
+    ...recomputed,
     ...records,
     ...proxies,
     ...regions.map(([region, text]) => `  region ${plain(region)}: ${plain(text)}`),

@@ -9,15 +9,25 @@ import { formatTime } from '../../events/format-time.ts';
 import { isAfter } from '../../history/moment.ts';
 import { notRunningAt } from '../../history/not-running.ts';
 import { stateAt } from '../../history/past-state.ts';
+import { periodStartOf, recomputedBetween } from '../../history/recomputed.ts';
 import { whatIf } from '../../history/what-if.ts';
 import type { ReplaySource } from '../../log/offline-log.ts';
+import { version } from '../../platform/version.ts';
 import type { ServiceSummary } from '../../projections/explain/timeline.ts';
 import { initialState } from '../../projections/state.ts';
 import { findingExitCode, jsonOutput } from '../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../terminal/failure.ts';
 import { momentText } from '../terminal/moment-flag.ts';
 import { warn } from '../terminal/node-flags.ts';
-import { emptyPeriodText, notRunningText, openRecordedLog, recordedPeriod, restoreIn, shareText } from '../terminal/past.ts';
+import {
+  emptyPeriodText,
+  notRunningText,
+  openRecordedLog,
+  recomputedText,
+  recordedPeriod,
+  restoreIn,
+  shareText,
+} from '../terminal/past.ts';
 import { progress } from '../terminal/progress.ts';
 import { writeReportPage } from '../terminal/report-page.ts';
 import { moment, plain, seconds, style } from '../terminal/table.ts';
@@ -89,13 +99,17 @@ async function run(path: string, options: ReplayOptions): Promise<void> {
     }
     const began = performance.now();
     const state = from === undefined ? initialState() : await stateAt(source, from, restoring);
-    const report = await replay(source, {
+    const start = periodStartOf(state);
+    const replayed = await replay(source, {
       onProgress: (events) => line.show(() => progressText(events, opened.progress())),
       state,
       isIncluded: (event) => !isAfter(event, to),
     });
+    const isPart = (options.from ?? options.to) !== undefined;
+    // The digests about a part can be before and after it.
+    const report = isPart ? { ...replayed, recomputed: await recomputedBetween(source, start, state, restoring) } : replayed;
     line.clear();
-    if (report.events === 0 && (options.from ?? options.to) !== undefined) warn(await emptyPeriodText(opened));
+    if (report.events === 0 && isPart) warn(await emptyPeriodText(opened));
     const shown = options.service === undefined ? report : onlyOf(report, options.service);
     const bad = opened.bad();
     const atEnd = options.to !== undefined && 'at' in to ? await notRunningAt(source, { ...state, at: to.at }) : undefined;
@@ -116,8 +130,9 @@ async function run(path: string, options: ReplayOptions): Promise<void> {
     const bundle = opened.bundle?.();
     const isSame = bundle?.end === undefined || bundle.end.position !== report.position || bundle.end.digest === report.digest;
     if (!isSame) warn(`the state differs from that in the bundle, which version ${bundle.header.version} wrote`);
-    if (!isSame) process.exitCode = exitCodes.difference;
-    else if (report.recordedDigests.firstDifference !== null) process.exitCode = findingExitCode(exitCodes.difference);
+    // Another version may have had other rules. The same one must give the same result.
+    if (!isSame && bundle.header.version === version) process.exitCode = exitCodes.difference;
+    else if (report.recomputed.some((period) => period.version === version)) process.exitCode = findingExitCode(exitCodes.difference);
   } finally {
     line.clear();
     await opened.close();
@@ -160,6 +175,8 @@ function reportText(path: string, report: ReplayReport, tookMs: number): string 
   const parts = [`${style.strong(path)}: ${report.events.toLocaleString('en')} events of ${plain(report.node ?? '')}, ${span}`];
   for (const { since, until } of report.notRunning)
     parts.push(style.bad(notRunningText({ since: formatTime(since), until: formatTime(until) })));
+  for (const { since, until, version } of report.recomputed)
+    parts.push(style.odd(recomputedText({ version, since: formatTime(since), until: formatTime(until ?? to) })));
   for (const summary of report.services) {
     const proxied = summary.behind === undefined ? '' : ` (servers behind ${plain(summary.behind)})`;
     parts.push(`\n${style.strong(plain(summary.service))}${proxied}: ${counted(summary.changes, 'change')}, ${availabilityText(summary)}`);

@@ -7,7 +7,7 @@ import { serviceName } from '../terminal/change.ts';
 import { CommandFailure, exitCodes } from '../terminal/failure.ts';
 import { momentText, nodeMoment } from '../terminal/moment-flag.ts';
 import { commandWith, printJson } from '../terminal/node-flags.ts';
-import { askPast, notRunningText, type PastFlags, withPastFlags } from '../terminal/past.ts';
+import { askPast, notRunningText, type PastFlags, recomputedText, withPastFlags } from '../terminal/past.ts';
 import { columns, momentOf, plain, style } from '../terminal/table.ts';
 
 interface StateFlags extends PastFlags {
@@ -50,6 +50,7 @@ function stateText(origin: string, state: ShownState, withServers: boolean): str
   const place = position === 0 ? 'before the first event' : `after event #${position}`;
   const parts = [`${style.strong(momentOf(at))} ${place} (${plain(origin)}): ${counts.join(', ')}`];
   if (notRunning !== undefined) parts.push(style.bad(`${notRunningText(notRunning)}: this would have been its state`));
+  if (state.recomputed !== undefined) parts.push(style.odd(recomputedText(state.recomputed)));
   const rows = services.map(({ name, families, problems }) => [plain(name), plain(answerText(families)), problemsText(problems)]);
   if (rows.length > 0) parts.push(columns(['service', 'answer', 'problems'], rows));
   if (services.length < totals.services) parts.push(`${totals.services - services.length} more services without worse problems`);

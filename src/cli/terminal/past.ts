@@ -10,6 +10,7 @@ import { type Edge, fixedMoment, parseMoment } from '../../history/parse-moment.
 import type { EventLog, EventSource } from '../../log/log.ts';
 import { openReplaySource, type ReplaySource } from '../../log/offline-log.ts';
 import { readPrivateFile } from '../../platform/secrets-folder.ts';
+import { version } from '../../platform/version.ts';
 import type { NodeClient } from '../client/client.ts';
 import type { ShownEvent } from '../client/node-api.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
@@ -17,7 +18,7 @@ import { acceptedMoment, withCanonicalTimes } from './moment-flag.ts';
 import { type NodeFlags, warn, withNodeFlags } from './node-flags.ts';
 import { requestOne } from './node-selection.ts';
 import { progress } from './progress.ts';
-import { momentOf } from './table.ts';
+import { momentOf, plain } from './table.ts';
 
 export interface PastFlags extends NodeFlags {
   readonly log?: string;
@@ -77,6 +78,13 @@ export function notRunningText({ since, until }: { readonly since: string; reado
   return `the node was not running from ${momentOf(since)} (its last event) until ${momentOf(until)}`;
 }
 
+/** For a moment or a period whose answers differ from those that the node recorded. */
+export function recomputedText(of: { readonly version: string | null; readonly since?: string; readonly until?: string }): string {
+  const period = of.since === undefined || of.until === undefined ? '' : ` from ${momentOf(of.since)} until ${momentOf(of.until)}`;
+  const release = of.version === null ? 'an earlier version' : `version ${plain(of.version)}`;
+  return `recomputed${period}: ${release} recorded other answers, so clients may have received others than these`;
+}
+
 export interface RecordedLog extends HistoryQueries {
   readonly source: EventSource;
   readonly moment: (text: string | undefined, edge?: Edge) => Promise<Moment>;
@@ -95,7 +103,7 @@ export async function askPast<T>(
     const { source, log } = opened;
     const pause = () => void line.show(() => `reading ${opened.name}${shareText(opened.progress())}`);
     const restore = log && restoreIn(flags.log, log);
-    const past = createHistoryQueries(source, { pause, ...(restore !== undefined && { restore }) });
+    const past = createHistoryQueries(source, { pause, version, ...(restore !== undefined && { restore }) });
     return { origin: opened.name, found: await ofLog({ ...past, source, moment: (text, edge) => knownMoment(text, opened, edge) }) };
   } finally {
     line.clear();

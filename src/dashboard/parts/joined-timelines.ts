@@ -21,7 +21,9 @@ export function joinTimelines(earlier: PastTimeline, later: PastTimeline): PastT
   }
   const entries = [...earlier.entries, ...later.entries];
   const omitted = Math.max(0, entries.length - entriesMax);
+  const recomputed = [...(earlier.recomputed ?? []), ...(later.recomputed ?? [])];
   return {
+    ...(recomputed.length > 0 && { recomputed }),
     ...{ from: earlier.from, to: later.to, services: [...services.values()] },
     ...{ entries: entries.slice(omitted), omitted: earlier.omitted + later.omitted + omitted },
   };

@@ -5,6 +5,7 @@ import { Failure, ServiceLink } from '../parts/elements.tsx';
 import { useLoaded } from '../parts/loaded.ts';
 import { StatusMark } from '../parts/marks.tsx';
 import { NotRunning } from '../parts/not-running.tsx';
+import { Recomputed } from '../parts/recomputed.tsx';
 import { countText } from '../parts/time-text.ts';
 import { ServiceTable } from './service-table.tsx';
 import { SiteDiagram } from './site-diagram.tsx';
@@ -20,6 +21,7 @@ export function OverviewPage() {
     <>
       {error !== undefined && <Failure error={error} />}
       <NotRunning period={overview.not_running} />
+      <Recomputed of={overview.recomputed} />
       <Problems overview={overview} />
       {overview.services.length > 0 && (
         <>

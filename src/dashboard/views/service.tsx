@@ -9,6 +9,7 @@ import { Failure } from '../parts/elements.tsx';
 import { useLoaded } from '../parts/loaded.ts';
 import { StatusMark } from '../parts/marks.tsx';
 import { NotRunning } from '../parts/not-running.tsx';
+import { Recomputed } from '../parts/recomputed.tsx';
 import { countText } from '../parts/time-text.ts';
 import { ChangeList } from './change-list.tsx';
 import { ClientLatency } from './client-latency.tsx';
@@ -25,6 +26,7 @@ export function ServicePage({ name }: { readonly name: string }) {
   return (
     <>
       <NotRunning period={explanation.not_running} />
+      <Recomputed of={explanation.recomputed} />
       <Summary explanation={explanation} />
       {error !== undefined && <Failure error={error} />}
       <ClientAnswers explanation={explanation} />

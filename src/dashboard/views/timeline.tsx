@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import { type Cause, causesOf, entriesUntil, hasText, markOfCause } from '../parts/causes.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { ServiceLink } from '../parts/elements.tsx';
+import { Recomputed } from '../parts/recomputed.tsx';
 import { countText, durationText } from '../parts/time-text.ts';
 import { ChangeList } from './change-list.tsx';
 
@@ -28,6 +29,9 @@ export function TimelinePage() {
   const outages = timeline.services.filter((service) => service.outages > 0).sort((a, b) => b.without_healthy_ms - a.without_healthy_ms);
   return (
     <>
+      {timeline.recomputed?.map((each) => (
+        <Recomputed key={each.since} of={each} />
+      ))}
       <section class="summary">
         <h1>
           {countText(causes.length, 'change')} in {durationText((address.at ?? period.to) - period.from)}

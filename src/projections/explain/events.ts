@@ -20,6 +20,8 @@ export function describeEvent(event: Event): string {
       return `the node stopped: ${event.data.reason}`;
     case 'node.attested':
       return 'the node recorded its current answers';
+    case 'primaries.recorded':
+      return 'the node recorded the primaries of its failover services';
     case 'node.stalled':
       return `the node stalled for ${durationText(event.data.forMs)}`;
     case 'clock.stepped': {

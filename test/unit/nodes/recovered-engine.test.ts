@@ -26,7 +26,7 @@ async function recovered(test: TestContext, aheadMs: number) {
     rmSync(folder, { recursive: true, force: true });
   });
   return {
-    ...(await recoverEngine(log, { folder, redactionKey: Buffer.alloc(32, 1), logger, supervisor, engineClosers })),
+    ...(await recoverEngine(log, { folder, redactionKey: Buffer.alloc(32, 1), version: '0.1.0', logger, supervisor, engineClosers })),
     endedAt,
     lines,
   };

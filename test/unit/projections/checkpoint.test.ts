@@ -39,7 +39,7 @@ import {
 } from '../../given.ts';
 
 /** Properties of the event itself, or derived from others. */
-const withoutSection = ['position', 'at', 'checkpoint', 'deadlines'];
+const withoutSection = ['position', 'at', 'checkpoint', 'attested', 'deadlines'];
 
 function rich() {
   return stateOf(
@@ -62,7 +62,10 @@ describe('checkpoint', () => {
   it('has exactly one section for each field of the state', () => {
     const fields = Object.keys(initialState()).filter((field) => !withoutSection.includes(field));
     const geoDatabase = { type: 'GeoLite2-Country', builtAt: 0, digest: '0'.repeat(64), position: 1, at: 1 };
-    assert.deepEqual(Object.keys(checkpointOf({ ...initialState(), geoDatabase })).sort(), ['previous', ...fields].sort());
+    assert.deepEqual(
+      Object.keys(checkpointOf({ ...initialState(), geoDatabase, version: '1.2.3' })).sort(),
+      ['previous', ...fields].sort(),
+    );
     assert.deepEqual(Object.keys(logCheckpoint.data.shape).sort(), ['previous', ...fields].sort());
   });
 

@@ -75,6 +75,7 @@ const table: readonly (readonly [fact: NewEvent, sentence: string])[] = [
   ],
   [{ type: 'node.stopped', data: { reason: 'asked to' } }, 'the node stopped: asked to'],
   [{ type: 'node.attested', data: { answers: digest } }, 'the node recorded its current answers'],
+  [{ type: 'primaries.recorded', data: { primaries: [] } }, 'the node recorded the primaries of its failover services'],
   [{ type: 'node.stalled', data: { forMs: 2_500 } }, 'the node stalled for 2s500ms'],
   [{ type: 'clock.stepped', data: { fromMs: 5_000, toMs: 65_000 } }, 'the system clock stepped forward by 1m'],
   [{ type: 'clock.stepped', data: { fromMs: 65_000, toMs: 5_000 } }, 'the system clock stepped back by 1m'],

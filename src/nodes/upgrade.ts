@@ -1,0 +1,93 @@
+/**
+ * The first start after an upgrade. It keeps the primaries of a log of release 5d6005b, which recorded none, and reports what is different
+ * now: answers, servers that the configuration no longer allows, and the words of the API.
+ */
+import { serverNetworkProblem } from '../commands/server-networks.ts';
+import { createPublishedFold, type Listener } from '../engine/published-fold.ts';
+import type { NewEvent } from '../events/event.ts';
+import { firstCheckpoint, firstConfigurationApplied } from '../events/first-release.ts';
+import type { EventLog } from '../log/log.ts';
+import type { Logger } from '../platform/logger.ts';
+import type { Family } from '../projections/address-family.ts';
+import { answerOf } from '../projections/answers.ts';
+import { endpointText } from '../projections/endpoint.ts';
+import { delaysFailback, failBack } from '../projections/failover-state.ts';
+import { evolvePrimaries, primariesOf, type RecordedPrimary } from '../projections/primaries.ts';
+import { hasAnswers, mayBeFirstRelease } from '../projections/recorded-answers.ts';
+import { type Server, serverOf } from '../projections/registry.ts';
+import { initialState, type State } from '../projections/state.ts';
+
+export interface UpgradeOptions {
+  /** The version of this program. */
+  readonly version: string;
+  readonly logger: Pick<Logger, 'info' | 'warn'>;
+}
+
+/** `state`: at the end of the log. Returns the events to append before any other. */
+export async function inspectUpgrade(log: EventLog, state: State, { version, logger }: UpgradeOptions): Promise<readonly NewEvent[]> {
+  if (state.configuration === undefined || state.version === version) return [];
+  logger.info({ from: state.version ?? '0.1.0', to: version }, 'version changed');
+  const isFirstRelease = mayBeFirstRelease(state) && (await endsWithFirstRelease(log, state));
+  if (isFirstRelease) logger.warn({ remedy: compatibilityRemedy }, 'API and metric names changed since 2026-12-17');
+  const primaries = isFirstRelease && state.failoverStates.size > 0 ? await answeredPrimaries(log, state) : [];
+  const upgraded = { ...state, failoverStates: new Map(state.failoverStates) };
+  evolvePrimaries(upgraded, primaries);
+  // After a crash, the last digest can be older than the last change.
+  const { attested } = state;
+  if (attested?.at === state.at && !hasAnswers(upgraded, attested.answers))
+    logger.warn({ remedy: 'compare this node with the others: opengslb status --all' }, 'answers changed with this version');
+  return primaries.length === 0 ? [] : [{ type: 'primaries.recorded', actor: { kind: 'system', name: 'upgrade' }, data: { primaries } }];
+}
+
+const compatibilityRemedy = 'if programs depend on the earlier names, set OPENGSLB_COMPATIBILITY=2026-12-17; see docs/upgrading.md';
+
+/** Every start of a later release records its configuration again, because the defaults differ. */
+async function endsWithFirstRelease(log: EventLog, { configuration }: State): Promise<boolean> {
+  const position = Math.max(configuration?.position ?? 0, log.oldest.position);
+  for await (const { events } of log.readStored({ from: position })) {
+    const data = events.find((event) => event.position === position)?.data as Record<string, unknown>;
+    return firstConfigurationApplied.matches(data) || firstCheckpoint.matches(data);
+  }
+  return false;
+}
+
+/**
+ * Release 5d6005b had no primary apart from its answer: the answered address stayed for as long as it could be answered. So its primaries
+ * follow from its last checkpoint and the candidates since then. `inspectUpgrade` checks the result against the last recorded digest.
+ */
+async function answeredPrimaries(log: EventLog, { checkpoint }: State): Promise<RecordedPrimary[]> {
+  const answered = new Map<string, RecordedPrimary>();
+  const follow: Listener = ({ cause, services }, state) => {
+    const type = 'event' in cause ? cause.event.type : undefined;
+    if (type === 'log.checkpoint') for (const primary of primariesOf(state)) answered.set(primary.service, primary);
+    for (const service of services) {
+      const domain = state.configuration?.domains.get(service);
+      if (domain === undefined || !delaysFailback(domain)) {
+        answered.delete(service);
+        continue;
+      }
+      const candidates = answerOf(state, service)?.candidates ?? [];
+      const addressOf = (family: Family) => {
+        const answering = candidates.filter((candidate) => candidate.family === family && candidate.answers);
+        const before = answering.find(({ address }) => address === answered.get(service)?.[family]);
+        return before === undefined ? (answering[0]?.address ?? null) : failBack(before, answering, domain, state.at).primary;
+      };
+      answered.set(service, { service, A: addressOf('A'), AAAA: addressOf('AAAA') });
+    }
+  };
+  const { foldEvents } = createPublishedFold(initialState(), [follow]);
+  for await (const events of log.readEvents(checkpoint === undefined ? {} : { from: checkpoint.position })) foldEvents(events);
+  return [...answered.values()].filter(({ A, AAAA }) => A !== null || AAAA !== null);
+}
+
+/** `before`: the servers of agents and of the API before the start applied its configuration. */
+export function reportExcludedServers(before: readonly Server[], { configuration, registry }: State, logger: Pick<Logger, 'warn'>): void {
+  if (configuration === undefined) return;
+  for (const { service, address, port, source } of before) {
+    const isRemoved = serverOf(registry, service, address, port) === undefined;
+    const problem = isRemoved || source === 'api' ? serverNetworkProblem(configuration, address) : undefined;
+    if (problem === undefined) continue;
+    const details = { service, server: endpointText(address, port), reason: problem.error, remedy: problem.remedy };
+    logger.warn(details, isRemoved ? 'server removed: outside server_networks' : 'server kept outside server_networks');
+  }
+}
