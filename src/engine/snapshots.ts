@@ -33,7 +33,7 @@ const headerBytesMax = 4096;
 /** Size of the write buffer. */
 const bytesAtOnce = 1024 * 1024;
 
-const headerSchema = z.object({
+export const snapshotHeader = z.object({
   /** Layout of the file. */
   snapshot: z.literal(1),
   node: z.string(),
@@ -45,7 +45,7 @@ const headerSchema = z.object({
   /** HMAC of the bytes behind this line, and of the other fields. */
   mac: sha256,
 });
-type Header = z.output<typeof headerSchema>;
+type Header = z.output<typeof snapshotHeader>;
 
 type Place = Pick<State, 'position' | 'at'>;
 
@@ -171,7 +171,7 @@ async function restoreFrom(
   try {
     const start = await readStart(path);
     const lineEnd = start.indexOf('\n');
-    const header = headerSchema.safeParse(JSON.parse(start.toString('utf8', 0, Math.max(lineEnd, 0))));
+    const header = snapshotHeader.safeParse(JSON.parse(start.toString('utf8', 0, Math.max(lineEnd, 0))));
     if (!header.success) return 'it is not a snapshot';
     if (!isIncluded({ position: header.data.position, at: header.data.at })) return undefined;
     if (header.data.foldVersion !== foldVersion) return `it has fold version ${header.data.foldVersion}, not ${foldVersion}`;

@@ -29,7 +29,7 @@ const etcdLease = z.object({ ID: z.string(), TTL: whole });
 /** Without a TTL, it has expired. */
 const renewal = z.object({ result: z.object({ TTL: whole.default(0) }) });
 const timeToLive = z.object({ TTL: z.string().transform(Number).default(0) });
-const termValue = z.object({ holder: z.string(), beganAt: z.number() });
+export const termValue = z.object({ holder: z.string(), beganAt: z.number() });
 
 interface Stored {
   readonly term: Term | undefined;

@@ -14,7 +14,7 @@ export type SentStatuses = Map<string, SentStatus>;
 
 const status = z.enum(['up', 'degraded', 'down', 'removed']);
 const sent = z.union([z.tuple([status, z.number()]), z.tuple([status, z.number(), status, z.number()])]);
-const note = z.object({ v: z.literal(1), webhooks: z.record(z.string(), z.record(z.string(), sent)) });
+export const note = z.object({ v: z.literal(1), webhooks: z.record(z.string(), z.record(z.string(), sent)) });
 
 export function encodeNote(webhooks: ReadonlyMap<string, SentStatuses>): string {
   const encoded = Array.from(webhooks, ([name, statuses]) => [name, Object.fromEntries(Array.from(statuses, encodeSent))]);

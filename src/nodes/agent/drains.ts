@@ -60,7 +60,7 @@ export function reasonText(text: string): string {
 }
 
 const drainsFile = 'drains.json';
-const drainsSchema = z.strictObject({
+export const drainsSchema = z.strictObject({
   drains: z.array(z.strictObject({ service: serviceName.nullable(), reason: z.string().min(1).max(reasonCharactersMax) })),
 });
 

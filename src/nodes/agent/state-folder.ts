@@ -99,7 +99,7 @@ function damaged(file: string): StateFolderError {
 }
 
 const pinsFile = 'overwatches.json';
-const pinsSchema = z.strictObject({ pins: z.array(z.strictObject({ overwatch: z.string().min(1).max(255), fingerprint: sha256 })) });
+export const pinsSchema = z.strictObject({ pins: z.array(z.strictObject({ overwatch: z.string().min(1).max(255), fingerprint: sha256 })) });
 
 /** Limits the disk space that holders of the gossip key can use; a configuration lists only a few overwatches. */
 const pinsMax = 256;
