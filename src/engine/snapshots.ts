@@ -121,7 +121,7 @@ export function openSnapshotFolder(folder: string, key: Uint8Array, warn: Warn):
 /** Only these are removed to make room: a newer program may be able to use the others. */
 async function isOfKnownVersion(path: string): Promise<boolean> {
   try {
-    return headerSchema.parse(JSON.parse((await readStart(path)).toString().split('\n', 1).join())).foldVersion <= foldVersion;
+    return snapshotHeader.parse(JSON.parse((await readStart(path)).toString().split('\n', 1).join())).foldVersion <= foldVersion;
   } catch {
     return false;
   }

@@ -72,7 +72,17 @@ export async function openNode(
   engineClosers.push(() => log.close());
   const exports = prepareExports(configuration);
   const { firstNeeded } = exports;
-  const recovered = await recoverEngine(log, { folder, redactionKey, version, logger, supervisor, firstNeeded, engineClosers });
+  const isCompatible = configuration.compatibility !== undefined;
+  const recovered = await recoverEngine(log, {
+    folder,
+    redactionKey,
+    version,
+    isCompatible,
+    logger,
+    supervisor,
+    firstNeeded,
+    engineClosers,
+  });
   const node = { log, recovered, supervisor, redactionKey, secrets: { current: redacted.secrets }, exports };
   return { node, redacted: redacted.configuration };
 }

@@ -16,15 +16,13 @@ import { type ClockStep, detectStalls, systemClock } from '../platform/clock.ts'
 import type { Closer } from '../platform/close-all.ts';
 import type { Logger, Warn } from '../platform/logger.ts';
 import type { Supervisor } from '../platform/supervisor.ts';
-import { inspectUpgrade } from './upgrade.ts';
+import { inspectUpgrade, type UpgradeOptions } from './upgrade.ts';
 
-export interface EngineParts {
+export interface EngineParts extends UpgradeOptions {
   /** The key of this node for digests. */
   readonly redactionKey: Uint8Array;
   /** The data directory. */
   readonly folder: string;
-  /** The version of this program. */
-  readonly version: string;
   readonly logger: Logger;
   readonly supervisor: Supervisor;
   /** First position that the log must keep, because it is not exported yet. Default: nothing is exported. */
@@ -47,7 +45,7 @@ export interface RecoveredEngine {
 
 export async function recoverEngine(
   log: EventLog,
-  { folder, redactionKey, version, logger, supervisor, firstNeeded = () => Infinity, engineClosers }: EngineParts,
+  { folder, redactionKey, logger, supervisor, firstNeeded = () => Infinity, engineClosers, ...upgrade }: EngineParts,
 ): Promise<RecoveredEngine> {
   const onStep = (step: ClockStep) => {
     const [expected, found] = [formatTime(step.fromMs), formatTime(step.toMs)];
@@ -82,7 +80,7 @@ export async function recoverEngine(
     ...(restored && { state: restored }),
   });
   await engine.fold(log);
-  for (const event of await inspectUpgrade(log, engine.state, { version, logger })) engine.observe(event);
+  for (const event of await inspectUpgrade(log, engine.state, { ...upgrade, logger })) engine.observe(event);
   const stallDetector = detectStalls(world.clock, (forMs) => {
     logger.warn({ forMs }, 'process stalled');
     engine.observe({ type: 'node.stalled', data: { forMs } });

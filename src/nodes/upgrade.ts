@@ -3,6 +3,7 @@
  * now: answers, servers that the configuration no longer allows, and the words of the API.
  */
 import { serverNetworkProblem } from '../commands/server-networks.ts';
+import { compatibilityVariable, oldRelease } from '../compatibility/mode.ts';
 import { createPublishedFold, type Listener } from '../engine/published-fold.ts';
 import type { NewEvent } from '../events/event.ts';
 import { firstCheckpoint, firstConfigurationApplied } from '../events/first-release.ts';
@@ -20,15 +21,21 @@ import { initialState, type State } from '../projections/state.ts';
 export interface UpgradeOptions {
   /** The version of this program. */
   readonly version: string;
+  /** Whether the compatibility mode is on. Default: false. */
+  readonly isCompatible?: boolean;
   readonly logger: Pick<Logger, 'info' | 'warn'>;
 }
 
 /** `state`: at the end of the log. Returns the events to append before any other. */
-export async function inspectUpgrade(log: EventLog, state: State, { version, logger }: UpgradeOptions): Promise<readonly NewEvent[]> {
+export async function inspectUpgrade(
+  log: EventLog,
+  state: State,
+  { version, isCompatible = false, logger }: UpgradeOptions,
+): Promise<readonly NewEvent[]> {
   if (state.configuration === undefined || state.version === version) return [];
   logger.info({ from: state.version ?? '0.1.0', to: version }, 'version changed');
   const isFirstRelease = mayBeFirstRelease(state) && (await endsWithFirstRelease(log, state));
-  if (isFirstRelease) logger.warn({ remedy: compatibilityRemedy }, 'API and metric names changed since 2026-12-17');
+  if (isFirstRelease && !isCompatible) logger.warn({ remedy: compatibilityRemedy }, `API names and defaults changed since ${oldRelease}`);
   const primaries = isFirstRelease && state.failoverStates.size > 0 ? await answeredPrimaries(log, state) : [];
   const upgraded = { ...state, failoverStates: new Map(state.failoverStates) };
   evolvePrimaries(upgraded, primaries);
@@ -39,7 +46,7 @@ export async function inspectUpgrade(log: EventLog, state: State, { version, log
   return primaries.length === 0 ? [] : [{ type: 'primaries.recorded', actor: { kind: 'system', name: 'upgrade' }, data: { primaries } }];
 }
 
-const compatibilityRemedy = 'if programs depend on the earlier names, set OPENGSLB_COMPATIBILITY=2026-12-17; see docs/upgrading.md';
+const compatibilityRemedy = `to keep the earlier ones, set ${compatibilityVariable}=${oldRelease}; see docs/upgrading.md`;
 
 /** Every start of a later release records its configuration again, because the defaults differ. */
 async function endsWithFirstRelease(log: EventLog, { configuration }: State): Promise<boolean> {
@@ -56,27 +63,27 @@ async function endsWithFirstRelease(log: EventLog, { configuration }: State): Pr
  * follow from its last checkpoint and the candidates since then. `inspectUpgrade` checks the result against the last recorded digest.
  */
 async function answeredPrimaries(log: EventLog, { checkpoint }: State): Promise<RecordedPrimary[]> {
+  const state = initialState();
   const answered = new Map<string, RecordedPrimary>();
-  const follow: Listener = ({ cause, services }, state) => {
-    const type = 'event' in cause ? cause.event.type : undefined;
-    if (type === 'log.checkpoint') for (const primary of primariesOf(state)) answered.set(primary.service, primary);
-    for (const service of services) {
-      const domain = state.configuration?.domains.get(service);
-      if (domain === undefined || !delaysFailback(domain)) {
-        answered.delete(service);
-        continue;
-      }
-      const candidates = answerOf(state, service)?.candidates ?? [];
-      const addressOf = (family: Family) => {
-        const answering = candidates.filter((candidate) => candidate.family === family && candidate.answers);
-        const before = answering.find(({ address }) => address === answered.get(service)?.[family]);
-        return before === undefined ? (answering[0]?.address ?? null) : failBack(before, answering, domain, state.at).primary;
-      };
-      answered.set(service, { service, A: addressOf('A'), AAAA: addressOf('AAAA') });
-    }
+  function follow(service: string): void {
+    const domain = state.configuration?.domains.get(service);
+    if (domain === undefined || !delaysFailback(domain)) return void answered.delete(service);
+    const candidates = answerOf(state, service)?.candidates ?? [];
+    const addressOf = (family: Family) => {
+      const answering = candidates.filter((candidate) => candidate.family === family && candidate.answers);
+      const before = answering.find(({ address }) => address === answered.get(service)?.[family]);
+      return before === undefined ? (answering[0]?.address ?? null) : failBack(before, answering, domain, state.at).primary;
+    };
+    answered.set(service, { service, A: addressOf('A'), AAAA: addressOf('AAAA') });
+  }
+  const listener: Listener = ({ cause, services }) => {
+    if ('event' in cause && cause.event.type === 'log.checkpoint') for (const each of primariesOf(state)) answered.set(each.service, each);
+    services.forEach(follow);
   };
-  const { foldEvents } = createPublishedFold(initialState(), [follow]);
+  const { foldEvents } = createPublishedFold(state, [listener]);
   for await (const events of log.readEvents(checkpoint === undefined ? {} : { from: checkpoint.position })) foldEvents(events);
+  // A failback delay may have passed since the last change.
+  [...answered.keys()].forEach(follow);
   return [...answered.values()].filter(({ A, AAAA }) => A !== null || AAAA !== null);
 }
 

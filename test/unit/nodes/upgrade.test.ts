@@ -56,7 +56,7 @@ async function upgraded(events: readonly NewEvent[], stored = ofFirstRelease) {
   return { recorded: recorded.map(({ type, data }) => ({ type, data })), warnings: lines.map(({ msg }) => msg) };
 }
 
-const namesChanged = 'API and metric names changed since 2026-12-17';
+const namesChanged = 'API names and defaults changed since 2026-12-17';
 const secondFirst = [...manual, startedAs('0.1.0'), checked(b, 'ok'), checked(a, 'ok'), checked(c, 'ok')];
 
 test('records the primary of release 5d6005b, which was the first server with a successful check', async () => {
