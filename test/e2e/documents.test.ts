@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { version } from '../../src/platform/version.ts';
 import { api, program, type RunningOverwatch, runProgram, startOverwatchProcess } from './overwatch-process.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
@@ -45,6 +46,8 @@ describe('every command of the README', () => {
   /** The check of each command; a new command needs a new check. */
   const proofs: Readonly<Record<string, () => Promise<void>>> = {
     'git clone <this repository> opengslb && cd opengslb': async () => {},
+    'npm pack': () => isScript('prepack'), // this and the next are run in test/installation
+    [`sudo npm install --global --ignore-scripts ./opengslb-${version}.tgz`]: async () => {},
     'npm run demo': () => isScript('demo'), // tested completely in demo.test.ts
     'npm test': () => isScript('test'), // the current test run is one
     'npx opengslb replay replay-fixtures/outage.ndjson': async () => {

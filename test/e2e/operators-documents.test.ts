@@ -181,8 +181,8 @@ describe('docs/deployment.md', () => {
 
   test('contains only working commands', async (context) => {
     await prove('docs/deployment.md', {
-      'npm pack': provedIn('package.test.ts'),
-      'sudo npm install --global ./opengslb-0.2.0.tgz': install, // the installation itself is tested in package.test.ts
+      'npm pack': provedIn('../installation/package.test.ts'),
+      'sudo npm install --global --ignore-scripts ./opengslb-0.2.0.tgz': install, // itself tested in test/installation
       'sudo install -d /etc/opengslb': machine.type,
       'sudo cp "$(npm root --global)/opengslb/config/overwatch.yaml" /etc/opengslb/config.yaml': machine.type,
       'for name in ADMIN DEPLOY SHOP CHECK; do echo "OPENGSLB_${name}_TOKEN=$(openssl rand -hex 24)"; done | sudo install -m 0600 /dev/stdin /etc/opengslb/environment':

@@ -82,7 +82,7 @@ const steps = `
   echo "answer: $(dig @127.0.0.1 -p 5353 app.example.com +short)"
   "$opengslb" explain app.example.com
   node --input-type=module -e '
-    const page = await fetch("http://127.0.0.1:8080/dashboard/");
+    const page = await fetch("http://127.0.0.1:8080/");
     const script = await fetch(new URL(/src="(.+?)"/.exec(await page.text())[1], page.url));
     console.log("dashboard:", script.status, script.headers.get("content-type"));'
   echo 'import { defineServices } from "opengslb/services"; throw new Error("imported a " + typeof defineServices);' >services.mjs
@@ -99,7 +99,8 @@ async function followReadme(home: string, opengslb: string, installed: string, p
   assert.match(output, /^dashboard: 200 text\/javascript/m);
   assert.match(output, /imported a function/);
   assert.doesNotMatch(output, /Warning/);
-  assert.doesNotMatch(await readFile(join(home, 'overwatch.log'), 'utf8'), /native|koffi/);
+  // The warning of a node that cannot load koffi.
+  assert.doesNotMatch(await readFile(join(home, 'overwatch.log'), 'utf8'), /batched datagrams unavailable/);
   assert(existsSync(join(home, 'opengslb-data', 'log', 'CURRENT')));
 }
 
