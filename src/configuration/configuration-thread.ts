@@ -14,6 +14,7 @@ import { type ReadConfiguration, readConfigurationAgain } from './read.ts';
 import type { ConfigurationPiece, PackedConfiguration, PreparationProblem, PreparationRequest } from './reload.ts';
 import { changesNeedingRestart } from './restart-required.ts';
 import { redactSecrets } from './secrets.ts';
+import { isPipe } from './source-file.ts';
 
 assert(parentPort !== null, 'runs only as a worker thread');
 
@@ -59,7 +60,8 @@ function readOrProblem(path: string, mode: Configuration['mode']): ReadConfigura
   try {
     return readConfigurationAgain({ path, mode, environment: process.env });
   } catch (error) {
-    if (error instanceof ConfigurationError) return { error: error.message, remedy: 'correct the file and reload again' };
+    if (error instanceof ConfigurationError)
+      return { error: error.message, remedy: isPipe(path) ? 'restart the node' : 'correct the file and reload again' };
     throw error;
   }
 }

@@ -18,7 +18,7 @@ export function invisibleCharacterIn(text: string): Explanation | undefined {
 
 /** For a text without quotes. */
 export function typographicQuotesIn(text: string): Explanation | undefined {
-  if (!/^[“”„‘’‚«»].*[“”‘’«»]$/s.test(text)) return undefined;
+  if (!/^[“”„][^“”„]*[“”]$|^[‘’‚][^‘]*[‘’]$/.test(text)) return undefined;
   return { message: 'is in typographic quotes, which would be a part of the text', remedy: 'enclose it in straight quotes: "' };
 }
 

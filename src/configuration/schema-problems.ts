@@ -106,8 +106,7 @@ function shown(found: Tree, path: Path): { readonly value?: string } {
   return mayHoldSecret(path)
     ? {}
     : {
-        value:
-          found.reference === undefined && found.source !== undefined ? found.source.slice(0, 80) : quoted(found.reference ?? found.value),
+        value: found.reference === undefined && found.source ? found.source.slice(0, 80) : quoted(found.reference ?? found.value),
       };
 }
 

@@ -13,7 +13,7 @@ export interface ScalarTree {
    * then text, and the schema decides its type (`typed-values.ts`).
    */
   readonly reference?: string;
-  /** A number or null as it was typed, if that is not its usual form: `010`, `1.10`, `~`. */
+  /** A number or null as it was typed, if that is not its usual form: `010`, `1.10`, `~`, or nothing. */
   readonly source?: string;
   /** Whether a comment without a space after its `#` follows a text without quotes, as in `order #5`. */
   readonly isCut?: true;

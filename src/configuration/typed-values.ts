@@ -59,11 +59,7 @@ export function typedValue(root: MapTree, schema: z.ZodType, { environment, fold
       const inner = type.below(key);
       const typed = convert(value, inner, names === undefined ? key : '');
       if (!isEmpty(value)) map[key] = typed;
-      else if (inner.kinds.size === 0 || (names !== undefined && (value as ScalarTree).reference === undefined))
-        note(warn, keyLocation, {
-          message: `${names ? '' : 'unknown key; it '}has no value and is ignored`,
-          remedy: 'correct or remove it',
-        });
+      else note(warn, keyLocation, aboutEmpty(value as ScalarTree, inner, names !== undefined));
       if (names !== undefined && !isEmpty(value)) checkName(key, keyLocation, type, names);
       path.pop();
     }
@@ -125,6 +121,14 @@ export function typedValue(root: MapTree, schema: z.ZodType, { environment, fold
     Reflect.set(owner, last, withoutLineEnd(String(Reflect.get(owner, last))));
   }
   return plain;
+}
+
+/** A section may be empty, and `null` or an empty variable select the default on purpose. `isNamed`: it is in a map of free names. */
+function aboutEmpty({ source, reference }: ScalarTree, { kinds }: SettingType, isNamed: boolean): Explanation | undefined {
+  if (kinds.size === 0) return { message: 'unknown key; it has no value and is ignored', remedy: 'correct or remove it' };
+  const isSection = ['object', 'record', 'array'].some((kind) => kinds.has(kind));
+  const isDoubtful = isNamed ? reference === undefined : source === '' && !isSection;
+  return isDoubtful ? { message: 'has no value and is ignored', remedy: 'write a value, or remove it' } : undefined;
 }
 
 function isWholeNumber(form: z.core.$ZodType): boolean {

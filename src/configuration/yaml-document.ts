@@ -25,6 +25,9 @@ export function yamlDocument(written: string, file: string, report: Report): Yam
   const { document, faults } = parse(text, lines);
   if (faults.length === 0) return { document, locationOf };
   const isOfFile = faults.every(({ code }) => code === 'TOO_DEEP' || code === 'MULTIPLE_DOCS');
+  const fence = /^```/m.exec(text);
+  if (fence !== null)
+    return void report({ ...locationOf(fence.index), path: '', ...invalid('``` belongs to Markdown', 'remove these lines') });
   const shown = isOfFile ? faults : independentFaults(text, faults, (part) => parse(part).faults);
   for (const fault of shown) report({ ...locationOf(fault.offset), path: '', ...explain(fault, lineOf(text, fault.offset)) });
   return undefined;
@@ -38,16 +41,27 @@ function parse(text: string, lines = new LineCounter()): { readonly document: Do
   lines.addNewLine(0);
   // Beside the lists and maps, the stack has the document and the current value.
   const isTooDeep = () => parser.stack.length > configurationLimits.nestingMax + 3;
+  let errors = 0;
   function* tokens(): Iterable<CST.Token> {
     for (const lexeme of new Lexer().lex(text)) {
-      yield* parser.next(lexeme);
-      if (isTooDeep()) return;
+      for (const token of parser.next(lexeme)) {
+        if (token.type === 'error') errors += 1;
+        yield token;
+      }
+      if (isTooDeep() || errors > configurationLimits.problemsMax) return;
     }
     yield* parser.end();
   }
+  // Each error is an object with a stack trace, and a file can have one for each byte.
+  const composer = new Composer(options);
+  const onError = Reflect.get(composer, 'onError') as (...fault: readonly unknown[]) => void;
+  Reflect.set(composer, 'onError', (...fault: readonly unknown[]) => {
+    errors += 1;
+    if (errors <= configurationLimits.problemsMax) onError(...fault);
+  });
   let document: Document | undefined;
   const faults: YamlFault[] = [];
-  for (const next of new Composer(options).compose(tokens(), true, text.length)) {
+  for (const next of composer.compose(tokens(), true, text.length)) {
     for (const { code, message, pos } of [...next.errors, ...next.warnings]) faults.push({ code, message, offset: pos[0] });
     if (document === undefined || isEmptyDocument(document)) document = next;
     else if (!isEmptyDocument(next))
@@ -97,6 +111,7 @@ function explain({ code, message }: YamlFault, line: string): Explanation {
   if (/[[{,].*(?<!")\$\{/.test(line)) return invalid('a variable has no quotes', `between [ ] or { }, put \${NAME} in quotes`);
   if (/[:,[-] *\*[^\w]/.test(line)) return invalid('a text that begins with * refers to an anchor', quoteIt);
   if (/[:,[-] *[“”„‘’]/.test(line)) return invalid('typographic quotes do not enclose a text', 'use straight quotes: "');
+  if (/\[[\da-f:]+\]:\d/i.test(line) && !/["']/.test(line)) return invalid('[ begins a list', 'put the address in quotes');
   const [, unclosed] = /(?:end with a|Missing closing) ([\]}"'])/.exec(message) ?? [];
   if (unclosed !== undefined)
     return invalid(`a closing ${unclosed} is missing`, 'add it before this position, or indent this line further');

@@ -30,14 +30,15 @@ export interface YamlSource {
   readonly withLocations?: boolean;
 }
 
-/** The tree of one file; undefined if its text is not YAML or not a map. Problems are reported. */
+/** The tree of one file; undefined if its text is not YAML, not a map, or past a limit. Problems are reported. */
 export function yamlTree(source: YamlSource): MapTree | undefined {
   const { text, file, report } = source;
   const parsed = yamlDocument(text, file, report);
   if (parsed === undefined) return undefined;
   const start: Location = { file, line: 1, column: 1 };
   if (isEmptyDocument(parsed.document)) return { kind: 'map', location: start, entries: new Map() };
-  const tree = treeBuilder(source, source.withLocations === false ? () => start : parsed.locationOf)(parsed.document.contents, []);
+  const tree = treeBuilder(source, source.withLocations === false ? () => start : parsed.locationOf)(parsed.document.contents);
+  if (tree === undefined) return undefined;
   if (tree.kind === 'map') return withoutExtensions(tree);
   report({ ...tree.location, path: '', message: 'expected a map of keys', remedy: 'begin with a key such as domains:' });
   return undefined;
@@ -47,18 +48,18 @@ function withoutExtensions(tree: MapTree): MapTree {
   return { ...tree, entries: new Map([...tree.entries].filter(([key]) => !key.startsWith('x-'))) };
 }
 
-/** Converts the nodes of one document to trees, in document order: an alias refers to the last anchor before it. */
+/** Converts the nodes of one document to trees, in document order: an alias refers to the last anchor before it. Stops at a limit. */
 function treeBuilder(
   { text: fileText, file, environment, variables: allVariables, report, warn, withLocations = true }: YamlSource,
   locationOf: (offset: number) => Location,
-): (node: unknown, path: Path) => Tree {
+): (root: unknown) => Tree | undefined {
   const anchors = new Map<string, unknown>();
   /** An alias inside an anchored value keeps its target when the anchor's name is used again. */
   const targets = new Map<unknown, unknown>();
   const folder = folderOf(file);
   let aliasDepth = 0;
   let aliasedValues = 0;
-  let aliasLimitReported = false;
+  let isPastLimit = false;
   /** Without locations, equal scalars share one object. */
   const scalars = new Map<ScalarTree['value'], ScalarTree>();
   const scalarEntries = new Map<Tree, MapEntry>();
@@ -83,7 +84,9 @@ function treeBuilder(
   };
 
   function build(node: unknown, path: Path): Tree {
+    if (isPastLimit) return nothing(node);
     if (path.length > configurationLimits.nestingMax) {
+      isPastLimit = true;
       return reject(node, path.slice(0, 4), tooDeep.message, tooDeep.remedy);
     }
     if (aliasDepth > 0) aliasedValues += 1;
@@ -96,8 +99,7 @@ function treeBuilder(
 
   function buildAlias(node: unknown, name: string, path: Path): Tree {
     if (aliasedValues > configurationLimits.aliasedValuesMax) {
-      if (aliasLimitReported) return nothing(node);
-      aliasLimitReported = true;
+      isPastLimit = true;
       const message = `the aliases of this file repeat more than ${configurationLimits.aliasedValuesMax} values`;
       return reject(node, path, message, 'write the values out, or split the file');
     }
@@ -179,12 +181,12 @@ function treeBuilder(
     if (explanation !== undefined) to({ ...locationOf(offsetOf(node)), path: pathText(path), ...explanation });
   }
 
-  /** An invisible character may be meant inside a value, or as an escape sequence, which is not in the source. */
+  /** An invisible character may be meant inside a value, beside other scripts, or as an escape sequence, which is not in the source. */
   function checkCharacters(node: Scalar, written: string, path: Path, isKey: boolean): void {
     if (!/[^!-~]/.test(written)) return;
     const source = fileText.slice(offsetOf(node), node.range?.[1]);
     const isPlain = node.type === Scalar.PLAIN;
-    const isAtEdge = isPlain && [written.slice(0, 1), written.slice(-1)].some((edge) => invisibleCharacter.test(edge));
+    const isAtEdge = isPlain && /^[^ -~][ -~]*$|^[ -~]*[^ -~]$/.test(written);
     note(isKey || isAtEdge ? report : warn, node, path, invisibleCharacterIn(source));
     if (!isPlain) return;
     note(report, node, path, typographicQuotesIn(written));
@@ -212,7 +214,7 @@ function treeBuilder(
     if (anchor !== undefined && (source === '' || /[^\w.-]/.test(anchor)))
       note(warn, node, path, { message: 'the text after & is read as the name of an anchor', remedy: 'quote a text that begins with &' });
     const tree = typeof value === 'string' ? buildText(node, value, path) : literal(location, value as ScalarTree['value']);
-    const isUnusual = (typeof value === 'number' && source !== String(value)) || (value === null && source === '~');
+    const isUnusual = (typeof value === 'number' && source !== String(value)) || (value === null && source.length <= 1);
     const end = node.range?.[1] ?? 0;
     const isCut = type === Scalar.PLAIN && Boolean(node.comment) && /^ ?#[^\s#]/.test(fileText.slice(end, end + 3));
     return isUnusual || isCut ? { ...tree, ...(isUnusual && { source }), ...(isCut && { isCut }) } : tree;
@@ -232,7 +234,10 @@ function treeBuilder(
     return { kind: 'scalar', location, value: isOmitted ? null : text, reference: written, literal: !fromEnvironment };
   }
 
-  return build;
+  return (root) => {
+    const tree = build(root, []);
+    return isPastLimit ? undefined : tree;
+  };
 }
 
 /*

@@ -45,7 +45,7 @@ const numeric = /^[-+]?(?:\.\d+|\d+(?:_\d{3})*(?:\.\d*)?)(?:[eE][-+]?\d+)?$/;
 export function typedText(text: string, { kinds, words }: SettingType): string | number | boolean {
   if (kinds.has('number') && numeric.test(text.trim())) return Number(text.replaceAll('_', ''));
   if (kinds.has('boolean') && /^(?:true|yes|on|false|no|off)$/i.test(text)) return /^(?:true|yes|on)$/i.test(text);
-  return words.size === 0 ? text : (words.get(text.toLowerCase()) ?? text);
+  return words.size === 0 ? text : (words.get(text.trim().toLowerCase()) ?? text);
 }
 
 /** The value of `SETTING=VALUE`. A list is `a,b`, `a, b` or `["a", "b"]`. */

@@ -45,12 +45,17 @@ export function readScenario(source: string): ReadScenario {
   const { value, tree, warnings } =
     readDocument(schema, { text, file, environment: process.env, report: problems.report }) ?? problems.fail();
   problems.failIfAny();
+  const empty = tree.entries.size === 0 ? [formatProblem({ ...tree.location, path: '', message: 'is empty, so nothing fails' })] : [];
   const late = value.steps.flatMap(({ at }, index) => (at > value.duration ? [['steps', index, 'at']] : []));
   const neverRuns = { message: 'is after the end of the scenario, so the step never runs', remedy: 'increase duration' };
   return {
     scenario: value,
     configurationPath: value.configuration === undefined ? undefined : resolve(folderOf(file), value.configuration),
-    warnings: [...warnings, ...late.map((path) => formatProblem({ ...locationAt(tree, path), path: pathText(path), ...neverRuns }))],
+    warnings: [
+      ...warnings,
+      ...empty,
+      ...late.map((path) => formatProblem({ ...locationAt(tree, path), path: pathText(path), ...neverRuns })),
+    ],
     validate(configuration) {
       const ownNames = `copy ${file} and name your own in it, or omit --config`;
       for (const problem of unknownNames(value, configuration, tree)) problems.report(isName ? { ...problem, remedy: ownNames } : problem);

@@ -85,6 +85,8 @@ const rejected: readonly (readonly [what: string, text: string, cause: RegExp])[
   ['an invisible character at the end', withCheck('expected_body: ok\u200b'), /invisible character \(U\+200B\)/],
   ['a Cyrillic letter in a Latin name', valid.replace('name: app', 'name: \u0430pp'), /U\+0430/],
   ['a tag of a type that no setting has', withCheck('expected_body: !!binary b2s='), /unknown tag/],
+  ['a block of Markdown', `\`\`\`yaml${valid}\`\`\``, /belongs to Markdown/],
+  ['an IPv6 address without quotes', `${valid}dns:\n  listen_address: [::1]:53`, /put the address in quotes/],
   ['a second document', `${valid}---\n---\ndns: {}`, /more than one YAML document/],
   ['a domain twice', `${withToken('a'.repeat(16))}    App.Example.com.: ${'b'.repeat(16)}`, /is the same name as "app.example.com"/],
   ['a header twice', withCheck('headers: { Accept: a, accept: b }'), /is the same name as "Accept"/],
@@ -115,6 +117,7 @@ const doubtful: readonly (readonly [what: string, text: string, cause: RegExp])[
   ['a dot for thousands', withDomain('ttl: 1.000'), /is read as 1;/],
   ['a list in one element', withRecord('type: HTTPS, params: { alpn: ["h2,h3"] }'), /is one element/],
   ['an unknown key without a value', `${valid}dsn:\n`, /unknown key; it has no value/],
+  ['a setting without a value', withServer('port: '), /port: has no value/],
   ['a header without a value', withCheck('headers: { Accept: }'), /Accept: has no value/],
   ['~ as a folder', withData('~'), /write ~\/ for the home folder/],
 ];

@@ -123,6 +123,10 @@ test('limits nesting of any depth', () => {
   assert.ok(grown(nested(20_000)).problems.length > 0);
 });
 
+test('reports the first of a flood of syntax errors', () => {
+  for (const flood of [`a: [${','.repeat(20_000)}]`, `a: 1\n${']'.repeat(20_000)}`]) assert.equal(grown(flood).problems.length, 1);
+});
+
 const file = 'main.yaml';
 const plain = (text: string) => {
   const tree = jsonTree({ text, file });
