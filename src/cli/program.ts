@@ -44,6 +44,8 @@ const groups: Readonly<Record<string, Readonly<Record<string, Load>>>> = {
     'gossip-key': async () => (await import('./commands/gossip-key.ts')).gossipKeyCommand(),
   },
   'This host:': {
+    backup: async () => (await import('./commands/backup.ts')).backupCommand(),
+    restore: async () => (await import('./commands/backup.ts')).restoreCommand(),
     deploy: async () => (await import('./commands/deploy.ts')).deployCommand(),
     service: async () => (await import('./commands/service.ts')).serviceCommand(),
   },

@@ -305,44 +305,34 @@ async function machineWithMinimal(): Promise<Machine> {
 
 test('docs/backup-and-restore.md contains only working commands, which restore the state', async () => {
   const machine = await machineWithMinimal();
-  const log = machine.at('var/lib/opengslb/log');
   const overrides = async () => [...(await machine.type('opengslb overrides list --json')).matchAll(/to be found again/g)].length;
   try {
     await machine.type('opengslb overrides set app.example.com 127.0.0.1 drain --reason "to be found again"');
     let starts = 0;
     await prove('docs/backup-and-restore.md', {
+      'sudo opengslb backup node.tar.gz': (line) => machine.type(`${line} --data-dir /var/lib/opengslb`),
+      'sudo tar --list --file node.tar.gz': async (line) => assert.match(await machine.type(line), /^secrets\/redaction\.key$/m),
+      'sudo opengslb restore node.tar.gz --dry-run': async (line) => assert.match(await machine.type(line), /^valid/),
+      'sudo opengslb restore node.tar.gz': async (line) => {
+        await machine.stop();
+        await rm(machine.at('var/lib/opengslb'), { recursive: true });
+        await machine.type(`${line} --data-dir /var/lib/opengslb`);
+        await machine.start();
+      },
       'opengslb events export > node.ndjson': machine.type,
       'opengslb replay node.ndjson': async (line) => assert.match(await machine.type(line), /app\.example\.com/),
-      'umask 077': async () => {}, // of the shell that the other lines run in
       [`sudo systemctl stop ${unit}`]: () => machine.stop(),
-      'sudo opengslb log export /var/lib/opengslb --output backup.ndjson': machine.type,
-      'sudo tar --create --file secrets.tar --directory /var/lib/opengslb secrets': machine.type,
+      'sudo opengslb log export /var/lib/opengslb --output log.ndjson': machine.type,
       [`sudo systemctl start ${unit}`]: async () => {
         starts += 1;
         await machine.start();
         assert.equal(await overrides(), 1, `after start ${starts}`);
       },
-      'opengslb log verify backup.ndjson': async (line) => {
-        await machine.type(line);
-        // The data is lost here.
-        await machine.stop();
-        await rm(machine.at('var/lib/opengslb'), { recursive: true });
-      },
-      'sudo install -d -m 0700 /var/lib/opengslb': machine.type,
-      'sudo opengslb log import backup.ndjson /var/lib/opengslb/log': async (line) => {
-        await machine.type(line);
-        assert(existsSync(join(log, 'CURRENT')));
-      },
-      'sudo tar --extract --file secrets.tar --directory /var/lib/opengslb': async (line) => {
-        await machine.type(line);
-        assert(existsSync(machine.at('var/lib/opengslb/secrets/redaction.key')));
-      },
-      'sudo opengslb log verify /var/lib/opengslb': machine.type,
+      'sudo opengslb log verify log.ndjson': machine.type,
+      'sudo opengslb log import log.ndjson copy/log': machine.type,
       'sudo opengslb log repair /var/lib/opengslb --dry-run': async (line) => assert.match(await machine.type(line), /nothing to repair/),
-      // Only root may change the owner to root.
-      'sudo chown root: /var/lib/opengslb': async (line) => (process.getuid?.() === 0 ? machine.type(line) : undefined),
     });
-    assert.equal(starts, 3);
+    assert.equal(starts, 2);
     // The document lists what is lost without secrets/; with them nothing is lost: no configuration was applied again.
     await machine.stop();
     const applied = (await machine.type('opengslb log export /var/lib/opengslb --type configuration.applied'))

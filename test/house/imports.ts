@@ -11,6 +11,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
   native: [],
   platform: ['native', 'events'],
   log: ['events', 'platform'],
+  backup: ['log', 'events', 'platform'],
   engine: ['log', 'commands', 'projections', 'events', 'platform'],
   gossip: ['projections', 'platform'],
   geography: ['projections', 'events', 'platform'],
@@ -64,6 +65,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'platform',
   ],
   nodes: [
+    'backup',
     'compatibility',
     'agent-sessions',
     'api',
@@ -107,6 +109,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'platform',
   ],
   cli: [
+    'backup',
     'compatibility',
     'simulation',
     'nodes',
@@ -150,6 +153,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   'ipaddr.js': { rooms: ['src/'] },
   koffi: { rooms: ['src/native/'] },
   'mmdb-lib': { rooms: ['src/geography/'], files: 1 },
+  'modern-tar': { rooms: ['src/backup/'], files: 1 },
   pg: { rooms: ['src/platform/'], files: 1 },
   picocolors: { rooms: ['src/cli/'] },
   pino: { rooms: ['src/platform/'], files: 1 },

@@ -18,6 +18,7 @@ const pureFolders: Readonly<Record<string, readonly string[]>> = {
     'level-files',
     'level-log',
     'level-records',
+    'live-copy',
     'log-thread',
     'threaded-log',
     'level-integrity',

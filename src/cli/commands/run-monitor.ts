@@ -1,7 +1,8 @@
 /** Runs a monitor node until it is stopped. */
-import type { ReadConfiguration } from '../../configuration/read.ts';
+import { type ReadConfiguration, readConfiguration } from '../../configuration/read.ts';
+import type { Configuration } from '../../events/configuration.ts';
 import { version } from '../../platform/version.ts';
-import { runUntilStopped, type StartedNode } from './run-until-stopped.ts';
+import { runUntilStopped, type StartedNode, startNode } from './run-until-stopped.ts';
 
 export async function runMonitor(
   read: Pick<ReadConfiguration, 'configuration' | 'warnings' | 'notes'>,
@@ -22,6 +23,10 @@ async function start(
   const { logger, lostLines } = openLog(configuration.logging);
   for (const warning of warnings) logger.warn(warning);
   if (notes.length > 0) logger.info({ paths: notes }, 'relative paths resolved');
-  const node = await startMonitor({ path, configuration, version, logger, lostLines, environment: process.env });
-  return { node, logger, settleMemory: releaseUnusedMemory };
+  const startWith = (configuration: Configuration) =>
+    startMonitor({ path, configuration, version, logger, lostLines, environment: process.env });
+  const ofEnvironment = path === undefined ? configuration : undefined;
+  const readAgain = () =>
+    ofEnvironment ?? readConfiguration({ path: path as string, mode: 'monitor', environment: process.env }).configuration;
+  return { ...(await startNode(configuration, startWith, logger)), readAgain, settleMemory: releaseUnusedMemory };
 }

@@ -1,7 +1,8 @@
 /** Runs an overwatch until it is stopped. */
-import type { ReadConfiguration } from '../../configuration/read.ts';
+import { type ReadConfiguration, readConfiguration } from '../../configuration/read.ts';
+import type { Configuration } from '../../events/configuration.ts';
 import { version } from '../../platform/version.ts';
-import { runUntilStopped, type StartedNode } from './run-until-stopped.ts';
+import { runUntilStopped, type StartedNode, startNode } from './run-until-stopped.ts';
 
 export async function runOverwatch(read: ReadConfiguration, path: string): Promise<void> {
   return runUntilStopped(await start(read, path));
@@ -18,6 +19,8 @@ async function start({ configuration, warnings, notes }: ReadConfiguration, path
   const { logger, lostLines } = openLog(configuration.logging);
   for (const warning of warnings) logger.warn(warning);
   if (notes.length > 0) logger.info({ paths: notes }, 'relative paths resolved');
-  const node = await startOverwatch({ path, configuration, version, logger, lostLines, environment: process.env });
-  return { node, logger, settleMemory: releaseUnusedMemory };
+  const startWith = (configuration: Configuration) =>
+    startOverwatch({ path, configuration, version, logger, lostLines, environment: process.env });
+  const readAgain = () => readConfiguration({ path, mode: 'overwatch', environment: process.env }).configuration;
+  return { ...(await startNode(configuration, startWith, logger)), readAgain, settleMemory: releaseUnusedMemory };
 }

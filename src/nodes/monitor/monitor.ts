@@ -16,6 +16,7 @@ import { type Closer, closeAll } from '../../platform/close-all.ts';
 import { concurrentChecksWithinFileLimit } from '../../platform/file-limit.ts';
 import { accessOf } from '../api-access.ts';
 import { configureNode, type NodeOptions, type OpenNode, openNode } from '../open-node.ts';
+import { restoreReason } from '../restores.ts';
 import { type DatabaseMonitors, followDatabaseMonitors } from './database-monitors.ts';
 import { holdDatacenterLease } from './datacenter-lease.ts';
 import { createMaintenance } from './maintenance.ts';
@@ -124,7 +125,7 @@ async function run(node: OpenNode, parts: Parts): Promise<MonitorNode> {
   return {
     ...{ engine, lease, apiPort, metricsPort: ports.metrics, reload, atRest: recovered.atRest },
     async stop(reason) {
-      supervisor.stopping();
+      if (reason !== restoreReason) supervisor.stopping();
       await closeAll(closers, logger);
       const stopNode = () => engine.execute({ actor: system, command: { kind: 'stopNode', reason } });
       await closeAll([...engineClosers, stopNode], logger);

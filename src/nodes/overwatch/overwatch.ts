@@ -31,6 +31,7 @@ import { openTraefikPublisher, type TraefikPublisher } from '../../publishers/tr
 import { accessOf } from '../api-access.ts';
 import { configureNode, type NodeOptions, type OpenNode, openNode } from '../open-node.ts';
 import type { RecoveredEngine } from '../recovered-engine.ts';
+import { restoreReason } from '../restores.ts';
 import { createAttester } from './answer-digests.ts';
 import { answerLog } from './answer-log.ts';
 import { afterServersChanged, createHealthReadiness, prepareChecks } from './checking.ts';
@@ -224,7 +225,7 @@ async function serve(node: OpenNode, parts: Parts & { readonly dnsNames: DnsName
   return {
     ...{ engine, dnsPort, apiPort, metricsPort, gossipPort, reload, atRest: recovered.atRest },
     stop: async (reason) => {
-      supervisor.stopping();
+      if (reason !== restoreReason) supervisor.stopping();
       await closeAll(listenerClosers, logger);
       await closeAll([...engineClosers, () => engine.execute({ actor: system, command: { kind: 'stopNode', reason } })], logger);
     },

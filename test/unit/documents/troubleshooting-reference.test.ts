@@ -92,6 +92,7 @@ describe('docs/troubleshooting.md', () => {
       'CloudflareError',
       'DeploymentError',
       'BundleError',
+      'BackupError',
       // The dashboard repeats errors of the API.
       'RequestError',
     ]);

@@ -1,0 +1,145 @@
+/** Backup and restore of running nodes: under writes, with an agent and a signed zone. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, describe, test } from 'node:test';
+import { type AgentStage, openAgentStage } from './agent-process.ts';
+import { saying, startMonitorProcess, stop } from './monitor-process.ts';
+import { api, freePort, type RunningOverwatch, resolve, runProgram, startWebServer, until, type WebServer } from './overwatch-process.ts';
+
+interface Result {
+  readonly position: number;
+  readonly hash: string;
+  readonly restarted: boolean;
+  readonly previousData: string | null;
+}
+
+async function run(...args: readonly string[]): Promise<Result> {
+  const { code, stdout, stderr } = await runProgram(...args, '--json');
+  assert.equal(code, 0, stderr);
+  return JSON.parse(stdout);
+}
+
+describe('an overwatch', () => {
+  const host = { name: 'web-1', address: '127.0.0.81' };
+  let stage: AgentStage;
+  let overwatch: RunningOverwatch;
+  let web: WebServer;
+  let apiPort: number;
+  let saved: Result;
+  let keys: readonly string[];
+  const at = (name: string) => join(stage.folder, name);
+  const url = (path: string) => `http://127.0.0.1:${apiPort}/api/v1${path}`;
+  const restore = () => ['restore', at('backup.tar.gz'), '--config', at('overwatch.yaml')];
+  const override = (reason: string) => api(url(`/overrides/*.demo.local/${host.address}`), 'PUT', { action: 'up', reason });
+  const reasons = async () =>
+    (await api<{ overrides: { reason: string }[] }>(url('/overrides'))).body.overrides.map(({ reason }) => reason);
+  const count = async (type: string, from = 1) =>
+    (await api<{ events: unknown[] }>(url(`/events?type=${type}&from=${from}`))).body.events.length;
+  const dnskeys = () =>
+    execFileSync('dig', ['@127.0.0.1', '-p', String(stage.dnsPort), 'demo.local', 'DNSKEY', '+short'], { encoding: 'utf8' })
+      .split('\n')
+      .sort();
+  const editConfiguration = async (from: RegExp, to: string) =>
+    writeFile(at('overwatch.yaml'), (await readFile(at('overwatch.yaml'), 'utf8')).replace(from, to));
+
+  async function assertAsSaved(): Promise<void> {
+    assert.deepEqual(dnskeys(), keys);
+    assert.match((await reasons()).join(), /^during \d+$/);
+    await until('the agent is connected again', async () => (await count('heartbeat.received', saved.position + 1)) > 0 || undefined);
+    assert.equal(await count('agent.pinned'), 1);
+    assert.equal(await resolve(stage.dnsPort), host.address);
+  }
+
+  before(async () => {
+    stage = await openAgentStage();
+    apiPort = await freePort();
+    await editConfiguration(/ {2}dnssec:.*\n(?: {4}.*\n)*/, '');
+    await editConfiguration(/^api:.*$/m, `api: { enabled: true, address: "127.0.0.1:${apiPort}" }`);
+    web = await startWebServer(host.address, stage.webPort);
+    overwatch = await stage.startOverwatch();
+    await stage.startAgent(host);
+    await until('the agent adds its server', async () => (await resolve(stage.dnsPort)) === host.address || undefined);
+    keys = dnskeys();
+    assert.match(keys.join(), /257 3 13 /);
+  });
+  after(async () => {
+    await web.close();
+    await stage.close();
+  });
+
+  test('is backed up while it writes, to a private file that tar and sha256sum read', async () => {
+    await override('during 0');
+    let isDone = false;
+    const backup = run('backup', at('backup.tar.gz'), '--data-dir', at('data')).finally(() => {
+      isDone = true;
+    });
+    for (let index = 1; index < 2_000 && !isDone; index++) await override(`during ${index}`);
+    saved = await backup;
+    assert.equal((await stat(at('backup.tar.gz'))).mode & 0o777, 0o600);
+    await mkdir(at('unpacked'));
+    const sums = execFileSync('sh', ['-ec', 'tar -xzf ../backup.tar.gz; sha256sum -c SHA256SUMS'], {
+      cwd: at('unpacked'),
+      encoding: 'utf8',
+    });
+    for (const name of [/^secrets\/dnssec\/demo\.local\+\d+: OK/m, /^secrets\/overwatch\.key: OK/m, /^security\/agent\.pinned/m])
+      assert.match(sums, name);
+    const last = (await readFile(at('unpacked/security/override.set.ndjson'), 'utf8')).trim().split('\n').at(-1) ?? '';
+    assert(JSON.parse(last).position <= saved.position);
+  });
+
+  test('restarts with the backup in the same process, and keeps its previous data', async () => {
+    await until('a later override is set', async () => (await override('later')).status < 300 || undefined);
+    const { restarted, previousData } = await run(...restore());
+    assert(restarted);
+    await assertAsSaved();
+    const head = `${saved.position}:${saved.hash}`;
+    assert((await run('log', 'verify', previousData as string, '--head', head)).position > saved.position);
+  });
+
+  test('continues with its previous data if it cannot start with the backup', async () => {
+    await override('kept');
+    await run('restore', at('backup.tar.gz'), '--data-dir', at('without-keys'));
+    await rm(at('without-keys/secrets/dnssec'), { recursive: true });
+    await run('backup', at('without-keys.tar.gz'), '--data-dir', at('without-keys'));
+    const { code, stderr } = await runProgram('restore', at('without-keys.tar.gz'), '--data-dir', at('data'));
+    assert.equal(code, 1);
+    assert.match(stderr, /cannot start with the backup, and keeps its previous data: .*cannot sign/);
+    assert.deepEqual(await until('the node serves again', () => reasons().catch(() => undefined)), ['kept']);
+    assert.deepEqual(dnskeys(), keys);
+  });
+
+  test('is restored after its data directory was deleted while it runs', async () => {
+    await rm(at('data'), { recursive: true, maxRetries: 5 });
+    assert((await run(...restore())).restarted);
+    await assertAsSaved();
+  });
+
+  test('is restored on an empty host', async () => {
+    assert.equal((await overwatch.end('SIGTERM')).code, 0);
+    await rm(at('data'), { recursive: true });
+    const { restarted, previousData } = await run(...restore());
+    assert.deepEqual([restarted, previousData], [false, null]);
+    assert.deepEqual((await readdir(at('data'))).sort(), ['log', 'secrets', 'security', 'snapshots']);
+    await stage.startOverwatch();
+    await assertAsSaved();
+  });
+});
+
+test('a running monitor node is backed up and restored', async (context) => {
+  const folder = await mkdtemp(join(tmpdir(), 'opengslb-backup-'));
+  context.after(() => rm(folder, { recursive: true, maxRetries: 5 }));
+  const [config, file] = [join(folder, 'monitor.yaml'), join(folder, 'backup.tar.gz')];
+  const monitor = { datacenter: 'eu', data_dir: join(folder, 'data'), monitors: [{ id: 'web', url: 'tcp://127.0.0.1:1' }] };
+  await writeFile(config, JSON.stringify({ mode: 'monitor', monitor, api: { enabled: false }, metrics: { enabled: false } }), {
+    mode: 0o600,
+  });
+  const node = startMonitorProcess(context, ['--config', config]);
+  await saying(node, 'serving');
+  const { position, hash } = await run('backup', file, '--config', config);
+  assert((await run('restore', file, '--config', config)).restarted);
+  assert.equal(await stop(node, 'SIGTERM'), 0);
+  await run('log', 'verify', monitor.data_dir, '--head', `${position}:${hash}`);
+});

@@ -1,0 +1,130 @@
+/** Backups on a real disk: of a log that changes, rejected files, and interrupted restores. */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { afterEach, beforeEach, it } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { gunzipSync } from 'node:zlib';
+import { type Entry, packEntries, unpackEntries } from '../../src/backup/backup-file.ts';
+import { type RestoreOptions, restoreBackup } from '../../src/backup/restore.ts';
+import { completeRestores } from '../../src/backup/staged-restore.ts';
+import { writeBackup } from '../../src/backup/write-backup.ts';
+import { openLevelLog } from '../../src/log/level-log.ts';
+import { verifyLog } from '../../src/log/verify.ts';
+import { initialState } from '../../src/projections/state.ts';
+import { restated, started } from '../given.ts';
+
+let folder: string;
+const at = (...names: readonly string[]) => join(folder, ...names);
+const now = new Date('2026-12-25T19:00:03Z');
+const longName = `secrets/dnssec/${'a'.repeat(240)}+1`;
+
+beforeEach(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'opengslb-backup-'));
+  await mkdir(at('data/secrets/dnssec'), { recursive: true });
+  await writeFile(at('data', longName), 'key');
+  const log = await openLevelLog({ directory: at('data/log'), node: 'ow-1' });
+  await log.append([started()], 0, { sync: true });
+  await log.append([restated(initialState())], 0, { sync: true });
+  await log.deleteBefore(2);
+  await log.close();
+});
+afterEach(() => rm(folder, { recursive: true }));
+
+async function backup(): Promise<Buffer> {
+  const parts: Uint8Array[] = [];
+  await writeBackup({ folder: at('data'), version: '1', now, write: async (bytes) => parts.push(bytes), onProgress() {} });
+  return Buffer.concat(parts);
+}
+
+async function restore(content: Uint8Array, options: Partial<RestoreOptions> = {}) {
+  await writeFile(at('file'), content);
+  return restoreBackup(at('file'), { folder: at('data'), force: false, now, onProgress() {}, onRestart() {}, ...options });
+}
+
+it('restores the same log and files, also if old events were deleted', async () => {
+  await restore(await backup(), { folder: at('new') });
+  assert.deepEqual(await verifyLog(at('new')), await verifyLog(at('data')));
+  assert.equal(await readFile(at('new', longName), 'utf8'), 'key');
+});
+
+it('contains every acknowledged event while LevelDB replaces its files', async () => {
+  const log = await openLevelLog({ directory: at('data/log'), writeBufferBytes: 1 });
+  let isDone = false;
+  const writing = (async () => {
+    const event = () => ({ type: 'node.stopped', data: { reason: randomBytes(100).toString('hex') } }) as const;
+    for (let count = 0; count < 3_000 && !isDone; count++) await log.append(Array.from({ length: 10 }, event), 1, { sync: true });
+  })();
+  try {
+    for (let round = 0; round < 15; round++) {
+      const acknowledged = log.synced.position;
+      const { position } = await writeBackup({ folder: at('data'), version: '1', now, write: async () => {}, onProgress() {} });
+      assert(position >= acknowledged);
+    }
+  } finally {
+    isDone = true;
+    await writing;
+    await log.close();
+  }
+  assert.equal((await verifyLog(at('data'))).problem, null);
+  assert.doesNotMatch((await readdir(at('data/log'))).join(), /copy/);
+});
+
+it('rejects a file that is cut, changed or newer, and changes nothing', async () => {
+  const whole = await backup();
+  const tar = gunzipSync(whole);
+  const entries: Entry[] = [];
+  for await (const entry of unpackEntries(Readable.from([whole]), '')) entries.push(entry);
+  const packed = (some: readonly Entry[]) => buffer(Readable.from(packEntries(Readable.from(some), now)));
+  const rows: readonly [Uint8Array, RegExp][] = [
+    [Buffer.alloc(0), /not a complete backup/],
+    [Buffer.from('{"position":1}\n'.repeat(100)), /it is not a tar file/],
+    [whole.subarray(0, -30), /incomplete or damaged/],
+    [tar.subarray(0, tar.indexOf('SHA256SUMS')), /not a complete backup/],
+    [Buffer.from(tar.toString('latin1').replace('key\0', 'kez\0'), 'latin1'), /differ from SHA256SUMS/],
+    [await packed(entries.slice(0, -1)), /no batch contains it/],
+    [await packed([...entries, { name: 'log/CURRENT', bytes: tar }]), /unexpected entry log\/CURRENT/],
+    [await packed([...entries, { name: 'secrets/../../outside', bytes: tar }]), /unexpected entry/],
+    [await packed([{ name: 'backup.json', bytes: Buffer.from('{"backup":2}') }]), /has format 2, which this version does not support/],
+  ];
+  for (const [content, message] of rows) await assert.rejects(restore(content), message);
+  assert.deepEqual((await readdir(at('data'))).sort(), ['log', 'secrets']);
+});
+
+it('replaces the data of another node only with force, and a damaged log always', async () => {
+  const content = await backup();
+  await (await openLevelLog({ directory: at('other/log'), node: 'ow-2' })).close();
+  await assert.rejects(restore(content, { folder: at('other') }), /the backup is of node ow-1, but .* belongs to ow-2/);
+  const first = await restore(content, { folder: at('other'), force: true });
+  await rm(at('other/log/CURRENT'));
+  const second = await restore(content, { folder: at('other') });
+  assert.equal((await verifyLog(first.previousData as string)).node, 'ow-2');
+  assert.match((await verifyLog(second.previousData as string)).problem?.error ?? '', /CURRENT is missing/);
+});
+
+it('withdraws a backup that the process with the log does not take over', async (context) => {
+  const appender = fileURLToPath(new URL('events/appender.ts', import.meta.url));
+  const content = await backup();
+  const child = spawn(process.execPath, ['--import', 'tsx', appender, at('data/log'), 'hold'], { stdio: ['ignore', 'pipe', 'inherit'] });
+  context.after(() => child.kill('SIGKILL'));
+  await once(child.stdout, 'data');
+  await assert.rejects(restore(content, { timeoutMs: 0 }), /the running node did not take over the backup/);
+  assert.deepEqual((await readdir(at('data'))).sort(), ['log', 'secrets']);
+});
+
+it('completes an exchange that was interrupted after the log was moved away', async () => {
+  const expected = await verifyLog(at('data'));
+  await restore(await backup(), { folder: at('new') });
+  await rename(at('new'), at('data/restore-1T1Z.applying'));
+  await mkdir(at('data/before-restore-1T1Z'));
+  await rename(at('data/log'), at('data/before-restore-1T1Z/log'));
+  assert.deepEqual(completeRestores(at('data')), [at('data/before-restore-1T1Z')]);
+  assert.deepEqual(await verifyLog(at('data')), expected);
+  assert.deepEqual((await readdir(at('data/before-restore-1T1Z'))).sort(), ['log', 'secrets']);
+});
