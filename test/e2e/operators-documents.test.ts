@@ -261,7 +261,11 @@ describe('docs/deployment.md', () => {
         assert.equal(await resolve(machine.running().dnsPort, 'gslb.example.com', 'NS'), 'ns1.gslb.example.com ns2.gslb.example.com');
       },
       'dig gslb.example.com NS +trace': async () => {}, // queries parent zones on the internet
+    });
+    await prove('docs/upgrading.md', {
+      'sudo npm install --global ./opengslb-0.2.0.tgz': install,
       'opengslb config validate /etc/opengslb/config.yaml': machine.type,
+      'sudo opengslb backup before-upgrade.tar.gz': (line) => machine.type(`${line} --config /etc/opengslb/config.yaml`),
       [`sudo systemctl restart ${unit}`]: async (line) => {
         await aboutUnit(line);
         await machine.stop();
