@@ -283,6 +283,7 @@ export const ownSettings: readonly string[] = [
   'overwatch.validation.success_threshold',
   'overwatch.validation.max_concurrent',
   'overwatch.validation.send_secrets_to',
+  'overwatch.validation.wait_for_first_check',
   'overwatch.validation.vantage_points',
   'overwatch.dnssec.bootstrap',
   'overwatch.dnssec.rotate_every',

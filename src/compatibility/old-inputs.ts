@@ -16,4 +16,5 @@ export const oldDefaults = {
   metricsAddress: ':9090',
   /** In addition to the current default. Loopback, link-local and metadata addresses are not part of such wide networks. */
   serverNetworks: ['0.0.0.0/0', '::/0'],
+  waitForFirstCheck: false,
 } as const;

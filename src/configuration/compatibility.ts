@@ -55,5 +55,13 @@ export function withCompatibility(parsed: Configuration, written: object, enviro
     configuration.overwatch = { ...parsed.overwatch, server_networks: [...serverNetworks(parsed), ...oldDefaults.serverNetworks] };
     warn('overwatch.server_networks', 'the API and agents may add servers with public addresses');
   }
+  const { gossip, validation } = parsed.overwatch;
+  if (gossip !== undefined && validation.enabled && validation.wait_for_first_check === undefined) {
+    configuration.overwatch = {
+      ...configuration.overwatch,
+      validation: { ...validation, wait_for_first_check: oldDefaults.waitForFirstCheck },
+    };
+    warn('overwatch.validation.wait_for_first_check', 'servers that agents add are answered before their first health check');
+  }
   return { configuration, warnings };
 }

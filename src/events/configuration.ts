@@ -692,6 +692,11 @@ const overwatch = z.strictObject({
        */
       send_secrets_to: z.enum(['listed', 'all']).optional(),
       /**
+       * Whether a server that an agent adds is answered only after a successful health check. `false`: the agent's claim is enough until
+       * the first check, so a stolen token can send clients to any allowed address for that time. Default `true`.
+       */
+      wait_for_first_check: z.boolean().optional(),
+      /**
        * Nodes in other datacenters that repeat each failed health check. The majority of them and this node decides, so a server that
        * only this node cannot reach stays in DNS. Default: this node decides alone.
        */

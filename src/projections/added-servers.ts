@@ -3,7 +3,8 @@
  * has no limits if `overwatch.agent_tokens.SERVICE.addresses` lists its address for that agent. For all others:
  *
  *     subject                 limit
- *     a server                is answered after a health check by this node succeeded; without health checks, the agent's claim is enough
+ *     a server                is answered after a health check by this node succeeded; without health checks or `wait_for_first_check`,
+ *                             the agent's claim is enough
  *     its weight              at most the greatest weight of the service's other servers; 100 if there are none
  *     a port at an address    is ignored if the configuration, the API, or an agent with a better claim has other ports there
  *     all addresses together  `max_share` percent of the answers, while a configured server is answered
@@ -12,7 +13,7 @@
 
 import { familyOf } from './address-family.ts';
 import { isReachedAt, listedAgents, termsOfService } from './agent-terms.ts';
-import { isValidationEnabled } from './checks.ts';
+import { waitsForFirstCheck } from './checks.ts';
 import { healthOf } from './health.ts';
 import type { Server } from './registry.ts';
 import type { AnswerSet, AnswerVariant } from './routing/answer-variants.ts';
@@ -47,9 +48,9 @@ export function addedServersOf(state: State, service: string, all: readonly Serv
   return { servers, isAdded, weightOf, maxShare };
 }
 
-/** Whether a check from this node ever succeeded, or the server is not checked. */
+/** Whether a check from this node ever succeeded, or none is required. */
 export function isAdmitted(state: State, { service, address, port }: Server): boolean {
-  return !isValidationEnabled(state.configuration) || (healthOf(state.health, service, address, port)?.lastOkAt ?? null) !== null;
+  return !waitsForFirstCheck(state.configuration) || (healthOf(state.health, service, address, port)?.lastOkAt ?? null) !== null;
 }
 
 /** Removes the ports that other agents added at an address that is not theirs. */

@@ -55,6 +55,11 @@ export function isValidationEnabled(active: ActiveConfiguration | undefined): bo
   return active?.configuration.overwatch.validation.enabled ?? false;
 }
 
+/** Whether a server that an agent adds needs a successful check before it is answered. */
+export function waitsForFirstCheck(active: ActiveConfiguration | undefined): boolean {
+  return isValidationEnabled(active) && active?.configuration.overwatch.validation.wait_for_first_check !== false;
+}
+
 export function thresholdsOf(active: ActiveConfiguration | undefined, server: Pick<Server, 'region' | 'healthCheck'>): Thresholds {
   const own = server.healthCheck;
   const region = active?.regions.get(server.region)?.health_check;

@@ -15,7 +15,7 @@
  *     5     validation      failed here, and vantage points repeated the check     as the majority finds: `votes.ts`
  *     6     liveness        its agent is stale                                    stale
  *     7     agent-claim     healthy / unhealthy, without check results            healthy / unhealthy
- *     7     agent-claim     healthy, added by the agent, and not checked yet      unknown
+ *     7     agent-claim     healthy, added by the agent, and awaits its first check  unknown
  *     7     registration    health checks are disabled, and no agent is assigned  healthy
  *     8     nothing         not checked yet, or not claimed by its agent          unknown
  */
@@ -24,7 +24,7 @@ import type { Vote } from '../events/event.ts';
 import { formatTime } from '../events/format-time.ts';
 import { agentDrainOn } from './agent-drains.ts';
 import type { Liveness } from './agent-status.ts';
-import { isValidationEnabled } from './checks.ts';
+import { isValidationEnabled, waitsForFirstCheck } from './checks.ts';
 import { type ActiveClaim, claimOn } from './claims.ts';
 import { cordonText } from './cordons.ts';
 import { type BackendHealth, healthOf } from './health.ts';
@@ -157,7 +157,7 @@ export function isUnauthenticated({ trust }: Pick<State, 'trust'>, { agent }: Pi
 /** Ranks 7 and 8. */
 function withoutChecks(state: State, server: Server, claim: ActiveClaim | undefined): EffectiveStatus {
   if (claim !== undefined) {
-    const awaitsCheck = claim.healthy && server.source === 'agent' && isValidationEnabled(state.configuration);
+    const awaitsCheck = claim.healthy && server.source === 'agent' && waitsForFirstCheck(state.configuration);
     const report = `${isUnauthenticated(state, server) ? 'unauthenticated ' : ''}agent ${server.agent} reports it ${claim.healthy ? 'healthy' : 'unhealthy'}`;
     return {
       status: awaitsCheck ? 'unknown' : claim.healthy ? 'healthy' : 'unhealthy',

@@ -263,7 +263,7 @@ describe('docs/deployment.md', () => {
       'dig gslb.example.com NS +trace': async () => {}, // queries parent zones on the internet
     });
     await prove('docs/upgrading.md', {
-      'sudo npm install --global ./opengslb-0.2.0.tgz': install,
+      'sudo npm install --global --ignore-scripts ./opengslb-0.2.0.tgz': install,
       'opengslb config validate /etc/opengslb/config.yaml': machine.type,
       'sudo opengslb backup before-upgrade.tar.gz': (line) => machine.type(`${line} --config /etc/opengslb/config.yaml`),
       [`sudo systemctl restart ${unit}`]: async (line) => {

@@ -17,6 +17,7 @@ import {
   at,
   b,
   b6,
+  believing,
   c,
   checked,
   claimed,
@@ -24,6 +25,7 @@ import {
   configured,
   draining,
   heartbeat,
+  joined,
   oneDomain,
   overridden,
   pinned,
@@ -235,3 +237,16 @@ it('keeps a weight of at least 1 for each variant, however small the share is', 
     [true, true, true, true],
   );
 });
+
+for (const [waits, expected] of [
+  [true, [[a], [a]]],
+  [false, [[a, b], [a]]],
+] as const) {
+  it(`answers with an added server ${waits ? 'only after' : 'before'} its first check if wait_for_first_check is ${waits}`, () => {
+    const rest = { overwatch: { ...believing.overwatch, validation: { wait_for_first_check: waits } } };
+    const added = [...configured(oneDomain([a], {}, rest)), checked(a, 'ok'), ...joined(agent1, b)];
+    const answered = (...events: NewEvent[]) =>
+      answerOf(stateOf(at(1, ...events)), app)?.candidates.flatMap(({ answers, address }) => (answers ? address : []));
+    assert.deepEqual([answered(...added), answered(...added, checked(b, 'failed'))], expected);
+  });
+}
