@@ -37,7 +37,10 @@ function unlinkTemporaryClone() {
 }
 
 const event = env.npm_lifecycle_event;
-if (event === 'prepack' || (event === 'prepare' && (isTemporaryClone || isGlobal || !isInside(env.INIT_CWD ?? root, root)))) {
+if (
+  event === 'prepack' ||
+  (event === 'prepare' && (isTemporaryClone || isGlobal || !isInside(env.npm_config_local_prefix ?? root, root)))
+) {
   install();
   build();
 }

@@ -1,5 +1,5 @@
 /**
- * How often a property is tried: as often as its file says, multiplied by `OPENGSLB_PROPERTY_TIMES`. `npm test` sets a fifth,
+ * How often a property is tried: as often as its file says, multiplied by `OPENGSLB_PROPERTY_TIMES`. `npm run test:property` sets a fifth,
  * `.ci/run` sets 1, and `npm run torture -- properties` sets more. Each run has new seeds, so many short runs find rare
  * failures as well as one long run.
  */
