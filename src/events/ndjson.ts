@@ -15,6 +15,8 @@ import { type EventVersion, earlierLayoutOf, openCatalogue, type Versions } from
 /** Maximum number of characters in one line: the configuration or state of a node with some hundred thousand names. */
 export const lineCharactersMax = 256 * 1024 * 1024;
 const problemCharactersMax = 300;
+/** Events have fewer than twenty levels. Parsing millions of them would take gigabytes. */
+const nestingMax = 1_000;
 
 /** The events and the hash of one batch. */
 export interface BatchMark {
@@ -76,6 +78,7 @@ export function createLineReader(versions: Versions): LineReader {
 
   function read(text: string): StoredLine {
     if (text.length > lineCharactersMax) return { problem: `the line has ${text.length} characters, the maximum is ${lineCharactersMax}` };
+    if (isNestedTooDeeply(text)) return { problem: `the line has more than ${nestingMax} levels of brackets` };
     let line: unknown;
     try {
       line = JSON.parse(text);
@@ -185,6 +188,20 @@ function eventSchema(version: EventVersion): EventSchema {
     return earlier === undefined ? line : { ...line, data: earlier.toCurrent(line.data) };
   };
   return { type: version.type, whole: whole as never, quick: quickCheck(whole), inCurrentLayout };
+}
+
+function isNestedTooDeeply(text: string): boolean {
+  if (text.length <= nestingMax) return false;
+  let depth = 0;
+  let isInText = false;
+  for (let at = 0; at < text.length && depth <= nestingMax; at += 1) {
+    const character = text[at];
+    if (character === '"') isInText = !isInText;
+    else if (isInText) at += character === '\\' ? 1 : 0;
+    else if (character === '[' || character === '{') depth += 1;
+    else if (character === ']' || character === '}') depth -= 1;
+  }
+  return depth > nestingMax;
 }
 
 function readMark(line: object): StoredLine {

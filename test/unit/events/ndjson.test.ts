@@ -124,3 +124,9 @@ test('adds no defaults of fields that did not exist when the line was written', 
   assert('event' in read, JSON.stringify(read));
   assert.equal(JSON.stringify(read.event), line);
 });
+
+test('rejects deep nesting before it is parsed, but not brackets in a text', () => {
+  const nested = '[{"a":'.repeat(501);
+  assert.deepEqual(readLine(nested), { problem: 'the line has more than 1000 levels of brackets' });
+  assert.doesNotMatch(JSON.stringify(readLine(JSON.stringify({ type: nested.repeat(4) }))), /levels of brackets/);
+});
