@@ -222,9 +222,9 @@ function treeBuilder(
 
   function buildText(node: Scalar, value: string, path: Path): ScalarTree {
     const location = locationOf(offsetOf(node));
-    // Block text (`|`, `>`) ends with a line end, which only `|+` and `>+` ask for.
-    const isClipped = /^[|>](?!\d?\+)/.test(fileText.slice(offsetOf(node), offsetOf(node) + 3));
-    const written = isClipped ? value.replace(/\n$/, '') : value;
+    // Block text (`|`, `>`) ends with a line end. Of a single line, it is meant only with `|+` or `>+`, or in the body of a request.
+    const isClipped = path.at(-1) !== 'body' && /^[|>](?!\d?\+)/.test(fileText.slice(offsetOf(node), offsetOf(node) + 3));
+    const written = isClipped ? value.replace(/^([^\n]*)\n$/, '$1') : value;
     checkCharacters(node, written, path, false);
     const expansion = expanded(node, written, path, () => mayHoldSecret(path));
     if (!expansion?.expanded) return literal(location, written);

@@ -54,6 +54,7 @@ const values: readonly (readonly [what: string, text: string, value: unknown])[]
   ['a variable is never syntax', `a: $\{INJECTED}\nb: $\{ANCHOR}\nc: $\{FLOW}\n`, { a: 'x\nadmin: true\n#', b: '*all', c: '[a, b]' }],
   ['a variable in a block', `a: |\n  $\{TEXT}\n`, { a: 'plain words' }],
   ['the line end of a block only on request', 'a: |+\n  b\n', { a: 'b\n' }],
+  ['the line end of a request body, and of several lines', 'body: |\n  b\na: |\n  b\n  c\n', { body: 'b\n', a: 'b\nc\n' }],
   ['an alias by the anchor that preceded it', 'a: &x 1\nb: &y [*x]\nc: &x 2\nd: *y\n', { a: 1, b: [1], c: 2, d: [1] }],
   ['an escaped reference', `a: $$\{PORT}\n`, { a: `$\{PORT}` }],
   ['a variable in a key, and none in a comment', `# $\{NONE}\n"*.$\{PORT}": 1\n`, { '*.8080': 1 }],
