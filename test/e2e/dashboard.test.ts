@@ -190,6 +190,17 @@ describe('the dashboard', withBrowser, () => {
     await api(path, 'DELETE');
   });
 
+  test('marks answers that differ from those that an earlier version recorded', async () => {
+    const { page } = await openPage(browser, home());
+    const text = (await readFile(recording, 'utf8')).replace(/("type":"node\.attested".*?"answers":")[0-9a-f]{8}/, '$100000000');
+    const chosen = page.waitForEvent('filechooser');
+    await page.getByRole('button', { name: 'Open a bundle' }).click();
+    await (await chosen).setFiles({ name: 'earlier.ndjson', mimeType: 'text/plain', buffer: Buffer.from(text) });
+    await page.getByText('Version 0.1.0 recorded other answers').waitFor();
+    await page.getByRole('link', { name: 'Timeline' }).click();
+    await page.getByText(/^Recomputed from /).waitFor();
+  });
+
   test('opens a recording from a file, without any request', async () => {
     const { page, errors, hosts } = await openPage(browser, home());
     const chosen = page.waitForEvent('filechooser');

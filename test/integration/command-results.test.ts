@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
+import { version } from '../../src/platform/version.ts';
 import { program } from '../e2e/overwatch-process.ts';
 
 const fixture = 'replay-fixtures/outage.ndjson';
@@ -21,7 +22,9 @@ before(async () => {
   exported = join(folder, 'exported.ndjson');
   assert.equal((await run(['log', 'import', fixture, join(folder, 'data')])).code, 0);
   assert.equal((await run(['log', 'export', join(folder, 'data'), '--output', exported])).code, 0);
-  writeFileSync(differing, readFileSync(exported, 'utf8').replace(/("type":"node\.attested".*?"answers":")[0-9a-f]{8}/, '$100000000'));
+  const withOtherDigest = readFileSync(exported, 'utf8').replace(/("type":"node\.attested".*?"answers":")[0-9a-f]{8}/, '$100000000');
+  writeFileSync(join(folder, 'earlier.ndjson'), withOtherDigest);
+  writeFileSync(differing, withOtherDigest.replace('"version":"0.1.0"', `"version":"${version}"`));
 });
 after(() => rmSync(folder, { recursive: true }));
 
@@ -134,5 +137,12 @@ for (const command of ['verify URL', 'export URL', 'repair URL', 'import URL nev
     const { stderr } = shell(`opengslb log ${command.replace('URL', 'postgres://u:SECRET@127.0.0.1:1/db')}`);
     assert.match(stderr, /does not support this URL/);
     assert.doesNotMatch(stderr, /SECRET/);
+  });
+}
+
+for (const command of ['replay', 'replay --from 20 --to 30', 'explain app.demo.local --at 30 --log', 'state --at 30 --log']) {
+  test(`${command} marks answers that differ from those of an earlier version, and succeeds`, () => {
+    const { stdout, stderr } = shell(`opengslb ${command} earlier.ndjson && echo done`);
+    assert.match(stdout, /^recomputed.*: version 0\.1\.0 recorded other answers.*^done$/ms, stderr);
   });
 }

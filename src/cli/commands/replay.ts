@@ -107,7 +107,9 @@ async function run(path: string, options: ReplayOptions): Promise<void> {
     });
     const isPart = (options.from ?? options.to) !== undefined;
     // The digests about a part can be before and after it.
-    const report = isPart ? { ...replayed, recomputed: await recomputedBetween(source, start, state, restoring) } : replayed;
+    const hasOtherVersion = [start, state].some((edge) => edge.position > 0 && edge.version !== version);
+    const report =
+      isPart && hasOtherVersion ? { ...replayed, recomputed: await recomputedBetween(source, start, state, restoring) } : replayed;
     line.clear();
     if (report.events === 0 && isPart) warn(await emptyPeriodText(opened));
     const shown = options.service === undefined ? report : onlyOf(report, options.service);
