@@ -13,7 +13,7 @@ import { createHash } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { batchLine, eventToLine } from '../src/events/ndjson.ts';
+import { exportLines } from '../src/log/export.ts';
 import { openLevelLog } from '../src/log/level-log.ts';
 import { type AgentEnvironment, chooseAgentPorts, openAgentEnvironment } from '../src/nodes/demo/agents/environment.ts';
 import { type AgentMachines, type AgentPorts, loopbackMachines, type Machine } from '../src/nodes/demo/agents/machines.ts';
@@ -166,7 +166,7 @@ async function write(environment: Played): Promise<void> {
 async function wholeLog(dataFolder: string): Promise<string> {
   const log = await openLevelLog({ directory: join(dataFolder, 'log'), createIfMissing: false });
   const lines: string[] = [];
-  for await (const batch of log.readStored()) lines.push(...batch.events.map(eventToLine), batchLine(batch));
+  for await (const batch of exportLines(log, {})) lines.push(...batch);
   await log.close();
   return asLines(lines);
 }
