@@ -166,6 +166,6 @@ function notANode(endpoint: string, what: string): NodeError {
     'not-a-node',
     endpoint,
     `unexpected response from ${endpoint}: ${printable(what)}`,
-    'check the URL and the version of the node',
+    'check the URL and the version of the node. One of 2026-12-17 (5d6005b) needs its own command line: upgrade overwatches first',
   );
 }

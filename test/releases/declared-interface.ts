@@ -1,0 +1,96 @@
+/** The parts of a program's interface that are read from its definitions, one promise a line: commands, settings and exports. */
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type { Command } from 'commander';
+import ts from 'typescript';
+import type { z } from 'zod';
+import { settingsOf } from '../../scripts/configuration-reference.ts';
+import { moduleOf, type Program } from './programs.ts';
+import type { Interface } from './recorded-releases.ts';
+
+export async function declaredInterface(program: Program): Promise<Interface> {
+  const { program: commandTree } = await load<{ program(): Promise<Command> }>(program, 'cli/program');
+  return {
+    commands: commandLines(await commandTree?.(), 'opengslb'),
+    settings: await settingLines(program),
+    exports: exportLines(program),
+  };
+}
+
+/** The first of the modules that the program has; empty if it has none. */
+async function load<T>(program: Program, ...names: readonly string[]): Promise<Partial<T>> {
+  const path = names.map((name) => moduleOf(program, name)).find((candidate) => existsSync(candidate));
+  return path === undefined ? {} : import(pathToFileURL(path).href);
+}
+
+/** Includes hidden flags and aliases. */
+function commandLines(command: Command | undefined, path: string): readonly string[] {
+  if (command === undefined) return [];
+  const withChoices = (line: string, choices: readonly string[] = []) => [line, ...choices.map((choice) => `${line} = ${choice}`)];
+  const flags = command.options.flatMap(({ long, short, required, optional, argChoices }) => {
+    const value = required || optional ? ' VALUE' : '';
+    return [long, short].flatMap((flag) => (flag === undefined ? [] : withChoices(`${path} ${flag}${value}`, argChoices)));
+  });
+  return [
+    path,
+    ...flags,
+    ...command.registeredArguments.flatMap(({ argChoices }, index) => withChoices(`${path} $${index + 1}`, argChoices)),
+    ...command.commands.flatMap((inner) => [inner.name(), ...inner.aliases()].flatMap((name) => commandLines(inner, `${path} ${name}`))),
+  ];
+}
+
+type Schemas = Record<'configuration' | 'healthCheck' | 'backendCheck', z.ZodType>;
+type Aliases = { readonly oldSettings: Readonly<Record<string, Readonly<Record<string, string>>>> };
+
+async function settingLines(program: Program): Promise<readonly string[]> {
+  const { configuration, healthCheck, backendCheck } = await load<Schemas>(
+    program,
+    'events/configuration',
+    'events/catalogue/configuration',
+  );
+  const { oldSettings = {} } = await load<Aliases>(program, 'compatibility/old-inputs');
+  const linesOf = (schema: z.ZodType | undefined, prefix: string) =>
+    (schema === undefined ? [] : settingsOf(schema, new Map())).flatMap(({ path, type }) => {
+      const values = [...type.matchAll(/`([^`]+)`/g)].map(([, value]) => `${prefix}${path} = ${value}`);
+      return [`${prefix}${path}`, ...values];
+    });
+  return [
+    ...linesOf(configuration, ''),
+    ...linesOf(healthCheck, 'health_check.'),
+    ...linesOf(backendCheck, 'agent.backends[].health_check.'),
+    ...Object.entries(oldSettings).flatMap(([section, names]) => Object.values(names).map((name) => `${section}.${name}`)),
+  ];
+}
+
+interface Manifest {
+  readonly bin: Readonly<Record<string, string>>;
+  readonly exports?: Readonly<Record<string, string | { readonly default: string }>>;
+}
+
+/** Programs and modules of the package, with the exported names of each module and the members of its types. */
+function exportLines({ root }: Program): readonly string[] {
+  const { bin, exports = {} } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as Manifest;
+  const modules = Object.entries(exports).flatMap(([name, target]) => {
+    if (typeof target === 'string') return [name];
+    const source = join(root, target.default.replace(/^\.\/dist\/(.*)\.js$/, 'src/$1.ts'));
+    const { statements } = ts.createSourceFile(source, readFileSync(source, 'utf8'), ts.ScriptTarget.Latest, true);
+    return [name, ...statements.flatMap(exportedNames).map((exported) => `${name} ${exported}`)];
+  });
+  return [...Object.keys(bin).map((name) => `bin ${name}`), ...modules];
+}
+
+function exportedNames(statement: ts.Statement): readonly string[] {
+  const isExported = ts.canHaveModifiers(statement) && ts.getModifiers(statement)?.some(({ kind }) => kind === ts.SyntaxKind.ExportKeyword);
+  if (!isExported && !ts.isExportDeclaration(statement)) return [];
+  const names: string[] = [];
+  const visit = (node: ts.Node, path: readonly string[]): void => {
+    if (ts.isBlock(node) || ts.isParameter(node)) return;
+    const name = ts.getNameOfDeclaration(node as ts.Declaration);
+    const own = name === undefined || name === node ? path : [...path, name.getText()];
+    if (own !== path) names.push(own.join('.'));
+    node.forEachChild((child) => visit(child, own));
+  };
+  visit(statement, []);
+  return names;
+}

@@ -1,0 +1,88 @@
+/**
+ * Runs a commit, and writes its data and its interface to `test/releases/NAME`. `scripts/record-release.mjs` starts this file with the name
+ * and the full hash. The folder appears only when the recording is complete.
+ */
+import { execFileSync } from 'node:child_process';
+import { cpSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { startPostgres } from '../postgres-server.ts';
+import { siteNumbers } from './configurations.ts';
+import { dumpOf, tableLines } from './database.ts';
+import { declaredInterface } from './declared-interface.ts';
+import { hasCommand } from './operations.ts';
+import { buildCommit, type Program } from './programs.ts';
+import { type Interface, type Part, releasesFolder } from './recorded-releases.ts';
+import { servedInterface } from './served-interface.ts';
+import { openSite, type Site } from './site.ts';
+import { makeData } from './stored-data.ts';
+
+async function inSite<T>(number: number, work: (site: Site) => Promise<T>): Promise<T> {
+  const site = await openSite(number);
+  return work(site).finally(site.close);
+}
+
+/** Returns the layout of the tables. */
+async function recordData(site: Site, program: Program, commit: string, folder: string): Promise<Interface> {
+  const server = (await hasCommand(site, program, 'monitor')) ? await startPostgres() : undefined;
+  try {
+    const recording = await makeData(site, program, server?.url);
+    if (server !== undefined) site.write('database.sql', dumpOf(server));
+    writeFileSync(join(folder, 'release.json'), `${JSON.stringify({ commit, ...recording }, null, 2)}\n`);
+    // An archive keeps the modes of secrets, and the line endings.
+    const options = [
+      '--sort=name',
+      '--owner=0',
+      '--group=0',
+      '--numeric-owner',
+      '--exclude=LOG*',
+      '--exclude=clock.cjs',
+      '--exclude=monitoring',
+      '--exclude=*.client.ndjson',
+      '--exclude=*.expected.json',
+    ];
+    execFileSync('tar', ['-czf', join(folder, 'data.tar.gz'), ...options, '-C', site.folder, ...readdirSync(site.folder)]);
+    return server === undefined ? {} : { tables: await tableLines(server) };
+  } finally {
+    await server?.remove();
+  }
+}
+
+/** The lines that three runs have in common. Others depend on timing, and are no promise. */
+async function steadyInterface(program: Program): Promise<Interface> {
+  const runs: Interface[] = [];
+  for (const run of [1, 2, 3]) {
+    console.error(`recording the interface, run ${run} of 3`);
+    runs.push(await inSite(siteNumbers.interface, (site) => servedInterface(site, program)));
+  }
+  function common(part: Part): readonly string[] {
+    const sets = runs.map((run) => new Set(run[part]));
+    return runs[0]?.[part]?.filter((line) => sets.every((lines) => lines.has(line))) ?? [];
+  }
+  return { routes: common('routes'), metrics: common('metrics'), outputs: common('outputs') };
+}
+
+/** With the function of the recorded commit, which reads the schemas of that commit. Releases before 0.2.0 have none. */
+async function recordLayouts({ root }: Program, folder: string): Promise<void> {
+  const file = join(root, 'test', 'releases', 'layouts.ts');
+  if (!existsSync(file)) return console.error('layouts.json is not written: the commit has no test/releases/layouts.ts');
+  const { currentLayouts } = (await import(pathToFileURL(file).href)) as { currentLayouts(): object };
+  writeFileSync(join(folder, 'layouts.json'), `${JSON.stringify(currentLayouts(), null, 2)}\n`);
+}
+
+const [name = '', commit = ''] = process.argv.slice(2);
+const program = await buildCommit(commit);
+const folder = mkdtempSync(join(tmpdir(), 'opengslb-recording-'));
+try {
+  console.error('recording the data');
+  const tables = await inSite(siteNumbers.data, (site) => recordData(site, program, commit, folder));
+  const parts = { ...tables, ...(await declaredInterface(program)), ...(await steadyInterface(program)) };
+  for (const [part, lines] of Object.entries(parts))
+    writeFileSync(join(folder, `${part}.txt`), `${[...new Set(lines)].sort().join('\n')}\n`);
+  await recordLayouts(program, folder);
+  cpSync(folder, join(releasesFolder, name), { recursive: true });
+  console.error(`recorded ${commit} in test/releases/${name}. Run "npm run test:releases", and commit the folder.`);
+} finally {
+  rmSync(folder, { recursive: true });
+}

@@ -1,0 +1,161 @@
+/** A site in a temporary folder: its web servers, and nodes and command lines of any release in their own processes. */
+import assert from 'node:assert/strict';
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
+import { stringify } from 'yaml';
+import { collectOutput, type Finished, startWebServer, until, type WebServer } from '../e2e/overwatch-process.ts';
+import { configurationOf, type Listener, type NodeName, portOf, type Settings, tokens, webPortOf } from './configurations.ts';
+import { moduleOf, type Program } from './programs.ts';
+import { type Question, query } from './query.ts';
+
+export interface Site {
+  readonly folder: string;
+  readonly webPort: number;
+  url(node: NodeName, listener: Listener): string;
+  /** Writes a file below the folder. */
+  write(path: string, text: string): void;
+  /** Writes the configuration of a node to `NODE.yaml`. */
+  configure(node: NodeName, settings?: Omit<Settings, 'site'>): void;
+  /** Sets an environment variable of the processes that start from now on. */
+  setVariable(name: string, value: string): void;
+  /** Sets the clocks of the processes that start from now on. */
+  setClock(at: number): void;
+  /** Resolves when the node is ready. */
+  start(program: Program, node: NodeName): Promise<void>;
+  stop(node: NodeName, signal?: NodeJS.Signals): Promise<void>;
+  /** The log output of the latest start. */
+  output(node: NodeName): string;
+  /** Runs a command line in the folder. Words are separated by spaces. */
+  attempt(program: Program, line: string): Promise<Finished>;
+  /** The same, but it must succeed. Returns its output. */
+  run(program: Program, line: string): Promise<string>;
+  request<T>(node: NodeName, method: string, path: string, body?: object, token?: string): Promise<{ status: number; body: T }>;
+  get<T>(node: NodeName, path: string): Promise<T>;
+  query(node: NodeName, question: Question): Promise<string>;
+  /** Starts or stops the web server at 127.0.1.HOST. */
+  setServer(host: number, isUp: boolean): Promise<void>;
+  close(): Promise<void>;
+}
+
+/** The backend of the third agent is always down. */
+const hosts = [1, 2, 3, 4, 11, 12, 21, 22, 101, 102];
+
+export async function openSite(site: number): Promise<Site> {
+  const folder = mkdtempSync(join(tmpdir(), 'opengslb-site-'));
+  const webPort = webPortOf(site);
+  const servers = new Map<number, WebServer>();
+  const nodes = new Map<NodeName, { readonly child: ChildProcess; output: string }>();
+  const url = (node: NodeName, listener: Listener) => `http://127.0.0.1:${portOf(site, node, listener)}`;
+  const env = { PATH: process.env.PATH, SITE: folder, XDG_CONFIG_HOME: join(folder, 'client'), NODE_OPTIONS: '' };
+
+  function write(path: string, text: string): void {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), text, { mode: 0o600 });
+  }
+
+  function launch(program: Program, args: readonly string[]): ChildProcess {
+    const loader = program.isSource ? process.execArgv : [];
+    const options = { cwd: folder, env: { ...env, ...program.env } };
+    return spawn(process.execPath, [...loader, moduleOf(program, 'cli/main'), ...args], { ...options, stdio: ['ignore', 'pipe', 'pipe'] });
+  }
+
+  async function start(program: Program, node: NodeName): Promise<void> {
+    const started = { child: launch(program, [node.replace(/-\d$/, ''), '--config', `${node}.yaml`]), output: '' };
+    nodes.set(node, started);
+    for (const stream of [started.child.stdout, started.child.stderr])
+      stream?.setEncoding('utf8').on('data', (text: string) => {
+        started.output += text;
+      });
+    // A monitor node without its database is live, but not ready.
+    const path = node === 'monitor' ? 'live' : 'ready';
+    const ready = node.startsWith('agent') ? `${url(node, 'metrics')}/metrics` : `${url(node, 'api')}/api/v1/${path}`;
+    await until(`${node} is ready`, async () => {
+      assert.equal(started.child.exitCode, null, `${node} did not start: ${started.output}`);
+      await pause(100);
+      return (await fetch(ready).catch(() => undefined))?.ok || undefined;
+    });
+  }
+
+  async function stop(node: NodeName, signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
+    const { child } = nodes.get(node) ?? assert.fail(`${node} was not started`);
+    if (child.kill(signal)) await once(child, 'exit');
+  }
+
+  async function request<T>(node: NodeName, method: string, path: string, body?: object, token = tokens.admin) {
+    const headers = { authorization: `Bearer ${token}`, ...(body && { 'content-type': 'application/json' }) };
+    const response = await fetch(`${url(node, 'api')}/api/v1${path}`, { method, headers, body: body ? JSON.stringify(body) : null });
+    const text = await response.text();
+    const isJson = text !== '' && response.headers.get('content-type')?.startsWith('application/json');
+    return { status: response.status, body: (isJson ? JSON.parse(text) : undefined) as T };
+  }
+
+  async function setServer(host: number, isUp: boolean): Promise<void> {
+    await servers.get(host)?.close();
+    if (isUp) servers.set(host, await startWebServer(`127.0.1.${host}`, webPort));
+    else servers.delete(host);
+  }
+
+  const attempt = (program: Program, line: string) => collectOutput(launch(program, line.split(' ')));
+  const context = (...names: readonly NodeName[]) => ({ endpoints: names.map((name) => url(name, 'api')), token_file: 'admin.token' });
+  const contexts = { one: context('overwatch-1'), both: context('overwatch-1', 'overwatch-2'), monitor: context('monitor') };
+  write('client/opengslb/admin.token', `${tokens.admin}\n`);
+  write('client/opengslb/cli.yaml', stringify({ contexts }));
+  for (const host of hosts) await setServer(host, true);
+
+  return {
+    folder,
+    webPort,
+    url,
+    write,
+    start,
+    stop,
+    attempt,
+    request,
+    setServer,
+    configure: (node, settings) =>
+      write(`${node}.yaml`, stringify(configurationOf(node, { site, ...settings }), { aliasDuplicateObjects: false })),
+    setVariable: (name, value) => void Object.assign(env, { [name]: value }),
+    setClock(at) {
+      write('clock.cjs', `const { now } = Date;\nDate.now = () => now() + ${at - Date.now()};\n`);
+      env.NODE_OPTIONS = `--require ${JSON.stringify(join(folder, 'clock.cjs'))}`;
+    },
+    output: (node) => nodes.get(node)?.output ?? '',
+    async run(program, line) {
+      const { code, stdout, stderr } = await attempt(program, line);
+      assert.equal(code, 0, `opengslb ${line}: ${stderr}${stdout.slice(-1_000)}`);
+      return stdout;
+    },
+    async get<T>(node: NodeName, path: string) {
+      const { status, body } = await request<T>(node, 'GET', path);
+      assert.equal(status, 200, `GET ${path}: ${JSON.stringify(body)}`);
+      return body;
+    },
+    query: (node, question) => query(portOf(site, node, 'dns'), question),
+    async close() {
+      for (const node of nodes.keys()) await stop(node, 'SIGKILL');
+      for (const server of servers.values()) await server.close();
+      rmSync(folder, { recursive: true });
+    },
+  };
+}
+
+/** Waits until `read` returns the expected value. Fails with the difference after two minutes. */
+export async function becomes<T>(read: () => Promise<T>, expected: T): Promise<void> {
+  const deadline = performance.now() + 120_000;
+  let found = await read();
+  while (!isDeepStrictEqual(found, expected) && performance.now() < deadline) found = await pause(100).then(read);
+  assert.deepEqual(found, expected);
+}
+
+/** An answer with these hosts of 127.0.1.0/24, as `query` returns it. */
+export function answerOf(...numbers: readonly number[]): string {
+  return numbers
+    .map((host) => `127.0.1.${host}`)
+    .sort()
+    .join(' ');
+}
