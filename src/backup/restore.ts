@@ -8,7 +8,7 @@ import { setTimeout } from 'node:timers/promises';
 import { type LevelLogWriter, openLevelLog, writeLevelLog } from '../log/level-log.ts';
 import { openLiveCopy } from '../log/live-copy.ts';
 import type { LogError } from '../log/log.ts';
-import { bytesOf } from '../log/ndjson-source.ts';
+import { bytesOf, kindOfInput, rejectUrl } from '../log/ndjson-source.ts';
 import { removeAtExit } from '../platform/remove-at-exit.ts';
 import { makeSyncedFolder, renameSynced, syncFolder, timeInName, writeSynced } from '../platform/synced-files.ts';
 import { BackupError } from './backup-file.ts';
@@ -43,6 +43,9 @@ const closedMsMax = 30_000;
 
 export async function restoreBackup(file: string, options: RestoreOptions): Promise<Restored> {
   const { folder, now } = options;
+  rejectUrl(file);
+  if ((await kindOfInput(file)) === 'other')
+    throw new BackupError(`${file} is not a file`, 'pass a file of "opengslb backup", or - for standard input');
   makeSyncedFolder(folder);
   rejectVolumes(folder);
   const partial = mkdtempSync(join(folder, 'opengslb-partial-restore-'));

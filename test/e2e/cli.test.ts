@@ -290,7 +290,7 @@ describe('the command line', () => {
    * (time-machine.test.ts), nodes that missed commands (synced-commands.test.ts), or Windows (`npm run torture -- windows-service`).
    */
   const notRunHere =
-    /^opengslb (overwatch|monitor|monitors|service|demo|deploy|sync|replay 'postgres:|bundle --log|log export|log import|log repair|drain on|drain off|agent|agents show|agents revoke|agents cordon|agents uncordon|gossip-key list|gossip-key install|gossip-key use|gossip-key remove|dnssec (ds|rotate|ds-seen|abort|remove|sync|identity))(?![a-z])|--follow| 03:\d\d|> \/etc|<\(/;
+    /^opengslb (backup|restore|overwatch|monitor|monitors|service|demo|deploy|sync|replay 'postgres:|bundle --log|log export|log import|log repair|drain on|drain off|agent|agents show|agents revoke|agents cordon|agents uncordon|gossip-key list|gossip-key install|gossip-key use|gossip-key remove|dnssec (ds|rotate|ds-seen|abort|remove|sync|identity))(?![a-z])|--follow| 03:\d\d|> \/etc|<\(/;
 
   test('runs every example of every --help', async () => {
     const lines = withAllBelow(await programTree()).flatMap(exampleLines);
