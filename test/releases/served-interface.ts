@@ -134,9 +134,11 @@ async function metricLines(site: Site, node: NodeName): Promise<readonly string[
 
 /** Fields whose values depend on the machine, or on timing. */
 const unsteadyFields = /\.(platform|arch|os|hostname|state|subject|severity)$/;
+/** Lists that are empty or not, depending on timing. The OpenAPI document has their fields. */
+const unsteadyLists = /\.(publishers\[\]\.problems|missed)$/;
 
 function valueLines(place: string, value: unknown): readonly string[] {
-  if (value === null || value === undefined || place.endsWith('.publishers[].problems')) return [];
+  if (value === null || value === undefined || unsteadyLists.test(place)) return [];
   if (Array.isArray(value)) return value.flatMap((item) => valueLines(`${place}[]`, item));
   if (typeof value === 'object')
     return Object.entries(value).flatMap(([key, item]) => [`${place}.${key}`, ...valueLines(`${place}.${key}`, item)]);
