@@ -7,8 +7,7 @@
 export const oldRelease = '2026-12-17';
 export type OldRelease = typeof oldRelease;
 
-/** The setting in the file of a node, and the environment variable of nodes and the command line. Either turns the mode on. */
-export const compatibilitySetting = 'compatibility';
+/** Turns the mode on in the command line, and in a node like its setting `compatibility`. */
 export const compatibilityVariable = 'OPENGSLB_COMPATIBILITY';
 
 /** With this header and value, a client receives the current words from every node. */

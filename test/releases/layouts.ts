@@ -3,6 +3,7 @@
  * because they are part of several events: they may gain optional keys and values, which no stored event contains.
  */
 import { z } from 'zod';
+import { backupHeader } from '../../src/backup/backup-file.ts';
 import { snapshotHeader } from '../../src/engine/snapshots.ts';
 import { bundleEnd, bundleHeader } from '../../src/events/bundle.ts';
 import { configuration, healthCheck } from '../../src/events/configuration.ts';
@@ -32,6 +33,7 @@ const others = {
   'snapshot header v1': snapshotHeader,
   'bundle header v1': bundleHeader,
   'bundle end v1': bundleEnd,
+  'backup header v1': backupHeader,
   'agent state: drains.json': drainsSchema,
   'agent state: overwatches.json': pinsSchema,
   'sent notifications v1': note,

@@ -26,7 +26,7 @@ export function pathOf(command: Command): string {
 
 function addOldFlag(command: Command, flag: string, oldFlag: string): void {
   const option = command.options.find(({ long }) => long === flag) as Option;
-  const old = new Option(option.flags.replace(flag, oldFlag)).hideHelp();
+  const old = new Option(option.flags.replace(flag, oldFlag), `old name of ${flag}`).hideHelp();
   if (option.parseArg !== undefined) old.argParser(option.parseArg);
   command.addOption(old).hook('preAction', () => {
     const value: unknown = command.getOptionValue(old.attributeName());
