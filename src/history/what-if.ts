@@ -11,6 +11,7 @@ import { checkpointOf } from '../projections/checkpoint.ts';
 import { describeEvent } from '../projections/explain/events.ts';
 import { summarize, type TimelineEntry } from '../projections/explain/timeline.ts';
 import { type Health, healthOf } from '../projections/health.ts';
+import { hasAnswers } from '../projections/recorded-answers.ts';
 import type { State } from '../projections/state.ts';
 import { isAfter, type Moment, newestMoment } from './moment.ts';
 import type { OtherPolicy } from './other-policy.ts';
@@ -60,6 +61,8 @@ export interface WhatIfReport {
 /** More are not counted. */
 const requestsMax = 10_000;
 
+const recomputedLimit = 'The recorded policy is recomputed: the node recorded other answers than this version derives from its events.';
+
 type Request = Pick<Event, 'at' | 'position'> & { readonly text: string };
 
 /** Rejects with `log-dropped` if events of the beginning were deleted, and with a `SettingError` if a policy does not fit the recording. */
@@ -82,6 +85,8 @@ export async function whatIf(source: StateSource, options: WhatIfOptions): Promi
     for (const branch of branches) applyTo(branch, event, recorded.state.health);
     if (event.type === 'log.gap')
       for (const { limits } of branches.slice(1)) limits.add(`${describeEvent(event)} because the disk failed, so they are missing here.`);
+    if (event.type === 'node.attested' && !hasAnswers(recorded.state, event.data.answers))
+      for (const { limits } of branches.slice(1)) limits.add(recomputedLimit);
     const service = judgedAgain(event, recorded.state.health, branches);
     if (service !== undefined) for (const branch of branches) measureIn(branch, service, recorded.state.health);
     const isRequest = event.actor?.kind === 'human' || event.actor?.kind === 'tool';

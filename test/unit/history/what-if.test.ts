@@ -128,6 +128,11 @@ describe('another policy', () => {
     assert.match(other.limits.join(), /At the beginning, each server has the status/);
   });
 
+  it('says so if the node recorded other answers than its policy gives now', async () => {
+    const log = await logOf(...outageOf(oneDomain([a, b])), at(5_000, { type: 'node.attested', data: { answers: '1'.repeat(64) } }));
+    assert.match((await compared(log, { ttl: 5 })).other.limits.join(), /^The recorded policy is recomputed/);
+  });
+
   it('names what the recording cannot tell', async () => {
     const reaction = { ...overridden(a, 'down'), actor: someone };
     const log = await logOf(...outageOf(oneDomain([a, b])), at(5_000, reaction));
