@@ -1,4 +1,6 @@
 /** Reads and verifies a backup: its checksums, the hash chain of its log, and that this version can decode every event. */
+import { createPrivateKey } from 'node:crypto';
+import type { Event } from '../events/event.ts';
 import { codec } from '../log/batch-codec.ts';
 import { type ChainStart, type StoredRecord, verifiedLinks } from '../log/hash-chain.ts';
 import { type LogEnd, LogError } from '../log/log.ts';
@@ -19,6 +21,8 @@ export interface BackupContents extends BackupHeader {
   readonly events: number;
   /** Paths in the data directory, without the log. */
   readonly files: readonly string[];
+  /** Paths of DNSSEC keys that the log refers to, and that are missing or damaged. A node does not start without them. */
+  readonly missingKeys: readonly string[];
 }
 
 /** Receives the parts of a backup. They are valid only if `readBackup` resolves. */
@@ -38,6 +42,7 @@ export function startOf({ first, previousHash }: BackupHeader): ChainStart {
 export async function readBackup(content: AsyncIterable<Uint8Array>, file: string, receiver: BackupReceiver): Promise<BackupContents> {
   const entries = unpackEntries(content, file);
   const files: string[] = [];
+  const [usedKeys, validKeys] = [new Set<string>(), new Set<string>()];
 
   /** Ends after the last entry, or earlier without closing `entries`. */
   async function* batches(): AsyncGenerator<readonly StoredRecord[]> {
@@ -48,6 +53,7 @@ export async function readBackup(content: AsyncIterable<Uint8Array>, file: strin
       else if (!isDataFile(name)) throw damagedBackup(file, `it has the unexpected entry ${name}`);
       else {
         files.push(name);
+        if (name.startsWith(keyFolder) && isPrivateKey(bytes)) validKeys.add(name);
         receiver.onFile?.(next.value);
       }
     }
@@ -60,17 +66,36 @@ export async function readBackup(content: AsyncIterable<Uint8Array>, file: strin
     const events = position - first + 1;
     for await (const links of verifiedLinks(batches(), first, { position, hash: Buffer.from(header.hash, 'hex') }, startOf(header))) {
       for (const link of links) {
-        const { at } = codec.decodeEvents(link.bytes, link.first, node, 0, link.bytes.length);
+        const { at, events: decoded } = codec.decodeEvents(link.bytes, link.first, node, 0, link.bytes.length);
+        for (const event of decoded) noteKeys(usedKeys, event);
         if (receiver.onBatch !== undefined) await receiver.onBatch(link, { position: link.last, at, hash: link.hash });
       }
       receiver.onProgress?.(((links.at(-1)?.last ?? first) - first) / events);
     }
     for await (const _ of batches()) throw damagedBackup(file, `it has events after position ${position}`);
-    return { ...header, events, files };
+    return { ...header, events, files, missingKeys: [...usedKeys].filter((path) => !validKeys.has(path)) };
   } catch (error) {
     throw error instanceof LogError && error.code === 'log-broken' ? damagedBackup(file, error.message) : error;
   } finally {
     await entries.return(undefined);
+  }
+}
+
+const keyFolder = 'secrets/dnssec/';
+
+function noteKeys(used: Set<string>, { type, data }: Event): void {
+  const pathOf = ({ zone, keyTag }: { readonly zone: string; readonly keyTag: number }) => `${keyFolder}${zone}+${keyTag}`;
+  if (type === 'key.generated' || type === 'key.imported') used.add(pathOf(data));
+  else if (type === 'key.removed') used.delete(pathOf(data));
+  else if (type === 'log.checkpoint') for (const key of data.keys ?? []) used.add(pathOf(key));
+}
+
+function isPrivateKey(bytes: Uint8Array): boolean {
+  try {
+    createPrivateKey(Buffer.from(bytes));
+    return true;
+  } catch {
+    return false;
   }
 }
 

@@ -7,7 +7,7 @@
  *     restore-TIME.reverting    the node did not start with them, and the previous parts are moved back
  *     restore-TIME.failed       the node has its previous data; the file `reason` has the error
  */
-import { existsSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, lchownSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { renameSynced, syncFolder } from '../platform/synced-files.ts';
 
@@ -86,6 +86,9 @@ function exchange(source: string, folder: string, aside: string): void {
   for (const name of readdirSync(source)) {
     if (existsSync(join(folder, name))) {
       mkdirSync(aside, { recursive: true, mode: 0o700 });
+      // If root is interrupted, the node's user continues.
+      const { uid, gid } = statSync(source);
+      if (process.getuid?.() === 0) lchownSync(aside, uid, gid);
       renameSynced(join(folder, name), join(aside, name));
     }
     renameSync(join(source, name), join(folder, name));

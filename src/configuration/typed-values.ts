@@ -123,9 +123,11 @@ export function typedValue(root: MapTree, schema: z.ZodType, { environment, fold
   return plain;
 }
 
-/** A section may be empty, and `null` or an empty variable select the default on purpose. `isNamed`: it is in a map of free names. */
+/** A section may be empty, and `null` or an empty `${NAME:-}` select the default on purpose. `isNamed`: it is in a map of free names. */
 function aboutEmpty({ source, reference }: ScalarTree, { kinds }: SettingType, isNamed: boolean): Explanation | undefined {
   if (kinds.size === 0) return { message: 'unknown key; it has no value and is ignored', remedy: 'correct or remove it' };
+  if (/^\$\{\w+\}$/.test(reference ?? ''))
+    return { message: `is ignored, because ${reference} is empty`, remedy: `set the variable, or write \${NAME:-} if it may be empty` };
   const isSection = ['object', 'record', 'array'].some((kind) => kinds.has(kind));
   const isDoubtful = isNamed ? reference === undefined : source === '' && !isSection;
   return isDoubtful ? { message: 'has no value and is ignored', remedy: 'write a value, or remove it' } : undefined;

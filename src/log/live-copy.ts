@@ -38,7 +38,9 @@ async function openCopyIn(place: string, directory: string): Promise<EventLog> {
       const path = await mkdtemp(join(place, prefix));
       remove = removeAtExit(path);
       if (await copyFiles(directory, path)) {
-        const log = await openLevelLog({ directory: path, createIfMissing: false });
+        const log = await openLevelLog({ directory: path, createIfMissing: false }).catch((error: Error) => {
+          throw Object.assign(error, { message: error.message.replace(path, () => directory) });
+        });
         return { ...log, close: () => log.close().finally(remove) };
       }
       await remove();

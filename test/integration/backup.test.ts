@@ -1,7 +1,7 @@
 /** Backups on a real disk: of a log that changes, rejected files, and interrupted restores. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
+import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -18,7 +18,8 @@ import { writeBackup } from '../../src/backup/write-backup.ts';
 import { openLevelLog } from '../../src/log/level-log.ts';
 import { verifyLog } from '../../src/log/verify.ts';
 import { initialState } from '../../src/projections/state.ts';
-import { restated, started } from '../given.ts';
+import { program, runProgram } from '../e2e/overwatch-process.ts';
+import { keyMade, keyRemoved, restated, started } from '../given.ts';
 
 let folder: string;
 const at = (...names: readonly string[]) => join(folder, ...names);
@@ -52,6 +53,30 @@ it('restores the same log and files, also if old events were deleted', async () 
   await restore(await backup(), { folder: at('new') });
   assert.deepEqual(await verifyLog(at('new')), await verifyLog(at('data')));
   assert.equal(await readFile(at('new', longName), 'utf8'), 'key');
+});
+
+it('fails, and keeps the rest, if a key that the log refers to is missing or damaged', async () => {
+  const log = await openLevelLog({ directory: at('data/log') });
+  await log.append([...[1, 2, 3, 4].map((keyTag) => keyMade(keyTag)), keyRemoved(4)], 0, { sync: true });
+  await log.close();
+  const pathOf = (keyTag: number) => `secrets/dnssec/${keyMade(1).data.zone}+${keyTag}`;
+  const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  await writeFile(at('data', pathOf(1)), privateKey.export({ type: 'pkcs8', format: 'pem' }));
+  await writeFile(at('data', pathOf(2)), '');
+  assert.deepEqual((await restore(await backup(), { folder: at('new') })).missingKeys, [pathOf(2), pathOf(3)]);
+  for (const words of [['backup'], ['restore', '--dry-run'], ['restore']]) {
+    const { code, stdout, stderr } = await runProgram(...words, at('saved'), '--data-dir', at('data'));
+    assert.deepEqual([code, stdout], [1, '']);
+    assert.match(stderr, /lacks a DNSSEC key .*\+2 and 1 more/);
+  }
+});
+
+it('fails if the pipe to which it writes is closed', async () => {
+  const child = spawn(process.execPath, [program, 'backup', '-', '--data-dir', at('data')]);
+  child.stdout.destroy();
+  const [stderr, [code]] = await Promise.all([buffer(child.stderr), once(child, 'close')]);
+  assert.match(stderr.toString(), /the pipe was closed/);
+  assert.equal(code, 1);
 });
 
 it('contains every acknowledged event while LevelDB replaces its files', async () => {

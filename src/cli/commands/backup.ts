@@ -1,5 +1,6 @@
 /** `opengslb backup` and `opengslb restore`: save and restore the data directory of a running or stopped node on this host. */
 import { resolve } from 'node:path';
+import { promisify } from 'node:util';
 import { type Command, Option } from 'commander';
 import { type BackupContents, readBackup } from '../../backup/read-backup.ts';
 import { type Restored, restoreBackup } from '../../backup/restore.ts';
@@ -58,8 +59,11 @@ async function backUp(file: string, flags: BackupFlags): Promise<void> {
   const line = progress();
   const onProgress = (share: number) => line.show(() => `writing: ${Math.floor(100 * share)} %`);
   const contents = await withOutput(file, (write) => writeBackup({ folder, version, now: new Date(), write, onProgress }))
-    .catch(withAccessRemedy)
+    .catch(withRemedy)
     .finally(line.clear);
+  // The last bytes are delivered, or rejected, only now.
+  if (file === '-') await promisify<string, void>(process.stdout.write.bind(process.stdout))('').catch(withRemedy);
+  rejectMissingKeys(contents, 'everything else was saved');
   if (flags.json) printJson({ file, dataDir: folder, ...contents });
   else if (file !== '-') {
     process.stdout.write(`${style.good('saved')}: ${contentsText(file, contents)}`);
@@ -72,6 +76,7 @@ async function restore(file: string, flags: RestoreFlags): Promise<void> {
   const onProgress = (share: number) => line.show(() => `reading: ${Math.floor(100 * share)} %`);
   if (flags.dryRun) {
     const contents = await readBackup(bytesOf(file), file, { onProgress }).finally(line.clear);
+    rejectMissingKeys(contents, 'everything else is valid');
     if (flags.json) printJson({ file, ...contents });
     else process.stdout.write(`${style.good('valid')}: ${contentsText(file, contents)}nothing was changed\n`);
     return;
@@ -82,8 +87,9 @@ async function restore(file: string, flags: RestoreFlags): Promise<void> {
     warn('waiting for the running node to restart');
   };
   const restored = await restoreBackup(file, { folder, force: flags.force === true, now: new Date(), onProgress, onRestart })
-    .catch(withAccessRemedy)
+    .catch(withRemedy)
     .finally(line.clear);
+  if (!restored.restarted) rejectMissingKeys(restored, 'everything else was restored');
   if (flags.json) printJson({ file, dataDir: folder, ...restored });
   else process.stdout.write(restoredText(file, folder, restored));
 }
@@ -97,8 +103,27 @@ async function selectedFolder({ dataDir, config }: BackupFlags): Promise<string>
   return dataFolderOf(configuration);
 }
 
-function withAccessRemedy(error: NodeJS.ErrnoException): never {
-  throw error.code === 'EACCES' ? Object.assign(error, { remedy: 'run the command as root, or as the user of the node' }) : error;
+const remedies: Readonly<Record<string, string>> = {
+  EACCES: 'run the command as root, or as the user of the node',
+  ENOSPC: 'free some space, or write to another disk',
+};
+
+function withRemedy(error: NodeJS.ErrnoException): never {
+  // Other commands succeed if their reader ends early.
+  if (error.code === 'EPIPE' || error.code === 'ERR_STREAM_DESTROYED')
+    throw new CommandFailure('the pipe was closed before the end of the backup', exitCodes.failed, 'check the command that reads it');
+  const remedy = remedies[error.code ?? ''];
+  throw remedy === undefined ? error : Object.assign(error, { remedy });
+}
+
+function rejectMissingKeys({ missingKeys: [first, ...others] }: BackupContents, result: string): void {
+  if (first === undefined) return;
+  const keys = `${plain(first)}${others.length === 0 ? '' : ` and ${others.length} more`}`;
+  throw new CommandFailure(
+    `the backup lacks a DNSSEC key that the node needs to start: ${keys}; ${result}`,
+    exitCodes.failed,
+    'keep your earlier backups, and copy the key from one of them or from another overwatch to the data directory',
+  );
 }
 
 function contentsText(file: string, { node, events, files, position, at, hash }: BackupContents): string {

@@ -51,5 +51,9 @@ function publish(partial: string, path: string): void {
 
 function rejectExisting(path: string): void {
   if (lstatSync(path, { throwIfNoEntry: false }) === undefined) return;
-  throw new CommandFailure(`${path} already exists`, exitCodes.failed, 'select another name, or delete this file');
+  throw new CommandFailure(
+    `${path} already exists`,
+    exitCodes.failed,
+    path.startsWith('/dev/') ? 'write - for standard output' : 'select another name, or delete this file',
+  );
 }

@@ -7,7 +7,7 @@ import { formatProblem } from '../../../src/configuration/problem.ts';
 import { openSecretsFolder } from '../../../src/platform/secrets-folder.ts';
 import { complaintsOf, folderWith, problemsOf, readIn, readText, valid } from './folder.ts';
 
-const environment = { HOME: '/home/ada', lower: 'x', PADDED: '"a token in its quotes"' };
+const environment = { HOME: '/home/ada', lower: 'x', EMPTY: '', PADDED: '"a token in its quotes"' };
 const withServer = (more: string) => valid.replace('192.0.2.1', `192.0.2.1, ${more}`);
 const withDomain = (more: string) => valid.replace('regions: [eu]', `regions: [eu], ${more}`);
 const withRegion = (more: string) => valid.replace('    servers:', `    ${more}\n    servers:`);
@@ -118,6 +118,7 @@ const doubtful: readonly (readonly [what: string, text: string, cause: RegExp])[
   ['a list in one element', withRecord('type: HTTPS, params: { alpn: ["h2,h3"] }'), /is one element/],
   ['an unknown key without a value', `${valid}dsn:\n`, /unknown key; it has no value/],
   ['a setting without a value', withServer('port: '), /port: has no value/],
+  ['an empty variable', withData(`$\{EMPTY}`), /data_dir: is ignored, because \$\{EMPTY\} is empty/],
   ['a header without a value', withCheck('headers: { Accept: }'), /Accept: has no value/],
   ['~ as a folder', withData('~'), /write ~\/ for the home folder/],
 ];
