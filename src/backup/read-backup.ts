@@ -81,7 +81,7 @@ export async function readBackup(content: AsyncIterable<Uint8Array>, file: strin
   }
 }
 
-const keyFolder = 'secrets/dnssec/';
+export const keyFolder = 'secrets/dnssec/';
 
 function noteKeys(used: Set<string>, { type, data }: Event): void {
   const pathOf = ({ zone, keyTag }: { readonly zone: string; readonly keyTag: number }) => `${keyFolder}${zone}+${keyTag}`;

@@ -12,13 +12,13 @@ import { bytesOf, kindOfInput, rejectUrl } from '../log/ndjson-source.ts';
 import { removeAtExit } from '../platform/remove-at-exit.ts';
 import { makeSyncedFolder, renameSynced, syncFolder, timeInName, writeSynced } from '../platform/synced-files.ts';
 import { BackupError } from './backup-file.ts';
-import { type BackupContents, readBackup, startOf } from './read-backup.ts';
+import { type BackupContents, keyFolder, readBackup, startOf } from './read-backup.ts';
 import { changeState, completeRestores, endRestore, previousDataOf, restoredFolders, type StagedRestore } from './staged-restore.ts';
 
 export interface RestoreOptions {
   /** The data directory; it is created if necessary. */
   readonly folder: string;
-  /** Whether the data of a node with another name may be replaced. */
+  /** Whether the data of a node with another name, or with other DNSSEC keys, may be replaced. */
   readonly force: boolean;
   readonly now: Date;
   readonly onProgress: (share: number) => void;
@@ -46,12 +46,14 @@ export async function restoreBackup(file: string, options: RestoreOptions): Prom
   rejectUrl(file);
   if ((await kindOfInput(file)) === 'other')
     throw new BackupError(`${file} is not a file`, 'pass a file of "opengslb backup", or - for standard input');
+  rejectOtherFolders(folder);
   makeSyncedFolder(folder);
   rejectVolumes(folder);
   const partial = mkdtempSync(join(folder, 'opengslb-partial-restore-'));
   const remove = removeAtExit(partial);
   try {
     const contents = await unpackTo(partial, file, options);
+    if (!options.force) rejectLaterKeys(folder, contents);
     takeOwner(partial, folder);
     let staged = join(folder, `restore-${timeInName(now)}`);
     while (existsSync(previousDataOf(staged))) staged += '-2';
@@ -60,6 +62,26 @@ export async function restoreBackup(file: string, options: RestoreOptions): Prom
   } finally {
     await remove();
   }
+}
+
+/** Folders that are easily mistaken for the data directory, by a file in them. */
+const otherFolders = { CURRENT: 'the log of a node', 'redaction.key': 'the secrets of a node', boot: 'the state of an agent' };
+
+function rejectOtherFolders(folder: string): void {
+  for (const [name, content] of Object.entries(otherFolders)) {
+    if (statSync(join(folder, name), { throwIfNoEntry: false })?.isFile() !== true) continue;
+    throw new BackupError(`${folder} is not a data directory: it contains ${content}`, 'pass the data_dir of the node, or its --config');
+  }
+}
+
+/** After a rotation, validating resolvers reject the signatures of the key in the backup. */
+function rejectLaterKeys(folder: string, { files }: BackupContents): void {
+  const keys = join(folder, keyFolder);
+  const saved = new Set(files);
+  const later = (existsSync(keys) ? readdirSync(keys) : []).find((name) => /\+\d+$/.test(name) && !saved.has(`${keyFolder}${name}`));
+  if (later === undefined) return;
+  const remedy = 'use a later backup; or, if no parent zone has a DS record of that key, repeat with --force';
+  throw new BackupError(`the node has the DNSSEC key ${later}, which is not in the backup; ${folder} is unchanged`, remedy);
 }
 
 function rejectVolumes(folder: string): void {

@@ -86,7 +86,7 @@ export async function timelineBetween(
   { service, answersOnly = false, entriesMax, ...options }: TimelineOptions,
 ): Promise<PastTimeline> {
   const state = await stateAt(source, from, options);
-  const start = periodStartOf(state);
+  let start = periodStartOf(state);
   const timeline = emptyTimeline();
   const begins = () => beginTimeline(timeline, state, service === undefined ? undefined : [service]);
   begins();
@@ -109,6 +109,8 @@ export async function timelineBetween(
       const { livedAt } = state;
       const changed = evolve(state, event).filter(isIncluded);
       if (isStart) begins();
+      // Before the first event there is no version. The first digest has it.
+      if (start.position === 0 && state.attested === undefined) start = { ...start, version: state.version };
       if (changed.length > 0) recordChange(timeline, state, changed, { event });
       if (answersOnly) continue;
       const request = requestOf(event);

@@ -103,8 +103,8 @@ describe('an overwatch', () => {
     await override('kept');
     await run('restore', at('backup.tar.gz'), '--data-dir', at('without-keys'));
     await rm(at('without-keys/secrets/dnssec'), { recursive: true });
-    await run('backup', at('without-keys.tar.gz'), '--data-dir', at('without-keys'));
-    const { code, stderr } = await runProgram('restore', at('without-keys.tar.gz'), '--data-dir', at('data'));
+    assert.equal((await runProgram('backup', at('without-keys.tar.gz'), '--data-dir', at('without-keys'))).code, 1);
+    const { code, stderr } = await runProgram('restore', at('without-keys.tar.gz'), '--data-dir', at('data'), '--force');
     assert.equal(code, 1);
     assert.match(stderr, /cannot start with the backup, and keeps its previous data: .*cannot sign/);
     assert.deepEqual(await until('the node serves again', () => reasons().catch(() => undefined)), ['kept']);

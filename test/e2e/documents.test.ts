@@ -119,5 +119,5 @@ test('exits without an error when its output pipe is closed', async () => {
     errorOutput += text;
   });
   await once(child, 'close');
-  assert.equal(errorOutput, '');
+  assert.equal(errorOutput.replace(/^note: the end of .* cannot be checked.*\n/, ''), '');
 });

@@ -78,8 +78,8 @@ const rows: readonly Row[] = [
     damage: 'a flipped byte in the write-ahead log',
     on: 'killed',
     damaging: async () => flipInReason(await fileOf(/\.log$/)),
-    sentence: /The log is broken at byte \d+ of .*\d+\.log: the record is damaged/,
-    remedy: /restore the directory from a backup/,
+    sentence: /The log in .*log is damaged: the record at byte \d+ of \d+\.log is damaged/,
+    remedy: /opengslb log repair.* restore a backup/,
   },
   {
     damage: 'a truncated write-ahead log',
@@ -112,22 +112,22 @@ const rows: readonly Row[] = [
       const file = await fileOf(/\.ldb$/);
       await truncate(file, (await readFile(file)).length >> 1);
     },
-    sentence: /The log in .*log cannot be used: .*\.ldb/,
-    remedy: /Check the disk/,
+    sentence: /The log in .*log is damaged: \d+\.ldb has \d+ bytes instead of \d+/,
+    remedy: /opengslb log repair.* restore a backup/,
   },
   {
     damage: 'a missing table',
     on: 'restarted',
     damaging: async () => rm(await fileOf(/\.ldb$/)),
-    sentence: /The log is broken at directory .*log: .*missing files/,
-    remedy: /restore the directory from a backup/,
+    sentence: /The log in .*log is damaged: table \d+ of MANIFEST-\d+ is missing/,
+    remedy: /opengslb log repair.* restore a backup/,
   },
   {
     damage: 'a truncated manifest',
     on: 'restarted',
     damaging: async () => truncate(await fileOf(/^MANIFEST-/), 20),
-    sentence: /The log is broken at directory .*log/,
-    remedy: /restore the directory from a backup/,
+    sentence: /The log in .*log is damaged: MANIFEST-\d+ is empty or damaged/,
+    remedy: /opengslb log repair.* restore a backup/,
   },
   {
     damage: 'a newer log format',

@@ -71,6 +71,19 @@ it('fails, and keeps the rest, if a key that the log refers to is missing or dam
   }
 });
 
+it('replaces a DNSSEC key that is not in the backup only by force', async () => {
+  const content = await backup();
+  await writeFile(at('data/secrets/dnssec/example.com+7'), 'later key');
+  await assert.rejects(restore(content), /has the DNSSEC key example\.com\+7, which is not in the backup/);
+  assert.deepEqual((await readdir(at('data'))).sort(), ['log', 'secrets']);
+  await restore(content, { force: true });
+  assert.equal((await readdir(at('data/secrets/dnssec'))).length, 1);
+});
+
+it('rejects the log of a node as the data directory', async () => {
+  await assert.rejects(restore(await backup(), { folder: at('data/log') }), /is not a data directory: it contains the log of a node/);
+});
+
 it('fails if the pipe to which it writes is closed', async () => {
   const child = spawn(process.execPath, [program, 'backup', '-', '--data-dir', at('data')]);
   child.stdout.destroy();

@@ -9,6 +9,7 @@ import { type History, openHistory } from '../../src/history/open-history.ts';
 import { stateAt } from '../../src/history/past-state.ts';
 import { openLevelLog } from '../../src/log/level-log.ts';
 import type { EventLog } from '../../src/log/log.ts';
+import { version } from '../../src/platform/version.ts';
 import { a, app, checked, configured, oneDomain } from '../given.ts';
 
 const key = Buffer.alloc(32, 1);
@@ -25,7 +26,8 @@ describe('history in a thread', () => {
     folder = await mkdtemp(join(tmpdir(), 'opengslb-history-'));
     log = await openLevelLog({ directory: join(folder, 'log'), node: 'ow-1' });
     await log.append(configured(oneDomain([a])), 1, { sync: false });
-    for (let at = 2; at <= batches; at += 1) await log.append([checked(a, at % 2 ? 'ok' : 'failed')], at, { sync: at === batches });
+    await log.append([{ type: 'node.started', data: { version, configuration: '0'.repeat(64) } }], 2, { sync: false });
+    for (let at = 3; at <= batches; at += 1) await log.append([checked(a, at % 2 ? 'ok' : 'failed')], at, { sync: at === batches });
     const snapshots = { folder: join(folder, 'snapshots'), key };
     const state = await stateAt(log, { position: 2_000 });
     for await (const { last, hash } of log.read({ from: 2_000 })) {

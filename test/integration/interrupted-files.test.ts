@@ -60,7 +60,7 @@ test('a process with its own signal handler decides when it ends', () => {
 async function assertImportCanBeRepeated(): Promise<void> {
   await assert.rejects(verifyLog(target), /contains no log/);
   await importLog(fixture, target);
-  assert.deepEqual(await verifyLog(target), await verifyLog(fixture));
+  assert.deepEqual(await verifyLog(target), { ...(await verifyLog(fixture)), endChecked: true });
   assert.doesNotMatch(readdirSync(target).join(), /partial/);
 }
 

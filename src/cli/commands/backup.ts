@@ -48,7 +48,7 @@ export function restoreCommand(): Command {
   const command = commandWith('restore', 'Restore a node from a backup', ...examples);
   return withBackupFlags(command.argument('<file>', 'backup, with which a running node restarts; -: standard input'))
     .option('--dry-run', 'only verify the backup')
-    .option('--force', 'also replace the data of a node with another name')
+    .option('--force', 'also replace the data of a node with another name or other DNSSEC keys')
     .action(restore);
 }
 
@@ -134,5 +134,5 @@ function contentsText(file: string, { node, events, files, position, at, hash }:
 function restoredText(file: string, folder: string, restored: Restored): string {
   const previous = restored.previousData === null ? '' : `previous data: ${plain(restored.previousData)}\n`;
   const next = restored.restarted ? 'the node has restarted with the backup' : `no node runs in ${plain(folder)}: start it now`;
-  return `${style.good('restored')}: ${contentsText(file, restored)}${previous}${next}\n`;
+  return `${style.good('restored')}: ${contentsText(file, restored)}${previous}${next}\nlater changes may be undone: compare the overwatches with "opengslb status --all"\n`;
 }
