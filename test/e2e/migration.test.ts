@@ -234,6 +234,8 @@ agent:
       );
       overwatch = await startOverwatchProcess(site.at('etc/opengslb/config.yaml'));
       closers.push(() => overwatch?.end('SIGKILL'));
+      const ready = `${overwatch.apiUrl}/ready`;
+      await until('the overwatch is ready', async () => (await fetch(ready)).ok || undefined);
     },
     'opengslb status': async (line) => assert.match(await site.type(line, environment), /app\.demo\.local/),
     'dig @192.0.2.54 app.example.com': async () => {
