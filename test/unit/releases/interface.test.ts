@@ -3,12 +3,12 @@
  * labels, real outputs, and the compatibility mode.
  */
 import { test } from 'node:test';
-import { siteNumbers } from '../releases/configurations.ts';
-import { declaredInterface } from '../releases/declared-interface.ts';
-import { checkout } from '../releases/programs.ts';
-import { assertKept, releases } from '../releases/recorded-releases.ts';
-import { routesAndMetrics, startAllKinds } from '../releases/served-interface.ts';
-import { openSite } from '../releases/site.ts';
+import { siteNumbers } from '../../releases/configurations.ts';
+import { declaredInterface } from '../../releases/declared-interface.ts';
+import { checkout } from '../../releases/programs.ts';
+import { assertKept, releases } from '../../releases/recorded-releases.ts';
+import { routesAndMetrics, startAllKinds } from '../../releases/served-interface.ts';
+import { openSite } from '../../releases/site.ts';
 
 const sources = { ...checkout, isSource: true };
 
