@@ -34,7 +34,7 @@ import { systemClock } from '../../src/platform/clock.ts';
 import { digest } from '../../src/projections/digest.ts';
 import { evolve } from '../../src/projections/evolve.ts';
 import { initialState } from '../../src/projections/state.ts';
-import { a, app, b, checked, configurationOf, configured } from '../given.ts';
+import { a, app, b, checked, configurationOf, configured } from '../support/given.ts';
 import { type MeasuredProcess, measureProcess } from './load/measure-process.ts';
 import { recordedFleet } from './load/recorded-fleet.ts';
 

@@ -5,9 +5,9 @@
 import assert from 'node:assert/strict';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { after, before, describe, test } from 'node:test';
+import { createClient } from '../../src/demo/client.ts';
+import { createClientLog, isRequest } from '../../src/demo/client-log.ts';
 import { requestAgentStatus } from '../../src/nodes/agent/control-socket.ts';
-import { createClient } from '../../src/nodes/demo/client.ts';
-import { createClientLog, isRequest } from '../../src/nodes/demo/client-log.ts';
 import { systemClock } from '../../src/platform/clock.ts';
 import { type AgentHost, type AgentStage, openAgentStage, type RunningAgent, service, staleAfterMs, ttlSeconds } from './agent-process.ts';
 import { api, type RunningOverwatch, resolve, runProgram, startWebServer, until, type WebServer } from './overwatch-process.ts';

@@ -11,9 +11,9 @@ import { after, before, it } from 'node:test';
 import { Worker } from 'node:worker_threads';
 import { openLevelLog } from '../../src/log/level-log.ts';
 import { workerUrl } from '../../src/platform/worker-url.ts';
-import type { AttackCounts, AttackSettings } from '../api-attack-thread.ts';
-import { a, checked, times } from '../given.ts';
-import { ask, bearer } from '../running-api.ts';
+import type { AttackCounts, AttackSettings } from '../support/api-attack-thread.ts';
+import { a, checked, times } from '../support/given.ts';
+import { ask, bearer } from '../support/running-api.ts';
 import { acknowledgment, type RunningOverwatch, resolve, startOverwatchProcess, until } from './overwatch-process.ts';
 
 /** The defaults of a Kubernetes probe: the container is restarted after three consecutive failures. */
@@ -54,7 +54,7 @@ before(async () => {
   await writeFile(configFile, JSON.stringify(configuration), { mode: 0o600 });
   overwatch = await startOverwatchProcess(configFile);
   const workerData: AttackSettings = { port: Number(new URL(overwatch.apiUrl).port), tokens: [reader, follower] };
-  attack = new Worker(workerUrl(import.meta.url.replace('/e2e/', '/'), 'api-attack-thread'), { workerData });
+  attack = new Worker(workerUrl(import.meta.url.replace('/e2e/', '/support/'), 'api-attack-thread'), { workerData });
 });
 after(async () => {
   await attack?.terminate();

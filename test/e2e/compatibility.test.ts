@@ -5,7 +5,7 @@ import { appendFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
-import { consume, isChange } from '../running-stream.ts';
+import { consume, isChange } from '../support/running-stream.ts';
 import { openAgentStage } from './agent-process.ts';
 import { collectOutput, freePort, makeFolder, program, resolve, startOverwatchProcess, until } from './overwatch-process.ts';
 

@@ -10,7 +10,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { stringify } from 'yaml';
-import { editToken, startCloudflareApi } from '../cloudflare-api.ts';
+import { editToken, startCloudflareApi } from '../support/cloudflare-api.ts';
 import { type DockerHost, makeImages, startDockerHost } from './docker-hosts.ts';
 import { buildNetwork, machine } from './network-namespaces.ts';
 import { until } from './overwatch-process.ts';

@@ -10,9 +10,9 @@ import { delimiter, dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { engineMissing } from '../docker-engine.ts';
-import { etcdMissing } from '../etcd-server.ts';
-import { traefikMissing } from '../traefik-server.ts';
+import { engineMissing } from '../support/docker-engine.ts';
+import { etcdMissing } from '../support/etcd-server.ts';
+import { traefikMissing } from '../support/traefik-server.ts';
 import { removeControlGroups } from './docker-hosts.ts';
 import { inOwnNetwork, whyNoNamespaces } from './network-namespaces.ts';
 

@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { Worker } from 'node:worker_threads';
 import { workerUrl } from '../../src/platform/worker-url.ts';
-import { type Flood, type FloodSettings, floodCell, floodCells, floods } from '../dns-flood-thread.ts';
+import { type Flood, type FloodSettings, floodCell, floodCells, floods } from '../support/dns-flood-thread.ts';
 import { query } from '../unit/dns/authority/demo.ts';
 import { acknowledgment, freePort, type RunningOverwatch, startOverwatchProcess, until } from './overwatch-process.ts';
 
@@ -188,7 +188,7 @@ describe('other clients get every answer during a flood', { skip: process.platfo
       const honest = await honestClients(port);
       const cells = new Int32Array(new SharedArrayBuffer(4 * floodCells));
       const settings: FloodSettings = { flood, port, perSecond: perSecond[flood], seed: Date.now(), cells };
-      const thread = new Worker(workerUrl(import.meta.url.replace('/e2e/', '/'), 'dns-flood-thread'), { workerData: settings });
+      const thread = new Worker(workerUrl(import.meta.url.replace('/e2e/', '/support/'), 'dns-flood-thread'), { workerData: settings });
       const ended = once(thread, 'exit');
       const sent = () => Atomics.load(cells, floodCell.sent);
       const wanted = flood === 'connections' ? 1_000 : packetsWanted;

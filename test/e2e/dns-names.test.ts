@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { startRecursiveResolver } from '../recursive-resolver.ts';
+import { startRecursiveResolver } from '../support/recursive-resolver.ts';
 import {
   api,
   freePort,

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { makeKey } from '../gossip-members.ts';
+import { makeKey } from '../support/gossip-members.ts';
 import { type AgentHost, type AgentStage, openAgentStage, type RunningAgent } from './agent-process.ts';
 import { type RunningOverwatch, resolve, runProgram, startWebServer, until, type WebServer } from './overwatch-process.ts';
 

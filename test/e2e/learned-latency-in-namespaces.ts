@@ -5,11 +5,11 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Lookup } from '../../src/nodes/demo/latency/clients.ts';
-import { serversOf } from '../../src/nodes/demo/latency/configurations.ts';
-import type { Site } from '../../src/nodes/demo/latency/delaying-router.ts';
-import { type MeasuredLatencies, openLatencyEnvironment } from '../../src/nodes/demo/latency/environment.ts';
-import { type Place, pathOfMap, places, type RegionName, regionNames, regions } from '../../src/nodes/demo/latency/places.ts';
+import type { Lookup } from '../../src/demo/latency/clients.ts';
+import { serversOf } from '../../src/demo/latency/configurations.ts';
+import type { Site } from '../../src/demo/latency/delaying-router.ts';
+import { type MeasuredLatencies, openLatencyEnvironment } from '../../src/demo/latency/environment.ts';
+import { type Place, pathOfMap, places, type RegionName, regionNames, regions } from '../../src/demo/latency/places.ts';
 import { program, until } from './overwatch-process.ts';
 
 const families = [4, 6] as const;

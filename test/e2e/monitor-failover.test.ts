@@ -10,8 +10,8 @@ import { type TestContext, test } from 'node:test';
 import { withStoppedLog } from '../../src/log/offline-log.ts';
 import { migrateTables } from '../../src/nodes/monitor/database-tables.ts';
 import { openPostgres, type Postgres } from '../../src/platform/postgres.ts';
-import { type PostgresServer, postgresMissing, startPostgres } from '../postgres-server.ts';
-import { startCheckedServer } from '../running-monitor.ts';
+import { type PostgresServer, postgresMissing, startPostgres } from '../support/postgres-server.ts';
+import { startCheckedServer } from '../support/running-monitor.ts';
 import { type MonitorProcess, saying, startMonitorProcess, stop } from './monitor-process.ts';
 import { freePort, until } from './overwatch-process.ts';
 

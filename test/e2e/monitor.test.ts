@@ -9,10 +9,10 @@ import { after, before, describe, test } from 'node:test';
 import { parse } from 'yaml';
 import { program as programTree, withAllBelow } from '../../src/cli/program.ts';
 import { openPostgres } from '../../src/platform/postgres.ts';
-import { type PostgresServer, postgresMissing, startPostgres } from '../postgres-server.ts';
-import { startCheckedServer } from '../running-monitor.ts';
+import { type PostgresServer, postgresMissing, startPostgres } from '../support/postgres-server.ts';
+import { startCheckedServer } from '../support/running-monitor.ts';
+import { startReceiver } from '../support/webhook-receiver.ts';
 import { exampleLines } from '../unit/cli/commands/example-lines.ts';
-import { startReceiver } from '../webhook-receiver.ts';
 import { followProcess, saying, startMonitorProcess, stop } from './monitor-process.ts';
 import { api, collectOutput, freePort, program, runProgram, until } from './overwatch-process.ts';
 

@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { decode, encode, type RecordType } from 'dns-packet';
-import { freePort as freePortOn } from '../../src/nodes/demo/ports.ts';
+import { freePort as freePortOn } from '../../src/demo/ports.ts';
 
 export const program = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
 

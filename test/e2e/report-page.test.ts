@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { bundleText } from '../../src/history/write-bundle.ts';
-import { app } from '../given.ts';
-import { interruptedLog } from '../interrupted-log.ts';
+import { app } from '../support/given.ts';
+import { interruptedLog } from '../support/interrupted-log.ts';
 import { openPage, startBrowser, withBrowser } from './browser.ts';
 import { runProgram } from './overwatch-process.ts';
 

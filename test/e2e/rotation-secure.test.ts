@@ -16,8 +16,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { types } from '../../src/dns/protocol/codes.ts';
-import { type ParentZone, startParentZone } from '../parent-zone.ts';
-import { missing, startUnbound, type Unbound } from '../unbound.ts';
+import { type ParentZone, startParentZone } from '../support/parent-zone.ts';
+import { missing, startUnbound, type Unbound } from '../support/unbound.ts';
 import { api, freePort, type RunningOverwatch, runProgram, startOverwatchProcess, until } from './overwatch-process.ts';
 
 const skip = missing('nsd') || missing('unbound') || missing('ldns-signzone', 'ldnsutils') || missing('dig', 'dnsutils');

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { readConfiguration } from '../../src/configuration/read.ts';
-import { openSupervisorSocket, type SupervisorSocket } from '../supervisor-socket.ts';
+import { openSupervisorSocket, type SupervisorSocket } from '../support/supervisor-socket.ts';
 import { startMonitorProcess, stop } from './monitor-process.ts';
 import { api, makeFolder, program, type RunningOverwatch, resolve, startOverwatchProcess, until } from './overwatch-process.ts';
 

@@ -9,8 +9,8 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { stringify } from 'yaml';
 import { type Relay, startRelay } from '../integration/publishers/nameserver-relay.ts';
-import { postgresMissing, startPostgres } from '../postgres-server.ts';
-import { startUpdateServer, tsig, updatePrograms, zone } from '../update-servers.ts';
+import { postgresMissing, startPostgres } from '../support/postgres-server.ts';
+import { startUpdateServer, tsig, updatePrograms, zone } from '../support/update-servers.ts';
 import {
   acknowledgment,
   api,

@@ -91,6 +91,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'native',
     'platform',
   ],
+  demo: ['dns', 'engine', 'geography', 'log', 'projections', 'native', 'platform'],
   simulation: [
     'nodes',
     'agent-sessions',
@@ -111,6 +112,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
   cli: [
     'backup',
     'compatibility',
+    'demo',
     'simulation',
     'nodes',
     'api',
@@ -147,7 +149,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   'cli-table3': { rooms: ['src/cli/'] },
   commander: { rooms: ['src/cli/'] },
   croner: { rooms: ['src/projections/schedule.ts'] },
-  'dns-packet': { rooms: ['src/dns/', 'src/nodes/demo/', 'src/health/dns-check.ts'] },
+  'dns-packet': { rooms: ['src/dns/', 'src/demo/', 'src/health/dns-check.ts'] },
   fastify: { rooms: ['src/api/'] },
   'fastify-type-provider-zod': { rooms: ['src/api/'] },
   'ipaddr.js': { rooms: ['src/'] },

@@ -10,6 +10,7 @@ import { after, before, describe, it } from 'node:test';
 import { type Claims, encodeAuthenticated, encodePlain } from '../../src/identity/agent-messages.ts';
 import { makeCertificate } from '../../src/identity/certificate.ts';
 import { type AcceptedEnrollment, createEnrollment, createHello } from '../../src/identity/handshake.ts';
+import { api } from '../e2e/overwatch-process.ts';
 import {
   type AttackedOverwatch,
   type HonestAgent,
@@ -21,12 +22,11 @@ import {
   startHonestAgent,
   tokens,
   weightedService,
-} from '../attacked-overwatch.ts';
-import { api } from '../e2e/overwatch-process.ts';
-import { startFalseOverwatch } from '../false-overwatch.ts';
-import { until } from '../gossip-members.ts';
-import { claimsOf, type HostilePeer, type PeerWords, startHostilePeer } from '../hostile-peer.ts';
-import { startRelay } from '../recording-relay.ts';
+} from '../support/attacked-overwatch.ts';
+import { startFalseOverwatch } from '../support/false-overwatch.ts';
+import { until } from '../support/gossip-members.ts';
+import { claimsOf, type HostilePeer, type PeerWords, startHostilePeer } from '../support/hostile-peer.ts';
+import { startRelay } from '../support/recording-relay.ts';
 
 const hourMs = 3_600_000;
 /** The address to which attackers try to direct clients. */

@@ -8,10 +8,16 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 import { after, before, it } from 'node:test';
 import type { Message, NodeRecord } from '../../src/gossip/wire/messages.ts';
-import { type AgentPlace, type AgentProcess, type AttackedOverwatch, makeAgent, startAttackedOverwatch } from '../attacked-overwatch.ts';
 import { api, freePort } from '../e2e/overwatch-process.ts';
-import { until } from '../gossip-members.ts';
-import { datagramOf, frameOf, openStranger, writeStream } from '../hostile-peer.ts';
+import {
+  type AgentPlace,
+  type AgentProcess,
+  type AttackedOverwatch,
+  makeAgent,
+  startAttackedOverwatch,
+} from '../support/attacked-overwatch.ts';
+import { until } from '../support/gossip-members.ts';
+import { datagramOf, frameOf, openStranger, writeStream } from '../support/hostile-peer.ts';
 
 const backends = { restarted: '127.0.0.21', new: '127.0.0.22' } as const;
 type Name = keyof typeof backends;

@@ -6,8 +6,8 @@ import { type TestContext, test } from 'node:test';
 import { isRejection } from '../../src/commands/command.ts';
 import { makeCertificate } from '../../src/identity/certificate.ts';
 import { program } from '../e2e/overwatch-process.ts';
-import { a, app, b, believing, oneDomain, order } from '../given.ts';
-import { runApi, start } from '../running-api.ts';
+import { a, app, b, believing, oneDomain, order } from '../support/given.ts';
+import { runApi, start } from '../support/running-api.ts';
 
 interface Said {
   readonly code: number;

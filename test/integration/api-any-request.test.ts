@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import fc from 'fast-check';
-import { a, a6, app, b, oneDomain, unchecked } from '../given.ts';
-import { type Answer, isErrorShaped, type RunningApi, runApi, sendRaw } from '../running-api.ts';
+import { a, a6, app, b, oneDomain, unchecked } from '../support/given.ts';
+import { type Answer, isErrorShaped, type RunningApi, runApi, sendRaw } from '../support/running-api.ts';
 
 let running: RunningApi;
 before(async () => {

@@ -4,9 +4,9 @@ import { execFile } from 'node:child_process';
 import { describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import { apiLimits } from '../../src/api/http/limits.ts';
-import { a, app, b, oneDomain, unchecked } from '../given.ts';
-import { ask, assertError, bearer, runApi } from '../running-api.ts';
-import { consume } from '../running-stream.ts';
+import { a, app, b, oneDomain, unchecked } from '../support/given.ts';
+import { ask, assertError, bearer, runApi } from '../support/running-api.ts';
+import { consume } from '../support/running-stream.ts';
 import { proxyKinds, runProxy, runSilentProxy } from './forwarding-proxy.ts';
 
 const configuration = oneDomain([a, b], {}, unchecked);

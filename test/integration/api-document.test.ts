@@ -6,8 +6,8 @@ import { it } from 'node:test';
 import { promisify } from 'node:util';
 import { parse } from 'yaml';
 import { errorReasons } from '../../src/api/http/errors.ts';
-import { configurationOf } from '../given.ts';
-import { bearer, runApi } from '../running-api.ts';
+import { configurationOf } from '../support/given.ts';
+import { bearer, runApi } from '../support/running-api.ts';
 
 const text = readFileSync(new URL('../../docs/api.md', import.meta.url), 'utf8');
 const blocks = [...text.matchAll(/^```(\w+)\n(.*?)^```$/gms)].map(([, language, code = '']) => ({ language, code }));

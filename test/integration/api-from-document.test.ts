@@ -7,9 +7,9 @@ import { after, before, it } from 'node:test';
 import fc from 'fast-check';
 import { z } from 'zod';
 import type { Role } from '../../src/api/http/authentication.ts';
-import { a, a6, app, b, oneDomain } from '../given.ts';
-import { makeKey, startTestMember, type TestMember } from '../gossip-members.ts';
-import { bearer, type RunningApi, runApi, start } from '../running-api.ts';
+import { a, a6, app, b, oneDomain } from '../support/given.ts';
+import { makeKey, startTestMember, type TestMember } from '../support/gossip-members.ts';
+import { bearer, type RunningApi, runApi, start } from '../support/running-api.ts';
 
 interface Schema {
   readonly type?: string;

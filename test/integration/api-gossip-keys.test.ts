@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import type { EventOf } from '../../src/events/event.ts';
 import type { GossipKeyView } from '../../src/gossip/host/gossip.ts';
-import { a, oneDomain, unchecked } from '../given.ts';
-import { makeKey, startTestMember } from '../gossip-members.ts';
-import { assertError, type RunningApi, runApi } from '../running-api.ts';
+import { a, oneDomain, unchecked } from '../support/given.ts';
+import { makeKey, startTestMember } from '../support/gossip-members.ts';
+import { assertError, type RunningApi, runApi } from '../support/running-api.ts';
 
 interface Changed {
   readonly keys: readonly GossipKeyView[];

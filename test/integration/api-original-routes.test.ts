@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { writeMetadata } from '../../src/identity/member-metadata.ts';
-import { a, app, b, checked, oneDomain, order, server_networks, settingOverride } from '../given.ts';
-import { isErrorShaped, type RunOptions, runApi, waitFor } from '../running-api.ts';
+import { a, app, b, checked, oneDomain, order, server_networks, settingOverride } from '../support/given.ts';
+import { isErrorShaped, type RunOptions, runApi, waitFor } from '../support/running-api.ts';
 
 /** The field of a list or object in the response; undefined: the response itself. */
 type Place = string | undefined;

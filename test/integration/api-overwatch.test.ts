@@ -13,7 +13,7 @@ import { pino } from 'pino';
 import { stringify } from 'yaml';
 import { readConfiguration } from '../../src/configuration/read.ts';
 import { type Overwatch, startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
-import { app } from '../given.ts';
+import { app } from '../support/given.ts';
 
 const fixture = (name: string) => fileURLToPath(new URL(`../fixtures/tls/${name}`, import.meta.url));
 const [cert_path, key_path] = [fixture('valid.crt'), fixture('valid.key')];

@@ -12,8 +12,8 @@ import { describe, it } from 'node:test';
 import { connect as connectTls } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 import { ApiTlsError, readTls } from '../../src/api/http/server.ts';
-import { a, oneDomain, unchecked } from '../given.ts';
-import { runApi } from '../running-api.ts';
+import { a, oneDomain, unchecked } from '../support/given.ts';
+import { runApi } from '../support/running-api.ts';
 
 const fixture = (name: string) => fileURLToPath(new URL(`../fixtures/tls/${name}`, import.meta.url));
 const tls = { cert_path: fixture('valid.crt'), key_path: fixture('valid.key') };

@@ -19,7 +19,7 @@ import { openLevelLog } from '../../src/log/level-log.ts';
 import { verifyLog } from '../../src/log/verify.ts';
 import { initialState } from '../../src/projections/state.ts';
 import { program, runProgram } from '../e2e/overwatch-process.ts';
-import { keyMade, keyRemoved, restated, started } from '../given.ts';
+import { keyMade, keyRemoved, restated, started } from '../support/given.ts';
 
 let folder: string;
 const at = (...names: readonly string[]) => join(folder, ...names);

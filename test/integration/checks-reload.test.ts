@@ -12,7 +12,7 @@ import { startAgent } from '../../src/nodes/agent/agent.ts';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { healthOf } from '../../src/projections/health.ts';
 import { until } from '../e2e/overwatch-process.ts';
-import { app } from '../given.ts';
+import { app } from '../support/given.ts';
 import { answerWith, ok, tlsServer } from './check-servers.ts';
 
 const fixture = (name: string) => fileURLToPath(new URL(`../fixtures/tls/${name}`, import.meta.url));

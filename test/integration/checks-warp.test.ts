@@ -5,8 +5,8 @@ import { configuration, healthCheck } from '../../src/events/configuration.ts';
 import { createChecks } from '../../src/health/check-kinds.ts';
 import { watchBackends } from '../../src/nodes/agent/watched-backends.ts';
 import { systemClock } from '../../src/platform/clock.ts';
-import { type DockerEngine, engineMissing, startDockerEngine } from '../docker-engine.ts';
 import { until } from '../e2e/overwatch-process.ts';
+import { type DockerEngine, engineMissing, startDockerEngine } from '../support/docker-engine.ts';
 
 const { warp } = createChecks();
 const target = { type: 'warp', address: '127.0.0.1', port: 80, timeoutMs: 20_000 } as const;

@@ -11,9 +11,9 @@ import { type Agent, startAgent } from '../../src/nodes/agent/agent.ts';
 import { type Overwatch, startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { effectiveStatusOf } from '../../src/projections/effective-status.ts';
 import { serverOf } from '../../src/projections/registry.ts';
-import { type DockerEngine, engineMissing, startDockerEngine } from '../docker-engine.ts';
 import { freePort, until } from '../e2e/overwatch-process.ts';
-import { configurationOf } from '../given.ts';
+import { type DockerEngine, engineMissing, startDockerEngine } from '../support/docker-engine.ts';
+import { configurationOf } from '../support/given.ts';
 
 const [app, api] = ['app.example.com', 'api.example.com'] as const;
 const [token, encryption_key] = ['a token of all services', randomBytes(32).toString('base64')];

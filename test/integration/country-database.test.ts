@@ -9,8 +9,8 @@ import { stringify } from 'yaml';
 import { readConfiguration } from '../../src/configuration/read.ts';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { until } from '../e2e/overwatch-process.ts';
-import { app } from '../given.ts';
-import { mmdbFile } from '../mmdb-file.ts';
+import { app } from '../support/given.ts';
+import { mmdbFile } from '../support/mmdb-file.ts';
 
 const whole = mmdbFile({ '192.0.2.0/24': { country: { iso_code: 'DE' } } });
 const actor = { kind: 'human', name: 'ada' } as const;

@@ -15,7 +15,7 @@ import { repairLog } from '../../src/log/repair.ts';
 import { verifyLog } from '../../src/log/verify.ts';
 import { countBoot } from '../../src/nodes/agent/state-folder.ts';
 import { checkAfterCrash, openOwnLog } from '../../src/nodes/own-log.ts';
-import { madeUpFact } from '../catalogues.ts';
+import { madeUpFact } from '../support/catalogues.ts';
 
 let folder: string;
 let directory: string;

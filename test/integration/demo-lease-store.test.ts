@@ -4,14 +4,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
+import { findLeaseStore } from '../../src/demo/constellation/lease-store.ts';
+import { findProgram } from '../../src/demo/constellation/other-program.ts';
+import { createProcessGroup } from '../../src/demo/environment.ts';
 import { configuration } from '../../src/events/configuration.ts';
 import { openLeaseStore } from '../../src/leases/open-lease-store.ts';
-import { findLeaseStore } from '../../src/nodes/demo/constellation/lease-store.ts';
-import { findProgram } from '../../src/nodes/demo/constellation/other-program.ts';
-import { createProcessGroup } from '../../src/nodes/demo/environment.ts';
 import { systemClock } from '../../src/platform/clock.ts';
-import { etcdMissing } from '../etcd-server.ts';
-import { postgresMissing } from '../postgres-server.ts';
+import { etcdMissing } from '../support/etcd-server.ts';
+import { postgresMissing } from '../support/postgres-server.ts';
 
 const programs = [
   ['etcd', etcdMissing, findProgram],

@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import type { Deployment, Service } from '../../src/deployment/services.ts';
-import { type DockerEngine, engineMissing, startDockerEngine } from '../docker-engine.ts';
 import { collectOutput, program, until } from '../e2e/overwatch-process.ts';
+import { type DockerEngine, engineMissing, startDockerEngine } from '../support/docker-engine.ts';
 
 const runsTypeScript = 'typescript' in process.features && process.features.typescript !== false;
 

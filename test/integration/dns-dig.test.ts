@@ -4,9 +4,9 @@ import { execFile, spawnSync } from 'node:child_process';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import { createResponder } from '../../src/dns/authority/responder.ts';
-import { type DnsServer, startDnsServer } from '../reference-server.ts';
+import { type DnsServer, startDnsServer } from '../support/reference-server.ts';
+import { createVariantSelector } from '../support/variant-selector.ts';
 import { demoTable } from '../unit/dns/authority/demo.ts';
-import { createVariantSelector } from '../variant-selector.ts';
 
 const skip = spawnSync('dig', ['-v']).error === undefined ? false : "dig is not installed (Debian's package is bind9-dnsutils)";
 const soa = 'SOA ns1.demo.local. hostmaster.demo.local. 1700000000 3600 600 604800 30';

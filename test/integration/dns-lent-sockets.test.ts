@@ -10,7 +10,7 @@ import { type DnsSocketsOptions, openDnsSockets } from '../../src/dns/server/soc
 import { createTcpServer } from '../../src/dns/server/tcp.ts';
 import { selectUdp } from '../../src/native/select-udp.ts';
 import { systemClock } from '../../src/platform/clock.ts';
-import { openStage } from '../dns-stage.ts';
+import { openStage } from '../support/dns-stage.ts';
 import { query } from '../unit/dns/authority/demo.ts';
 
 const { udp } = await selectUdp();

@@ -10,8 +10,8 @@ import { resolutionLimits } from '../../src/dns/resolution/limits.ts';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { serversIn, serversOf } from '../../src/projections/registry.ts';
 import { until } from '../e2e/overwatch-process.ts';
-import { app, configurationOf } from '../given.ts';
-import { type NameAnswers, startRecursiveResolver } from '../recursive-resolver.ts';
+import { app, configurationOf } from '../support/given.ts';
+import { type NameAnswers, startRecursiveResolver } from '../support/recursive-resolver.ts';
 
 async function resolverWith(context: TestContext, names: Readonly<Record<string, NameAnswers>>) {
   const resolver = await startRecursiveResolver(0, new Map(Object.entries(names)));

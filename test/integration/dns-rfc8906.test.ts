@@ -10,7 +10,7 @@ import { pino } from 'pino';
 import { createTableReaders } from '../../src/dns/server/table-readers.ts';
 import { startTableServer, type TableServer } from '../../src/dns/server/table-server.ts';
 import { systemClock } from '../../src/platform/clock.ts';
-import { signedZones } from '../dnssec-keys.ts';
+import { signedZones } from '../support/dnssec-keys.ts';
 import { demoTable } from '../unit/dns/authority/demo.ts';
 
 const skip = spawnSync('dig', ['-v']).error === undefined ? false : "dig is not installed (Debian's package is bind9-dnsutils)";

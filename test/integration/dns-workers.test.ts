@@ -12,7 +12,7 @@ import { createTableReaders } from '../../src/dns/server/table-readers.ts';
 import { startTableServer, threadsFor } from '../../src/dns/server/table-server.ts';
 import { plainUdp } from '../../src/native/udp-batch-plain.ts';
 import { systemClock, virtualClock } from '../../src/platform/clock.ts';
-import { openStage, passing, type Stage, steady, zonesWith } from '../dns-stage.ts';
+import { openStage, passing, type Stage, steady, zonesWith } from '../support/dns-stage.ts';
 import { query } from '../unit/dns/authority/demo.ts';
 
 /** Minimum duration of load. */

@@ -13,10 +13,10 @@ import { createDnsCounter, type DropReason } from '../../src/dns/protocol/statis
 import { createTableReaders } from '../../src/dns/server/table-readers.ts';
 import { startTableServer } from '../../src/dns/server/table-server.ts';
 import { systemClock, virtualClock } from '../../src/platform/clock.ts';
-import type { Respond } from '../reference-server.ts';
-import { type DnsServerOptions, startDnsServer } from '../reference-server.ts';
+import type { Respond } from '../support/reference-server.ts';
+import { type DnsServerOptions, startDnsServer } from '../support/reference-server.ts';
+import { createVariantSelector } from '../support/variant-selector.ts';
 import { cookieOption, demoTable, query } from '../unit/dns/authority/demo.ts';
-import { createVariantSelector } from '../variant-selector.ts';
 
 const hasIpv6 = Object.values(networkInterfaces()).some((addresses) => addresses?.some(({ address }) => address === '::1'));
 const text = { type: 16, edns: { size: 1232 } };

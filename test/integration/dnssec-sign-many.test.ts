@@ -9,8 +9,8 @@ import { createSignatureStore } from '../../src/dns/dnssec/signatures.ts';
 import type { SigningKey, ZoneSigning } from '../../src/dns/dnssec/zone-signing.ts';
 import { types } from '../../src/dns/protocol/codes.ts';
 import { zoneSet } from '../../src/dns/zones/zones.ts';
-import { anchorsOf, named, newKey, signingWith } from '../dnssec-keys.ts';
-import { validated } from '../dnssec-validator.ts';
+import { anchorsOf, named, newKey, signingWith } from '../support/dnssec-keys.ts';
+import { validated } from '../support/dnssec-validator.ts';
 import { asker, configure, query, serviceAnswer } from '../unit/dns/authority/demo.ts';
 
 /** A large zone, a small zone, and an answer table with both. */

@@ -12,13 +12,13 @@ import { createAnswerTable } from '../../src/dns/compiled/answer-table.ts';
 import { types } from '../../src/dns/protocol/codes.ts';
 import { textOf } from '../../src/dns/protocol/names.ts';
 import { zoneSet } from '../../src/dns/zones/zones.ts';
-import { signedZones } from '../dnssec-keys.ts';
 import { until } from '../e2e/overwatch-process.ts';
-import { type ParentZone, startParentZone } from '../parent-zone.ts';
-import { type DnsServer, startDnsServer } from '../reference-server.ts';
-import { missing, startUnbound, type Unbound } from '../unbound.ts';
+import { signedZones } from '../support/dnssec-keys.ts';
+import { type ParentZone, startParentZone } from '../support/parent-zone.ts';
+import { type DnsServer, startDnsServer } from '../support/reference-server.ts';
+import { missing, startUnbound, type Unbound } from '../support/unbound.ts';
+import { createVariantSelector } from '../support/variant-selector.ts';
 import { configure, query, serviceAnswer } from '../unit/dns/authority/demo.ts';
-import { createVariantSelector } from '../variant-selector.ts';
 import { askUdp } from './nsd-server.ts';
 import { answeringTable, demoZones, dsOf, serve, tampered } from './signed-server.ts';
 

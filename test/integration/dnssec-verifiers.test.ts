@@ -8,9 +8,9 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { AnswerTable } from '../../src/dns/compiled/answer-table.ts';
 import type { Zone } from '../../src/dns/zones/zone.ts';
-import { named } from '../dnssec-keys.ts';
-import type { DnsServer } from '../reference-server.ts';
-import { exportZone } from '../zone-export.ts';
+import { named } from '../support/dnssec-keys.ts';
+import type { DnsServer } from '../support/reference-server.ts';
+import { exportZone } from '../support/zone-export.ts';
 import { answeringTable, demoZones, dsOf, serve, tampered, zoneNames } from './signed-server.ts';
 
 const missing = (program: string, debian: string) =>

@@ -10,8 +10,8 @@ import { encode } from 'dns-packet';
 import { pino } from 'pino';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { until } from '../e2e/overwatch-process.ts';
-import { configurationOf } from '../given.ts';
-import { missing } from '../unbound.ts';
+import { configurationOf } from '../support/given.ts';
+import { missing } from '../support/unbound.ts';
 import { askTcp, askUdp } from './nsd-server.ts';
 
 const skip = missing('fstrm_capture', 'fstrm-bin') || missing('dnstap-ldns');

@@ -6,8 +6,8 @@ import { text } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
 import type { NewEvent } from '../../src/events/event.ts';
 import { program } from '../e2e/overwatch-process.ts';
-import { a, app, b, c, configurationOf, oneDomain, order, pinned } from '../given.ts';
-import { type RunningApi, runApi, waitFor } from '../running-api.ts';
+import { a, app, b, c, configurationOf, oneDomain, order, pinned } from '../support/given.ts';
+import { type RunningApi, runApi, waitFor } from '../support/running-api.ts';
 
 const servers = [
   { address: a, region: 'eu' },

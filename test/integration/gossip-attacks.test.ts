@@ -16,9 +16,9 @@ import type { Message, NodeRecord } from '../../src/gossip/wire/messages.ts';
 import { encodeMap } from '../../src/gossip/wire/msgpack.ts';
 import { compressType } from '../../src/gossip/wire/wire.ts';
 import { wireLimits } from '../../src/gossip/wire/wire-limits.ts';
-import { type AttackedOverwatch, type HonestAgent, startAttackedOverwatch, startHonestAgent } from '../attacked-overwatch.ts';
-import { makeKey, startTestMember, until } from '../gossip-members.ts';
-import { datagramOf, frameOf, openStranger, ringOf, writeStream } from '../hostile-peer.ts';
+import { type AttackedOverwatch, type HonestAgent, startAttackedOverwatch, startHonestAgent } from '../support/attacked-overwatch.ts';
+import { makeKey, startTestMember, until } from '../support/gossip-members.ts';
+import { datagramOf, frameOf, openStranger, ringOf, writeStream } from '../support/hostile-peer.ts';
 
 /** An address without a member. */
 const strange = '127.0.0.66';

@@ -13,9 +13,9 @@ import { type ControlSocket, openControlSocket } from '../../src/nodes/agent/con
 import { openDrains } from '../../src/nodes/agent/drains.ts';
 import { openStateFolder } from '../../src/nodes/agent/state-folder.ts';
 import { program } from '../e2e/overwatch-process.ts';
-import { a, oneDomain, unchecked } from '../given.ts';
-import { makeKey, startTestMember, type TestMember } from '../gossip-members.ts';
-import { type RunningApi, runApi } from '../running-api.ts';
+import { a, oneDomain, unchecked } from '../support/given.ts';
+import { makeKey, startTestMember, type TestMember } from '../support/gossip-members.ts';
+import { type RunningApi, runApi } from '../support/running-api.ts';
 
 const key = makeKey();
 let folder: string;

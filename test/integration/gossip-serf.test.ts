@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { suspicionLimits, timingPresets } from '../../src/gossip/swim/timing.ts';
-import { failuresOf, makeKey, startTestMember, type TestMember, until } from '../gossip-members.ts';
+import { failuresOf, makeKey, startTestMember, type TestMember, until } from '../support/gossip-members.ts';
 import { type SerfAgent, serfEvent, serfLeaveIntent, serfMissing, serfVersions, startSerf } from './serf-agent.ts';
 
 /** Duration without any suspicion: several probes by each member, and one periodic exchange. */

@@ -11,7 +11,7 @@ import {
 } from '../../src/gossip/transport/transport-limits.ts';
 import { keyRing, parseKey } from '../../src/gossip/wire/key-ring.ts';
 import type { Message } from '../../src/gossip/wire/messages.ts';
-import { makeKey, until } from '../gossip-members.ts';
+import { makeKey, until } from '../support/gossip-members.ts';
 
 interface Running {
   readonly streams: Streams;

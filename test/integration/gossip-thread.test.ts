@@ -7,7 +7,7 @@ import type { MemberSettings } from '../../src/gossip/host/gossip-commands.ts';
 import { ownVsn } from '../../src/gossip/swim/swim-interface.ts';
 import { timingPresets } from '../../src/gossip/swim/timing.ts';
 import { transportLimits } from '../../src/gossip/transport/transport-limits.ts';
-import { makeKey, startTestMember, until } from '../gossip-members.ts';
+import { makeKey, startTestMember, until } from '../support/gossip-members.ts';
 
 const settings: MemberSettings = {
   ...{ name: 'one', bind: { host: '127.0.0.1', port: 0 }, advertise: { address: '127.0.0.1', port: 0 } },

@@ -9,7 +9,7 @@ import { networkInterfaces } from 'node:os';
 import { after, describe, it } from 'node:test';
 import type { GossipOptions } from '../../src/gossip/host/gossip.ts';
 import { startGossip } from '../../src/gossip/host/start-gossip.ts';
-import { failuresOf, makeKey, startTestMember, type TestMember, until } from '../gossip-members.ts';
+import { failuresOf, makeKey, startTestMember, type TestMember, until } from '../support/gossip-members.ts';
 
 const hasIpv6 = Object.values(networkInterfaces()).some((of) => of?.some(({ address }) => address === '::1'));
 

@@ -10,7 +10,7 @@ import { stateAt } from '../../src/history/past-state.ts';
 import { openLevelLog } from '../../src/log/level-log.ts';
 import type { EventLog } from '../../src/log/log.ts';
 import { version } from '../../src/platform/version.ts';
-import { a, app, checked, configured, oneDomain } from '../given.ts';
+import { a, app, checked, configured, oneDomain } from '../support/given.ts';
 
 const key = Buffer.alloc(32, 1);
 const batches = 3_000;

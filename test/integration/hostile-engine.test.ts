@@ -12,7 +12,7 @@ import { openAgentContainers } from '../../src/nodes/agent/agent-containers.ts';
 import type { AgentSettings } from '../../src/nodes/agent/agent-settings.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
 import { until } from '../e2e/overwatch-process.ts';
-import { configurationOf } from '../given.ts';
+import { configurationOf } from '../support/given.ts';
 
 interface Described {
   readonly labels?: Readonly<Record<string, string>>;

@@ -10,7 +10,7 @@ import { readExisting } from '../../src/deployment/engine-state.ts';
 import { planSteps } from '../../src/deployment/plan.ts';
 import type { Service } from '../../src/deployment/services.ts';
 import { createEngineClient, type EngineClient } from '../../src/discovery/docker/engine-client.ts';
-import { type DockerEngine, engineMissing, startDockerEngine } from '../docker-engine.ts';
+import { type DockerEngine, engineMissing, startDockerEngine } from '../support/docker-engine.ts';
 
 /** After this number of changes, no request is sent any more. `died` resolves then. */
 function dyingAfter(engine: EngineClient, changesMax: number): { readonly engine: EngineClient; readonly died: Promise<'died'> } {

@@ -13,7 +13,7 @@ import { type TestContext, test } from 'node:test';
 import { pino } from 'pino';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { api, resolve, until } from '../e2e/overwatch-process.ts';
-import { app, configurationOf } from '../given.ts';
+import { app, configurationOf } from '../support/given.ts';
 
 const [fast, slow] = ['127.0.0.21', '127.0.0.22'];
 

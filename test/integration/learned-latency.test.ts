@@ -13,7 +13,7 @@ import { decode } from 'dns-packet';
 import { pino } from 'pino';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { api, freePort, until } from '../e2e/overwatch-process.ts';
-import { app, configurationOf } from '../given.ts';
+import { app, configurationOf } from '../support/given.ts';
 import { query, subnetOption } from '../unit/dns/authority/demo.ts';
 import { gossipKey, handDrivenAgent } from './hand-driven-agent.ts';
 

@@ -19,7 +19,7 @@ import { writeChecked } from '../../src/log/read-back.ts';
 import { verifyLog } from '../../src/log/verify.ts';
 import { evolve } from '../../src/projections/evolve.ts';
 import { initialState } from '../../src/projections/state.ts';
-import { a, app, b, checked, configured, oneDomain, overridden, restated, started, unchecked } from '../given.ts';
+import { a, app, b, checked, configured, oneDomain, overridden, restated, started, unchecked } from '../support/given.ts';
 import { canMount, smallDisk } from '../torture/small-disk.ts';
 
 let folder: string;

@@ -12,7 +12,7 @@ import { unpack } from '../../src/log/packed-records.ts';
 import { type RepairReport, repairLog } from '../../src/log/repair.ts';
 import { verifyLog } from '../../src/log/verify.ts';
 import { initialState } from '../../src/projections/state.ts';
-import { a, overridden, restated, started } from '../given.ts';
+import { a, overridden, restated, started } from '../support/given.ts';
 
 let folder: string;
 let original: string;

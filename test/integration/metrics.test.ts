@@ -13,8 +13,8 @@ import { encode, type RecordType } from 'dns-packet';
 import { pino } from 'pino';
 import { originalNames } from '../../scripts/monitoring/metric-definitions.ts';
 import { type Overwatch, startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
-import { clearingOverride, configurationOf, order, settingOverride } from '../given.ts';
-import { missing } from '../unbound.ts';
+import { clearingOverride, configurationOf, order, settingOverride } from '../support/given.ts';
+import { missing } from '../support/unbound.ts';
 
 const service = 'app.demo.local';
 const [alive, refusing] = ['127.0.0.51', '127.0.0.52'] as const;

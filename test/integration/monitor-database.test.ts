@@ -7,8 +7,8 @@ import { openPostgresLeases } from '../../src/leases/postgres-leases.ts';
 import { migrateTables } from '../../src/nodes/monitor/database-tables.ts';
 import { openPostgres, type Postgres } from '../../src/platform/postgres.ts';
 import { until } from '../e2e/overwatch-process.ts';
-import { type PostgresServer, postgresMissing, startPostgres } from '../postgres-server.ts';
-import { monitorFolder, type RunningMonitor, runMonitor, startCheckedServer } from '../running-monitor.ts';
+import { type PostgresServer, postgresMissing, startPostgres } from '../support/postgres-server.ts';
+import { monitorFolder, type RunningMonitor, runMonitor, startCheckedServer } from '../support/running-monitor.ts';
 
 describe('monitors from a database', { skip: postgresMissing, timeout: 180_000 }, () => {
   let server: PostgresServer;

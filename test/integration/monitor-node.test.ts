@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { openLevelLog } from '../../src/log/level-log.ts';
 import { until } from '../e2e/overwatch-process.ts';
-import { monitorFolder, runMonitor, startCheckedServer } from '../running-monitor.ts';
+import { monitorFolder, runMonitor, startCheckedServer } from '../support/running-monitor.ts';
 
 const actor = { kind: 'system', name: 'test' } as const;
 

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { bundleText } from '../../src/history/write-bundle.ts';
 import { runProgram } from '../e2e/overwatch-process.ts';
-import { app } from '../given.ts';
-import { interruptedLog } from '../interrupted-log.ts';
+import { app } from '../support/given.ts';
+import { interruptedLog } from '../support/interrupted-log.ts';
 
 const gap = { since: '1970-01-01T00:00:03.000Z', until: '1970-01-01T00:00:26.000Z' };
 const sentence = 'the node was not running from 1970-01-01 00:00:03.000Z (its last event) until 1970-01-01 00:00:26.000Z';

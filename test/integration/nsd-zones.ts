@@ -9,9 +9,9 @@ import { startTableServer } from '../../src/dns/server/table-server.ts';
 import { zoneSet } from '../../src/dns/zones/zones.ts';
 import { systemClock } from '../../src/platform/clock.ts';
 import type { ServiceAnswer } from '../../src/projections/answers.ts';
-import { signedZones } from '../dnssec-keys.ts';
+import { signedZones } from '../support/dnssec-keys.ts';
+import { exportZone } from '../support/zone-export.ts';
 import { configure, demoConfiguration, demoSerial, query } from '../unit/dns/authority/demo.ts';
-import { exportZone } from '../zone-export.ts';
 
 const other = configure({
   zones: [

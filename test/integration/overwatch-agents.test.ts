@@ -16,7 +16,7 @@ import { makeCertificate } from '../../src/identity/certificate.ts';
 import { signRotation } from '../../src/identity/proofs.ts';
 import { type Overwatch, startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { api, freePort, resolve, until } from '../e2e/overwatch-process.ts';
-import { configurationOf } from '../given.ts';
+import { configurationOf } from '../support/given.ts';
 import { claimsOf, gossipKey, type HandDrivenAgent, type HandOptions, handDrivenAgent } from './hand-driven-agent.ts';
 
 const [app, other] = ['app.example.com', 'other.example.com'] as const;

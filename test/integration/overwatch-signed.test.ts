@@ -10,8 +10,8 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { decode } from 'dns-packet';
 import { pino } from 'pino';
 import { type Overwatch, startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
-import { type Anchors, validated } from '../dnssec-validator.ts';
-import { configurationOf, order, settingOverride, someone } from '../given.ts';
+import { type Anchors, validated } from '../support/dnssec-validator.ts';
+import { configurationOf, order, settingOverride, someone } from '../support/given.ts';
 import { query } from '../unit/dns/authority/demo.ts';
 
 const service = 'app.example.com';

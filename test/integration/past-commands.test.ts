@@ -7,8 +7,8 @@ import { after, before, test } from 'node:test';
 import { withCanonicalTimes } from '../../src/cli/terminal/moment-flag.ts';
 import { bundleText } from '../../src/history/write-bundle.ts';
 import { runProgram } from '../e2e/overwatch-process.ts';
-import { app } from '../given.ts';
-import { interruptedLog } from '../interrupted-log.ts';
+import { app } from '../support/given.ts';
+import { interruptedLog } from '../support/interrupted-log.ts';
 
 const limits = { timeout: 60_000 };
 let folder: string;

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { inspect } from 'node:util';
 import { openPostgres, type Postgres, withTables } from '../../src/platform/postgres.ts';
 import type { PostgresErrorCode } from '../../src/platform/postgres-error.ts';
-import { type PostgresServer, postgresMissing, startPostgres } from '../postgres-server.ts';
+import { type PostgresServer, postgresMissing, startPostgres } from '../support/postgres-server.ts';
 
 const timeoutMs = 1_000;
 const fixture = (name: string) => fileURLToPath(new URL(`../fixtures/tls/${name}`, import.meta.url));

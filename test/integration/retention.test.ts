@@ -20,7 +20,7 @@ import { answersDigest } from '../../src/projections/answer-text.ts';
 import { digest } from '../../src/projections/digest.ts';
 import { evolve } from '../../src/projections/evolve.ts';
 import { initialState } from '../../src/projections/state.ts';
-import { a, app, applying, b, c, checked, configured, oneDomain, order, restated, settingOverride, times } from '../given.ts';
+import { a, app, applying, b, c, checked, configured, oneDomain, order, restated, settingOverride, times } from '../support/given.ts';
 
 const start = Date.UTC(2026, 9, 1);
 const hourMs = 3_600_000;

@@ -4,9 +4,9 @@ import { once } from 'node:events';
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freePort } from '../../src/demo/ports.ts';
 import { encodeMap } from '../../src/gossip/wire/msgpack.ts';
-import { freePort } from '../../src/nodes/demo/ports.ts';
-import { until } from '../gossip-members.ts';
+import { until } from '../support/gossip-members.ts';
 
 /** Why serf cannot be used, or false. It is required where all tests must run. */
 export const serfMissing: string | false =

@@ -13,8 +13,8 @@ import { afterEach, beforeEach, describe, it, type TestContext } from 'node:test
 import { pino } from 'pino';
 import { type Overwatch, startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { until } from '../e2e/overwatch-process.ts';
-import { app, configurationOf } from '../given.ts';
-import { ask, bearer } from '../running-api.ts';
+import { app, configurationOf } from '../support/given.ts';
+import { ask, bearer } from '../support/running-api.ts';
 
 const tokens = [{ name: 'olga', role: 'operator', kind: 'human', token: 'olga-0123456789abcdef' }] as const;
 const headers = bearer(tokens[0].token);

@@ -4,10 +4,10 @@ import type { ZoneSigningSource } from '../../src/dns/authority/records-at.ts';
 import { createResponder } from '../../src/dns/authority/responder.ts';
 import type { AnswerTable } from '../../src/dns/compiled/answer-table.ts';
 import { dsRdata } from '../../src/dns/dnssec/signing-key.ts';
-import { named, signedZones, type TestZones } from '../dnssec-keys.ts';
-import { type DnsServer, startDnsServer } from '../reference-server.ts';
+import { named, signedZones, type TestZones } from '../support/dnssec-keys.ts';
+import { type DnsServer, startDnsServer } from '../support/reference-server.ts';
+import { createVariantSelector } from '../support/variant-selector.ts';
 import { demoTable, serviceAnswer } from '../unit/dns/authority/demo.ts';
-import { createVariantSelector } from '../variant-selector.ts';
 
 export const zoneNames = ['demo.local', 'inner.demo.local'] as const;
 

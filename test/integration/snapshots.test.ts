@@ -13,7 +13,7 @@ import { openMemoryLog } from '../../src/log/memory-log.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
 import { digest } from '../../src/projections/digest.ts';
 import { initialState, type State } from '../../src/projections/state.ts';
-import { a, applying, b, checked, oneDomain, order, settingOverride } from '../given.ts';
+import { a, applying, b, checked, oneDomain, order, settingOverride } from '../support/given.ts';
 
 const start = 1_000_000;
 let folder: string;

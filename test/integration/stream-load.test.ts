@@ -13,8 +13,8 @@ import { apiLimits } from '../../src/api/http/limits.ts';
 import type { NewEvent } from '../../src/events/event.ts';
 import { openLevelLog } from '../../src/log/level-log.ts';
 import { systemClock } from '../../src/platform/clock.ts';
-import { a, b, checked, oneDomain, unchecked, updated } from '../given.ts';
-import { type Frame, isEvent, type RunningStream, runStream } from '../running-stream.ts';
+import { a, b, checked, oneDomain, unchecked, updated } from '../support/given.ts';
+import { type Frame, isEvent, type RunningStream, runStream } from '../support/running-stream.ts';
 
 const eventsPerSecond = 2_000;
 const seconds = 3;

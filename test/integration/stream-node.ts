@@ -4,8 +4,8 @@
  */
 import { openLevelLog } from '../../src/log/level-log.ts';
 import { systemClock } from '../../src/platform/clock.ts';
-import { a, b, checked, oneDomain, unchecked } from '../given.ts';
-import { runStream } from '../running-stream.ts';
+import { a, b, checked, oneDomain, unchecked } from '../support/given.ts';
+import { runStream } from '../support/running-stream.ts';
 
 const [directory = '', rate = ''] = process.argv.slice(2);
 const log = await openLevelLog({ directory, node: 'test' });

@@ -15,8 +15,8 @@ import { type Agent, startAgent } from '../../src/nodes/agent/agent.ts';
 import { type Overwatch, startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { hostOf } from '../../src/projections/agent-host.ts';
 import { freePort, until } from '../e2e/overwatch-process.ts';
-import { configurationOf } from '../given.ts';
-import { startTailscaled, type Tailscaled, tailscaleStatus } from '../tailscaled.ts';
+import { configurationOf } from '../support/given.ts';
+import { startTailscaled, type Tailscaled, tailscaleStatus } from '../support/tailscaled.ts';
 import { gossipKey } from './hand-driven-agent.ts';
 
 const service = 'app.example.com';

@@ -13,8 +13,8 @@ import type { CheckTarget } from '../../src/health/check.ts';
 import { probeLimits } from '../../src/health/probe.ts';
 import { createVantagePoints } from '../../src/nodes/overwatch/vantage-points.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
-import { app, oneDomain } from '../given.ts';
-import { bearer, runApi, start } from '../running-api.ts';
+import { app, oneDomain } from '../support/given.ts';
+import { bearer, runApi, start } from '../support/running-api.ts';
 
 const secret = 'a-token-for-probes';
 const tokens: readonly Token[] = [{ name: 'overwatch-1', role: 'probe', kind: 'tool', token: secret }];

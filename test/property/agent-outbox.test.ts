@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { createOutbox } from '../../src/nodes/agent/outbox.ts';
 import { createReconnect } from '../../src/nodes/agent/reconnect.ts';
-import { tries } from '../tries.ts';
+import { tries } from '../support/tries.ts';
 
 const names = ['o1', 'o2', 'o3'] as const;
 const step = fc.record({

@@ -17,7 +17,7 @@ import {
 import { readCertificate } from '../../src/identity/certificate.ts';
 import { decodeLegacy } from '../../src/identity/legacy-messages.ts';
 import { readMetadata } from '../../src/identity/member-metadata.ts';
-import { tries, triesAtLeast } from '../tries.ts';
+import { tries, triesAtLeast } from '../support/tries.ts';
 
 const text = (leastBytes: number, mostBytes: number) =>
   fc.string({ unit: 'grapheme', maxLength: 40 }).filter((value) => {

@@ -7,8 +7,8 @@ import type { NewEvent } from '../../src/events/event.ts';
 import { bundleText } from '../../src/history/write-bundle.ts';
 import { eventLines } from '../../src/log/event-lines.ts';
 import { openMemoryLog } from '../../src/log/memory-log.ts';
-import { at, configurationOf, configured, events, overridden, started } from '../given.ts';
-import { tries } from '../tries.ts';
+import { at, configurationOf, configured, events, overridden, started } from '../support/given.ts';
+import { tries } from '../support/tries.ts';
 import { type Scenario, scenario, services } from './projections-scenario.ts';
 
 /** The log of a node contains digests instead of secrets. */

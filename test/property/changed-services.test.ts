@@ -10,8 +10,8 @@ import { evolve } from '../../src/projections/evolve.ts';
 import { preview } from '../../src/projections/preview.ts';
 import { initialState, type State } from '../../src/projections/state.ts';
 import { runSteps } from '../../src/projections/steps.ts';
-import { applying, configurationOf, unchecked } from '../given.ts';
-import { tries } from '../tries.ts';
+import { applying, configurationOf, unchecked } from '../support/given.ts';
+import { tries } from '../support/tries.ts';
 
 const names = ['a.example.com', 'b.example.com', 'c.example.com'];
 const regionNames = ['r1', 'r2'];

@@ -17,8 +17,8 @@ import { advance, evolve } from '../../src/projections/evolve.ts';
 import { allServers } from '../../src/projections/registry.ts';
 import { decodeState, encodeState } from '../../src/projections/snapshot.ts';
 import { initialState, type State } from '../../src/projections/state.ts';
-import { restated } from '../given.ts';
-import { tries } from '../tries.ts';
+import { restated } from '../support/given.ts';
+import { tries } from '../support/tries.ts';
 import { scenario, services } from './projections-scenario.ts';
 
 function fold(events: readonly Event[], state: State = initialState()): State {

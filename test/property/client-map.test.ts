@@ -10,7 +10,7 @@ import { canonicalNetwork } from '../../src/events/scalars.ts';
 import { locate } from '../../src/geography/client-map.ts';
 import { mappingFor } from '../../src/projections/geo-mappings.ts';
 import { addressBits, bitsOf } from '../../src/projections/network-bits.ts';
-import { tries } from '../tries.ts';
+import { tries } from '../support/tries.ts';
 import { clientsOf } from '../unit/dns/authority/demo.ts';
 
 /** 256 addresses of each family, one address on either side of them, and both ends of the address space. */

@@ -11,7 +11,7 @@ import { ConfigurationError } from '../../src/configuration/problem.ts';
 import { readConfiguration } from '../../src/configuration/read.ts';
 import { closestMatch } from '../../src/events/closest-match.ts';
 import { configuration as configurationSchema } from '../../src/events/configuration.ts';
-import { tries } from '../tries.ts';
+import { tries } from '../support/tries.ts';
 import { newFolder } from '../unit/configuration/folder.ts';
 
 const environment = {

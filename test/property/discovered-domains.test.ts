@@ -14,8 +14,21 @@ import { advance, evolve } from '../../src/projections/evolve.ts';
 import { allServers } from '../../src/projections/registry.ts';
 import { decodeState, encodeState } from '../../src/projections/snapshot.ts';
 import { initialState, type State } from '../../src/projections/state.ts';
-import { a, applied, applying, b, claimed, claims, configurationOf, heartbeat, order, pinned, restated, unchecked } from '../given.ts';
-import { tries } from '../tries.ts';
+import {
+  a,
+  applied,
+  applying,
+  b,
+  claimed,
+  claims,
+  configurationOf,
+  heartbeat,
+  order,
+  pinned,
+  restated,
+  unchecked,
+} from '../support/given.ts';
+import { tries } from '../support/tries.ts';
 
 const [wildcard, closer] = ['*.example.com', '*.b.example.com'] as const;
 type Domains = NonNullable<Parameters<typeof configurationOf>[0]['domains']>;

@@ -14,10 +14,10 @@ import type { Mapping } from '../../src/projections/geo-mappings.ts';
 import type { Latencies } from '../../src/projections/latencies.ts';
 import { networkBits, wordsOf } from '../../src/projections/network-bits.ts';
 import type { AnswerSet } from '../../src/projections/routing/answer-variants.ts';
-import { anyPacket, askedName, sometimesNodata } from '../dns-arbitraries.ts';
-import { signedZones } from '../dnssec-keys.ts';
-import { pairOver } from '../table-beside-reference.ts';
-import { tries } from '../tries.ts';
+import { anyPacket, askedName, sometimesNodata } from '../support/dns-arbitraries.ts';
+import { signedZones } from '../support/dnssec-keys.ts';
+import { pairOver } from '../support/table-beside-reference.ts';
+import { tries } from '../support/tries.ts';
 import { clientRegions, demoConfiguration, query, subnetOption } from '../unit/dns/authority/demo.ts';
 
 const services = ['app.demo.local', 'v4.demo.local', 'down.demo.local'] as const;

@@ -7,8 +7,8 @@ import type { TableBuffers } from '../../src/dns/compiled/table-reader.ts';
 import { createTableWriter } from '../../src/dns/compiled/table-writer.ts';
 import { zoneSet } from '../../src/dns/zones/zones.ts';
 import { workerUrl } from '../../src/platform/worker-url.ts';
-import { smallestSizes } from '../table-beside-reference.ts';
-import { serviceName, versionedAnswer } from '../table-versions.ts';
+import { smallestSizes } from '../support/table-beside-reference.ts';
+import { serviceName, versionedAnswer } from '../support/table-versions.ts';
 import { configure } from '../unit/dns/authority/demo.ts';
 
 const services = 48;
@@ -40,7 +40,7 @@ describe('readers on other threads', () => {
 
     const workers = ports.map(({ port2 }, worker) => {
       const place = { control: writer.control, workers: readers, worker };
-      return new Worker(workerUrl(new URL('..', import.meta.url).href.concat('here.ts'), 'table-reader-thread'), {
+      return new Worker(workerUrl(new URL('../support/here.ts', import.meta.url).href, 'table-reader-thread'), {
         workerData: { place, buffers: writer.buffers(), port: port2, versions: versions.buffer, progress: progress.buffer },
         transferList: [port2],
       });

@@ -14,10 +14,10 @@ import { zoneSet } from '../../src/dns/zones/zones.ts';
 import type { Family } from '../../src/projections/address-family.ts';
 import type { ServiceAnswer } from '../../src/projections/answers.ts';
 import { type AnswerSet, answerAddressesMax, rotatedAnswerSet } from '../../src/projections/routing/answer-variants.ts';
-import { anyPacket, askedName, sometimesNodata } from '../dns-arbitraries.ts';
-import { signedZones } from '../dnssec-keys.ts';
-import { manualSteps, pairOver } from '../table-beside-reference.ts';
-import { tries, triesAtLeast } from '../tries.ts';
+import { anyPacket, askedName, sometimesNodata } from '../support/dns-arbitraries.ts';
+import { signedZones } from '../support/dnssec-keys.ts';
+import { manualSteps, pairOver } from '../support/table-beside-reference.ts';
+import { tries, triesAtLeast } from '../support/tries.ts';
 import { configure, demoTable, query } from '../unit/dns/authority/demo.ts';
 
 const transport = fc.constantFrom('udp' as const, 'tcp' as const);

@@ -7,7 +7,7 @@ import { nameOf } from '../../src/dns/protocol/names.ts';
 import { parseResponse } from '../../src/publishers/dns-update/message.ts';
 import { responseVerifier } from '../../src/publishers/dns-update/tsig.ts';
 import { createZoneContents } from '../../src/publishers/dns-update/zone-transfer.ts';
-import { tries } from '../tries.ts';
+import { tries } from '../support/tries.ts';
 
 const answers: Answer[] = [
   { type: 'A', name: 'app.example.com', ttl: 60, data: '192.0.2.1' },

@@ -3,9 +3,9 @@ import { describe, it } from 'node:test';
 import { decode } from 'dns-packet';
 import fc from 'fast-check';
 import { createResponder, type Outcome } from '../../src/dns/authority/responder.ts';
-import { tries } from '../tries.ts';
+import { tries } from '../support/tries.ts';
+import { createVariantSelector } from '../support/variant-selector.ts';
 import { demoTable, query, subnetOption } from '../unit/dns/authority/demo.ts';
-import { createVariantSelector } from '../variant-selector.ts';
 
 const responder = createResponder(demoTable());
 const selector = createVariantSelector(() => 0.25);

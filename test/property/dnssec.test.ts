@@ -6,11 +6,11 @@ import { decode } from 'dns-packet';
 import fc from 'fast-check';
 import { createAnswerTable } from '../../src/dns/compiled/answer-table.ts';
 import { zoneSet } from '../../src/dns/zones/zones.ts';
-import { anchorsOf, signedZones } from '../dnssec-keys.ts';
-import { type Anchors, validated } from '../dnssec-validator.ts';
-import { tries, triesAtLeast } from '../tries.ts';
+import { anchorsOf, signedZones } from '../support/dnssec-keys.ts';
+import { type Anchors, validated } from '../support/dnssec-validator.ts';
+import { tries, triesAtLeast } from '../support/tries.ts';
+import { exportZone } from '../support/zone-export.ts';
 import { asker, configure, serviceAnswer } from '../unit/dns/authority/demo.ts';
-import { exportZone } from '../zone-export.ts';
 
 const label = fc.constantFrom('a', 'b', 'bb', 'c-c', 'w');
 const plain = fc.array(label, { minLength: 1, maxLength: 3 }).map((labels) => labels.join('.'));

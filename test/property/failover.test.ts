@@ -8,8 +8,8 @@ import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { advance, evolve } from '../../src/projections/evolve.ts';
 import { initialState, type State } from '../../src/projections/state.ts';
-import { a, at, b, c, checked, configured, events, type Moment, oneDomain } from '../given.ts';
-import { tries } from '../tries.ts';
+import { a, at, b, c, checked, configured, events, type Moment, oneDomain } from '../support/given.ts';
+import { tries } from '../support/tries.ts';
 import { answeredAt } from '../unit/projections/answered-at.ts';
 
 const servers = [a, b, c] as const;

@@ -9,8 +9,8 @@ import { answerOf, hasHealthyServer } from '../../src/projections/answers.ts';
 import { advance, evolve } from '../../src/projections/evolve.ts';
 import { preview } from '../../src/projections/preview.ts';
 import { initialState } from '../../src/projections/state.ts';
-import { claimed, claims, heartbeat, pinned, received, registered } from '../given.ts';
-import { triesAtLeast } from '../tries.ts';
+import { claimed, claims, heartbeat, pinned, received, registered } from '../support/given.ts';
+import { triesAtLeast } from '../support/tries.ts';
 import { scenario, services } from './projections-scenario.ts';
 
 /** Two agents that claim servers of one service, in any earlier state. */

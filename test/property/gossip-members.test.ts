@@ -7,8 +7,8 @@ import type { Input } from '../../src/gossip/swim/swim-interface.ts';
 import { packetBudget, partBytes, swimLimits } from '../../src/gossip/swim/swim-interface.ts';
 import { timingPresets } from '../../src/gossip/swim/timing.ts';
 import { encode, type Message, nodeStates } from '../../src/gossip/wire/messages.ts';
+import { tries } from '../support/tries.ts';
 import { drawsFrom } from '../torture/chance.ts';
-import { tries } from '../tries.ts';
 
 const name = fc.constantFrom('a', 'b', 'c', 'd', 'e', 'a name as long as a member may have'.padEnd(255, '.'));
 const incarnation = fc.oneof(fc.integer({ min: 0, max: 4 }), fc.constantFrom(2 ** 31, 2 ** 32 - 2, 2 ** 32 - 1));

@@ -13,7 +13,7 @@ import {
   type StreamResult,
 } from '../../src/gossip/wire/wire.ts';
 import { rejectionMessages, wireLimits } from '../../src/gossip/wire/wire-limits.ts';
-import { tries } from '../tries.ts';
+import { tries } from '../support/tries.ts';
 import { compoundOf, compressOf, encrypted, frame, ring } from '../unit/gossip/wire/packets.ts';
 
 const u32 = fc.oneof(fc.nat({ max: 300 }), fc.integer({ min: 0, max: 0xffff_ffff }), fc.constant(0xffff_ffff));

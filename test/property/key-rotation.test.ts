@@ -11,8 +11,8 @@ import type { Event, NewEvent } from '../../src/events/event.ts';
 import { advance, evolve } from '../../src/projections/evolve.ts';
 import { keysOf, signingPlanOf, stepOfZone, successorOf } from '../../src/projections/key-rotation.ts';
 import type { State } from '../../src/projections/state.ts';
-import { app, at, configured, keyMade, oneDomain, order, publicKeyOf, stateOf } from '../given.ts';
-import { tries } from '../tries.ts';
+import { app, at, configured, keyMade, oneDomain, order, publicKeyOf, stateOf } from '../support/given.ts';
+import { tries } from '../support/tries.ts';
 
 /** A value since a time, until the next one. */
 interface Version<T> {

@@ -19,8 +19,8 @@ import { virtualClock } from '../../src/platform/clock.ts';
 import { evolve } from '../../src/projections/evolve.ts';
 import { isClearlyLower, type NetworkLatency } from '../../src/projections/latencies.ts';
 import type { State } from '../../src/projections/state.ts';
-import { app, at, configured, oneDomain, pinned, stateOf } from '../given.ts';
-import { tries } from '../tries.ts';
+import { app, at, configured, oneDomain, pinned, stateOf } from '../support/given.ts';
+import { tries } from '../support/tries.ts';
 
 const start = 1_800_000_000_000;
 const overwatch = makeCertificate({ role: 'overwatch', id: 'ow', now: start });

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { migrateConfiguration } from '../../src/configuration/migration/migrate.ts';
 import { readConfiguration } from '../../src/configuration/read.ts';
-import { tries } from '../tries.ts';
+import { tries } from '../support/tries.ts';
 import { newFolder } from '../unit/configuration/folder.ts';
 
 const some = <T>(fields: { [K in keyof T]: fc.Arbitrary<T[K]> }) => fc.record(fields, { requiredKeys: [] });

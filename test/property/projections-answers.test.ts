@@ -15,7 +15,7 @@ import { advanceOnce, evolve } from '../../src/projections/evolve.ts';
 import { emptyTimeline, recordChange, shown, summarize } from '../../src/projections/explain/timeline.ts';
 import { type Server, serversOf } from '../../src/projections/registry.ts';
 import { initialState, type State } from '../../src/projections/state.ts';
-import { tries } from '../tries.ts';
+import { tries } from '../support/tries.ts';
 import { names, scenario, services } from './projections-scenario.ts';
 
 /** Calls `look` after every event. */

@@ -41,7 +41,7 @@ import {
   uncordoned,
   unmapped,
   updated,
-} from '../given.ts';
+} from '../support/given.ts';
 
 export const services = ['one.example.com', 'two.example.com', 'three.example.com'] as const;
 /** With one that only exists at run time. */

@@ -12,8 +12,8 @@ import { digest } from '../../src/projections/digest.ts';
 import { advance, evolve } from '../../src/projections/evolve.ts';
 import { preview } from '../../src/projections/preview.ts';
 import { initialState, type State } from '../../src/projections/state.ts';
-import { at, events as numbered, turnedRound } from '../given.ts';
-import { tries } from '../tries.ts';
+import { at, events as numbered, turnedRound } from '../support/given.ts';
+import { tries } from '../support/tries.ts';
 import { type Scenario, scenario, services, whatIf } from './projections-scenario.ts';
 
 function fold(events: Iterable<Event>, state: State = initialState()): State {

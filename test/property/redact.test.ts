@@ -6,8 +6,8 @@ import type { Envelope } from '../../src/events/event.ts';
 import { eventToLine } from '../../src/events/ndjson.ts';
 import { codec } from '../../src/log/batch-codec.ts';
 import { createRedactor } from '../../src/log/redact.ts';
-import { eventsArbitrary } from '../arbitraries.ts';
-import { tries } from '../tries.ts';
+import { eventsArbitrary } from '../support/arbitraries.ts';
+import { tries } from '../support/tries.ts';
 
 /** Texts that tell who or what is meant, wherever they stand. */
 function identifying(value: unknown): string[] {

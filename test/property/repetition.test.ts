@@ -6,8 +6,8 @@ import { answersDigest } from '../../src/projections/answer-text.ts';
 import { advance, evolve } from '../../src/projections/evolve.ts';
 import { isRepetition } from '../../src/projections/repetition.ts';
 import { initialState } from '../../src/projections/state.ts';
-import { a, at, checked, configured, oneDomain, stateOf, times } from '../given.ts';
-import { triesAtLeast } from '../tries.ts';
+import { a, at, checked, configured, oneDomain, stateOf, times } from '../support/given.ts';
+import { triesAtLeast } from '../support/tries.ts';
 import { scenario } from './projections-scenario.ts';
 
 it('omitting repeated check results changes no answer', () => {

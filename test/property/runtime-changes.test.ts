@@ -16,8 +16,8 @@ import { digest } from '../../src/projections/digest.ts';
 import { evolve } from '../../src/projections/evolve.ts';
 import { decodeState, encodeState } from '../../src/projections/snapshot.ts';
 import { initialState, type State } from '../../src/projections/state.ts';
-import { applying, changing, configurationOf, order, restated, unchecked } from '../given.ts';
-import { tries } from '../tries.ts';
+import { applying, changing, configurationOf, order, restated, unchecked } from '../support/given.ts';
+import { tries } from '../support/tries.ts';
 
 /** Valid, but too long for a zone. */
 const long = `${'a.'.repeat(120)}example.com`;

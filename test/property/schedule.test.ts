@@ -4,7 +4,7 @@ import { it } from 'node:test';
 import fc from 'fast-check';
 import { durationText } from '../../src/events/duration.ts';
 import { type Schedule, scheduleOf } from '../../src/projections/schedule.ts';
-import { tries } from '../tries.ts';
+import { tries } from '../support/tries.ts';
 
 const dayMs = 86_400_000;
 const interval = fc.integer({ min: 1_000, max: 7 * dayMs }).map((ms) => ({ id: String(ms % 97), interval: durationText(ms) }));

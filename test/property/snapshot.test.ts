@@ -8,7 +8,7 @@ import { digest } from '../../src/projections/digest.ts';
 import { advance, evolve } from '../../src/projections/evolve.ts';
 import { decodeState, encodeInPieces, encodeState } from '../../src/projections/snapshot.ts';
 import { initialState, type State } from '../../src/projections/state.ts';
-import { tries } from '../tries.ts';
+import { tries } from '../support/tries.ts';
 import { scenario } from './projections-scenario.ts';
 
 function fold(events: readonly Event[], state: State = initialState()): State {

@@ -4,8 +4,8 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { readMessages, startReading } from '../../src/native/tcp-info-messages.ts';
 import { emptyConnection } from '../../src/native/tcp-info-sampler.ts';
-import { connectionMessage, endMessage } from '../diagnostic-messages.ts';
-import { tries } from '../tries.ts';
+import { connectionMessage, endMessage } from '../support/diagnostic-messages.ts';
+import { tries } from '../support/tries.ts';
 
 const valid = fc.constantFrom(connectionMessage(), connectionMessage({ infoBytes: 104 }), endMessage(3, 0), endMessage(2, -2));
 const changes = fc.array(fc.tuple(fc.nat({ max: 400 }), fc.nat({ max: 255 })), { maxLength: 8 });

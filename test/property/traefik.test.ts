@@ -12,8 +12,8 @@ import { serversOf } from '../../src/projections/registry.ts';
 import { initialState, type State } from '../../src/projections/state.ts';
 import { traefikDocument } from '../../src/publishers/traefik/document.ts';
 import { createDocumentBuilder } from '../../src/publishers/traefik/document-builder.ts';
-import { traefikReaction } from '../traefik-validator.ts';
-import { tries } from '../tries.ts';
+import { traefikReaction } from '../support/traefik-validator.ts';
+import { tries } from '../support/tries.ts';
 import { scenario } from './projections-scenario.ts';
 
 const entryPoints = ['web', 'tcp', 'tcp2', 'udp'];

@@ -5,8 +5,8 @@ import fc from 'fast-check';
 import type { CheckTarget, Measured } from '../../src/health/check.ts';
 import { createHealthChecker, type ScheduledCheck } from '../../src/health/health-checker.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
-import { everyCheck } from '../every-check.ts';
-import { tries } from '../tries.ts';
+import { everyCheck } from '../support/every-check.ts';
+import { tries } from '../support/tries.ts';
 
 const intervalMs = 1_000;
 const timeoutMs = 400;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { whatIf } from '../../src/history/what-if.ts';
-import { tries } from '../tries.ts';
+import { tries } from '../support/tries.ts';
 import { scenario } from './projections-scenario.ts';
 
 test('a policy without changes has the recorded answers', async () => {

@@ -1,6 +1,6 @@
 /** Dumps, restores and describes the PostgreSQL database of a site. */
 import { execFileSync } from 'node:child_process';
-import type { PostgresServer } from '../postgres-server.ts';
+import type { PostgresServer } from '../support/postgres-server.ts';
 
 /** Plain SQL, without the lines that only some versions of the tools accept. */
 export function dumpOf({ url }: PostgresServer): string {

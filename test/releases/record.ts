@@ -7,7 +7,7 @@ import { cpSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { startPostgres } from '../postgres-server.ts';
+import { startPostgres } from '../support/postgres-server.ts';
 import { siteNumbers } from './configurations.ts';
 import { dumpOf, tableLines } from './database.ts';
 import { declaredInterface } from './declared-interface.ts';

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
-import { type PostgresServer, postgresMissing, startPostgres } from '../postgres-server.ts';
+import { type PostgresServer, postgresMissing, startPostgres } from '../support/postgres-server.ts';
 import { app, gossipKeys, siteNumbers } from './configurations.ts';
 import { restore, tableLines } from './database.ts';
 import { answers, isEnrolled } from './operations.ts';

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { setImmediate as turn } from 'node:timers/promises';
 import { workerLimits } from '../../src/dns/protocol/limits.ts';
-import { type Figures, openStage, zonesWith } from '../dns-stage.ts';
+import { type Figures, openStage, zonesWith } from '../support/dns-stage.ts';
 import { drawsFrom } from './chance.ts';
 
 export interface DnsCampaign {

@@ -6,8 +6,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Machine } from '../../src/nodes/demo/agents/machines.ts';
-import { pathWithServers } from '../unbound.ts';
+import type { Machine } from '../../src/demo/agents/machines.ts';
+import { pathWithServers } from '../support/unbound.ts';
 
 export interface Program {
   readonly machine: Machine;

@@ -1,7 +1,7 @@
 /** Required programs, and their Debian packages. */
 
 import { whyNoNamespaces } from '../e2e/network-namespaces.ts';
-import { missing } from '../unbound.ts';
+import { missing } from '../support/unbound.ts';
 
 const packages: Readonly<Record<string, string>> = {
   ip: 'iproute2',

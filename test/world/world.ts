@@ -7,10 +7,10 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import type { Machine } from '../../src/nodes/demo/agents/machines.ts';
+import type { Machine } from '../../src/demo/agents/machines.ts';
 import { buildNetwork, type Cable, type Traffic } from '../e2e/network-namespaces.ts';
 import { program as opengslb, until } from '../e2e/overwatch-process.ts';
-import { startParentZone } from '../parent-zone.ts';
+import { startParentZone } from '../support/parent-zone.ts';
 import { type Clients, startClients } from './clients.ts';
 import { agentText, nameservers, overwatchText } from './configurations.ts';
 import { createFlood } from './flood.ts';
@@ -33,7 +33,7 @@ import {
 
 /** On a busy machine a dozen programs need some time to start. */
 const readyWithinMs = 120_000;
-const webServer = fileURLToPath(new URL('../../dist/nodes/demo/web-server.js', import.meta.url));
+const webServer = fileURLToPath(new URL('../../dist/demo/web-server.js', import.meta.url));
 
 export interface WorldOptions {
   readonly folder: string;

@@ -1,5 +1,5 @@
 /** The summary of `demo agents`: a server failure and a drain side by side, as measured by the client. */
-import type { AgentSummary, ScenarioSummary } from '../../nodes/demo/agents/summary.ts';
+import type { AgentSummary, ScenarioSummary } from '../../demo/agents/summary.ts';
 import { columns, seconds, style } from '../terminal/table.ts';
 
 export function agentSummaryText(summary: AgentSummary): string {

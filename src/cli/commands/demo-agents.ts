@@ -5,10 +5,10 @@
  */
 
 import { Command } from 'commander';
-import { runAgentDemo } from '../../nodes/demo/agents/demo.ts';
-import { chooseAgentPorts } from '../../nodes/demo/agents/environment.ts';
-import { loopbackMachines } from '../../nodes/demo/agents/machines.ts';
-import { service } from '../../nodes/demo/servers.ts';
+import { runAgentDemo } from '../../demo/agents/demo.ts';
+import { chooseAgentPorts } from '../../demo/agents/environment.ts';
+import { loopbackMachines } from '../../demo/agents/machines.ts';
+import { service } from '../../demo/servers.ts';
 import { systemClock } from '../../platform/clock.ts';
 import { jsonOutput } from '../terminal/compatibility.ts';
 import { exitCodes } from '../terminal/failure.ts';

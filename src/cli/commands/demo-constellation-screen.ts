@@ -1,7 +1,7 @@
 /** Output of `demo constellation` while it runs: a table redrawn in place on a terminal, otherwise one line per step and change. */
-import { type HostName, hostNames } from '../../nodes/demo/constellation/hosts.ts';
-import type { ConstellationEvent, Programs, RequestCounts } from '../../nodes/demo/constellation/messages.ts';
-import type { Situation } from '../../nodes/demo/constellation/situation.ts';
+import { type HostName, hostNames } from '../../demo/constellation/hosts.ts';
+import type { ConstellationEvent, Programs, RequestCounts } from '../../demo/constellation/messages.ts';
+import type { Situation } from '../../demo/constellation/situation.ts';
 import { assertNever } from '../../projections/assert-never.ts';
 import { columns, style } from '../terminal/table.ts';
 import { canRedraw, fitted, redrawnFrame, type ShownStep, stepLine } from './demo-screen.ts';

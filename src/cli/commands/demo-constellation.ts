@@ -3,10 +3,10 @@
  * clients noticed.
  */
 import { Command } from 'commander';
-import { runConstellationDemo } from '../../nodes/demo/constellation/demo.ts';
-import { services } from '../../nodes/demo/constellation/hosts.ts';
-import type { ConstellationSummary } from '../../nodes/demo/constellation/messages.ts';
-import type { FailoverSummary } from '../../nodes/demo/constellation/summary.ts';
+import { runConstellationDemo } from '../../demo/constellation/demo.ts';
+import { services } from '../../demo/constellation/hosts.ts';
+import type { ConstellationSummary } from '../../demo/constellation/messages.ts';
+import type { FailoverSummary } from '../../demo/constellation/summary.ts';
 import { systemClock } from '../../platform/clock.ts';
 import { exitCodes } from '../terminal/failure.ts';
 import { columns, seconds, style } from '../terminal/table.ts';

@@ -3,9 +3,9 @@
  * measure their latency.
  */
 import { Command } from 'commander';
-import { runLatencyDemo } from '../../nodes/demo/latency/demo.ts';
-import { learningLimitMs, type Observation, type PlaceRow } from '../../nodes/demo/latency/place-table.ts';
-import { regionNames } from '../../nodes/demo/latency/places.ts';
+import { runLatencyDemo } from '../../demo/latency/demo.ts';
+import { learningLimitMs, type Observation, type PlaceRow } from '../../demo/latency/place-table.ts';
+import { regionNames } from '../../demo/latency/places.ts';
 import { exitCodes } from '../terminal/failure.ts';
 import { columns, style } from '../terminal/table.ts';
 import { interruption, thisProgram } from './demo-run.ts';

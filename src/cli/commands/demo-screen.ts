@@ -4,11 +4,11 @@
  */
 
 import { stripVTControlCharacters } from 'node:util';
-import type { DnsAnswer } from '../../nodes/demo/client-log.ts';
-import type { DemoEvent } from '../../nodes/demo/demo.ts';
-import { type DemoProgress, emptyProgress, type StepProgress, updateProgress } from '../../nodes/demo/progress.ts';
-import type { StepOutcome } from '../../nodes/demo/run-steps.ts';
-import { type DemoServer, servers } from '../../nodes/demo/servers.ts';
+import type { DnsAnswer } from '../../demo/client-log.ts';
+import type { DemoEvent } from '../../demo/demo.ts';
+import { type DemoProgress, emptyProgress, type StepProgress, updateProgress } from '../../demo/progress.ts';
+import type { StepOutcome } from '../../demo/run-steps.ts';
+import { type DemoServer, servers } from '../../demo/servers.ts';
 import { truncateWithEllipsis } from '../../platform/truncate-text.ts';
 import { columns, seconds, style } from '../terminal/table.ts';
 

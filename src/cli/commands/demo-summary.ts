@@ -2,7 +2,7 @@
  * The summary of the demo: the cost of each step as measured by the client, and whether a replay gives the same
  * result.
  */
-import type { DemoSummary, StepSummary } from '../../nodes/demo/summary.ts';
+import type { DemoSummary, StepSummary } from '../../demo/summary.ts';
 import { columns, seconds, style } from '../terminal/table.ts';
 
 export function summaryText({ ok, steps, requests, dns, replay }: DemoSummary): string {

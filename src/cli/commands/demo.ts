@@ -4,10 +4,10 @@
  */
 
 import { Command } from 'commander';
-import { type DemoOptions, keepDemo, runDemo } from '../../nodes/demo/demo.ts';
-import { DemoError } from '../../nodes/demo/demo-error.ts';
-import type { DemoEnvironment } from '../../nodes/demo/environment.ts';
-import { overwatchAddress, servers, service, web2, web3 } from '../../nodes/demo/servers.ts';
+import { type DemoOptions, keepDemo, runDemo } from '../../demo/demo.ts';
+import { DemoError } from '../../demo/demo-error.ts';
+import type { DemoEnvironment } from '../../demo/environment.ts';
+import { overwatchAddress, servers, service, web2, web3 } from '../../demo/servers.ts';
 import { systemClock } from '../../platform/clock.ts';
 import { jsonOutput } from '../terminal/compatibility.ts';
 import { exitCodes } from '../terminal/failure.ts';

@@ -20,8 +20,8 @@ import { zoneSet } from '../../../src/dns/zones/zones.ts';
 import { loadUdp } from '../../../src/native/select-udp.ts';
 import type { UdpSocketHandle } from '../../../src/native/udp-batch.ts';
 import { workerUrl } from '../../../src/platform/worker-url.ts';
+import { createVariantSelector } from '../../support/variant-selector.ts';
 import { configure, serviceAnswer } from '../../unit/dns/authority/demo.ts';
-import { createVariantSelector } from '../../variant-selector.ts';
 import { addressesAt, nameAt, zoneName } from './worlds.ts';
 
 interface Orders {

@@ -6,7 +6,7 @@ import type { NewEvent } from '../../../src/events/event.ts';
 import { reportedNetworksMax } from '../../../src/events/latency.ts';
 import { latencyLimits } from '../../../src/projections/latencies.ts';
 import { mixBits } from '../../../src/projections/routing/mix-bits.ts';
-import { pinned } from '../../given.ts';
+import { pinned } from '../../support/given.ts';
 
 /** Regions of the benchmarks: the continents of a country database. */
 export const continents = ['AF', 'AN', 'AS', 'EU', 'NA', 'OC', 'SA'] as const;

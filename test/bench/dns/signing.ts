@@ -10,7 +10,7 @@ import { createSignatureStore } from '../../../src/dns/dnssec/signatures.ts';
 import type { ZoneSigning } from '../../../src/dns/dnssec/zone-signing.ts';
 import type { Zone } from '../../../src/dns/zones/zone.ts';
 import { zoneSet } from '../../../src/dns/zones/zones.ts';
-import { named, newKey, signingWith } from '../../dnssec-keys.ts';
+import { named, newKey, signingWith } from '../../support/dnssec-keys.ts';
 import { configure, serviceAnswer } from '../../unit/dns/authority/demo.ts';
 
 const count = Number(process.argv[2] ?? 100_000);

@@ -16,7 +16,7 @@ import { signMany } from '../../../src/dns/dnssec/sign-many.ts';
 import { zoneSet } from '../../../src/dns/zones/zones.ts';
 import type { ServiceAnswer } from '../../../src/projections/answers.ts';
 import { rotatedAnswerSet } from '../../../src/projections/routing/answer-variants.ts';
-import { signedZones } from '../../dnssec-keys.ts';
+import { signedZones } from '../../support/dnssec-keys.ts';
 import { configure, query, serviceAnswer } from '../../unit/dns/authority/demo.ts';
 
 const names = Number(process.argv[2] ?? 100_000);

@@ -10,8 +10,8 @@ import { openLevelLog } from '../../../src/log/level-log.ts';
 import { type EventLog, noHash } from '../../../src/log/log.ts';
 import { openMemoryLog } from '../../../src/log/memory-log.ts';
 import { initialState } from '../../../src/projections/state.ts';
-import { madeUpFact, newerCatalogue } from '../../catalogues.ts';
-import { restated } from '../../given.ts';
+import { madeUpFact, newerCatalogue } from '../../support/catalogues.ts';
+import { restated } from '../../support/given.ts';
 
 const fact = (reason: string): NewEvent => ({ type: 'node.stopped', data: { reason } });
 const facts = (count: number): NewEvent[] => Array.from({ length: count }, (_, index) => fact(`fact ${index}`));

@@ -5,8 +5,8 @@ import type { LeaseStore } from '../../../src/leases/lease-store.ts';
 import { createLocalLeases } from '../../../src/leases/local-leases.ts';
 import { openPostgresLeases } from '../../../src/leases/postgres-leases.ts';
 import { type Clock, systemClock } from '../../../src/platform/clock.ts';
-import { etcdMissing, startEtcd } from '../../etcd-server.ts';
-import { postgresMissing, startPostgres } from '../../postgres-server.ts';
+import { etcdMissing, startEtcd } from '../../support/etcd-server.ts';
+import { postgresMissing, startPostgres } from '../../support/postgres-server.ts';
 
 export interface StoreServer {
   readonly url: string;

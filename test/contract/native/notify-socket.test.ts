@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { type NotifySocket, noNotifySocket, openNotifySocket } from '../../../src/native/notify-socket.ts';
-import { openSupervisorSocket } from '../../supervisor-socket.ts';
+import { openSupervisorSocket } from '../../support/supervisor-socket.ts';
 
 const linuxOnly = { skip: process.platform !== 'linux' && 'requires Linux' };
 const message = 'READY=1\nSTATUS=größer als ASCII';

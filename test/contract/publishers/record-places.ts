@@ -1,9 +1,9 @@
-/** The targets of records, each with a server of its own and the records of `test/update-servers.ts`. */
+/** The targets of records, each with a server of its own and the records of `test/support/update-servers.ts`. */
 
 import { systemClock } from '../../../src/platform/clock.ts';
 import { createDnsUpdateTarget } from '../../../src/publishers/dns-update/dns-update-target.ts';
 import type { RecordSet, RecordTarget } from '../../../src/publishers/records/record-target.ts';
-import { startUpdateServer, tsig, updatePrograms, zone } from '../../update-servers.ts';
+import { startUpdateServer, tsig, updatePrograms, zone } from '../../support/update-servers.ts';
 
 export interface RecordPlace {
   /** The zone as another node opens it. */

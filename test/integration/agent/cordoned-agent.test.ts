@@ -14,7 +14,7 @@ import { startAgent } from '../../../src/nodes/agent/agent.ts';
 import { startOverwatch } from '../../../src/nodes/overwatch/overwatch.ts';
 import { healthOf } from '../../../src/projections/health.ts';
 import { api, freePort, resolve, until } from '../../e2e/overwatch-process.ts';
-import { configurationOf } from '../../given.ts';
+import { configurationOf } from '../../support/given.ts';
 
 const app = 'app.example.com';
 const token = 'a token of app, long enough';

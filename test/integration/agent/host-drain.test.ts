@@ -13,8 +13,8 @@ import { type ControlHandler, type ControlSocket, controlPathIn, openControlSock
 import { type Drains, openDrains } from '../../../src/nodes/agent/drains.ts';
 import { openStateFolder } from '../../../src/nodes/agent/state-folder.ts';
 import { program } from '../../e2e/overwatch-process.ts';
-import { oneDomain, order, settingOverride } from '../../given.ts';
-import { runApi } from '../../running-api.ts';
+import { oneDomain, order, settingOverride } from '../../support/given.ts';
+import { runApi } from '../../support/running-api.ts';
 
 const service = 'app.example.com';
 const problem = '192.0.2.54:7946 cannot be reached: connection refused; check that the member runs and that the port is correct';

@@ -7,7 +7,7 @@ import { createChecks } from '../../../src/health/check-kinds.ts';
 import { type WatchedBackend, watchBackends } from '../../../src/nodes/agent/watched-backends.ts';
 import { systemClock } from '../../../src/platform/clock.ts';
 import { until as eventually } from '../../e2e/overwatch-process.ts';
-import { configurationOf } from '../../given.ts';
+import { configurationOf } from '../../support/given.ts';
 import { answerWith, closedPort, ok, tcpServer } from '../check-servers.ts';
 
 type BackendInput = NonNullable<NonNullable<z.input<typeof configurationSchema>['agent']>['backends']>[number];

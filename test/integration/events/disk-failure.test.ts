@@ -11,7 +11,7 @@ import { openLevelLog } from '../../../src/log/level-log.ts';
 import type { EventLog } from '../../../src/log/log.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
 import { digest } from '../../../src/projections/digest.ts';
-import { a, app, applying, b, checked, oneDomain, order, settingOverride } from '../../given.ts';
+import { a, app, applying, b, checked, oneDomain, order, settingOverride } from '../../support/given.ts';
 
 const run = (...words: readonly [string, ...string[]]) => spawnSync(words[0], words.slice(1)).status === 0;
 

@@ -7,7 +7,7 @@ import { after, afterEach, before, beforeEach, describe, it, test } from 'node:t
 import type { NewEvent } from '../../../src/events/event.ts';
 import { createSyncedPositionFile, damagedAt, readSyncedPosition, syncedPositionFileName } from '../../../src/log/level-integrity.ts';
 import { openLevelLog } from '../../../src/log/level-log.ts';
-import { a, checked } from '../../given.ts';
+import { a, checked } from '../../support/given.ts';
 
 const mark = Buffer.concat([Buffer.of(0xff), Buffer.from('synced')]);
 let folder: string;

@@ -18,9 +18,9 @@ import { linkOf, type StoredRecord } from '../../../src/log/hash-chain.ts';
 import { type LevelLogOptions, openLevelLog, openLevelStore } from '../../../src/log/level-log.ts';
 import { type Batch, type EventLog, type LogEnd, type LogErrorCode, noHash } from '../../../src/log/log.ts';
 import { initialState } from '../../../src/projections/state.ts';
-import { madeUpFact, newerCatalogue, olderCatalogue } from '../../catalogues.ts';
-import { restated } from '../../given.ts';
-import { until } from '../../gossip-members.ts';
+import { madeUpFact, newerCatalogue, olderCatalogue } from '../../support/catalogues.ts';
+import { restated } from '../../support/given.ts';
+import { until } from '../../support/gossip-members.ts';
 
 const appender = fileURLToPath(new URL('appender.ts', import.meta.url));
 const facts = (count: number, reason = 'x'): NewEvent[] =>

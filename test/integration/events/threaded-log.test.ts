@@ -11,7 +11,7 @@ import { openLevelLog } from '../../../src/log/level-log.ts';
 import { keyOf } from '../../../src/log/level-records.ts';
 import { type EventLog, LogError } from '../../../src/log/log.ts';
 import { openThreadedLog } from '../../../src/log/threaded-log.ts';
-import { a, checked } from '../../given.ts';
+import { a, checked } from '../../support/given.ts';
 
 const batches = 5_000;
 const threadAfter = 500;

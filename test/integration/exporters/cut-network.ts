@@ -5,8 +5,8 @@
 import { execFileSync } from 'node:child_process';
 import { openMemoryLog } from '../../../src/log/memory-log.ts';
 import { until } from '../../e2e/overwatch-process.ts';
-import { allOnce, createDatabase, produceResults, readDelivered, startExport } from '../../exported-log.ts';
-import { startPostgres } from '../../postgres-server.ts';
+import { allOnce, createDatabase, produceResults, readDelivered, startExport } from '../../support/exported-log.ts';
+import { startPostgres } from '../../support/postgres-server.ts';
 
 const nft = (text: string) => execFileSync('nft', ['-f', '-'], { input: `${text}\n` });
 const ending: (() => unknown)[] = [];

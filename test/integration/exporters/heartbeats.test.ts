@@ -6,8 +6,8 @@ import type { EventLog } from '../../../src/log/log.ts';
 import { openMemoryLog } from '../../../src/log/memory-log.ts';
 import type { Postgres } from '../../../src/platform/postgres.ts';
 import { until } from '../../e2e/overwatch-process.ts';
-import { createDatabase, gained, resultOf, startExport } from '../../exported-log.ts';
-import { type PostgresServer, postgresMissing, startPostgres } from '../../postgres-server.ts';
+import { createDatabase, gained, resultOf, startExport } from '../../support/exported-log.ts';
+import { type PostgresServer, postgresMissing, startPostgres } from '../../support/postgres-server.ts';
 
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;

@@ -9,10 +9,10 @@ import { replay } from '../../../src/engine/replay.ts';
 import { openPostgresSource } from '../../../src/exporters/postgres-source.ts';
 import { startOverwatch } from '../../../src/nodes/overwatch/overwatch.ts';
 import { until } from '../../e2e/overwatch-process.ts';
-import { createDatabase } from '../../exported-log.ts';
-import { a, b, configurationOf, oneDomain, order, settingOverride } from '../../given.ts';
-import { postgresMissing, startPostgres } from '../../postgres-server.ts';
-import { monitorFolder, runMonitor, startCheckedServer } from '../../running-monitor.ts';
+import { createDatabase } from '../../support/exported-log.ts';
+import { a, b, configurationOf, oneDomain, order, settingOverride } from '../../support/given.ts';
+import { postgresMissing, startPostgres } from '../../support/postgres-server.ts';
+import { monitorFolder, runMonitor, startCheckedServer } from '../../support/running-monitor.ts';
 
 describe('a node with PostgreSQL', { skip: postgresMissing, timeout: 120_000 }, () => {
   test('that runs monitors writes each result and all events once, also those of an outage and of the last moment', async (context) => {

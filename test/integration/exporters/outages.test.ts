@@ -10,8 +10,8 @@ import { openMemoryLog } from '../../../src/log/memory-log.ts';
 import type { Postgres } from '../../../src/platform/postgres.ts';
 import { inOwnNetwork, whyNoNamespaces } from '../../e2e/network-namespaces.ts';
 import { until } from '../../e2e/overwatch-process.ts';
-import { allOnce, createDatabase, gained, produceResults, readDelivered, resultOf, startExport } from '../../exported-log.ts';
-import { childrenOf, type PostgresServer, postgresMissing, startPostgres } from '../../postgres-server.ts';
+import { allOnce, createDatabase, gained, produceResults, readDelivered, resultOf, startExport } from '../../support/exported-log.ts';
+import { childrenOf, type PostgresServer, postgresMissing, startPostgres } from '../../support/postgres-server.ts';
 import { canMount, smallDisk } from '../../torture/small-disk.ts';
 
 const begin = Math.floor(Date.now() / 86_400_000) * 86_400_000 + 1_000;

@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { keysOf } from '../../../src/projections/key-rotation.ts';
 import { program } from '../../e2e/overwatch-process.ts';
-import { app, oneDomain } from '../../given.ts';
-import { bearer, runApi, start, startText } from '../../running-api.ts';
+import { app, oneDomain } from '../../support/given.ts';
+import { bearer, runApi, start, startText } from '../../support/running-api.ts';
 
 const hour = 3_600_000;
 const silentParent = { overwatch: { dnssec: { parents: [{ zone: 'example.com', servers: ['127.0.0.1:9'] }] } } };

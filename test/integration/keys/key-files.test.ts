@@ -18,7 +18,7 @@ import { openKeyFiles } from '../../../src/dns/dnssec/keys/key-files.ts';
 import { exportLines } from '../../../src/log/export.ts';
 import { SecretsError } from '../../../src/platform/secrets-folder.ts';
 import { keysOf } from '../../../src/projections/key-rotation.ts';
-import { app, oneDomain, someone } from '../../given.ts';
+import { app, oneDomain, someone } from '../../support/given.ts';
 import { hour, type KeyNode, newFolder, runNode, start, until, withDnssec } from './node.ts';
 
 const placeOf = (folder: string) => join(folder, 'secrets', 'dnssec');

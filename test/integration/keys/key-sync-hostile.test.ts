@@ -16,7 +16,7 @@ import type { KeyPeer } from '../../../src/events/configuration.ts';
 import { type OwnIdentity, rotateIdentity } from '../../../src/identity/own-certificate.ts';
 import { signRotation } from '../../../src/identity/proofs.ts';
 import { keysOf } from '../../../src/projections/key-rotation.ts';
-import { app } from '../../given.ts';
+import { app } from '../../support/given.ts';
 import { newFolder, start, until } from './node.ts';
 import { identityIn, runSyncNode, type SyncNode } from './sync-node.ts';
 

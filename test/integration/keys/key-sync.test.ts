@@ -6,7 +6,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { isRejection } from '../../../src/commands/command.ts';
 import type { KeyPeer } from '../../../src/events/configuration.ts';
 import { keysOf } from '../../../src/projections/key-rotation.ts';
-import { app, someone } from '../../given.ts';
+import { app, someone } from '../../support/given.ts';
 import { day, hour, newFolder, until } from './node.ts';
 import { identityIn, runSyncNode, type SyncNode } from './sync-node.ts';
 

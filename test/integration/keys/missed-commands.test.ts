@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { type Command, isRejection } from '../../../src/commands/command.ts';
-import { app, order, settingOverride } from '../../given.ts';
+import { app, order, settingOverride } from '../../support/given.ts';
 import { newFolder, until } from './node.ts';
 import { identityIn, runSyncNode, type SyncNode } from './sync-node.ts';
 

@@ -15,7 +15,7 @@ import type { EventLog } from '../../../src/log/log.ts';
 import { type VirtualClock, virtualClock } from '../../../src/platform/clock.ts';
 import { configurationDigest } from '../../../src/projections/configuration.ts';
 import { keysOf } from '../../../src/projections/key-rotation.ts';
-import { app, applying, oneDomain, order } from '../../given.ts';
+import { app, applying, oneDomain, order } from '../../support/given.ts';
 
 export const start = Date.UTC(2026, 10, 21);
 export const hour = 3_600_000;

@@ -12,7 +12,7 @@ import { apexOf, dsRecordOf } from '../../../src/dns/dnssec/keys/key-records.ts'
 import { dsRdata } from '../../../src/dns/dnssec/signing-key.ts';
 import type { SigningKey } from '../../../src/dns/dnssec/zone-signing.ts';
 import { keysOf } from '../../../src/projections/key-rotation.ts';
-import { app, applying, someone } from '../../given.ts';
+import { app, applying, someone } from '../../support/given.ts';
 import { day, hour, type KeyNode, newFolder, runNode, start, until, withDnssec } from './node.ts';
 import { type ParentServer, startParentServer } from './parent-server.ts';
 

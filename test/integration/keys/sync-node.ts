@@ -4,7 +4,7 @@ import { pino } from 'pino';
 import { type KeySync, openKeySync } from '../../../src/dns/dnssec/key-sync/key-sync.ts';
 import type { KeyPeer } from '../../../src/events/configuration.ts';
 import { type OwnIdentity, openIdentity } from '../../../src/identity/own-certificate.ts';
-import { applying } from '../../given.ts';
+import { applying } from '../../support/given.ts';
 import { type KeyNode, newFolder, runNode, start, withDnssec } from './node.ts';
 
 export interface SyncNode extends KeyNode {

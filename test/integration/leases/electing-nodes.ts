@@ -9,7 +9,7 @@ import type { TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { pino } from 'pino';
 import { type Overwatch, startOverwatch } from '../../../src/nodes/overwatch/overwatch.ts';
-import { app, configurationOf } from '../../given.ts';
+import { app, configurationOf } from '../../support/given.ts';
 
 type Input = Parameters<typeof configurationOf>[0];
 

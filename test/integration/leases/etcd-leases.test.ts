@@ -4,7 +4,7 @@ import { after, before, describe, test } from 'node:test';
 import { openEtcdLeases } from '../../../src/leases/etcd-leases.ts';
 import { systemClock } from '../../../src/platform/clock.ts';
 import { freePort } from '../../e2e/overwatch-process.ts';
-import { type EtcdServer, etcdMissing, startEtcd } from '../../etcd-server.ts';
+import { type EtcdServer, etcdMissing, startEtcd } from '../../support/etcd-server.ts';
 
 const timeoutMs = 2_000;
 const request = { lease: 'va', holder: 'a', ttlMs: 60_000 };

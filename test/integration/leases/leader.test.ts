@@ -4,9 +4,9 @@ import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import { until } from '../../e2e/overwatch-process.ts';
-import { etcdMissing, startEtcd, startEtcdCluster } from '../../etcd-server.ts';
-import { claims, heartbeat, pinned, received } from '../../given.ts';
-import { postgresMissing, startPostgres } from '../../postgres-server.ts';
+import { etcdMissing, startEtcd, startEtcdCluster } from '../../support/etcd-server.ts';
+import { claims, heartbeat, pinned, received } from '../../support/given.ts';
+import { postgresMissing, startPostgres } from '../../support/postgres-server.ts';
 import { type ElectingNode, openLink, openSite, runNode, type Site, spawnNode, ttlMs } from './electing-nodes.ts';
 
 /** The node whose command ran last for each node, if it was the one of a leader. */

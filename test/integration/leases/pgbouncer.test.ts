@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { openPostgresLeases } from '../../../src/leases/postgres-leases.ts';
 import { freePort, until } from '../../e2e/overwatch-process.ts';
-import { postgresMissing, spawnAsPostgres, startPostgres } from '../../postgres-server.ts';
-import { missing } from '../../unbound.ts';
+import { postgresMissing, spawnAsPostgres, startPostgres } from '../../support/postgres-server.ts';
+import { missing } from '../../support/unbound.ts';
 
 test('leases work through PgBouncer in transaction mode', { skip: postgresMissing || missing('pgbouncer'), timeout: 60_000 }, async () => {
   const server = await startPostgres();

@@ -6,7 +6,7 @@ import { openPostgresLeases } from '../../../src/leases/postgres-leases.ts';
 import { recordTerms, wasCurrentToken } from '../../../src/leases/term-history.ts';
 import type { Postgres } from '../../../src/platform/postgres.ts';
 import { until } from '../../e2e/overwatch-process.ts';
-import { type PostgresServer, postgresMissing, startPostgres } from '../../postgres-server.ts';
+import { type PostgresServer, postgresMissing, startPostgres } from '../../support/postgres-server.ts';
 
 const timeoutMs = 10_000;
 

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { freePort, until } from '../../e2e/overwatch-process.ts';
-import { datacenter } from '../../notifying-nodes.ts';
+import { datacenter } from '../../support/notifying-nodes.ts';
 
 const program = 'prometheus-alertmanager';
 const isThere = spawnSync(program, ['--version']).error === undefined;

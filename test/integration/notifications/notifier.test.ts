@@ -1,9 +1,9 @@
 /** Notifications of nodes that share a lease, to real HTTP servers, with time that the test moves. */
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
-import { datacenter, webhookSecret } from '../../notifying-nodes.ts';
-import { waitFor } from '../../running-api.ts';
-import { isSigned, startReceiver } from '../../webhook-receiver.ts';
+import { datacenter, webhookSecret } from '../../support/notifying-nodes.ts';
+import { waitFor } from '../../support/running-api.ts';
+import { isSigned, startReceiver } from '../../support/webhook-receiver.ts';
 
 describe('notifications', () => {
   test('report down and up again, once each, signed', async (context) => {

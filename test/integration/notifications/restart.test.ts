@@ -4,9 +4,9 @@ import { createServer } from 'node:net';
 import { test } from 'node:test';
 import { monitorStatusOf } from '../../../src/projections/monitors.ts';
 import { freePort, until } from '../../e2e/overwatch-process.ts';
-import { postgresMissing, startPostgres } from '../../postgres-server.ts';
-import { monitorFolder, runMonitor } from '../../running-monitor.ts';
-import { startReceiver } from '../../webhook-receiver.ts';
+import { postgresMissing, startPostgres } from '../../support/postgres-server.ts';
+import { monitorFolder, runMonitor } from '../../support/running-monitor.ts';
+import { startReceiver } from '../../support/webhook-receiver.ts';
 
 test('a restarted node repeats no notification, and reveals no URL of a webhook', { timeout: 120_000 }, async (context) => {
   const [receiver, folder, port] = [await startReceiver(context), monitorFolder(context), await freePort()];

@@ -6,7 +6,7 @@ import { describe, test } from 'node:test';
 import type { TLSSocket } from 'node:tls';
 import { promisify } from 'node:util';
 import { type SendOptions, sendMessage } from '../../../src/notifications/send-message.ts';
-import { startReceiver } from '../../webhook-receiver.ts';
+import { startReceiver } from '../../support/webhook-receiver.ts';
 import { tlsServer } from '../check-servers.ts';
 
 const options: SendOptions = { timeoutMs: 5_000, signal: new AbortController().signal, mayStillSend: () => true };

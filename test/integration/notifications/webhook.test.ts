@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createWebhook } from '../../../src/notifications/webhook.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
-import { configurationOf } from '../../given.ts';
-import { startReceiver } from '../../webhook-receiver.ts';
+import { configurationOf } from '../../support/given.ts';
+import { startReceiver } from '../../support/webhook-receiver.ts';
 
 test('a failing webhook is tried again after 5 s, then less often, up to every 5 min, and at once after a reload', async (context) => {
   const receiver = await startReceiver(context);

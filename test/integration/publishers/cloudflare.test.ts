@@ -14,9 +14,9 @@ import type { Clock } from '../../../src/platform/clock.ts';
 import { cloudflareTargets } from '../../../src/publishers/cloudflare/cloudflare-target.ts';
 import type { DesiredRecords } from '../../../src/publishers/records/desired-records.ts';
 import { type Reconciler, startReconciler } from '../../../src/publishers/records/reconciler.ts';
-import { type CloudflareApi, type CloudflareApiOptions, editToken, readToken, startCloudflareApi } from '../../cloudflare-api.ts';
-import { a, app, b, c, configurationOf } from '../../given.ts';
-import { waitFor } from '../../running-api.ts';
+import { type CloudflareApi, type CloudflareApiOptions, editToken, readToken, startCloudflareApi } from '../../support/cloudflare-api.ts';
+import { a, app, b, c, configurationOf } from '../../support/given.ts';
+import { waitFor } from '../../support/running-api.ts';
 
 const zone = 'example.com';
 

@@ -5,7 +5,7 @@ import { systemClock } from '../../../src/platform/clock.ts';
 import { createDnsUpdateTarget } from '../../../src/publishers/dns-update/dns-update-target.ts';
 import { ownershipName, ownershipText } from '../../../src/publishers/records/ownership.ts';
 import type { FoundRecordSet, RecordChange, RecordTarget } from '../../../src/publishers/records/record-target.ts';
-import { startUpdateServer, tsig, type UpdateServer, updatePrograms, zone } from '../../update-servers.ts';
+import { startUpdateServer, tsig, type UpdateServer, updatePrograms, zone } from '../../support/update-servers.ts';
 import { type Relay, startRelay } from './nameserver-relay.ts';
 
 const signal = new AbortController().signal;

@@ -4,7 +4,7 @@ import { after, before, describe, test } from 'node:test';
 import { createDnsUpdateTarget } from '../../../src/publishers/dns-update/dns-update-target.ts';
 import type { UpdateLimits } from '../../../src/publishers/dns-update/limits.ts';
 import type { RecordChange } from '../../../src/publishers/records/record-target.ts';
-import { startUpdateServer, tsig, type UpdateServer, updatePrograms, zone } from '../../update-servers.ts';
+import { startUpdateServer, tsig, type UpdateServer, updatePrograms, zone } from '../../support/update-servers.ts';
 import { isUpdate, type Relay, startRelay } from './nameserver-relay.ts';
 
 const signal = new AbortController().signal;

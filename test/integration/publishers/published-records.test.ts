@@ -11,9 +11,9 @@ import { pino } from 'pino';
 import { stringify } from 'yaml';
 import { readConfiguration } from '../../../src/configuration/read.ts';
 import { startOverwatch } from '../../../src/nodes/overwatch/overwatch.ts';
-import { editToken, startCloudflareApi } from '../../cloudflare-api.ts';
 import { program, until } from '../../e2e/overwatch-process.ts';
-import { app } from '../../given.ts';
+import { editToken, startCloudflareApi } from '../../support/cloudflare-api.ts';
+import { app } from '../../support/given.ts';
 
 const [first, second] = ['127.0.0.1', '127.0.0.2'];
 

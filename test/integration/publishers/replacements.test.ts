@@ -4,7 +4,7 @@ import { describe, test } from 'node:test';
 import { decode, encode } from 'dns-packet';
 import { systemClock } from '../../../src/platform/clock.ts';
 import { createDnsUpdateTarget } from '../../../src/publishers/dns-update/dns-update-target.ts';
-import { startUpdateServer, tsig, updatePrograms, zone } from '../../update-servers.ts';
+import { startUpdateServer, tsig, updatePrograms, zone } from '../../support/update-servers.ts';
 import { askUdp } from '../nsd-server.ts';
 
 const signal = new AbortController().signal;

@@ -14,9 +14,9 @@ import { parse } from 'yaml';
 import type { Configuration } from '../../../src/events/configuration.ts';
 import { type Overwatch, startOverwatch } from '../../../src/nodes/overwatch/overwatch.ts';
 import { freePort, until } from '../../e2e/overwatch-process.ts';
-import { app, configurationOf, order, settingOverride } from '../../given.ts';
-import { type RunningTraefik, startTraefik, traefikMissing } from '../../traefik-server.ts';
-import { traefikReaction } from '../../traefik-validator.ts';
+import { app, configurationOf, order, settingOverride } from '../../support/given.ts';
+import { type RunningTraefik, startTraefik, traefikMissing } from '../../support/traefik-server.ts';
+import { traefikReaction } from '../../support/traefik-validator.ts';
 
 const [one, two] = ['127.0.1.1', '127.0.1.2'] as const;
 const wildcard = '*.example.com';

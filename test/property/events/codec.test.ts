@@ -4,8 +4,8 @@ import fc from 'fast-check';
 import { batchLine, eventToLine, readLine, readStoredLine } from '../../../src/events/ndjson.ts';
 import { codec } from '../../../src/log/batch-codec.ts';
 import { LogError, noHash } from '../../../src/log/log.ts';
-import { eventsArbitrary, factsArbitrary } from '../../arbitraries.ts';
-import { tries } from '../../tries.ts';
+import { eventsArbitrary, factsArbitrary } from '../../support/arbitraries.ts';
+import { tries } from '../../support/tries.ts';
 
 const at = Date.UTC(2026, 0, 1);
 const encode = (events: Parameters<typeof codec.encodeBatch>[0]['events'], previousHash = noHash) =>

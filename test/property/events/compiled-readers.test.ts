@@ -8,8 +8,8 @@ import { openCatalogue } from '../../../src/events/versions.ts';
 import { codec } from '../../../src/log/batch-codec.ts';
 import { createBatchReader } from '../../../src/log/batch-reader.ts';
 import { noHash } from '../../../src/log/log.ts';
-import { eventsArbitrary, factsArbitrary } from '../../arbitraries.ts';
-import { tries } from '../../tries.ts';
+import { eventsArbitrary, factsArbitrary } from '../../support/arbitraries.ts';
+import { tries } from '../../support/tries.ts';
 
 const readBatch = createBatchReader(openCatalogue(catalogue));
 

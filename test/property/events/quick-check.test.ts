@@ -5,8 +5,8 @@ import fc from 'fast-check';
 import { z } from 'zod';
 import { catalogue } from '../../../src/events/event.ts';
 import { quickCheck } from '../../../src/events/quick-check.ts';
-import { factArbitrary } from '../../arbitraries.ts';
-import { tries } from '../../tries.ts';
+import { factArbitrary } from '../../support/arbitraries.ts';
+import { tries } from '../../support/tries.ts';
 
 const definitions = new Map(catalogue.map((definition) => [definition.type as string, definition]));
 

@@ -12,7 +12,7 @@
 import type { NewEvent } from '../../../src/events/event.ts';
 import { algorithms as byName } from '../../../src/projections/routing/algorithms.ts';
 import { acknowledgment } from '../../e2e/overwatch-process.ts';
-import { pinned } from '../../given.ts';
+import { pinned } from '../../support/given.ts';
 
 export const nodeId = 'explained';
 const zone = 'explain.test';

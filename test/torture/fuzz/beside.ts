@@ -12,7 +12,7 @@ import { createTableVariantSelector } from '../../../src/dns/compiled/table-vari
 import type { TableWriter } from '../../../src/dns/compiled/table-writer.ts';
 import { rcodes } from '../../../src/dns/protocol/codes.ts';
 import { dnsLimits, workerLimits } from '../../../src/dns/protocol/limits.ts';
-import { createVariantSelector } from '../../variant-selector.ts';
+import { createVariantSelector } from '../../support/variant-selector.ts';
 import { drawsFrom } from '../chance.ts';
 
 export type Answer = typeof answer;

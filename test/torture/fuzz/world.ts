@@ -16,7 +16,7 @@ import { answerOf, type ServiceAnswer } from '../../../src/projections/answers.t
 import { evolve } from '../../../src/projections/evolve.ts';
 import { answerAddressesMax } from '../../../src/projections/routing/answer-variants.ts';
 import { initialState } from '../../../src/projections/state.ts';
-import { named, newKey, signedZones, signingWith, type TestZones } from '../../dnssec-keys.ts';
+import { named, newKey, signedZones, signingWith, type TestZones } from '../../support/dnssec-keys.ts';
 import {
   at,
   checked,
@@ -33,8 +33,8 @@ import {
   registered,
   unmapped,
   updated,
-} from '../../given.ts';
-import { manualSteps, smallestSizes } from '../../table-beside-reference.ts';
+} from '../../support/given.ts';
+import { manualSteps, smallestSizes } from '../../support/table-beside-reference.ts';
 import type { Draws } from '../chance.ts';
 import type { Names } from './packets.ts';
 

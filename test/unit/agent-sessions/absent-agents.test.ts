@@ -11,7 +11,7 @@ import { type VirtualClock, virtualClock } from '../../../src/platform/clock.ts'
 import { advance, evolve } from '../../../src/projections/evolve.ts';
 import { serverOf } from '../../../src/projections/registry.ts';
 import { initialState, type State } from '../../../src/projections/state.ts';
-import { a, app, applying, b, believing, configured, oneDomain, order } from '../../given.ts';
+import { a, app, applying, b, believing, configured, oneDomain, order } from '../../support/given.ts';
 
 let clock: VirtualClock;
 let state: State;

@@ -20,7 +20,7 @@ import { nonceKeyFor } from '../../../src/identity/proofs.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
 import { evolve } from '../../../src/projections/evolve.ts';
 import { initialState, type State } from '../../../src/projections/state.ts';
-import { app, believing, configured, oneDomain } from '../../given.ts';
+import { app, believing, configured, oneDomain } from '../../support/given.ts';
 
 const start = 1_800_000_000_000;
 const from = { address: '192.0.2.9', port: 7946 };

@@ -25,7 +25,7 @@ import { agentDrainOn } from '../../../src/projections/agent-drains.ts';
 import { advance, evolve } from '../../../src/projections/evolve.ts';
 import { serversIn } from '../../../src/projections/registry.ts';
 import { initialState, type State } from '../../../src/projections/state.ts';
-import { a, app, applied, believing, configured, hostOf, oneDomain, unchecked } from '../../given.ts';
+import { a, app, applied, believing, configured, hostOf, oneDomain, unchecked } from '../../support/given.ts';
 
 const start = 1_800_000_000_000;
 const from = { address: '192.0.2.9', port: 7946 };

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { agentLimits, createLogBudget, executeOnBudget } from '../../../src/agent-sessions/limits.ts';
 import type { Outcome } from '../../../src/engine/engine.ts';
-import { a, at, b, c, events, registered } from '../../given.ts';
+import { a, at, b, c, events, registered } from '../../support/given.ts';
 
 const { budgetEvents, budgetBytes, budgetBytesPerSecond, budgetEventsPerSecond, budgetsMax } = agentLimits;
 const hour = 3_600;

@@ -35,7 +35,7 @@ import {
   stateOf,
   unchecked,
   updated,
-} from '../../given.ts';
+} from '../../support/given.ts';
 
 const attested: NewEvent = { type: 'node.attested', data: { answers: '0'.repeat(64) } };
 const revoked: NewEvent = { type: 'agent.revoked', data: { agent: agent1, fingerprint: fingerprintOf(agent1), reason: 'stolen' } };

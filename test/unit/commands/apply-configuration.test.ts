@@ -33,7 +33,7 @@ import {
   registered,
   stateOf,
   updated,
-} from '../../given.ts';
+} from '../../support/given.ts';
 
 function factsOf(configuration: Configuration, state: State = initialState()): readonly NewEvent[] {
   const decision = runSteps(applyConfiguration(applying(configuration), state));

@@ -4,7 +4,7 @@ import { it } from 'node:test';
 import { takeCheckpoint } from '../../../src/commands/checkpoint.ts';
 import { decide } from '../../../src/commands/decide.ts';
 import { initialState } from '../../../src/projections/state.ts';
-import { a, at, configured, oneDomain, order, restated, stateOf } from '../../given.ts';
+import { a, at, configured, oneDomain, order, restated, stateOf } from '../../support/given.ts';
 
 const state = stateOf(at(10, ...configured(oneDomain([a]))));
 

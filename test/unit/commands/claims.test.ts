@@ -32,7 +32,7 @@ import {
   registered,
   stateOf,
   updated,
-} from '../../given.ts';
+} from '../../support/given.ts';
 
 const agent = { kind: 'agent', name: agent1 } as const;
 const attested: NewEvent = { type: 'node.attested', data: { answers: '0'.repeat(64) } };

@@ -5,7 +5,20 @@ import { decide } from '../../../src/commands/decide.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
 import type { ContainerRestart } from '../../../src/events/heartbeats.ts';
 import type { State } from '../../../src/projections/state.ts';
-import { agent1, at, claims, configured, heartbeat, hostOf, oneDomain, order, pinned, received, restated, stateOf } from '../../given.ts';
+import {
+  agent1,
+  at,
+  claims,
+  configured,
+  heartbeat,
+  hostOf,
+  oneDomain,
+  order,
+  pinned,
+  received,
+  restated,
+  stateOf,
+} from '../../support/given.ts';
 
 const now = 1_000_000;
 const day = 24 * 60 * 60 * 1_000;

@@ -31,7 +31,7 @@ import {
   stateOf,
   unchecked,
   uncordoned,
-} from '../../given.ts';
+} from '../../support/given.ts';
 
 const revoked: NewEvent = { type: 'agent.revoked', data: { agent: agent1, fingerprint: fingerprintOf(agent1), reason: 'stolen' } };
 const cordon = { kind: 'cordonAgent', agent: agent1, reason: 'new disk', force: false } as const;

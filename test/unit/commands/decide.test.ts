@@ -25,7 +25,7 @@ import {
   someone,
   stateOf,
   unchecked,
-} from '../../given.ts';
+} from '../../support/given.ts';
 
 const known = () => stateOf(at(1_000, ...configured(oneDomain([a, b], {}, unchecked))));
 

@@ -26,7 +26,7 @@ import {
   restated,
   stateOf,
   unchecked,
-} from '../../given.ts';
+} from '../../support/given.ts';
 
 const [wildcard, closer] = ['*.example.com', '*.b.example.com'] as const;
 const token = 'a token, long enough';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { dnsNameProblems } from '../../../src/commands/dns-name-problems.ts';
 import type { HealthCheck } from '../../../src/events/configuration.ts';
-import { app, configurationOf } from '../../given.ts';
+import { app, configurationOf } from '../../support/given.ts';
 
 const dns = {
   zones: [

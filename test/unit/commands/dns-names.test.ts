@@ -36,7 +36,7 @@ import {
   times,
   unchecked,
   updated,
-} from '../../given.ts';
+} from '../../support/given.ts';
 
 const balancer = 'my-alb-123.eu-central-1.elb.example.net';
 const other = 'other-alb.example.net';

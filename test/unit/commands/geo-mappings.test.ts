@@ -6,7 +6,7 @@ import { isRejection } from '../../../src/commands/command.ts';
 import { geoMappingsMax, removeGeoMapping, setGeoMapping } from '../../../src/commands/geo-mappings.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
 import { evolve } from '../../../src/projections/evolve.ts';
-import { a, at, configured, events, mapped, oneDomain, stateOf, unmapped } from '../../given.ts';
+import { a, at, configured, events, mapped, oneDomain, stateOf, unmapped } from '../../support/given.ts';
 
 const fromFile = { overwatch: { geolocation: { custom_mappings: [{ cidr: '10.0.0.0/8', region: 'eu' }] } } };
 const given = (...facts: readonly NewEvent[]) => stateOf(at(1_000, ...configured(oneDomain([a], {}, fromFile))), at(2_000, ...facts));

@@ -23,7 +23,7 @@ import {
   registered,
   stateOf,
   unchecked,
-} from '../../given.ts';
+} from '../../support/given.ts';
 
 const guard = (...of: Parameters<typeof guardSteps>) => runSteps(guardSteps(...of));
 const guards = (least: number) => ({ ...unchecked, guards: { min_healthy_servers: least } });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { leaseProblems } from '../../../src/commands/lease-problems.ts';
-import { configurationOf } from '../../given.ts';
+import { configurationOf } from '../../support/given.ts';
 
 describe('leases of an overwatch', () => {
   for (const [name, input, expected] of [

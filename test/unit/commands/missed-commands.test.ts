@@ -5,7 +5,7 @@ import { decide } from '../../../src/commands/decide.ts';
 import { missedCommands, repetitionOf } from '../../../src/commands/missed-commands.ts';
 import type { OperatorCommand, OperatorEvent } from '../../../src/events/operator-events.ts';
 import { operatorCommand } from '../../../src/events/operator-events.ts';
-import { a, at, b, configured, oneDomain, overridden, registered, server_networks, someone, stateOf } from '../../given.ts';
+import { a, at, b, configured, oneDomain, overridden, registered, server_networks, someone, stateOf } from '../../support/given.ts';
 
 /** By the clock of another node, which is 700 s ahead of that of this node. */
 const executedAt = 701_000;

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { configurationProblems } from '../../../src/commands/configuration-problems.ts';
-import { configurationOf } from '../../given.ts';
-import { monitor } from '../../given-monitors.ts';
+import { configurationOf } from '../../support/given.ts';
+import { monitor } from '../../support/given-monitors.ts';
 
 type Input = Parameters<typeof configurationOf>[0];
 

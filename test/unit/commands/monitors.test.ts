@@ -5,8 +5,8 @@ import type { CommandEnvelope } from '../../../src/commands/command.ts';
 import { decide } from '../../../src/commands/decide.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
 import type { MonitorSettings } from '../../../src/events/monitor-settings.ts';
-import { a, applying, at, configurationOf, oneDomain, order, stateOf } from '../../given.ts';
-import { monitor, monitorDefined, monitorRemoved } from '../../given-monitors.ts';
+import { a, applying, at, configurationOf, oneDomain, order, stateOf } from '../../support/given.ts';
+import { monitor, monitorDefined, monitorRemoved } from '../../support/given-monitors.ts';
 
 const fast = { interval: '5s' };
 const byDatabase = (...monitors: readonly MonitorSettings[]) => order({ kind: 'defineMonitors', monitors });

@@ -6,7 +6,7 @@ import { attestAnswers, startNode, stopNode } from '../../../src/commands/node.t
 import { answersDigest } from '../../../src/projections/answer-text.ts';
 import { configurationDigest } from '../../../src/projections/configuration.ts';
 import { runSteps } from '../../../src/projections/steps.ts';
-import { a, at, configured, oneDomain, stateOf } from '../../given.ts';
+import { a, at, configured, oneDomain, stateOf } from '../../support/given.ts';
 
 const configuration = oneDomain([a]);
 const known = stateOf(at(0, ...configured(configuration)));

@@ -19,7 +19,7 @@ import {
   registered,
   settingOverride,
   stateOf,
-} from '../../given.ts';
+} from '../../support/given.ts';
 
 const human = overridden(a, 'down');
 const tool = overridden(a, 'drain', { authority: 'tool' });

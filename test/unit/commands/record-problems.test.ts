@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { configurationProblems } from '../../../src/commands/configuration-problems.ts';
-import { a, app, oneDomain } from '../../given.ts';
+import { a, app, oneDomain } from '../../support/given.ts';
 
 const zone = { zone: 'example.com', policy: 'sync', token: 'secret' } as const;
 /** No other node writes. */

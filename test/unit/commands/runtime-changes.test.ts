@@ -33,7 +33,7 @@ import {
   reset,
   stateOf,
   unchecked,
-} from '../../given.ts';
+} from '../../support/given.ts';
 
 type Input = Parameters<typeof schema.parse>[0] & object;
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { serverNetworkProblem } from '../../../src/commands/server-networks.ts';
 import type { ActiveConfiguration } from '../../../src/projections/configuration.ts';
-import { at, configured, oneDomain, stateOf } from '../../given.ts';
+import { at, configured, oneDomain, stateOf } from '../../support/given.ts';
 
 interface Words {
   readonly networks?: string[];

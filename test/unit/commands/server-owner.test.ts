@@ -6,7 +6,7 @@ import type { NewEvent } from '../../../src/events/event.ts';
 import type { Server } from '../../../src/projections/registry.ts';
 import type { State } from '../../../src/projections/state.ts';
 import type { Pin } from '../../../src/projections/trust.ts';
-import { a, agent1, app, at, believing, configured, heartbeat, oneDomain, pinned, received, stateOf } from '../../given.ts';
+import { a, agent1, app, at, believing, configured, heartbeat, oneDomain, pinned, received, stateOf } from '../../support/given.ts';
 
 const [tied, elsewhere] = [`${a}:7946`, '192.0.2.50:7946'];
 const left: NewEvent = { type: 'agent.left', data: { agent: 'web-2', boot: 1, sequence: 9 } };

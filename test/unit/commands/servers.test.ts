@@ -23,7 +23,7 @@ import {
   stateOf,
   unchecked,
   updated,
-} from '../../given.ts';
+} from '../../support/given.ts';
 
 const check = { type: 'tcp', interval: '5s', timeout: '1s' } as const;
 /** `a` is from the configuration, `b` from the API with all optional fields. */

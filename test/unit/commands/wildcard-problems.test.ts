@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { configurationProblems } from '../../../src/commands/configuration-problems.ts';
-import { a, app, b, configurationOf } from '../../given.ts';
+import { a, app, b, configurationOf } from '../../support/given.ts';
 
 type Input = Parameters<typeof configurationOf>[0];
 type Domain = NonNullable<Input['domains']>[number];

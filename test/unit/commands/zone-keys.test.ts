@@ -5,7 +5,20 @@ import type { Command, ImportKey } from '../../../src/commands/command.ts';
 import { decide } from '../../../src/commands/decide.ts';
 import type { NewEvent, NewEventOf } from '../../../src/events/event.ts';
 import type { State } from '../../../src/projections/state.ts';
-import { a, app, at, configured, keyEntered, keyMade, keyRemoved, oneDomain, order, publicKeyOf, requested, stateOf } from '../../given.ts';
+import {
+  a,
+  app,
+  at,
+  configured,
+  keyEntered,
+  keyMade,
+  keyRemoved,
+  oneDomain,
+  order,
+  publicKeyOf,
+  requested,
+  stateOf,
+} from '../../support/given.ts';
 
 const other = 'other.example';
 const off = {

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { oldError, oldResponses } from '../../../src/compatibility/old-outputs.ts';
 import type { Translation } from '../../../src/compatibility/translation.ts';
-import { a, app, b, oneDomain, unchecked } from '../../given.ts';
-import { type Answer, assertError, runApi } from '../../running-api.ts';
+import { a, app, b, oneDomain, unchecked } from '../../support/given.ts';
+import { type Answer, assertError, runApi } from '../../support/running-api.ts';
 
 const configuration = oneDomain([a, b], { routing_algorithm: 'weighted' }, unchecked);
 const inMode = (context: TestContext) => runApi(context, { configuration: { ...configuration, compatibility: '2026-12-17' } });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { serverNetworkProblem } from '../../../src/commands/server-networks.ts';
 import type { ActiveConfiguration } from '../../../src/projections/configuration.ts';
-import { at, configured, stateOf } from '../../given.ts';
+import { at, configured, stateOf } from '../../support/given.ts';
 import { complaintsOf, readText, valid } from '../configuration/folder.ts';
 
 const environment = { OPENGSLB_COMPATIBILITY: '2026-12-17' };

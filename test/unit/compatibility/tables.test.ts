@@ -8,7 +8,7 @@ import { oldFlags, oldParameters, oldSettings } from '../../../src/compatibility
 import * as outputs from '../../../src/compatibility/old-outputs.ts';
 import { type Translation, translate } from '../../../src/compatibility/translation.ts';
 import { eventToLine, readLine } from '../../../src/events/ndjson.ts';
-import { a, applied, at, events, heartbeat, oneDomain, received } from '../../given.ts';
+import { a, applied, at, events, heartbeat, oneDomain, received } from '../../support/given.ts';
 
 const { oldJson, oldMetrics, oldResponses, oldStreamMessage } = outputs;
 const document = (name: string) => readFileSync(new URL(`../../../docs/${name}`, import.meta.url), 'utf8');

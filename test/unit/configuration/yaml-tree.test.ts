@@ -8,7 +8,7 @@ import { configurationLimits } from '../../../src/configuration/limits.ts';
 import { ConfigurationError, type Problem } from '../../../src/configuration/problem.ts';
 import { plainValue } from '../../../src/configuration/tree.ts';
 import { jsonTree, yamlTree } from '../../../src/configuration/yaml-tree.ts';
-import { tries } from '../../tries.ts';
+import { tries } from '../../support/tries.ts';
 import { folderWith, readIn } from './folder.ts';
 
 const environment = {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type TailnetHost, tailnetOf } from '../../../src/discovery/tailscale.ts';
 import { selectHosts } from '../../../src/discovery/tailscale-hosts.ts';
-import { tailscaleStatus } from '../../tailscaled.ts';
+import { tailscaleStatus } from '../../support/tailscaled.ts';
 
 const self = { name: 'a', addresses: ['100.64.0.1', 'fd7a:115c:a1e0::1'], tags: ['tag:opengslb'] };
 

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import { configurationProblems } from '../../../src/commands/configuration-problems.ts';
 import { agentRejectionReasons } from '../../../src/events/agents.ts';
-import { configurationOf } from '../../given.ts';
+import { configurationOf } from '../../support/given.ts';
 
 const text = readFileSync(new URL('../../../docs/agents.md', import.meta.url), 'utf8');
 

@@ -6,7 +6,7 @@ import { parse } from 'yaml';
 import { configurationProblems } from '../../../src/commands/configuration-problems.ts';
 import type { AgentSettings } from '../../../src/nodes/agent/agent-settings.ts';
 import { discoverBackends } from '../../../src/nodes/agent/discovered-backends.ts';
-import { configurationOf } from '../../given.ts';
+import { configurationOf } from '../../support/given.ts';
 
 const text = readFileSync(new URL('../../../docs/containers.md', import.meta.url), 'utf8');
 const [agent, compose, restarts, ...others] = [...text.matchAll(/^```yaml\n(.*?)^```$/gms)].map(([, yaml = '']) =>

@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import { parse as parseYaml } from 'yaml';
 import { configurationProblems } from '../../../src/commands/configuration-problems.ts';
-import { configurationOf } from '../../given.ts';
+import { configurationOf } from '../../support/given.ts';
 import { citationsIn, createCitationCheck, filesNamedIn } from './cited-tests.ts';
 
 const text = readFileSync(new URL('../../../docs/dns.md', import.meta.url), 'utf8');

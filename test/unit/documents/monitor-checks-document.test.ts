@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { monitorSchemes, parseMonitorUrl } from '../../../src/events/monitor-url.ts';
-import { configurationOf } from '../../given.ts';
+import { configurationOf } from '../../support/given.ts';
 
 const text = readFileSync(new URL('../../../docs/monitor-checks.md', import.meta.url), 'utf8');
 

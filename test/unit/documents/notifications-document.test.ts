@@ -5,8 +5,8 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import { configurationProblems } from '../../../src/commands/configuration-problems.ts';
 import { templates } from '../../../src/notifications/templates.ts';
-import { at, configurationOf, stateOf } from '../../given.ts';
-import { monitor, monitorChecked, monitorDefined, shop } from '../../given-monitors.ts';
+import { at, configurationOf, stateOf } from '../../support/given.ts';
+import { monitor, monitorChecked, monitorDefined, shop } from '../../support/given-monitors.ts';
 
 const text = readFileSync(new URL('../../../docs/notifications.md', import.meta.url), 'utf8');
 const block = (language: string) => new RegExp(`^\`\`\`${language}\\n(.*?)^\`\`\`$`, 'ms').exec(text)?.[1] ?? '';

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import { configurationProblems } from '../../../src/commands/configuration-problems.ts';
 import { ownershipName, ownershipText } from '../../../src/publishers/records/ownership.ts';
-import { a, app, oneDomain } from '../../given.ts';
+import { a, app, oneDomain } from '../../support/given.ts';
 
 const text = readFileSync(new URL('../../../docs/publishing-records.md', import.meta.url), 'utf8');
 const block = (language: string) => new RegExp(`^\`\`\`${language}\\n(.*?)^\`\`\`$`, 'ms').exec(text)?.[1] ?? '';

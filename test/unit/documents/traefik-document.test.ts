@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import { configurationProblems } from '../../../src/commands/configuration-problems.ts';
 import { traefikDocument } from '../../../src/publishers/traefik/document.ts';
-import { at, configurationOf, configured, stateOf } from '../../given.ts';
+import { at, configurationOf, configured, stateOf } from '../../support/given.ts';
 
 const text = readFileSync('docs/traefik.md', 'utf8');
 const [main, , services] = [...text.matchAll(/^```yaml\n(.*?)^```$/gms)].map(([, block]) => parse(block ?? ''));

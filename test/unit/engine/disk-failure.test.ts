@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { createGap } from '../../../src/engine/disk-failure.ts';
-import { a, checked, started } from '../../given.ts';
+import { a, checked, started } from '../../support/given.ts';
 
 it('counts dropped events by type and reason', () => {
   const gap = createGap();

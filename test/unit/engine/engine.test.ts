@@ -42,7 +42,7 @@ import {
   started,
   stateOf,
   times,
-} from '../../given.ts';
+} from '../../support/given.ts';
 
 /** Waits for everything that needs no clock. */
 const settled = () => new Promise<void>((resolve) => setImmediate(resolve));

@@ -6,7 +6,7 @@ import { createRetention, type DeletionReport, type RetentionLimits } from '../.
 import { LogError } from '../../../src/log/log.ts';
 import { openMemoryLog } from '../../../src/log/memory-log.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
-import { a, applying, b, checked, oneDomain, order, times } from '../../given.ts';
+import { a, applying, b, checked, oneDomain, order, times } from '../../support/given.ts';
 
 const start = 1_000_000;
 const hourMs = 3_600_000;

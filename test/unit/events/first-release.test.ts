@@ -5,7 +5,7 @@ import { eventToLine, readLine, readStoredLine } from '../../../src/events/ndjso
 import { codec } from '../../../src/log/batch-codec.ts';
 import { noHash } from '../../../src/log/log.ts';
 import { createRedactor } from '../../../src/log/redact.ts';
-import { a, a6, app, b, checked, heartbeat, oneDomain, registered } from '../../given.ts';
+import { a, a6, app, b, checked, heartbeat, oneDomain, registered } from '../../support/given.ts';
 
 const configuration = oneDomain([a], {}, { guards: { min_healthy_servers: 2 } });
 const { publishers: _publishers, webhooks: _webhooks, ...sections } = configuration;

@@ -3,8 +3,8 @@ import { describe, test } from 'node:test';
 import type { Event } from '../../../src/events/event.ts';
 import { batchLine, eventToLine, lineCharactersMax, readLine } from '../../../src/events/ndjson.ts';
 import { createCodec } from '../../../src/log/batch-codec.ts';
-import { newerCatalogue } from '../../catalogues.ts';
-import { configurationOf } from '../../given.ts';
+import { newerCatalogue } from '../../support/catalogues.ts';
+import { configurationOf } from '../../support/given.ts';
 
 const event: Event = {
   position: 7,

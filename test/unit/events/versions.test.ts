@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { defineEvent } from '../../../src/events/define-event.ts';
 import { catalogue } from '../../../src/events/event.ts';
 import { openCatalogue } from '../../../src/events/versions.ts';
-import { newerCatalogue } from '../../catalogues.ts';
+import { newerCatalogue } from '../../support/catalogues.ts';
 
 const meaning = 'Something happened.';
 const define = (type: string, code: number, shape: z.ZodRawShape) => defineEvent({ type, code, meaning, data: z.strictObject(shape) });

@@ -14,7 +14,7 @@ import {
 } from '../../../src/geography/country-database.ts';
 import { loadDatabase } from '../../../src/geography/load-database.ts';
 import { addressBits } from '../../../src/projections/network-bits.ts';
-import { mmdbFile } from '../../mmdb-file.ts';
+import { mmdbFile } from '../../support/mmdb-file.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'opengslb-countries-'));
 after(() => rmSync(folder, { recursive: true }));

@@ -4,7 +4,7 @@ import type { CheckResult, CheckTarget, Measured } from '../../../src/health/che
 import { reasonOf } from '../../../src/health/failure-reasons.ts';
 import { createHealthChecker, type ScheduledCheck, type ServerCheckResult } from '../../../src/health/health-checker.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
-import { everyCheck } from '../../every-check.ts';
+import { everyCheck } from '../../support/every-check.ts';
 
 /** The behaviour of a backend during a check: its response time and health. */
 interface Behaviour {

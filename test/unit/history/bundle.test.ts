@@ -9,7 +9,7 @@ import { newestMoment } from '../../../src/history/moment.ts';
 import { stateAt } from '../../../src/history/past-state.ts';
 import { openMemoryLog } from '../../../src/log/memory-log.ts';
 import { digest } from '../../../src/projections/digest.ts';
-import { a, b, checked, configured, oneDomain, overridden, restated } from '../../given.ts';
+import { a, b, checked, configured, oneDomain, overridden, restated } from '../../support/given.ts';
 
 const log = openMemoryLog({ node: 'test' });
 await log.append(configured(oneDomain([a, b])), 1_000, { sync: true });

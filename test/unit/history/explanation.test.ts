@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { createGeography } from '../../../src/geography/geography.ts';
 import { explainService } from '../../../src/history/explanation.ts';
-import { a, at, b, configurationOf, configured, stateOf } from '../../given.ts';
+import { a, at, b, configurationOf, configured, stateOf } from '../../support/given.ts';
 
 const [wildcard, proxied, alias] = ['*.apps.example.com', 'shop.apps.example.com', 'apps.example.com'] as const;
 const region = {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { overviewOf, overviewSchema } from '../../../src/history/overview.ts';
-import { a, at, b, c, checked, configurationOf, configured, failing, joined, overridden, stateOf } from '../../given.ts';
+import { a, at, b, c, checked, configurationOf, configured, failing, joined, overridden, stateOf } from '../../support/given.ts';
 
 const names = ['fine.example.com', 'drained.example.com', 'half.example.com', 'out.example.com'];
 const servers = names.flatMap((service, index) => [a, b].map((address) => ({ service, address, port: 80 + index })));

@@ -8,8 +8,8 @@ import { openMemoryLog } from '../../../src/log/memory-log.ts';
 import { digest } from '../../../src/projections/digest.ts';
 import { advance, evolve } from '../../../src/projections/evolve.ts';
 import { initialState } from '../../../src/projections/state.ts';
-import { a, app, b, checked, configured, failing, oneDomain, overridden } from '../../given.ts';
-import { interruptedLog } from '../../interrupted-log.ts';
+import { a, app, b, checked, configured, failing, oneDomain, overridden } from '../../support/given.ts';
+import { interruptedLog } from '../../support/interrupted-log.ts';
 
 /** Four batches, a second apart from 1,000 on; the override of the third expires at 3,500. */
 async function recordedLog() {

@@ -10,7 +10,7 @@ import { openMemoryLog } from '../../../src/log/memory-log.ts';
 import { answersDigest } from '../../../src/projections/answer-text.ts';
 import { evolve } from '../../../src/projections/evolve.ts';
 import { initialState } from '../../../src/projections/state.ts';
-import { a, app, b, checked, configured, failing, oneDomain } from '../../given.ts';
+import { a, app, b, checked, configured, failing, oneDomain } from '../../support/given.ts';
 
 const minute = 60_000;
 const startedAs = (version: string): NewEvent => ({ type: 'node.started', data: { version, configuration: '0'.repeat(64) } });

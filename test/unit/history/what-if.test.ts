@@ -10,7 +10,7 @@ import { type WhatIfOptions, whatIf } from '../../../src/history/what-if.ts';
 import type { EventSource } from '../../../src/log/log.ts';
 import { openMemoryLog } from '../../../src/log/memory-log.ts';
 import { openReplaySource } from '../../../src/log/offline-log.ts';
-import { a, app, at, b, c, checked, configured, type Moment, oneDomain, overridden, registered, someone } from '../../given.ts';
+import { a, app, at, b, c, checked, configured, type Moment, oneDomain, overridden, registered, someone } from '../../support/given.ts';
 
 const outage = join(import.meta.dirname, '../../../replay-fixtures/outage.ndjson');
 

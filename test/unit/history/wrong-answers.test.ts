@@ -5,7 +5,7 @@ import type { NewEvent } from '../../../src/events/event.ts';
 import { whatIf } from '../../../src/history/what-if.ts';
 import { detectionMs, recoveryMs } from '../../../src/history/wrong-answers.ts';
 import { openMemoryLog } from '../../../src/log/memory-log.ts';
-import { a, app, at, b, checked, configured, type Moment, oneDomain, overridden, started } from '../../given.ts';
+import { a, app, at, b, checked, configured, type Moment, oneDomain, overridden, started } from '../../support/given.ts';
 
 /** One second after the last moment, the recording ends. */
 async function measured(...moments: readonly Moment[]) {

@@ -7,7 +7,7 @@ import { configuration } from '../../../src/events/configuration.ts';
 import { startLatencyCollector } from '../../../src/latency/latency-collector.ts';
 import type { TcpInfoOptions, TcpInfoStatus } from '../../../src/native/tcp-info.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
-import { type Measured, samplesOf } from '../../tcp-samples.ts';
+import { type Measured, samplesOf } from '../../support/tcp-samples.ts';
 
 const ok: TcpInfoStatus = { state: 'ok' };
 const failed: TcpInfoStatus = { state: 'degraded', reason: 'the kernel did not answer in time', remedy: 'none needed' };

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { createSubnetLatencies, type SubnetLatency, type SubnetLatencyOptions } from '../../../src/latency/subnet-latencies.ts';
-import { type Measured, samplesOf } from '../../tcp-samples.ts';
+import { type Measured, samplesOf } from '../../support/tcp-samples.ts';
 
 const intervalMs = 10_000;
 

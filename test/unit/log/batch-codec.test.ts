@@ -7,7 +7,7 @@ import { encodeValue, encodingOf, keepEncoding } from '../../../src/events/encod
 import type { NewEvent } from '../../../src/events/event.ts';
 import { codec, createCodec } from '../../../src/log/batch-codec.ts';
 import { LogError, type LogErrorCode, noHash } from '../../../src/log/log.ts';
-import { madeUpFact, newerCatalogue, olderCatalogue } from '../../catalogues.ts';
+import { madeUpFact, newerCatalogue, olderCatalogue } from '../../support/catalogues.ts';
 
 const at = 1_700_000_000_000;
 const stopped: NewEvent = { type: 'node.stopped', data: { reason: 'asked to' } };

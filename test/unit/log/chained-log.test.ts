@@ -8,7 +8,7 @@ import { openChainedLog } from '../../../src/log/chained-log.ts';
 import type { StoredRecord } from '../../../src/log/hash-chain.ts';
 import { noHash } from '../../../src/log/log.ts';
 import { initialState } from '../../../src/projections/state.ts';
-import { restated } from '../../given.ts';
+import { restated } from '../../support/given.ts';
 
 const facts: readonly NewEvent[] = [{ type: 'node.stopped', data: { reason: 'x' } }];
 const end = { position: 0, at: 0, hash: noHash };

@@ -6,7 +6,7 @@ import type { NewEvent } from '../../../src/events/event.ts';
 import { openMemoryLog } from '../../../src/log/memory-log.ts';
 import { createMetrics } from '../../../src/metrics/metrics.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
-import * as given from '../../given.ts';
+import * as given from '../../support/given.ts';
 
 const { a, b, agent1, app, heartbeat, checked, claims, cpuPolicy, joined, measuring, pinned, received } = given;
 const ofWeb1 = `agent_id="${agent1}"`;

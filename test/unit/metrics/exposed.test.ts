@@ -9,7 +9,7 @@ import type { NewEvent } from '../../../src/events/event.ts';
 import { openMemoryLog } from '../../../src/log/memory-log.ts';
 import { createMetrics } from '../../../src/metrics/metrics.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
-import * as given from '../../given.ts';
+import * as given from '../../support/given.ts';
 
 const { a, a6, agent1, app, b, c, checked, claims, joined, received } = given;
 const other = 'other.example.com';

@@ -15,7 +15,7 @@ import { createExposition } from '../../../src/metrics/exposition.ts';
 import { createMetrics } from '../../../src/metrics/metrics.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
 import { initialState } from '../../../src/projections/state.ts';
-import { app, applying, keyImported, oneDomain, order, someone } from '../../given.ts';
+import { app, applying, keyImported, oneDomain, order, someone } from '../../support/given.ts';
 
 async function running(context: TestContext, configuration: Configuration) {
   const secrets = mkdtempSync(join(tmpdir(), 'opengslb-key-metrics-'));

@@ -9,7 +9,19 @@ import { openMemoryLog } from '../../../src/log/memory-log.ts';
 import { createMetrics } from '../../../src/metrics/metrics.ts';
 import { answerPublisher, answersOf } from '../../../src/nodes/overwatch/published-answers.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
-import { a, app, applying, b, checked, clearingOverride, failing, oneDomain, order, settingOverride, unchecked } from '../../given.ts';
+import {
+  a,
+  app,
+  applying,
+  b,
+  checked,
+  clearingOverride,
+  failing,
+  oneDomain,
+  order,
+  settingOverride,
+  unchecked,
+} from '../../support/given.ts';
 import { query, subnetOption } from '../dns/authority/demo.ts';
 
 const client = { address: '192.0.2.200', port: 1024, transport: 'tcp' } as const;

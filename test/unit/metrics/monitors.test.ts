@@ -6,7 +6,7 @@ import { createEngine, type Listener } from '../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../src/log/memory-log.ts';
 import { createMonitorMetrics } from '../../../src/metrics/monitors.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
-import { monitorChecked, monitorDefined, monitorMissed, shop } from '../../given-monitors.ts';
+import { monitorChecked, monitorDefined, monitorMissed, shop } from '../../support/given-monitors.ts';
 
 it('exposes the metrics of docs/metrics.md, otherwise only those of an overwatch, and no results on a standby', async () => {
   const [log, clock] = [openMemoryLog({ node: 'va-1' }), virtualClock(0)];

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { createKeyTable } from '../../../src/native/key-table.ts';
-import { tries } from '../../tries.ts';
+import { tries } from '../../support/tries.ts';
 
 const capacity = 8;
 /** Few different words, so that keys repeat and share one of them. */

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import { portRanges, type Reading, readMessages, startReading } from '../../../src/native/tcp-info-messages.ts';
 import { type Connection, emptyConnection } from '../../../src/native/tcp-info-sampler.ts';
-import { attribute, connectionMessage, endMessage, join, message } from '../../diagnostic-messages.ts';
+import { attribute, connectionMessage, endMessage, join, message } from '../../support/diagnostic-messages.ts';
 
 function read(view: DataView, sequence = 1): { readonly reading: Reading; readonly connections: readonly Connection[] } {
   const [reading, connection, connections] = [startReading(), emptyConnection(), [] as Connection[]];

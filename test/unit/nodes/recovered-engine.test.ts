@@ -10,7 +10,7 @@ import { recoverEngine } from '../../../src/nodes/recovered-engine.ts';
 import { systemClock } from '../../../src/platform/clock.ts';
 import { type Closer, closeAll } from '../../../src/platform/close-all.ts';
 import { openSupervisor } from '../../../src/platform/supervisor.ts';
-import { a, checked, configured, oneDomain, order, settingOverride } from '../../given.ts';
+import { a, checked, configured, oneDomain, order, settingOverride } from '../../support/given.ts';
 
 async function recovered(test: TestContext, aheadMs: number) {
   const folder = mkdtempSync(join(tmpdir(), 'opengslb-clock-'));

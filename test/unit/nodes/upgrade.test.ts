@@ -25,7 +25,7 @@ import {
   restated,
   stateOf,
   times,
-} from '../../given.ts';
+} from '../../support/given.ts';
 
 function recordingLogger() {
   const lines: Record<string, string>[] = [];

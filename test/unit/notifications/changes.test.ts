@@ -4,8 +4,8 @@ import { describe, test } from 'node:test';
 import type { NewEvent } from '../../../src/events/event.ts';
 import { type CurrentStatus, changeOf, changesOf, reportedStatus, type SentStatus } from '../../../src/notifications/changes.ts';
 import type { MonitorState } from '../../../src/projections/monitors.ts';
-import { at, stateOf } from '../../given.ts';
-import { monitorChecked, monitorDefined, shop } from '../../given-monitors.ts';
+import { at, stateOf } from '../../support/given.ts';
+import { monitorChecked, monitorDefined, shop } from '../../support/given-monitors.ts';
 
 const limits = { failure_threshold: 2, success_threshold: 2, warning: { total: '500ms' } };
 const [ok, failed, slow] = [monitorChecked('ok'), monitorChecked('failed'), monitorChecked('ok', { totalUs: 600_000 })];

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, test } from 'node:test';
 import { virtualClock } from '../../../src/platform/clock.ts';
 import { openSupervisor, type Supervisor, type SupervisorOptions } from '../../../src/platform/supervisor.ts';
-import { openSupervisorSocket, type SupervisorSocket } from '../../supervisor-socket.ts';
+import { openSupervisorSocket, type SupervisorSocket } from '../../support/supervisor-socket.ts';
 
 describe('service supervisor', { skip: process.platform !== 'linux' && 'requires Linux' }, () => {
   let folder: string;

@@ -35,7 +35,7 @@ import {
   stateOf,
   times,
   updated,
-} from '../../given.ts';
+} from '../../support/given.ts';
 
 type Terms = Exclude<NonNullable<NonNullable<z.input<typeof configuration>['overwatch']>['agent_tokens']>[string], string>;
 

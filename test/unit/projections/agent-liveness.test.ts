@@ -25,7 +25,7 @@ import {
   started,
   stateOf,
   unchecked,
-} from '../../given.ts';
+} from '../../support/given.ts';
 
 /** Two agents with the same events, so that a rule that applies to the first one only is detected. */
 const agents = [agent1, 'web-2'] as const;

@@ -4,7 +4,7 @@ import { it } from 'node:test';
 import type { NewEvent } from '../../../src/events/event.ts';
 import { agentStatusOf } from '../../../src/projections/agent-status.ts';
 import type { Pin } from '../../../src/projections/trust.ts';
-import { agent1, at, heartbeat, pinned, received, stateOf } from '../../given.ts';
+import { agent1, at, heartbeat, pinned, received, stateOf } from '../../support/given.ts';
 
 const attested: NewEvent = { type: 'node.attested', data: { answers: '0'.repeat(64) } };
 const left: NewEvent = { type: 'agent.left', data: { agent: agent1, boot: 1, sequence: 9 } };

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { agentTermsOf, isReachedAt, listedAgents } from '../../../src/projections/agent-terms.ts';
-import { a, a6, app, b, believing, c, oneDomain } from '../../given.ts';
+import { a, a6, app, b, believing, c, oneDomain } from '../../support/given.ts';
 
 it('an address belongs to all agents that the configuration lists it for', () => {
   const terms = { token: '', max_share: 50, addresses: { 'web-1': [a, b], 'web-2': [b, c] } };

@@ -1,7 +1,7 @@
 /** The answer that IPv4 clients get in a state, in short form. */
 import { answerOf, type Tier } from '../../../src/projections/answers.ts';
 import type { State } from '../../../src/projections/state.ts';
-import { app } from '../../given.ts';
+import { app } from '../../support/given.ts';
 
 export interface Answerable {
   readonly tier: Tier | undefined;

@@ -36,7 +36,7 @@ import {
   stateOf,
   times,
   unchecked,
-} from '../../given.ts';
+} from '../../support/given.ts';
 
 type DomainWords = Parameters<typeof oneDomain>[1];
 

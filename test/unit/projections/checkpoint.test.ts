@@ -36,7 +36,7 @@ import {
   restated,
   someone,
   stateOf,
-} from '../../given.ts';
+} from '../../support/given.ts';
 
 /** Properties of the event itself, or derived from others. */
 const withoutSection = ['position', 'at', 'checkpoint', 'attested', 'deadlines'];

@@ -5,7 +5,7 @@ import type { Configuration, HealthCheck } from '../../../src/events/configurati
 import { checkSettingsOf, isValidationEnabled, thresholdsOf } from '../../../src/projections/checks.ts';
 import type { ActiveConfiguration } from '../../../src/projections/configuration.ts';
 import { type Server, serverOf } from '../../../src/projections/registry.ts';
-import { a, app, at, configurationOf, configured, oneDomain, stateOf, unchecked } from '../../given.ts';
+import { a, app, at, configurationOf, configured, oneDomain, stateOf, unchecked } from '../../support/given.ts';
 
 function given(own: HealthCheck | undefined, region: HealthCheck = {}, host?: string): { active: ActiveConfiguration; server: Server } {
   const server = { address: a, service: app, ...(own && { health_check: own }), ...(host !== undefined && { host }) };

@@ -25,7 +25,7 @@ import {
   registered,
   restated,
   stateOf,
-} from '../../given.ts';
+} from '../../support/given.ts';
 
 type Input = z.input<typeof configuration>;
 type DomainInput = Partial<NonNullable<Input['domains']>[number]>;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Domain } from '../../../src/events/configuration.ts';
 import { configurationDigest, fallbackPolicyOf, servicesOf, ttlSecondsOf } from '../../../src/projections/configuration.ts';
-import { a, app, at, configurationOf, configured, oneDomain, stateOf } from '../../given.ts';
+import { a, app, at, configurationOf, configured, oneDomain, stateOf } from '../../support/given.ts';
 
 const domainOf = (domain: Parameters<typeof oneDomain>[1], dns = {}) => {
   const configuration = oneDomain([a], domain, { dns });

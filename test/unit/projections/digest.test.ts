@@ -23,7 +23,7 @@ import {
   started,
   stateOf,
   turnedRound,
-} from '../../given.ts';
+} from '../../support/given.ts';
 
 const other = 'other.example.com';
 

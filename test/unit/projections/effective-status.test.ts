@@ -30,7 +30,7 @@ import {
   unchecked,
   uncordoned,
   updated,
-} from '../../given.ts';
+} from '../../support/given.ts';
 
 /** The configuration is at position 1, the server at 2, and these events start at 3. */
 function given(configuration: 'checked' | 'unchecked', ...facts: readonly NewEvent[]): State {

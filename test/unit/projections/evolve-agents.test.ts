@@ -38,7 +38,7 @@ import {
   stateOf,
   unchecked,
   updated,
-} from '../../given.ts';
+} from '../../support/given.ts';
 
 const two = [...joined(agent1, a), ...joined('web-2', b)];
 const inTwo = { agent: 'web-2' };

@@ -25,7 +25,7 @@ import {
   stateOf,
   times,
   updated,
-} from '../../given.ts';
+} from '../../support/given.ts';
 
 const other = 'other.example.com';
 const empty = configurationOf({});

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { advance } from '../../../src/projections/evolve.ts';
 import { rememberedMs } from '../../../src/projections/executed-commands.ts';
-import { a, at, b, overridden, requested, stateOf } from '../../given.ts';
+import { a, at, b, overridden, requested, stateOf } from '../../support/given.ts';
 
 describe('idempotency key', () => {
   it('refers to the digest of its command and the positions of its events', () => {

@@ -22,7 +22,7 @@ import {
   overridden,
   stateOf,
   times,
-} from '../../given.ts';
+} from '../../support/given.ts';
 import { type Answerable, answeredAt } from './answered-at.ts';
 
 const servers = [a, b, c];

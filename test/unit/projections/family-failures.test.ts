@@ -33,7 +33,7 @@ import {
   times,
   unchecked,
   updated,
-} from '../../given.ts';
+} from '../../support/given.ts';
 
 type DomainWords = Parameters<typeof oneDomain>[1];
 

@@ -7,7 +7,7 @@ import { answerOf, type ServiceAnswer } from '../../../src/projections/answers.t
 import { variantsOf } from '../../../src/projections/client-answers.ts';
 import { evolve } from '../../../src/projections/evolve.ts';
 import { activeMappings, mappingFor } from '../../../src/projections/geo-mappings.ts';
-import { a, app, at, b, c, configured, events, mapped, oneDomain, overridden, stateOf, unmapped } from '../../given.ts';
+import { a, app, at, b, c, configured, events, mapped, oneDomain, overridden, stateOf, unmapped } from '../../support/given.ts';
 import { regionAnswersText } from './geo-words.ts';
 
 const servers = [

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import type { EventOf } from '../../../src/events/event.ts';
 import { type BackendHealth, evolveHealth, forgetHealth, type Health, healthOf } from '../../../src/projections/health.ts';
 import type { Thresholds } from '../../../src/projections/hysteresis.ts';
-import { a, app, at, b, checked, events, failing } from '../../given.ts';
+import { a, app, at, b, checked, events, failing } from '../../support/given.ts';
 
 interface Row {
   readonly name: string;

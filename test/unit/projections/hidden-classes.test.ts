@@ -24,7 +24,7 @@ import {
   resolved,
   restated,
   stateOf,
-} from '../../given.ts';
+} from '../../support/given.ts';
 
 // Only permits this syntax, also for the other tests of the process.
 setFlagsFromString('--allow-natives-syntax');

@@ -21,7 +21,7 @@ import {
   keyRemoved,
   oneDomain,
   stateOf,
-} from '../../given.ts';
+} from '../../support/given.ts';
 
 /** One event per minute. */
 const minute = 60_000;

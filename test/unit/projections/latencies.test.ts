@@ -5,7 +5,7 @@ import type { DataOf, Event, NewEvent } from '../../../src/events/event.ts';
 import { evolve } from '../../../src/projections/evolve.ts';
 import { clientLatencyOf } from '../../../src/projections/explain/client-latency.ts';
 import { latencyLimits, latencyOf } from '../../../src/projections/latencies.ts';
-import { app, applied, at, configured, events, oneDomain, pinned, stateOf } from '../../given.ts';
+import { app, applied, at, configured, events, oneDomain, pinned, stateOf } from '../../support/given.ts';
 
 const regions = ['eu', 'us'].map((region, index) => ({ address: `192.0.2.${index + 1}`, region }));
 const configuration = oneDomain(

@@ -8,8 +8,24 @@ import { answerOf } from '../../../src/projections/answers.ts';
 import { evolve } from '../../../src/projections/evolve.ts';
 import { explainCandidate } from '../../../src/projections/explain/candidates.ts';
 import type { State } from '../../../src/projections/state.ts';
-import { a, a6, app, applied, at, b, b6, c, checked, configured, deregistered, failing, oneDomain, stateOf, times } from '../../given.ts';
-import { tries } from '../../tries.ts';
+import {
+  a,
+  a6,
+  app,
+  applied,
+  at,
+  b,
+  b6,
+  c,
+  checked,
+  configured,
+  deregistered,
+  failing,
+  oneDomain,
+  stateOf,
+  times,
+} from '../../support/given.ts';
+import { tries } from '../../support/tries.ts';
 
 const domain = { routing_algorithm: 'latency', latency_config: { smoothing_factor: 1, min_samples: 2, max_latency_ms: 500 } } as const;
 const configuration = oneDomain([a, b, c], domain);

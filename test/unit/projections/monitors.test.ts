@@ -4,8 +4,8 @@ import { describe, it } from 'node:test';
 import type { NewEvent } from '../../../src/events/event.ts';
 import { evaluate, type MonitorState, monitorStatusOf } from '../../../src/projections/monitors.ts';
 import { scheduleOf } from '../../../src/projections/schedule.ts';
-import { at, stateOf } from '../../given.ts';
-import { monitor, monitorChecked, monitorDefined, monitorMissed, monitorRemoved, shop } from '../../given-monitors.ts';
+import { at, stateOf } from '../../support/given.ts';
+import { monitor, monitorChecked, monitorDefined, monitorMissed, monitorRemoved, shop } from '../../support/given-monitors.ts';
 
 const dayMs = 86_400_000;
 

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { advance } from '../../../src/projections/evolve.ts';
 import { decidingOverride, overrideOn } from '../../../src/projections/overrides.ts';
 import type { State } from '../../../src/projections/state.ts';
-import { a, a6, app, at, b, cleared, overridden, stateOf } from '../../given.ts';
+import { a, a6, app, at, b, cleared, overridden, stateOf } from '../../support/given.ts';
 
 const tool = { authority: 'tool' } as const;
 

@@ -44,7 +44,7 @@ import {
   times,
   unmapped,
   updated,
-} from '../../given.ts';
+} from '../../support/given.ts';
 
 const other = 'other.example.com';
 const known = () =>

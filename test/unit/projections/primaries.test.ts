@@ -7,7 +7,7 @@ import { answerOf } from '../../../src/projections/answers.ts';
 import { evolve } from '../../../src/projections/evolve.ts';
 import { primariesOf } from '../../../src/projections/primaries.ts';
 import type { State } from '../../../src/projections/state.ts';
-import { a, app, at, b, checked, configurationOf, configured, events, oneDomain, restated, started, stateOf } from '../../given.ts';
+import { a, app, at, b, checked, configurationOf, configured, events, oneDomain, restated, started, stateOf } from '../../support/given.ts';
 
 const manual = { routing_algorithm: 'failover', failback: 'manual' } as const;
 const healthy = [...configured(oneDomain([a, b], manual)), checked(a, 'ok'), checked(b, 'ok')];

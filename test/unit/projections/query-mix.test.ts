@@ -21,7 +21,7 @@ import {
   overridden,
   stateOf,
   unchecked,
-} from '../../given.ts';
+} from '../../support/given.ts';
 
 const down = overridden(a, 'down');
 const answered = (address: string, queries: number, region?: string | null): AnsweredQueries => ({ address, region, queries });

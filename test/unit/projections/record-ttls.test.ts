@@ -6,7 +6,7 @@ import { checkpointOf } from '../../../src/projections/checkpoint.ts';
 import { dnskeyKeptSeconds, longestTtlSecondsOf, recordsKeptSeconds } from '../../../src/projections/record-ttls.ts';
 import { decodeState, encodeState } from '../../../src/projections/snapshot.ts';
 import type { State } from '../../../src/projections/state.ts';
-import { a, app, at, configurationOf, configured, oneDomain, stateOf } from '../../given.ts';
+import { a, app, at, configurationOf, configured, oneDomain, stateOf } from '../../support/given.ts';
 
 const nothing: NewEvent = { type: 'node.attested', data: { answers: '0'.repeat(64) } };
 const under = (ttl: number, dnskeyTtl: string, apexTtl = 0) =>

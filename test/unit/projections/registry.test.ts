@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { serverOf, serversIn, serversOf } from '../../../src/projections/registry.ts';
-import { a, a6, app, at, b, c, deregistered, registered, stateOf, updated } from '../../given.ts';
+import { a, a6, app, at, b, c, deregistered, registered, stateOf, updated } from '../../support/given.ts';
 
 describe('server registry', () => {
   it('contains a registered server with its event and time', () => {

@@ -7,7 +7,19 @@ import type { Configuration } from '../../../src/events/configuration.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
 import { advance, evolve } from '../../../src/projections/evolve.ts';
 import { initialState, type State } from '../../../src/projections/state.ts';
-import { app, applying, at, checked, configurationOf, deregistered, events, failing, order, registered, times } from '../../given.ts';
+import {
+  app,
+  applying,
+  at,
+  checked,
+  configurationOf,
+  deregistered,
+  events,
+  failing,
+  order,
+  registered,
+  times,
+} from '../../support/given.ts';
 import { answeredAt } from './answered-at.ts';
 
 const [old, next, backup, backup2] = ['192.0.2.1', '192.0.2.2', '198.51.100.1', '198.51.100.2'] as const;

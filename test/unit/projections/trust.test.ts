@@ -21,7 +21,7 @@ import {
   pinned,
   received,
   stateOf,
-} from '../../given.ts';
+} from '../../support/given.ts';
 
 function given(...facts: readonly NewEvent[]): State {
   return stateOf(at(1_000, ...configured(oneDomain([])), ...facts));

@@ -10,8 +10,8 @@ import { healthOf } from '../../../src/projections/health.ts';
 import { serverOf } from '../../../src/projections/registry.ts';
 import type { State } from '../../../src/projections/state.ts';
 import { majorityOf, undecidedMsMax } from '../../../src/projections/votes.ts';
-import { a, app, at, b, checked, configured, joined, type Moment, oneDomain, overridden, stateOf } from '../../given.ts';
-import { tries } from '../../tries.ts';
+import { a, app, at, b, checked, configured, joined, type Moment, oneDomain, overridden, stateOf } from '../../support/given.ts';
+import { tries } from '../../support/tries.ts';
 
 const sites = ['va', 'ny', 'fra', 'sin'] as const;
 const words = { '+': true, '-': false, '?': null } as const;

@@ -24,7 +24,7 @@ import {
   overridden,
   received,
   stateOf,
-} from '../../given.ts';
+} from '../../support/given.ts';
 
 const policy = { claims: { ...claims(a), predictive: cpuPolicy } };
 

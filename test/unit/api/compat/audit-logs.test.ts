@@ -1,8 +1,8 @@
 /** The audit log of the original: pages, statistics and exports of the same entries. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { a, app, b, oneDomain, order, settingOverride } from '../../../given.ts';
-import { isErrorShaped, runApi, start } from '../../../running-api.ts';
+import { a, app, b, oneDomain, order, settingOverride } from '../../../support/given.ts';
+import { isErrorShaped, runApi, start } from '../../../support/running-api.ts';
 
 interface Entries {
   readonly entries: readonly { readonly id: string; readonly resource_id: string; readonly details: string }[];

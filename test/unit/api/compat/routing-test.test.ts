@@ -1,8 +1,8 @@
 /** The routing test of the original: the same answer as `GET /services/{service}/answers?client=`, in the original's format. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { a, app, b, failing, oneDomain } from '../../../given.ts';
-import { assertError, runApi, startText, waitFor } from '../../../running-api.ts';
+import { a, app, b, failing, oneDomain } from '../../../support/given.ts';
+import { assertError, runApi, startText, waitFor } from '../../../support/running-api.ts';
 
 const servers = [
   { address: a, region: 'eu', weight: 3 },

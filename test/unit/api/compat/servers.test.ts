@@ -2,8 +2,20 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import type { ScheduledCheck, ServerCheckResult } from '../../../../src/health/health-checker.ts';
-import { a, a6, app, b, checked, deregistered, oneDomain, order, server_networks, settingOverride, unchecked } from '../../../given.ts';
-import { assertError, type RunOptions, runApi, start, startText, waitFor } from '../../../running-api.ts';
+import {
+  a,
+  a6,
+  app,
+  b,
+  checked,
+  deregistered,
+  oneDomain,
+  order,
+  server_networks,
+  settingOverride,
+  unchecked,
+} from '../../../support/given.ts';
+import { assertError, type RunOptions, runApi, start, startText, waitFor } from '../../../support/running-api.ts';
 
 const listedServers = [a, { address: b, region: 'us', port: 81, weight: 0 }, { address: a6, port: 443 }];
 const configuration = oneDomain(listedServers, {}, { overwatch: { server_networks } });

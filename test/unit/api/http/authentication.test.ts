@@ -6,8 +6,8 @@ import { pino } from 'pino';
 import { authenticateRequests } from '../../../../src/api/http/authentication.ts';
 import type { Api } from '../../../../src/api/http/server.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
-import { a, app, b, oneDomain, unchecked } from '../../../given.ts';
-import { type AskOptions, assertError, runApi } from '../../../running-api.ts';
+import { a, app, b, oneDomain, unchecked } from '../../../support/given.ts';
+import { type AskOptions, assertError, runApi } from '../../../support/running-api.ts';
 
 const configuration = oneDomain([a, b], {}, unchecked);
 const body = { action: 'drain', reason: 'x' };

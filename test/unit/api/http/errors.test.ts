@@ -18,8 +18,8 @@ import { apiLimits } from '../../../../src/api/http/limits.ts';
 import { listenApi } from '../../../../src/api/http/server.ts';
 import { type RejectionReason, rejectionReasons } from '../../../../src/commands/rejection-reasons.ts';
 import { ListenError } from '../../../../src/platform/listen.ts';
-import { a, app, oneDomain, unchecked } from '../../../given.ts';
-import { ask, assertError, type RunningApi, runApi, sendRaw, start, waitFor } from '../../../running-api.ts';
+import { a, app, oneDomain, unchecked } from '../../../support/given.ts';
+import { ask, assertError, type RunningApi, runApi, sendRaw, start, waitFor } from '../../../support/running-api.ts';
 
 describe('a rejected command', () => {
   const statuses: Readonly<Record<RejectionReason, number>> = {

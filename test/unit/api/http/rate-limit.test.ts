@@ -6,8 +6,8 @@ import { apiLimits } from '../../../../src/api/http/limits.ts';
 import { createRateLimiter, type RateLimiter } from '../../../../src/api/http/rate-limit.ts';
 import type { Api } from '../../../../src/api/http/server.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
-import { a, oneDomain, unchecked } from '../../../given.ts';
-import { runApi } from '../../../running-api.ts';
+import { a, oneDomain, unchecked } from '../../../support/given.ts';
+import { runApi } from '../../../support/running-api.ts';
 
 const { requestsAtOnce, requestsPerSecond, requestAddressesMax } = apiLimits;
 

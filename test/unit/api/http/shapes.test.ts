@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { parseTarget } from '../../../../src/api/http/shapes.ts';
 import { encodeFamilies } from '../../../../src/history/answer-shapes.ts';
 import { answerOf } from '../../../../src/projections/answers.ts';
-import { app, at, configured, oneDomain, stateOf, unchecked } from '../../../given.ts';
+import { app, at, configured, oneDomain, stateOf, unchecked } from '../../../support/given.ts';
 
 const v6 = '2001:db8::7';
 const table: readonly (readonly [text: string, address: string | undefined, port?: number])[] = [

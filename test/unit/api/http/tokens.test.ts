@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Token } from '../../../../src/api/http/authentication.ts';
 import { apiLimits } from '../../../../src/api/http/limits.ts';
-import { a, app, b, oneDomain, unchecked } from '../../../given.ts';
-import { assertError, bearer, runApi, start } from '../../../running-api.ts';
+import { a, app, b, oneDomain, unchecked } from '../../../support/given.ts';
+import { assertError, bearer, runApi, start } from '../../../support/running-api.ts';
 
 const configuration = oneDomain([a, b], {}, unchecked);
 const target = `/overrides/${app}/${a}`;

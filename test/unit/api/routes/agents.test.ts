@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { isRejection } from '../../../../src/commands/command.ts';
 import { makeCertificate } from '../../../../src/identity/certificate.ts';
-import { a, app, b, believing, checked, hostOf, oneDomain, order, times } from '../../../given.ts';
-import { assertError, type RunOptions, runApi, start, waitFor } from '../../../running-api.ts';
+import { a, app, b, believing, checked, hostOf, oneDomain, order, times } from '../../../support/given.ts';
+import { assertError, type RunOptions, runApi, start, waitFor } from '../../../support/running-api.ts';
 
 const day = 86_400_000;
 const agent_tokens = { [app]: { token: believing.overwatch.agent_tokens[app], addresses: { 'web-1': [a, b] } } };

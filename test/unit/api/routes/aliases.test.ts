@@ -1,8 +1,8 @@
 /** Every route that names a service explains that the name is an alias; only answers are returned for it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { a, app, configurationOf, oneDomain, order, server_networks } from '../../../given.ts';
-import { assertError, runApi } from '../../../running-api.ts';
+import { a, app, configurationOf, oneDomain, order, server_networks } from '../../../support/given.ts';
+import { assertError, runApi } from '../../../support/running-api.ts';
 
 const alias = 'example.com';
 const configuration = oneDomain([a], { aliases: [alias] }, { overwatch: { server_networks } });

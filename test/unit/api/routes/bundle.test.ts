@@ -5,8 +5,8 @@ import { openBundle } from '../../../../src/history/bundle.ts';
 import { newestMoment } from '../../../../src/history/moment.ts';
 import { stateAt } from '../../../../src/history/past-state.ts';
 import { digest } from '../../../../src/projections/digest.ts';
-import { a, app, b, checked, oneDomain } from '../../../given.ts';
-import { assertError, runApi, start, waitFor } from '../../../running-api.ts';
+import { a, app, b, checked, oneDomain } from '../../../support/given.ts';
+import { assertError, runApi, start, waitFor } from '../../../support/running-api.ts';
 
 /** Four events at the start, and one a minute later. */
 async function withHistory(test: Parameters<typeof runApi>[0]) {

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { Reload, ReloadOutcome } from '../../../../src/configuration/reload.ts';
-import { a, oneDomain, unchecked } from '../../../given.ts';
-import { assertError, bearer, runApi } from '../../../running-api.ts';
+import { a, oneDomain, unchecked } from '../../../support/given.ts';
+import { assertError, bearer, runApi } from '../../../support/running-api.ts';
 
 const configuration = oneDomain([a], {}, unchecked);
 const tokens = (['operator', 'admin'] as const).map((role) => ({ name: role, role, kind: 'tool', token: `${role}-0123456789` }) as const);

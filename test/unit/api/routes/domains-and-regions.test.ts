@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { ExportedConfiguration } from '../../../../src/configuration/exported-configuration.ts';
 import { answerOf } from '../../../../src/projections/answers.ts';
-import { a, app, applying, at, b, changing, configurationOf, configured, order, stateOf, unchecked } from '../../../given.ts';
-import { assertError, runApi, startText } from '../../../running-api.ts';
+import { a, app, applying, at, b, changing, configurationOf, configured, order, stateOf, unchecked } from '../../../support/given.ts';
+import { assertError, runApi, startText } from '../../../support/running-api.ts';
 
 const other = 'www.example.com';
 const configuration = configurationOf({

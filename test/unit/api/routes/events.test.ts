@@ -5,7 +5,7 @@ import { apiLimits } from '../../../../src/api/http/limits.ts';
 import { readEventPage } from '../../../../src/api/routes/events.ts';
 import { noHash } from '../../../../src/log/log.ts';
 import { openMemoryLog } from '../../../../src/log/memory-log.ts';
-import { a, at, checked, events, overridden, times } from '../../../given.ts';
+import { a, at, checked, events, overridden, times } from '../../../support/given.ts';
 
 const all = () => true;
 const positions = ({ events }: Awaited<ReturnType<typeof readEventPage>>) => events.map(({ position }) => position);

@@ -4,8 +4,8 @@ import { describe, it, type TestContext } from 'node:test';
 import { digest } from '../../../../src/projections/digest.ts';
 import { evolve } from '../../../../src/projections/evolve.ts';
 import { initialState } from '../../../../src/projections/state.ts';
-import { a, app, b, c, oneDomain } from '../../../given.ts';
-import { assertError, runApi } from '../../../running-api.ts';
+import { a, app, b, c, oneDomain } from '../../../support/given.ts';
+import { assertError, runApi } from '../../../support/running-api.ts';
 
 const configuration = oneDomain(
   [

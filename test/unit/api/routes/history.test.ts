@@ -6,8 +6,8 @@ import type { Explanation } from '../../../../src/history/explanation.ts';
 import type { Overview } from '../../../../src/history/overview.ts';
 import type { PastTimeline } from '../../../../src/history/past-timeline.ts';
 import type { WhatIfResult } from '../../../../src/history/what-if-result.ts';
-import { a, app, b, checked, oneDomain, order, settingOverride } from '../../../given.ts';
-import { assertError, type RunningApi, runApi, start, waitFor } from '../../../running-api.ts';
+import { a, app, b, checked, oneDomain, order, settingOverride } from '../../../support/given.ts';
+import { assertError, type RunningApi, runApi, start, waitFor } from '../../../support/running-api.ts';
 
 /**
  *     03:12:00   two healthy servers, position 5

@@ -5,9 +5,9 @@ import { describe, it, type TestContext } from 'node:test';
 import { monitorSummaries } from '../../../../src/api/routes/openapi.ts';
 import type { MonitorAccess } from '../../../../src/api/routes/route-context.ts';
 import type { NewEvent } from '../../../../src/events/event.ts';
-import { configurationOf } from '../../../given.ts';
-import { monitor, monitorChecked, monitorMissed, shop } from '../../../given-monitors.ts';
-import { type RunningApi, runApi, start, startText, waitFor } from '../../../running-api.ts';
+import { configurationOf } from '../../../support/given.ts';
+import { monitor, monitorChecked, monitorMissed, shop } from '../../../support/given-monitors.ts';
+import { type RunningApi, runApi, start, startText, waitFor } from '../../../support/running-api.ts';
 
 const { monitor: _monitor, scheduledAt: _scheduled, startedAt: _started, token: _token, ...result } = monitorChecked('ok').data;
 const standby: MonitorAccess = {

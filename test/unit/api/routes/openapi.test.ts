@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Role } from '../../../../src/api/http/authentication.ts';
 import { routeSummaries } from '../../../../src/api/routes/openapi.ts';
-import { a, app, oneDomain, unchecked } from '../../../given.ts';
-import { bearer, type RunningApi, runApi } from '../../../running-api.ts';
+import { a, app, oneDomain, unchecked } from '../../../support/given.ts';
+import { bearer, type RunningApi, runApi } from '../../../support/running-api.ts';
 
 /** Every route with the role that it requires. A route that is missing here fails the test below: decide who may use it. */
 const accesses: Readonly<Record<string, 'open' | Role>> = {

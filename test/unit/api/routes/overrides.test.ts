@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { EventOf } from '../../../../src/events/event.ts';
-import { a, a6, app, b, configurationOf, oneDomain, order, settingOverride, unchecked } from '../../../given.ts';
-import { type Answer, assertError, type RunningApi, runApi, start, startText } from '../../../running-api.ts';
+import { a, a6, app, b, configurationOf, oneDomain, order, settingOverride, unchecked } from '../../../support/given.ts';
+import { type Answer, assertError, type RunningApi, runApi, start, startText } from '../../../support/running-api.ts';
 
 const servers = oneDomain([a, b, { address: a6, port: 443 }], {}, unchecked);
 const down = { action: 'down', reason: 'disk is full' };

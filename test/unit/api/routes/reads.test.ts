@@ -4,8 +4,8 @@ import { after, before, describe, it } from 'node:test';
 import type { Readiness } from '../../../../src/api/routes/route-context.ts';
 import type { Event } from '../../../../src/events/event.ts';
 import { formatTime } from '../../../../src/events/format-time.ts';
-import { a, a6, app, b, checked, configurationOf, oneDomain, order, registered, settingOverride, times } from '../../../given.ts';
-import { assertError, type RunningApi, runApi, start, startText, waitFor } from '../../../running-api.ts';
+import { a, a6, app, b, checked, configurationOf, oneDomain, order, registered, settingOverride, times } from '../../../support/given.ts';
+import { assertError, type RunningApi, runApi, start, startText, waitFor } from '../../../support/running-api.ts';
 
 const minuteLater = '2026-11-21T03:13:00.000Z';
 const strict = { health_check: { failure_threshold: 1 } };

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { serverOf } from '../../../../src/projections/registry.ts';
-import { a, a6, app, b, oneDomain, order, settingOverride, unchecked } from '../../../given.ts';
-import { assertError, type RunningApi, runApi, start, startText } from '../../../running-api.ts';
+import { a, a6, app, b, oneDomain, order, settingOverride, unchecked } from '../../../support/given.ts';
+import { assertError, type RunningApi, runApi, start, startText } from '../../../support/running-api.ts';
 
 const configuration = oneDomain([a, { address: '192.0.2.7', region: 'us', port: 81 }], {}, unchecked);
 const servers = `/services/${app}/servers`;

@@ -5,8 +5,20 @@ import { describe, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { apiLimits } from '../../../../src/api/http/limits.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
-import { a, app, b, c, checked, clearingOverride, oneDomain, order, registered, settingOverride, unchecked } from '../../../given.ts';
-import { type Consumer, consume, type Frame, isChange, isEvent, type RunningStream, runStream } from '../../../running-stream.ts';
+import {
+  a,
+  app,
+  b,
+  c,
+  checked,
+  clearingOverride,
+  oneDomain,
+  order,
+  registered,
+  settingOverride,
+  unchecked,
+} from '../../../support/given.ts';
+import { type Consumer, consume, type Frame, isChange, isEvent, type RunningStream, runStream } from '../../../support/running-stream.ts';
 
 const start = Date.UTC(2026, 10, 21, 3, 12);
 const configuration = oneDomain([a, b], { answers: 'all' }, unchecked);

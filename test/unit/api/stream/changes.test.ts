@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { createRecentChanges } from '../../../../src/api/stream/changes.ts';
 import { evolve } from '../../../../src/projections/evolve.ts';
-import { a, app, at, b, checked, configured, events, oneDomain, stateOf } from '../../../given.ts';
+import { a, app, at, b, checked, configured, events, oneDomain, stateOf } from '../../../support/given.ts';
 
 function known(bytesMax?: number) {
   const state = stateOf(at(0, ...configured(oneDomain([a, b]))));

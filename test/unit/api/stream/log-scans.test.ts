@@ -6,9 +6,9 @@ import type { Identity } from '../../../../src/api/http/authentication.ts';
 import { apiLimits } from '../../../../src/api/http/limits.ts';
 import { createLogScans } from '../../../../src/api/stream/log-scans.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
-import { a, checked, oneDomain, times, unchecked } from '../../../given.ts';
-import { ask, assertError, bearer, start, waitFor } from '../../../running-api.ts';
-import { runStream } from '../../../running-stream.ts';
+import { a, checked, oneDomain, times, unchecked } from '../../../support/given.ts';
+import { ask, assertError, bearer, start, waitFor } from '../../../support/running-api.ts';
+import { runStream } from '../../../support/running-stream.ts';
 
 const { scansMax, scansPerClientMax } = apiLimits;
 const token = (name: string) => ({ name, role: 'viewer', kind: 'tool', token: `${name}-0123456789abcdef` }) as const;

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { type PolicyOptions, policiesOf } from '../../../../src/cli/commands/what-if.ts';
 import { CommandFailure } from '../../../../src/cli/terminal/failure.ts';
-import { oneDomain } from '../../../given.ts';
+import { oneDomain } from '../../../support/given.ts';
 
 const namesOf = (options: PolicyOptions) => policiesOf(options)?.map(({ name }) => name);
 

@@ -9,7 +9,7 @@ import { type ClientMap, clientMapOf } from '../../../../src/geography/client-ma
 import { nodataAnswer, type ServiceAnswer } from '../../../../src/projections/answers.ts';
 import type { ClientRegions, Mapping } from '../../../../src/projections/geo-mappings.ts';
 import type { AnswerVariant } from '../../../../src/projections/routing/answer-variants.ts';
-import { createVariantSelector } from '../../../variant-selector.ts';
+import { createVariantSelector } from '../../../support/variant-selector.ts';
 
 /** DS records of one key, from RFC 4034 section 5.4 and RFC 4509 section 2.3. */
 const demoDs = [

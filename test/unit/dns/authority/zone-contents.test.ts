@@ -3,8 +3,8 @@ import { describe, it } from 'node:test';
 import { types } from '../../../../src/dns/protocol/codes.ts';
 import { encodeRdata } from '../../../../src/dns/protocol/rdata.ts';
 import type { Zone } from '../../../../src/dns/zones/zone.ts';
-import { named, signedZones } from '../../../dnssec-keys.ts';
-import { exportZone, rdataText } from '../../../zone-export.ts';
+import { named, signedZones } from '../../../support/dnssec-keys.ts';
+import { exportZone, rdataText } from '../../../support/zone-export.ts';
 import { demoTable } from './demo.ts';
 
 const exported = (signed: readonly string[]) => {

@@ -10,8 +10,8 @@ import { createTableWriter } from '../../../../src/dns/compiled/table-writer.ts'
 import { types } from '../../../../src/dns/protocol/codes.ts';
 import { nameOf } from '../../../../src/dns/protocol/names.ts';
 import { zoneSet } from '../../../../src/dns/zones/zones.ts';
-import { signedZones } from '../../../dnssec-keys.ts';
-import { pairOver } from '../../../table-beside-reference.ts';
+import { signedZones } from '../../../support/dnssec-keys.ts';
+import { pairOver } from '../../../support/table-beside-reference.ts';
 import { type Asked, configure, demoTable, query, subnetOption } from '../authority/demo.ts';
 
 const dnssecOk: Asked = { edns: { flags: 0x8000 } };

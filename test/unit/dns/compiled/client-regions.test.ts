@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { ServiceAnswer } from '../../../../src/projections/answers.ts';
 import type { Mapping } from '../../../../src/projections/geo-mappings.ts';
-import { signedZones } from '../../../dnssec-keys.ts';
-import { pairOver } from '../../../table-beside-reference.ts';
+import { signedZones } from '../../../support/dnssec-keys.ts';
+import { pairOver } from '../../../support/table-beside-reference.ts';
 import { clientRegions, clientsOf, demoTable, query, serviceAnswer, subnetOption } from '../authority/demo.ts';
 
 const answerSet = (...addresses: string[]) => ({

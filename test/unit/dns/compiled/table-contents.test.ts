@@ -5,9 +5,9 @@ import { describe, it } from 'node:test';
 import { decode } from 'dns-packet';
 import type { ZoneSigningSource } from '../../../../src/dns/authority/records-at.ts';
 import { types } from '../../../../src/dns/protocol/codes.ts';
-import { anchorsOf, signedZones } from '../../../dnssec-keys.ts';
-import { validated } from '../../../dnssec-validator.ts';
-import { pairOver } from '../../../table-beside-reference.ts';
+import { anchorsOf, signedZones } from '../../../support/dnssec-keys.ts';
+import { validated } from '../../../support/dnssec-validator.ts';
+import { pairOver } from '../../../support/table-beside-reference.ts';
 import { asker, demoTable, query, serviceAnswer } from '../authority/demo.ts';
 
 const edns = { edns: { flags: 0x8000 } };

@@ -8,8 +8,8 @@ import { createTableWriter } from '../../../../src/dns/compiled/table-writer.ts'
 import { types } from '../../../../src/dns/protocol/codes.ts';
 import { zoneSet } from '../../../../src/dns/zones/zones.ts';
 import { rotatedAnswerSet } from '../../../../src/projections/routing/answer-variants.ts';
-import { signedZones } from '../../../dnssec-keys.ts';
-import { manualSteps, type Pair, pairOver } from '../../../table-beside-reference.ts';
+import { signedZones } from '../../../support/dnssec-keys.ts';
+import { manualSteps, type Pair, pairOver } from '../../../support/table-beside-reference.ts';
 import { configure, type Decoded, demoSerial, demoTable, lines, query, serviceAnswer } from '../authority/demo.ts';
 
 const at = (demoSerial + 10) * 1000;

@@ -15,8 +15,8 @@ import { types } from '../../../../src/dns/protocol/codes.ts';
 import { type Name, suffixesOf, textOf } from '../../../../src/dns/protocol/names.ts';
 import type { Zone } from '../../../../src/dns/zones/zone.ts';
 import { zoneSet } from '../../../../src/dns/zones/zones.ts';
-import { named, signedZones } from '../../../dnssec-keys.ts';
-import { rdataText, typesIn } from '../../../zone-export.ts';
+import { named, signedZones } from '../../../support/dnssec-keys.ts';
+import { rdataText, typesIn } from '../../../support/zone-export.ts';
 import { configure, demoTable, serviceAnswer } from '../authority/demo.ts';
 
 /** A name of labels with arbitrary bytes. */

@@ -6,7 +6,7 @@ import type { SigningKey, ZoneSigning } from '../../../../src/dns/dnssec/zone-si
 import { types } from '../../../../src/dns/protocol/codes.ts';
 import type { RRset } from '../../../../src/dns/protocol/reply.ts';
 import type { Zone } from '../../../../src/dns/zones/zone.ts';
-import { named, newKey, signingWith } from '../../../dnssec-keys.ts';
+import { named, newKey, signingWith } from '../../../support/dnssec-keys.ts';
 
 const zone: Zone = { name: 'demo.local', apex: named('demo.local'), primary: 'ns1.demo.local', apexTtlSeconds: 3_600, nodes: new Map() };
 const address = (last: number): RRset => ({

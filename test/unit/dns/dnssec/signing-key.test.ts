@@ -12,7 +12,7 @@ import {
   signingKey,
 } from '../../../../src/dns/dnssec/signing-key.ts';
 import { types } from '../../../../src/dns/protocol/codes.ts';
-import { named, newKey, signingWith } from '../../../dnssec-keys.ts';
+import { named, newKey, signingWith } from '../../../support/dnssec-keys.ts';
 
 /** The examples of RFC 6605 section 6: private key, public key, key tag, validity, and signature of one address record. */
 const examples = [

@@ -5,7 +5,7 @@ import type { AddressLookup } from '../../../../src/dns/resolution/address-looku
 import { resolutionLimits } from '../../../../src/dns/resolution/limits.ts';
 import { createNameResolver } from '../../../../src/dns/resolution/name-resolver.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
-import { a, b } from '../../../given.ts';
+import { a, b } from '../../../support/given.ts';
 
 const { refreshMsMin, refreshMsMax, retryMsMax, parallelMax, lookupMs } = resolutionLimits;
 const none = { addresses: [], ttlSeconds: Infinity };

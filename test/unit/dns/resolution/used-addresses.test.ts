@@ -4,7 +4,7 @@ import { describe, it, test } from 'node:test';
 import type { FamilyLookup } from '../../../../src/dns/resolution/address-lookup.ts';
 import { resolutionLimits } from '../../../../src/dns/resolution/limits.ts';
 import { type LookupResult, noRecentAddresses, usedAddresses } from '../../../../src/dns/resolution/used-addresses.ts';
-import { a, a6, b, b6, c } from '../../../given.ts';
+import { a, a6, b, b6, c } from '../../../support/given.ts';
 
 const found = (...addresses: readonly string[]): FamilyLookup => ({ addresses, ttlSeconds: addresses.length === 0 ? Infinity : 60 });
 const none = found();

@@ -4,7 +4,7 @@ import { decode } from 'dns-packet';
 import { createAnswerTable } from '../../../../src/dns/compiled/answer-table.ts';
 import { createTableReaders } from '../../../../src/dns/server/table-readers.ts';
 import type { ServiceAnswer } from '../../../../src/projections/answers.ts';
-import { numbered, steady, zonesWith } from '../../../dns-stage.ts';
+import { numbered, steady, zonesWith } from '../../../support/dns-stage.ts';
 import { query } from '../authority/demo.ts';
 
 /** An answer with random selection, so that the test can publish while it is read. */

@@ -17,7 +17,7 @@ import {
 } from '../../../../src/dns/server/reader-counts.ts';
 import { createTableReaders } from '../../../../src/dns/server/table-readers.ts';
 import { udpCounterAt } from '../../../../src/native/udp-batch.ts';
-import { numbered, passing, steady, zonesWith } from '../../../dns-stage.ts';
+import { numbered, passing, steady, zonesWith } from '../../../support/dns-stage.ts';
 import { query } from '../authority/demo.ts';
 
 const client = { address: '192.0.2.200', port: 1024, transport: 'tcp' } as const;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { createRecentQueries } from '../../../../src/dns/server/recent-queries.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
-import { pairOver } from '../../../table-beside-reference.ts';
+import { pairOver } from '../../../support/table-beside-reference.ts';
 import { demoSerial, demoTable, query, serviceAnswer } from '../authority/demo.ts';
 
 const app = 'app.demo.local';

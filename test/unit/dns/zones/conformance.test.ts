@@ -12,8 +12,8 @@ import { types } from '../../../../src/dns/protocol/codes.ts';
 import { soaOf } from '../../../../src/dns/zones/zone.ts';
 import { zoneSet } from '../../../../src/dns/zones/zones.ts';
 import type { ServiceAnswer } from '../../../../src/projections/answers.ts';
-import { signedZones } from '../../../dnssec-keys.ts';
-import { pairOver } from '../../../table-beside-reference.ts';
+import { signedZones } from '../../../support/dnssec-keys.ts';
+import { pairOver } from '../../../support/table-beside-reference.ts';
 import {
   type Ask,
   type Asked,

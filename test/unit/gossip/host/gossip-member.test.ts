@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
 import { test } from 'node:test';
-import { makeKey, startTestMember, type TestMember, until } from '../../../gossip-members.ts';
+import { makeKey, startTestMember, type TestMember, until } from '../../../support/gossip-members.ts';
 import { text } from '../swim/swim-member.ts';
 
 test('executes all commands between two members, and counts messages', async (t) => {

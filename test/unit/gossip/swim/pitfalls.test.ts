@@ -25,7 +25,7 @@ import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import { nextSequence, type SwimState, wordMax } from '../../../../src/gossip/swim/swim-state.ts';
-import { startTestMember } from '../../../gossip-members.ts';
+import { startTestMember } from '../../../support/gossip-members.ts';
 import { alive, memberA, only, pushPull, record, sentOf, suspect } from './swim-member.ts';
 
 test('5: replies to a push/pull with incompatible versions and counts the rejection', () => {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Container } from '../../../../src/discovery/docker/container.ts';
 import type { AgentSettings } from '../../../../src/nodes/agent/agent-settings.ts';
 import { discoverBackends } from '../../../../src/nodes/agent/discovered-backends.ts';
-import { configurationOf } from '../../../given.ts';
+import { configurationOf } from '../../../support/given.ts';
 
 const token = 'a token of all services';
 

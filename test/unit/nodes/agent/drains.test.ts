@@ -10,7 +10,7 @@ import { controlPath, defaultStateFolder } from '../../../../src/nodes/agent/con
 import { type Drain, drainBeforeStop, openDrains, reasonText, stopDrainMs } from '../../../../src/nodes/agent/drains.ts';
 import { openStateFolder } from '../../../../src/nodes/agent/state-folder.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
-import { configurationOf } from '../../../given.ts';
+import { configurationOf } from '../../../support/given.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'opengslb-drains-'));
 after(() => rmSync(root, { recursive: true }));

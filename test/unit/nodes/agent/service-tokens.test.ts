@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { AgentSettings } from '../../../../src/nodes/agent/agent-settings.ts';
 import { createProvenTokens, tokensOf, unknownDiscovered } from '../../../../src/nodes/agent/service-tokens.ts';
-import { configurationOf } from '../../../given.ts';
+import { configurationOf } from '../../../support/given.ts';
 
 const [app, api] = ['app.example.com', 'api.example.com'];
 const [common, own] = ['a token for all of it', 'a token of one service'];

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type MonitorRow, monitorsOfRows } from '../../../../src/nodes/monitor/database-rows.ts';
-import { monitor } from '../../../given-monitors.ts';
+import { monitor } from '../../../support/given-monitors.ts';
 
 const row: MonitorRow = {
   ...{ id: 7, name: 'Shop', method: 'get', type: 'HTTPS', url: 'https://shop.example.com/health', headers: null, body: null },

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createMaintenance } from '../../../../src/nodes/monitor/maintenance.ts';
-import { monitor } from '../../../given-monitors.ts';
+import { monitor } from '../../../support/given-monitors.ts';
 
 test('a monitor is in maintenance during each of its windows only', () => {
   let now = 0;

@@ -7,8 +7,8 @@ import { createRunner, lateMsMax, type RunnerTerm, type ScheduledMonitor } from 
 import { targetOf } from '../../../../src/nodes/monitor/scheduled-monitors.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
 import { intervalMsOf, scheduleOf } from '../../../../src/projections/schedule.ts';
-import { everyCheck } from '../../../every-check.ts';
-import { monitor, monitorChecked } from '../../../given-monitors.ts';
+import { everyCheck } from '../../../support/every-check.ts';
+import { monitor, monitorChecked } from '../../../support/given-monitors.ts';
 
 const { monitor: _monitor, scheduledAt: _scheduled, startedAt: _started, token: _token, ...success } = monitorChecked('ok').data;
 const begin = Date.UTC(2026, 0, 1);

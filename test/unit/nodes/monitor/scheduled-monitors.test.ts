@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { redactMonitors } from '../../../../src/configuration/secrets.ts';
 import { targetOf } from '../../../../src/nodes/monitor/scheduled-monitors.ts';
-import { monitor } from '../../../given-monitors.ts';
+import { monitor } from '../../../support/given-monitors.ts';
 
 test('a check needs every secret of its monitor, also one that looks like a digest', () => {
   const headers = { 'X-Key': 'a secret', 'X-Signature': `hmac-sha256:${'0'.repeat(64)}` };

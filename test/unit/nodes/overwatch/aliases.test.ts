@@ -10,8 +10,8 @@ import type { Configuration } from '../../../../src/events/configuration.ts';
 import { openMemoryLog } from '../../../../src/log/memory-log.ts';
 import { answerPublisher, answersOf } from '../../../../src/nodes/overwatch/published-answers.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
-import { signedZones } from '../../../dnssec-keys.ts';
-import { a, applying, b, configurationOf, order, settingOverride, unchecked } from '../../../given.ts';
+import { signedZones } from '../../../support/dnssec-keys.ts';
+import { a, applying, b, configurationOf, order, settingOverride, unchecked } from '../../../support/given.ts';
 
 const [www, apex, shop] = ['www.example.com', 'example.com', 'shop.example.net'] as const;
 

@@ -5,7 +5,7 @@ import type { NewEvent } from '../../../../src/events/event.ts';
 import { openMemoryLog } from '../../../../src/log/memory-log.ts';
 import { createAttester } from '../../../../src/nodes/overwatch/answer-digests.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
-import { a, b, checked, configured, oneDomain, order, overridden } from '../../../given.ts';
+import { a, b, checked, configured, oneDomain, order, overridden } from '../../../support/given.ts';
 
 test('records a primary within a minute of its change, and not again', async () => {
   const clock = virtualClock(1);

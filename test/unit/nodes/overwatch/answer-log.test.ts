@@ -9,7 +9,7 @@ import { answerLog } from '../../../../src/nodes/overwatch/answer-log.ts';
 import { answersOf } from '../../../../src/nodes/overwatch/published-answers.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
 import type { ShownAnswer } from '../../../../src/projections/explain/timeline.ts';
-import { a, a6, app, applying, b, c, configurationOf, oneDomain, order, unchecked } from '../../../given.ts';
+import { a, a6, app, applying, b, c, configurationOf, oneDomain, order, unchecked } from '../../../support/given.ts';
 
 interface Line {
   readonly service: string;

@@ -10,8 +10,8 @@ import { createGeography } from '../../../../src/geography/geography.ts';
 import { openMemoryLog } from '../../../../src/log/memory-log.ts';
 import { startDelayMaxMs, watchCountryDatabase } from '../../../../src/nodes/overwatch/country-database.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
-import { a, applying, oneDomain, order } from '../../../given.ts';
-import { mmdbFile } from '../../../mmdb-file.ts';
+import { a, applying, oneDomain, order } from '../../../support/given.ts';
+import { mmdbFile } from '../../../support/mmdb-file.ts';
 
 it('continues the start without a database that takes long to load', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'opengslb-countries-'));

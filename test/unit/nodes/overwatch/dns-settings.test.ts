@@ -4,7 +4,7 @@ import { redactSecrets } from '../../../../src/configuration/secrets.ts';
 import type { Configuration } from '../../../../src/events/configuration.ts';
 import { cookieSecretsOf } from '../../../../src/nodes/overwatch/dns-settings.ts';
 import type { State } from '../../../../src/projections/state.ts';
-import { configurationOf } from '../../../given.ts';
+import { configurationOf } from '../../../support/given.ts';
 
 const [current, previous] = ['0123456789abcdef0123456789abcdef', 'fedcba9876543210fedcba9876543210'];
 const stored = new Uint8Array(32).fill(7);

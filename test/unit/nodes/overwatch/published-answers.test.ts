@@ -8,8 +8,8 @@ import { createEngine, type Listener } from '../../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../../src/log/memory-log.ts';
 import { answerPublisher, answersOf } from '../../../../src/nodes/overwatch/published-answers.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
-import { signedZones } from '../../../dnssec-keys.ts';
-import { applying, configurationOf, order, unchecked } from '../../../given.ts';
+import { signedZones } from '../../../support/dnssec-keys.ts';
+import { applying, configurationOf, order, unchecked } from '../../../support/given.ts';
 
 const nameAt = (index: number) => `s${index}.example.com`;
 

@@ -20,7 +20,7 @@ import {
   stateOf,
   unchecked,
   updated,
-} from '../../../given.ts';
+} from '../../../support/given.ts';
 
 const none: ReadonlyMap<string, string> = new Map();
 const known = (of = oneDomain([a, b])) => stateOf(at(0, ...configured(of)));

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { createSecurityEvents } from '../../../../src/nodes/overwatch/security-events.ts';
 import { initialState } from '../../../../src/projections/state.ts';
-import { a, at, events, heartbeat, overridden, pinned, received } from '../../../given.ts';
+import { a, at, events, heartbeat, overridden, pinned, received } from '../../../support/given.ts';
 
 async function folderFor(context: TestContext): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'opengslb-security-'));

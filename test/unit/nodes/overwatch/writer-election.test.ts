@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { reachesServers } from '../../../../src/nodes/overwatch/writer-election.ts';
-import { a, at, b, checked, configured, failing, oneDomain, stateOf } from '../../../given.ts';
+import { a, at, b, checked, configured, failing, oneDomain, stateOf } from '../../../support/given.ts';
 
 const rows = [
   ['no server was checked', [], true],

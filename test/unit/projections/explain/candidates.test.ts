@@ -25,7 +25,7 @@ import {
   received,
   stateOf,
   unchecked,
-} from '../../../given.ts';
+} from '../../../support/given.ts';
 
 type Row = readonly [title: string, of: Configuration, facts: readonly NewEvent[], sentences: readonly string[]];
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { ServiceAnswer } from '../../../../src/projections/answers.ts';
 import { type ClientRegion, explainClientAnswer } from '../../../../src/projections/explain/client-answer.ts';
-import { app } from '../../../given.ts';
+import { app } from '../../../support/given.ts';
 import { clientRegions, serviceAnswer } from '../../dns/authority/demo.ts';
 
 const latency = {

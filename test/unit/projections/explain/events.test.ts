@@ -50,8 +50,8 @@ import {
   uncordoned,
   unmapped,
   updated,
-} from '../../../given.ts';
-import { monitorChecked, monitorDefined, monitorMissed, monitorRemoved } from '../../../given-monitors.ts';
+} from '../../../support/given.ts';
+import { monitorChecked, monitorDefined, monitorMissed, monitorRemoved } from '../../../support/given-monitors.ts';
 
 const digest = `0123456789ab${'f'.repeat(52)}`;
 const [keyA, keyB] = ['0123456789abcdef', 'fedcba9876543210'] as const;

@@ -33,7 +33,7 @@ import {
   times,
   unchecked,
   updated,
-} from '../../../given.ts';
+} from '../../../support/given.ts';
 
 /** Projects these events as a node does, and advances the time to `to`. */
 function tell(

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { batchOf } from '../../../../src/publishers/cloudflare/batch.ts';
-import { a, app, b, c } from '../../../given.ts';
+import { a, app, b, c } from '../../../support/given.ts';
 
 const options = { zone: 'example.com', owner: 'opengslb', proxied: false };
 

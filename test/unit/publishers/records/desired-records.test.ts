@@ -21,7 +21,7 @@ import {
   received,
   stateOf,
   unchecked,
-} from '../../../given.ts';
+} from '../../../support/given.ts';
 
 const settings = { zone: 'example.com', names: undefined, host_names: false, ttl: undefined };
 

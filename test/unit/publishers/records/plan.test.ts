@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import type { DesiredRecords } from '../../../../src/publishers/records/desired-records.ts';
 import { type PlanOptions, planChanges } from '../../../../src/publishers/records/plan.ts';
 import type { FoundRecordSet } from '../../../../src/publishers/records/record-target.ts';
-import { a, app, b } from '../../../given.ts';
+import { a, app, b } from '../../../support/given.ts';
 
 const [six, ttlSeconds] = ['2001:db8::1', 60];
 const found = (values: readonly string[], words: Partial<FoundRecordSet> = {}): FoundRecordSet => {

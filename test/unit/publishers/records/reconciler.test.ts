@@ -7,7 +7,7 @@ import { virtualClock } from '../../../../src/platform/clock.ts';
 import type { DesiredRecords } from '../../../../src/publishers/records/desired-records.ts';
 import { startReconciler } from '../../../../src/publishers/records/reconciler.ts';
 import type { FoundRecordSet, RecordTarget, TargetError } from '../../../../src/publishers/records/record-target.ts';
-import { a, app, b, c } from '../../../given.ts';
+import { a, app, b, c } from '../../../support/given.ts';
 
 const start = 1_000_000;
 const desiredOf = (...values: readonly string[]): DesiredRecords => ({

@@ -20,7 +20,7 @@ import {
   type ServerWords,
   stateOf,
   unchecked,
-} from '../../../given.ts';
+} from '../../../support/given.ts';
 
 const wildcard = '*.example.com';
 type Input = Parameters<typeof configurationOf>[0];

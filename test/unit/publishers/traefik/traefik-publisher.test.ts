@@ -10,7 +10,7 @@ import type { TraefikSettings } from '../../../../src/events/traefik-settings.ts
 import { evolve } from '../../../../src/projections/evolve.ts';
 import { initialState } from '../../../../src/projections/state.ts';
 import { openTraefikPublisher, type TraefikPublisher } from '../../../../src/publishers/traefik/traefik-publisher.ts';
-import { a, app, at, b, checked, configured, events, oneDomain } from '../../../given.ts';
+import { a, app, at, b, checked, configured, events, oneDomain } from '../../../support/given.ts';
 
 let folder: string;
 let publisher: TraefikPublisher;

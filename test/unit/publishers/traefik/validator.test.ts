@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { traefikReaction } from '../../../traefik-validator.ts';
+import { traefikReaction } from '../../../support/traefik-validator.ts';
 
 interface Recorded {
   readonly name: string;

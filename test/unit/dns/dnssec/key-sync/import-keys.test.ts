@@ -5,7 +5,7 @@ import { offersOf } from '../../../../../src/dns/dnssec/key-sync/import-keys.ts'
 import type { ListedKey } from '../../../../../src/dns/dnssec/key-sync/protocol.ts';
 import type { KeyStage } from '../../../../../src/events/keys.ts';
 import type { ZoneKey } from '../../../../../src/projections/key-rotation.ts';
-import { app, publicKeyOf } from '../../../../given.ts';
+import { app, publicKeyOf } from '../../../../support/given.ts';
 
 const listed = (keyTag: number, stage: KeyStage): ListedKey => ({
   ...{ key_tag: keyTag, algorithm: 13, public_key: publicKeyOf(String(keyTag)), successor_of: keyTag === 1 ? null : keyTag - 1 },

@@ -5,7 +5,7 @@ import { type PeerZones, rotationBlockedBy } from '../../../../../src/dns/dnssec
 import type { ListedKey } from '../../../../../src/dns/dnssec/key-sync/protocol.ts';
 import type { KeyStage } from '../../../../../src/events/keys.ts';
 import type { ZoneKey } from '../../../../../src/projections/key-rotation.ts';
-import { app, publicKeyOf } from '../../../../given.ts';
+import { app, publicKeyOf } from '../../../../support/given.ts';
 
 const key = { zone: app, keyTag: 2, publicKey: publicKeyOf('2') } as ZoneKey;
 /** `kept`: how long caches may keep earlier records. Missing in older versions, which report only the remaining time. */

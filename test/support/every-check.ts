@@ -1,0 +1,8 @@
+/** The same check for every type, for tests of the scheduler. */
+import { healthCheckTypes } from '../../src/events/configuration.ts';
+import type { CheckTarget, Measured } from '../../src/health/check.ts';
+import type { Checks } from '../../src/health/check-kinds.ts';
+
+export function everyCheck(check: (target: CheckTarget, signal: AbortSignal) => Promise<Measured>): Checks {
+  return Object.fromEntries(healthCheckTypes.map((type) => [type, check])) as Checks;
+}

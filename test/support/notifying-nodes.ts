@@ -1,0 +1,87 @@
+/** Nodes that notify webhooks: with real leases, and time that a test moves. */
+import type { TestContext } from 'node:test';
+import type { NewEvent } from '../../src/events/event.ts';
+import { startLeaseKeeper } from '../../src/leases/lease-keeper.ts';
+import { createLocalLeases } from '../../src/leases/local-leases.ts';
+import { startNotifier } from '../../src/notifications/notifier.ts';
+import type { WebhookSettings } from '../../src/notifications/webhook.ts';
+import { virtualClock } from '../../src/platform/clock.ts';
+import { evolveMonitors, type MonitorState, type Monitors } from '../../src/projections/monitors.ts';
+import { at, configurationOf, events } from './given.ts';
+import { monitorChecked, monitorDefined, monitorRemoved } from './given-monitors.ts';
+import { waitFor } from './running-api.ts';
+
+const lease = 'datacenter:va';
+export const webhookSecret = 'a secret of the webhook';
+
+/** Nodes of one datacenter. Each has its own monitors and log output. */
+export function datacenter(context: TestContext, start = Date.UTC(2026, 0, 1)) {
+  const clock = virtualClock(start);
+  const store = createLocalLeases(clock);
+  const lines: string[] = [];
+
+  async function startNode(
+    holder: string,
+    receivers: readonly (Pick<WebhookSettings, 'url'> & Partial<WebhookSettings>)[],
+    ids = ['shop'],
+  ) {
+    const monitors: Monitors = new Map();
+    const maintained = new Set<string>();
+    const log = (details: object, message?: string) => void lines.push(`${message} ${JSON.stringify(details)}`);
+    const logger = { info: log, warn: log } as Parameters<typeof startNotifier>[0]['logger'];
+    const common = { clock, random: () => 0.5, logger };
+    const keeper = await startLeaseKeeper({ ...common, store, lease, holder, ttlMs: 15_000, onGained() {}, onLost() {} });
+    const input = receivers.map(({ url, name, template, link }, index) => ({
+      name: name ?? `hook${index}`,
+      url,
+      template,
+      link,
+      secret: webhookSecret,
+    }));
+    const { webhooks } = configurationOf({ mode: 'monitor', monitor: {}, webhooks: JSON.parse(JSON.stringify(input)) });
+    const record = (event: NewEvent) => {
+      const [recorded] = events(at(clock.now(), event));
+      evolveMonitors(monitors, recorded as Parameters<typeof evolveMonitors>[1]);
+    };
+    for (const id of ids) record(monitorDefined({ id, failure_threshold: 1, success_threshold: 1, warning: { total: '500ms' } }));
+    const token = () => {
+      const status = keeper.status();
+      return status.state === 'holder' ? status.term.token : undefined;
+    };
+    const notifier = startNotifier({
+      ...{ ...common, datacenter: 'va', version: '1.2.3', monitors, webhooks: () => webhooks },
+      isInMaintenance: (monitor: MonitorState) => maintained.has(monitor.settings.id),
+      lease: {
+        token,
+        readNote: () => store.readNote(lease),
+        async writeNote(text) {
+          const status = keeper.status();
+          return status.state === 'holder' && (await store.writeNote(status.term, text));
+        },
+      },
+    });
+    let isStopped = false;
+    const stop = async () => {
+      if (isStopped) return;
+      isStopped = true;
+      await notifier.stop();
+      await keeper.stop();
+    };
+    context.after(stop);
+    return {
+      ...{ notifier, keeper, maintained, stop },
+      /** A result of each monitor under the current term. */
+      check(result: 'ok' | 'failed', checked = ids, words: Parameters<typeof monitorChecked>[1] = {}) {
+        for (const monitor of checked) record(monitorChecked(result, { monitor, token: token() ?? 0, scheduledAt: clock.now(), ...words }));
+      },
+      remove: (id: string) => record(monitorRemoved(id)),
+      /** Waits until at least so many requests ended. */
+      ended: (count: number, index = 0) =>
+        waitFor(() => {
+          const status = notifier.webhooks()[index];
+          return status !== undefined && status.accepted + status.failed >= count;
+        }),
+    };
+  }
+  return { clock, store, lines, startNode, pass: (seconds: number) => clock.moveTo(clock.now() + seconds * 1_000) };
+}
