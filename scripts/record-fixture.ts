@@ -137,7 +137,9 @@ function stepsWithWrongOverride(): readonly Step[] {
 async function play<On extends Played>(environment: On, steps: readonly Step<On>[]): Promise<void> {
   try {
     const outcomes = await runSteps(steps, {
-      ...{ environment, clock, signal },
+      environment,
+      clock,
+      signal,
       onBegin: ({ action }) => console.log(action),
       onEnd: ({ missing }) => console.log(missing ?? 'completed'),
     });
@@ -209,12 +211,10 @@ else if (incident === 'agents') {
   await play(await openEnvironment({ program, clock, withProbe: true, signal }), stepsWithWrongOverride());
 } else if (incident === 'latency') {
   const { isLive, ok } = await runLatencyDemo({
-    ...{
-      program,
-      signal,
-      onStart: (missing) => console.log(missing ?? 'started'),
-      onObservation: (observation) => console.log(observation),
-    },
+    program,
+    signal,
+    onStart: (missing) => console.log(missing ?? 'started'),
+    onObservation: (observation) => console.log(observation),
     onEnd: async (dataFolder) => writeFile(join(folder, 'latency.ndjson'), await wholeLog(dataFolder)),
   });
   if (!isLive || !ok) throw new Error('the demo did not run live to its end. Check the output above and retry.');

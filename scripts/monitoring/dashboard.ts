@@ -81,13 +81,28 @@ export function dashboardOf(definitions: ReadonlyMap<string, MetricDefinition>) 
     y += Math.ceil((ofRow.length * w) / columns) * h;
   }
   return {
-    ...{ uid: 'opengslb', title: 'opengslb', tags: ['dns', 'opengslb'], timezone: 'utc', schemaVersion: 39, version: 1, editable: true },
-    ...{ refresh: '30s', time: { from: 'now-6h', to: 'now' }, graphTooltip: 1 },
+    uid: 'opengslb',
+    title: 'opengslb',
+    tags: ['dns', 'opengslb'],
+    timezone: 'utc',
+    schemaVersion: 39,
+    version: 1,
+    editable: true,
+    refresh: '30s',
+    time: { from: 'now-6h', to: 'now' },
+    graphTooltip: 1,
     templating: {
       list: [
         { name: 'datasource', type: 'datasource', query: 'prometheus', label: 'Data source' },
         {
-          ...{ name: 'instance', type: 'query', label: 'Node', datasource, includeAll: true, multi: true, allValue: '.*', refresh: 2 },
+          name: 'instance',
+          type: 'query',
+          label: 'Node',
+          datasource,
+          includeAll: true,
+          multi: true,
+          allValue: '.*',
+          refresh: 2,
           query: { query: 'label_values(opengslb_app_info, instance)', refId: 'instance' },
         },
       ],
@@ -106,7 +121,8 @@ function panelOf(panel: Panel, definition: MetricDefinition) {
   const { title, as, isProblem = false } = panel;
   const steps = [{ color: 'green', value: null }, ...(isProblem ? [{ color: 'red', value: 1 }] : [])];
   return {
-    ...{ title, description: definition.meaning.replaceAll(/\[([^\]]*)\]\([^)]*\)/g, '$1') },
+    title,
+    description: definition.meaning.replaceAll(/\[([^\]]*)\]\([^)]*\)/g, '$1'),
     type: as === 'number' ? 'stat' : 'timeseries',
     fieldConfig: { defaults: { unit: unitOf(panel, definition), min: 0, thresholds: { mode: 'absolute', steps } }, overrides: [] },
     options:

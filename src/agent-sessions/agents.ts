@@ -93,7 +93,8 @@ export async function openAgents(options: AgentsOptions): Promise<Agents> {
   const isPinned = (agent: string) => state.trust.has(agent);
   const log = createAgentLog({ clock, logger, isPinned });
   const rejections = createRejectionLog({
-    ...{ clock, isPinned },
+    clock,
+    isPinned,
     observe(event) {
       engine.observe(event);
       log.rejected(event.data);

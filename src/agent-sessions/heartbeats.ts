@@ -220,7 +220,9 @@ function hostOf({
   return {
     publicAddresses: publicAddresses.filter(isUsable),
     privateAddress: privateAddress !== null && isUsable(privateAddress) ? privateAddress : null,
-    ...{ ...rest, capabilities: [...capabilities], restarts: [...restarts] },
+    ...rest,
+    capabilities: [...capabilities],
+    restarts: [...restarts],
   };
 }
 

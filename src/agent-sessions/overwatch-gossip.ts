@@ -53,7 +53,9 @@ function gossipOptions({ configuration, world, version }: OverwatchGossipOptions
   const { bind_address: bind = '0.0.0.0:7946', advertise_address: advertise, encryption_key: key = '', preset } = gossip;
   const { probe_interval: probe, probe_timeout: timeout, gossip_interval: interval } = gossip;
   return {
-    ...{ name: world.log.node, bind, key },
+    name: world.log.node,
+    bind,
+    key,
     meta: writeMetadata({ role: 'overwatch', region: identity.region, version }, world.clock.systemNow()),
     timing: {
       ...(probe !== undefined && { probeIntervalMs: durationMs(probe) }),

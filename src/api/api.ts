@@ -9,7 +9,7 @@ import { serializerCompiler, validatorCompiler, type ZodTypeProvider } from 'fas
 import type { OldRelease } from '../compatibility/mode.ts';
 import type { Reload } from '../configuration/reload.ts';
 import type { KeySync } from '../dns/dnssec/key-sync/key-sync.ts';
-import type { Keys } from '../dns/dnssec/keys/zone-keys.ts';
+import type { Keys } from '../dns/dnssec/keys/keys.ts';
 import type { Engine } from '../engine/engine.ts';
 import { openSnapshotFolder } from '../engine/snapshots.ts';
 import { formatTime } from '../events/format-time.ts';
@@ -244,7 +244,11 @@ export function createApi(options: ApiOptions): Api {
     vantagePoints,
     leases,
     agents,
-    ...{ dnsNames, keys, keySync, monitors, publishers },
+    dnsNames,
+    keys,
+    keySync,
+    monitors,
+    publishers,
     reload,
     recentChanges,
     recentQueries,

@@ -219,7 +219,11 @@ function* staticServers(regions: readonly Region[]): Steps<StaticServers> {
 function serverData(region: string, server: Region['servers'][number], address: string): ServerData {
   const { service, port, weight, host, health_check } = server;
   return {
-    ...{ service, address, port, region, weight },
+    service,
+    address,
+    port,
+    region,
+    weight,
     ...(host !== undefined && { host }),
     ...(health_check !== undefined && { health_check }),
   };

@@ -81,7 +81,8 @@ function commandOf({ type, data }: OperatorEvent, at: number, ageMs: number): Co
       const attributes = { service, address, port, region, weight, force };
       if (type === 'server.updated') return { kind: 'updateServer', ...attributes, host: host ?? null, healthCheck: healthCheck ?? null };
       return {
-        ...{ kind: 'registerServer', ...attributes },
+        kind: 'registerServer',
+        ...attributes,
         ...(host !== undefined && { host }),
         ...(healthCheck !== undefined && { healthCheck }),
       };
@@ -105,7 +106,10 @@ function commandOf({ type, data }: OperatorEvent, at: number, ageMs: number): Co
     case 'domain.reset':
     case 'region.reset':
       return {
-        ...{ kind: 'changeAtRunTime', subject: type === 'domain.reset' ? 'domain' : 'region', name: data.name, force },
+        kind: 'changeAtRunTime',
+        subject: type === 'domain.reset' ? 'domain' : 'region',
+        name: data.name,
+        force,
         change: { action: 'reset' },
       };
     default:

@@ -83,7 +83,10 @@ export function containerSettings(
     HostConfig: {
       PortBindings: bindings,
       Mounts: [...volumes, ...keptVolumes.map((volume) => ({ ...volume, readOnly: false }))].map(({ source, target, readOnly }) => ({
-        ...{ Type: source.startsWith('/') ? 'bind' : 'volume', Source: source, Target: target, ReadOnly: readOnly },
+        Type: source.startsWith('/') ? 'bind' : 'volume',
+        Source: source,
+        Target: target,
+        ReadOnly: readOnly,
       })),
       RestartPolicy: { Name: restart },
       NetworkMode: first ?? 'none',

@@ -23,8 +23,11 @@ const listedContainers = z.array(
     Mounts: z
       .array(
         z.object({
-          ...{ Type: z.string().nullish(), Name: z.string().nullish(), Source: z.string().nullish() },
-          ...{ Destination: z.string().nullish(), RW: z.boolean().nullish() },
+          Type: z.string().nullish(),
+          Name: z.string().nullish(),
+          Source: z.string().nullish(),
+          Destination: z.string().nullish(),
+          RW: z.boolean().nullish(),
         }),
       )
       .nullish(),
@@ -52,7 +55,9 @@ export async function readExisting(engine: EngineClient, { services }: DefinedDe
   return {
     containers: containers.map(containerOf),
     networks: networks.map(({ Id: id, Name: name, Labels, IPAM }) => ({
-      ...{ id, name, deployment: Labels[deploymentLabel] },
+      id,
+      name,
+      deployment: Labels[deploymentLabel],
       subnets: (IPAM?.Config ?? []).flatMap(({ Subnet }) => Subnet ?? []),
     })),
     images,
@@ -61,7 +66,9 @@ export async function readExisting(engine: EngineClient, { services }: DefinedDe
 
 function containerOf({ Id: id, Names, ImageID: imageId, State, Labels, Ports, Mounts }: z.output<typeof listedContainers>[number]) {
   return {
-    ...{ id, imageId, isRunning: State === 'running' || State === 'restarting' || State === 'paused' },
+    id,
+    imageId,
+    isRunning: State === 'running' || State === 'restarting' || State === 'paused',
     // Links to other containers are listed as names with two slashes.
     name: (Names ?? []).find((name) => name.lastIndexOf('/') === 0)?.slice(1) ?? id,
     deployment: Labels[deploymentLabel],

@@ -31,8 +31,10 @@ const inspected = z.object({
   Config: z.object({
     Healthcheck: z
       .object({
-        ...{ Interval: z.number().nullish(), Timeout: z.number().nullish() },
-        ...{ Retries: z.number().nullish(), StartPeriod: z.number().nullish() },
+        Interval: z.number().nullish(),
+        Timeout: z.number().nullish(),
+        Retries: z.number().nullish(),
+        StartPeriod: z.number().nullish(),
       })
       .nullish(),
   }),

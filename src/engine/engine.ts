@@ -129,7 +129,10 @@ export function createEngine(
   let batchWasLast = false;
   const { passTime, foldEvents } = createPublishedFold(state, listeners);
   const disk = createDiskFailure(world, {
-    ...{ state, foldEvents, onError, onReopenDue: turn },
+    state,
+    foldEvents,
+    onError,
+    onReopenDue: turn,
     onRecovery() {
       syncDone();
       onRecovery();

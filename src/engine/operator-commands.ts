@@ -30,7 +30,10 @@ export async function readOperatorCommands(
     const [event] = events;
     if (event === undefined || !events.every(isSent)) continue;
     commands.push({
-      ...{ key, digest, at: event.at, age_ms: Math.max(0, now - event.at) },
+      key,
+      digest,
+      at: event.at,
+      age_ms: Math.max(0, now - event.at),
       ...(event.actor !== undefined && { actor: event.actor }),
       events: events.filter(isOperatorEvent).map(({ type, data }) => ({ type, data }) as OperatorCommand['events'][number]),
     });

@@ -254,7 +254,8 @@ const version4 = {
         averageUs: z.int(),
         samples: z.int(),
         /** Older checkpoints only, instead of `slowerThan`. They are ignored: servers are selected again. */
-        ...{ isSlower: z.boolean().optional(), slowerInViews: z.array(z.string()).optional() },
+        isSlower: z.boolean().optional(),
+        slowerInViews: z.array(z.string()).optional(),
         /** By view, the latency of the fastest server that was selected instead. */
         slowerThan: z.record(z.string(), z.int()).optional(),
       }),

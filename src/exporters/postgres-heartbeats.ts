@@ -110,7 +110,9 @@ export function createHeartbeatsTable({ datacenter, lease, node, partitions, log
       const { rejected, onCommitted } = await heartbeats.insert(query, jsonArray(withRowId(onlyStored(results, stored))));
       const late = results.length - accepted;
       return {
-        ...{ delivered: stored.length - rejected, rejected: rejected + late, duplicates: accepted - stored.length },
+        delivered: stored.length - rejected,
+        rejected: rejected + late,
+        duplicates: accepted - stored.length,
         onCommitted() {
           onCommitted();
           if (late > 0) logger.warn({ results: late }, 'results rejected: another node held the lease');

@@ -50,8 +50,10 @@ function parseSelection(text: string): Selection {
   };
   return {
     url: others === '' ? base : `${base}?${others}`,
-    ...{ node: values.get('node') ?? undefined, log: values.get('log') ?? undefined },
-    ...{ from: time('from', 0), to: time('to', Date.UTC(9999, 0)) },
+    node: values.get('node') ?? undefined,
+    log: values.get('log') ?? undefined,
+    from: time('from', 0),
+    to: time('to', Date.UTC(9999, 0)),
   };
 }
 

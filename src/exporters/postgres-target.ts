@@ -116,7 +116,9 @@ export function openPostgresTarget({ url, logId, node, table, timeoutMs = 30_000
   }
 
   return {
-    ...{ name, failureMessage, encode },
+    name,
+    failureMessage,
+    encode,
     async readCheckpoint(): Promise<Checkpoint | undefined> {
       const log = logId.get();
       checkpointOf = log;

@@ -26,9 +26,14 @@ function requestHealth(attempt: Attempt, socket: Socket, userAgent: string): voi
   session.on('error', attempt.fail);
   const own = Object.fromEntries(Object.entries(target.headers).map(([name, value]) => [name.toLowerCase(), value]));
   const stream = session.request({
-    ...{ 'user-agent': userAgent, ...own },
-    ...{ ':method': 'POST', ':scheme': scheme, ':authority': hostHeader(target), ':path': '/grpc.health.v1.Health/Check' },
-    ...{ 'content-type': 'application/grpc', te: 'trailers' },
+    'user-agent': userAgent,
+    ...own,
+    ':method': 'POST',
+    ':scheme': scheme,
+    ':authority': hostHeader(target),
+    ':path': '/grpc.health.v1.Health/Check',
+    'content-type': 'application/grpc',
+    te: 'trailers',
   });
   stream.on('error', attempt.fail);
   stream.end(encodeRequest(target.grpcService ?? ''));

@@ -39,13 +39,15 @@ export type ProbeResult = z.output<typeof probeResult>;
 export function probeOf(target: CheckTarget): Probe {
   const { expectedStatus, expectedBody, host, serverName, minTlsVersion, proxyProtocol, grpcService, mysqlUser } = target;
   return {
-    ...{ address: target.address, port: target.port, type: target.type as NonNullable<Probe['type']> },
-    ...{ timeout: `${Math.min(target.timeoutMs, probeLimits.timeoutMsMax)}ms`, path: target.path, method: target.method as 'GET' },
-    ...{
-      headers: { ...target.headers },
-      expected_status: expectedStatus.map(([from, to]) => `${from}-${to}`),
-      verify_tls: target.verifyTls,
-    },
+    address: target.address,
+    port: target.port,
+    type: target.type as NonNullable<Probe['type']>,
+    timeout: `${Math.min(target.timeoutMs, probeLimits.timeoutMsMax)}ms`,
+    path: target.path,
+    method: target.method as 'GET',
+    headers: { ...target.headers },
+    expected_status: expectedStatus.map(([from, to]) => `${from}-${to}`),
+    verify_tls: target.verifyTls,
     ...(host !== undefined && { host }),
     ...(expectedBody !== undefined && { expected_body: expectedBody }),
     ...(serverName !== undefined && { server_name: serverName }),

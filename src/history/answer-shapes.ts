@@ -32,7 +32,11 @@ export const statusSchema = z.strictObject({
 
 export function encodeStatus({ status, decidedBy, since, reason, causes, votes, failing }: EffectiveStatus): z.output<typeof statusSchema> {
   return {
-    ...{ status, decided_by: decidedBy, since: formatTime(since), reason, causes: [...causes] },
+    status,
+    decided_by: decidedBy,
+    since: formatTime(since),
+    reason,
+    causes: [...causes],
     ...(votes !== undefined && { votes: [...votes] }),
     ...(failing && { failing }),
   };

@@ -22,14 +22,18 @@ const count = z.int().nonnegative();
 const serverValue = z.strictObject({
   status: z.enum(healthStatuses),
   decided_by: z.enum(statusSources),
-  ...{ region: z.string(), weight: z.int() },
+  region: z.string(),
+  weight: z.int(),
 });
 const overrideValue = z.strictObject({
   action: z.enum(['up', 'down', 'drain']),
-  ...{ reason: z.string(), by: z.string(), until: timestamp.nullable() },
+  reason: z.string(),
+  by: z.string(),
+  until: timestamp.nullable(),
 });
 const agentValue = z.strictObject({
-  ...{ status: z.enum(agentStatuses), region: z.string() },
+  status: z.enum(agentStatuses),
+  region: z.string(),
   cordon: z.string().nullable().describe('Reason of the cordon; null: none.'),
 });
 
@@ -113,7 +117,8 @@ export function differencesBetween(before: ComparedState, after: ComparedState, 
     });
   }
   return {
-    ...{ from: before.moment, to: after.moment },
+    from: before.moment,
+    to: after.moment,
     services: differing(before.services, after.services),
     servers: differing(before.servers, after.servers),
     overrides: differing(before.overrides, after.overrides),

@@ -170,7 +170,8 @@ export function explainService(explained: Explained, service: string, client?: E
     candidates: answer.candidates.map((candidate) => encodeCandidate(candidate, answer)),
     events: decidingEvents(state, answer),
     ...(client !== undefined && { client: explainForClient(explained, received, client, service) }),
-    ...{ position: state.position, at: formatTime(state.at) },
+    position: state.position,
+    at: formatTime(state.at),
   };
 }
 
@@ -255,15 +256,20 @@ export function describeService({ state, dnsNameProblems }: Pick<Explained, 'sta
   const names = new Set(configuration?.named.get(service)?.map((server) => server.dns_name));
   return {
     ...(behind !== undefined && { behind }),
-    ...{ name: service, algorithm, ttl: ttlSeconds, regions },
-    ...{ inactive_regions: [...inactiveRegionsOf(served)], unavailable_regions: [...unavailableRegionsOf(served)] },
+    name: service,
+    algorithm,
+    ttl: ttlSeconds,
+    regions,
+    inactive_regions: [...inactiveRegionsOf(served)],
+    unavailable_regions: [...unavailableRegionsOf(served)],
     ...(names.size > 0 && { dns_names: Array.from(names, (name) => encodeDnsName(state, name, dnsNameProblems?.get(name))) }),
   };
 }
 
 function encodeDnsName(state: State, name: string, problem: DnsNameProblem | undefined) {
   return {
-    ...{ name, addresses: [...(state.dnsNames.get(name)?.addresses ?? [])] },
+    name,
+    addresses: [...(state.dnsNames.get(name)?.addresses ?? [])],
     ...(problem !== undefined && { problem: problem.reason, problem_since: formatTime(problem.since) }),
   };
 }

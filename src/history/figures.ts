@@ -13,8 +13,12 @@ import { type PastStateOptions, type StateSource, stateAt } from './past-state.t
 
 const count = z.int().nonnegative();
 export const figuresSchema = z.strictObject({
-  ...{ active_domains: count, active_servers: count, healthy_servers: count, unhealthy_servers: count },
-  ...{ active_regions: count, agent_nodes: count },
+  active_domains: count,
+  active_servers: count,
+  healthy_servers: count,
+  unhealthy_servers: count,
+  active_regions: count,
+  agent_nodes: count,
 });
 export type Figures = z.output<typeof figuresSchema>;
 
@@ -25,10 +29,12 @@ export function figuresOf(state: State): Figures {
   const { configuration: active, registry, trust } = state;
   const statuses = allServers(registry).map((server) => effectiveStatusOf(state, server).status);
   return {
-    ...{ active_domains: active?.domains.size ?? 0, active_servers: statuses.length },
+    active_domains: active?.domains.size ?? 0,
+    active_servers: statuses.length,
     healthy_servers: statuses.filter((status) => status === 'healthy').length,
     unhealthy_servers: statuses.filter((status) => status === 'unhealthy' || status === 'stale').length,
-    ...{ active_regions: active?.regions.size ?? 0, agent_nodes: trust.size },
+    active_regions: active?.regions.size ?? 0,
+    agent_nodes: trust.size,
   };
 }
 

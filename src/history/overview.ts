@@ -20,7 +20,10 @@ import { severities } from './severities.ts';
 const count = z.int().nonnegative();
 
 const serverSchema = z.strictObject({
-  ...{ address: z.string(), port: z.int(), region: z.string(), weight: z.int() },
+  address: z.string(),
+  port: z.int(),
+  region: z.string(),
+  weight: z.int(),
   agent: z.string().optional().describe('Agent that reports it.'),
   answers: z.boolean().describe('Whether clients receive the address.'),
   health: statusSchema,
@@ -29,7 +32,9 @@ const serverSchema = z.strictObject({
 const serviceSchema = z.strictObject({
   name: z.string(),
   behind: z.string().optional().describe('Wildcard whose reverse proxies clients receive.'),
-  ...{ algorithm: z.string(), ttl: count, regions: z.array(z.string()) },
+  algorithm: z.string(),
+  ttl: count,
+  regions: z.array(z.string()),
   problems: z
     .array(z.strictObject({ severity: z.enum(severities), text: z.string(), command: z.string().optional().describe('Solves it.') }))
     .describe('Most severe first; empty: none.'),
@@ -48,7 +53,9 @@ export const overviewSchema = z.strictObject({
   suspended_changes: z
     .array(
       z.strictObject({
-        ...{ subject: z.enum(['domain', 'region']), name: z.string(), reason: z.string() },
+        subject: z.enum(['domain', 'region']),
+        name: z.string(),
+        reason: z.string(),
         removed: z.boolean().describe('Whether the domain or region does not exist without the change.'),
       }),
     )
@@ -56,7 +63,9 @@ export const overviewSchema = z.strictObject({
   services: z.array(serviceSchema).describe('Those with the worst problems first, then by name.'),
   agents: z.array(
     z.strictObject({
-      ...{ agent: z.string(), region: z.string(), services: z.array(z.string()) },
+      agent: z.string(),
+      region: z.string(),
+      services: z.array(z.string()),
       status: z.enum(agentStatuses),
       last_heartbeat: timestamp.nullable(),
       cordon: z.string().nullable().describe('Reason why all of its backends drain; null: not cordoned.'),
@@ -64,9 +73,15 @@ export const overviewSchema = z.strictObject({
   ),
   overrides: z.array(
     z.strictObject({
-      ...{ service: z.string(), address: z.string(), port: z.int().nullable() },
+      service: z.string(),
+      address: z.string(),
+      port: z.int().nullable(),
       action: z.enum(['up', 'down', 'drain']),
-      ...{ reason: z.string(), by: z.string(), since: timestamp, until: timestamp.nullable(), position: count },
+      reason: z.string(),
+      by: z.string(),
+      since: timestamp,
+      until: timestamp.nullable(),
+      position: count,
     }),
   ),
 });
@@ -91,7 +106,8 @@ export function overviewOf(state: State, { service, servicesMax = 1_000 }: Overv
   found.sort((a, b) => a.rank - b.rank || (a.answer.service < b.answer.service ? -1 : 1));
   const worst = (severity: (typeof severities)[number]) => found.filter(({ rank }) => rank === severities.indexOf(severity)).length;
   return {
-    ...{ position, at: formatTime(at) },
+    position,
+    at: formatTime(at),
     configuration: active === undefined ? null : { digest: active.digest, position: active.position, since: formatTime(active.at) },
     regions: [...(active?.regions.keys() ?? [])],
     totals: { services: found.length, critical: worst('critical'), warning: worst('warning'), notice: worst('notice') },
@@ -100,7 +116,10 @@ export function overviewOf(state: State, { service, servicesMax = 1_000 }: Overv
     agents: Array.from(state.trust.values(), (pin) => {
       const heardAt = state.liveness.get(pin.agent)?.heardAt;
       return {
-        ...{ agent: pin.agent, region: pin.region, services: [...pin.services], status: agentStatusOf(state, pin) },
+        agent: pin.agent,
+        region: pin.region,
+        services: [...pin.services],
+        status: agentStatusOf(state, pin),
         last_heartbeat: heardAt === undefined ? null : formatTime(heardAt),
         cordon: state.cordons.get(pin.agent)?.reason ?? null,
       };
@@ -119,17 +138,20 @@ function encodeService(state: State, answer: ServiceAnswer, problems: readonly S
   return {
     name: service,
     ...(behind !== undefined && { behind }),
-    ...{
-      algorithm: received.algorithm,
-      ttl: received.ttlSeconds,
-      regions: [...(state.configuration?.domains.get(service)?.regions ?? [])],
-    },
+    algorithm: received.algorithm,
+    ttl: received.ttlSeconds,
+    regions: [...(state.configuration?.domains.get(service)?.regions ?? [])],
     problems: problems.map((problem) => ({ ...problem })),
     families: encodeFamilies(received),
     servers: candidates.flatMap((candidate) =>
       candidate.servers.map(({ server: { address, port, region, weight, agent }, effectiveStatus }) => ({
-        ...{ address, port, region, weight, ...(agent !== undefined && { agent }) },
-        ...{ answers: isSelected(candidate, answer), health: encodeStatus(effectiveStatus) },
+        address,
+        port,
+        region,
+        weight,
+        ...(agent !== undefined && { agent }),
+        answers: isSelected(candidate, answer),
+        health: encodeStatus(effectiveStatus),
       })),
     ),
   };
@@ -152,7 +174,14 @@ function encodeOverrides({ overrides }: State): Overview['overrides'] {
   return all
     .sort((a, b) => a.position - b.position)
     .map(({ service, address, port, action, reason, authority, actor, at, until, position }) => ({
-      ...{ service, address, port, action, reason, by: actor?.name ?? authority, position },
-      ...{ since: formatTime(at), until: until === null ? null : formatTime(until) },
+      service,
+      address,
+      port,
+      action,
+      reason,
+      by: actor?.name ?? authority,
+      position,
+      since: formatTime(at),
+      until: until === null ? null : formatTime(until),
     }));
 }

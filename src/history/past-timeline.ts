@@ -42,7 +42,11 @@ export const answerEntry = z.strictObject({
 const requestEntry = z.strictObject({
   kind: z.literal('request').describe('A person or a tool changed something.'),
   at: timestamp,
-  ...{ position: z.int(), type: z.string(), service: z.string().nullable(), by: z.string(), text: z.string() },
+  position: z.int(),
+  type: z.string(),
+  service: z.string().nullable(),
+  by: z.string(),
+  text: z.string(),
 });
 
 const restartEntry = z.strictObject({
@@ -137,7 +141,8 @@ export async function timelineBetween(
   return {
     from: formatTime(start.at),
     to: formatTime(state.at),
-    ...{ entries: shown, omitted: omitted + entries.length - shown.length },
+    entries: shown,
+    omitted: omitted + entries.length - shown.length,
     services: summarize(timeline, state.at).filter(isNoteworthy).map(encodeSummary),
     ...(notRunning !== undefined && { not_running: notRunning }),
     ...(recomputed.length > 0 && { recomputed: encodePeriods(recomputed) }),
@@ -171,7 +176,11 @@ function restartOf(event: Event, livedAt: number): Entry {
 
 export function encodeEntry({ at, service, from, to, ttl, cause: { sentence, ...cause } }: TimelineEntry): z.output<typeof answerEntry> {
   return {
-    ...{ kind: 'answer', at: formatTime(at), service, before: from, after: to },
+    kind: 'answer',
+    at: formatTime(at),
+    service,
+    before: from,
+    after: to,
     ...(ttl && { ttl: { before: ttl.from, after: ttl.to } }),
     cause: { ...cause, text: sentence },
   } as z.output<typeof answerEntry>;

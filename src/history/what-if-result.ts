@@ -85,14 +85,20 @@ function encodeService({
   failureCount,
 }: ServiceOutcome): PolicyResult['services'][number] {
   return {
-    ...{ service, changes, wrong_ms: wrongMs, wrong_with_caches_ms: cachedMs, no_answer_ms: noAnswerMs, failure_count: failureCount },
+    service,
+    changes,
+    wrong_ms: wrongMs,
+    wrong_with_caches_ms: cachedMs,
+    no_answer_ms: noAnswerMs,
+    failure_count: failureCount,
     failures: failures.map((failure) => ({
       address: failure.address,
       first_wrong_answer: formatTime(failure.failedAt),
       withdrawn: timeOrNull(failure.withdrawnAt),
       works: timeOrNull(failure.worksAt),
       returned: timeOrNull(failure.returnedAt),
-      ...{ detection_ms: detectionMs(failure), recovery_ms: recoveryMs(failure) },
+      detection_ms: detectionMs(failure),
+      recovery_ms: recoveryMs(failure),
     })),
   };
 }

@@ -208,7 +208,15 @@ export function passAll(all: Measurements, at: number, isServed = all.isServed):
 
 function newRecord(at: number): ServiceRecord {
   return {
-    ...{ wrongMs: 0, cachedMs: 0, noAnswerMs: 0, failures: [], failureCount: 0 },
-    ...{ until: at, isWrong: false, hasNoAnswer: false, cachedUntil: 0, current: new Map() },
+    wrongMs: 0,
+    cachedMs: 0,
+    noAnswerMs: 0,
+    failures: [],
+    failureCount: 0,
+    until: at,
+    isWrong: false,
+    hasNoAnswer: false,
+    cachedUntil: 0,
+    current: new Map(),
   };
 }

@@ -38,7 +38,8 @@ interface Stored {
 }
 
 const termOf = (lease: string, { value, mod_revision: token }: { readonly value: string; readonly mod_revision: number }): Term => ({
-  ...{ lease, token },
+  lease,
+  token,
   ...termValue.parse(JSON.parse(decode(value))),
 });
 const storeTime = (date: number | undefined) => (date === undefined ? {} : { storeNow: date });

@@ -15,5 +15,5 @@ export interface LeaseView {
 export function viewLease(lease: string, keeper: Pick<LeaseKeeper, 'status'> | undefined, problem?: string): LeaseView {
   const status = keeper?.status() ?? { state: 'unknown' };
   const holder = 'term' in status ? status.term.holder : 'holder' in status ? status.holder : undefined;
-  return { ...{ lease, holder, problem }, state: status.state, isOwn: 'term' in status };
+  return { lease, holder, problem, state: status.state, isOwn: 'term' in status };
 }

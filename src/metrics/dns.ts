@@ -3,7 +3,7 @@
  * each scrape. Clients choose the query names, so only configured names become labels.
  */
 import type { KeySync } from '../dns/dnssec/key-sync/key-sync.ts';
-import type { Keys } from '../dns/dnssec/keys/zone-keys.ts';
+import type { Keys } from '../dns/dnssec/keys/keys.ts';
 import type { DnsStatistics } from '../dns/protocol/statistics.ts';
 import { durationBuckets } from '../dns/server/reader-counts.ts';
 import type { Event } from '../events/event.ts';

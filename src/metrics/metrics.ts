@@ -6,7 +6,7 @@
 import type { Agents } from '../agent-sessions/agents.ts';
 import type { OldRelease } from '../compatibility/mode.ts';
 import type { KeySync } from '../dns/dnssec/key-sync/key-sync.ts';
-import type { Keys } from '../dns/dnssec/keys/zone-keys.ts';
+import type { Keys } from '../dns/dnssec/keys/keys.ts';
 import type { DnsStatistics } from '../dns/protocol/statistics.ts';
 import type { NameResolver } from '../dns/resolution/name-resolver.ts';
 import type { Engine, Listener } from '../engine/engine.ts';

@@ -89,7 +89,10 @@ export function createMonitorMetrics({ engine, log, version, lostLines, ...node 
     }
   };
   return {
-    ...{ listener, countReload: ofNode.countReload, contentType: exposition.contentType, render: exposition.render },
+    listener,
+    countReload: ofNode.countReload,
+    contentType: exposition.contentType,
+    render: exposition.render,
     checkStarted: (lateMs) => checkStarted(lateMs * secondsPerMs),
   };
 }

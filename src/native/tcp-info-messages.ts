@@ -89,9 +89,7 @@ export interface Reading {
   isTooOld: boolean;
 }
 
-export const startReading = (): Reading => ({
-  ...{ isDone: false, errorNumber: 0, isInterrupted: false, isMalformed: false, isTooOld: false },
-});
+export const startReading = (): Reading => ({ isDone: false, errorNumber: 0, isInterrupted: false, isMalformed: false, isTooOld: false });
 
 const tcpInfoAttribute = 2;
 const attributesAt = 88;

@@ -29,8 +29,15 @@ export interface Connection {
 }
 
 export const emptyConnection = (): Connection => ({
-  ...{ idHigh: 0, idLow: 0, localPort: 0, remote: [0, 0, 0, 0], rttUs: 0 },
-  ...{ sentSegments: 0, retransmittedSegments: 0, acknowledgedSegments: 0, isClosed: false },
+  idHigh: 0,
+  idLow: 0,
+  localPort: 0,
+  remote: [0, 0, 0, 0],
+  rttUs: 0,
+  sentSegments: 0,
+  retransmittedSegments: 0,
+  acknowledgedSegments: 0,
+  isClosed: false,
 });
 
 export interface Sampler {
@@ -120,8 +127,13 @@ type Columns = { -readonly [Name in keyof TcpSamples]: TcpSamples[Name] };
 function createColumns(size = connectionsMax): Columns {
   const column = () => new Uint32Array(size);
   return {
-    ...{ count: 0, localPort: new Uint16Array(size), remoteAddress: new Uint32Array(4 * size) },
-    ...{ rttUs: column(), sentSegments: column(), retransmittedSegments: column(), acknowledgedSegments: column() },
+    count: 0,
+    localPort: new Uint16Array(size),
+    remoteAddress: new Uint32Array(4 * size),
+    rttUs: column(),
+    sentSegments: column(),
+    retransmittedSegments: column(),
+    acknowledgedSegments: column(),
   };
 }
 

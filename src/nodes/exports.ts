@@ -63,7 +63,9 @@ export function prepareExports(configuration: Configuration): Exports {
       const logId = openLogId(folder);
       followers = tables.map((table) =>
         followLog({
-          ...{ ...world, logger, target: openPostgresTarget({ url: postgres.url, logId, node, table }) },
+          ...world,
+          logger,
+          target: openPostgresTarget({ url: postgres.url, logId, node, table }),
           onGap: (gap) => engine.observe({ type: 'export.gap', data: { exporter: table.name, ...gap } }),
         }),
       );

@@ -60,11 +60,20 @@ export function openNodeLeases({ node, settings, folder, logger, closers }: Node
     return last?.isHeld === true ? last.term : undefined;
   };
   return {
-    ...{ store, holder, ttlMs, lastTerm },
+    store,
+    holder,
+    ttlMs,
+    lastTerm,
     hold(lease, { onGained, onLost, ...options }) {
       const term = lastTerm(lease);
       return startLeaseKeeper({
-        ...{ clock: world.clock, random: world.random, store, lease, holder, ttlMs, logger },
+        clock: world.clock,
+        random: world.random,
+        store,
+        lease,
+        holder,
+        ttlMs,
+        logger,
         ...(term !== undefined && { lastTerm: term }),
         ...options,
         onGained(term) {

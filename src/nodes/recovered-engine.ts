@@ -61,7 +61,11 @@ export async function recoverEngine(
   const restored = await snapshots.restore(log);
   const keeper = createSnapshotKeeper({ folder: snapshots, log, from: restored?.position ?? 0, warn });
   const retention = createRetention({
-    ...{ log, clock: world.clock, warn, engine: () => engine, firstNeeded },
+    log,
+    clock: world.clock,
+    warn,
+    engine: () => engine,
+    firstNeeded,
     removeSnapshotsBefore: snapshots.removeBefore,
     onDeleted: (report) => logger.info(report, 'old events deleted from the log'),
   });

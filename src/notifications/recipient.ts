@@ -93,7 +93,9 @@ export function createRecipient({ webhook, datacenter, monitors, clock }: Recipi
   }
 
   return {
-    ...{ webhook, waiting: () => waiting, sending: () => sending },
+    webhook,
+    waiting: () => waiting,
+    sending: () => sending,
     notify(session, sent, changes) {
       if (sending !== undefined) return;
       const isDue = isComplete(changes.length);

@@ -64,7 +64,11 @@ export function sendMessage({ url, headers, body }: Request, { timeoutMs, signal
     try {
       const isSecure = /^https:/i.test(url);
       request = (isSecure ? requestHttps : requestHttp)(url, {
-        ...{ method: 'POST', agent: false, lookup: lookup(resolution.signal), autoSelectFamily: true },
+        method: 'POST',
+        agent: false,
+        lookup: lookup(resolution.signal),
+        // @ts-expect-error: passed on to the socket, but missing in the types of Node 20.
+        autoSelectFamily: true,
         headers: { ...headers, 'Content-Length': Buffer.byteLength(body) },
       });
       request.once('socket', (socket) => {

@@ -51,9 +51,5 @@ export async function restoreSession(lease: NotificationLease, token: number, lo
   }
 
   let writing = Promise.resolve(true);
-  return {
-    ...{ token, sent },
-    save: () => (writing = writing.then(write)),
-    isValid: () => !isLost && lease.token() === token,
-  };
+  return { token, sent, save: () => (writing = writing.then(write)), isValid: () => !isLost && lease.token() === token };
 }

@@ -44,12 +44,21 @@ function outageMsOf({ status, since, before }: DescribedChange): number | null {
 function json(message: Message): object {
   const { datacenter, sentAt, changes } = message;
   return {
-    ...{ version: 1, id: digestOf(changes.map(({ id }) => id)), datacenter, sent_at: formatTime(sentAt) },
+    version: 1,
+    id: digestOf(changes.map(({ id }) => id)),
+    datacenter,
+    sent_at: formatTime(sentAt),
     changes: changes.map((change) => {
       const outageMs = outageMsOf(change);
       return {
-        ...{ id: change.id, monitor: change.monitor, name: nameOf(change), url: urlOf(change) },
-        ...{ status: change.status, previous_status: change.before.status, since: formatTime(change.since), reason: change.reason },
+        id: change.id,
+        monitor: change.monitor,
+        name: nameOf(change),
+        url: urlOf(change),
+        status: change.status,
+        previous_status: change.before.status,
+        since: formatTime(change.since),
+        reason: change.reason,
         outage_seconds: outageMs === null ? null : Math.round(outageMs / 1_000),
         last_check: lastCheckOf(change),
         link: linkOf(message, change) ?? null,
@@ -63,10 +72,18 @@ function lastCheckOf({ state }: DescribedChange): object | null {
   const { scheduledAt, ok, error, status, address, ...last } = state.last;
   const ms = (us: number | null) => (us === null ? null : us / 1_000);
   return {
-    ...{ scheduled_at: formatTime(scheduledAt), ok, error, http_status: status, address },
+    scheduled_at: formatTime(scheduledAt),
+    ok,
+    error,
+    http_status: status,
+    address,
     timings_ms: {
-      ...{ dns: ms(last.dnsUs), connect: ms(last.connectUs), tls: ms(last.tlsUs), first_byte: ms(last.firstByteUs) },
-      ...{ transfer: ms(last.transferUs), total: ms(last.totalUs) },
+      dns: ms(last.dnsUs),
+      connect: ms(last.connectUs),
+      tls: ms(last.tlsUs),
+      first_byte: ms(last.firstByteUs),
+      transfer: ms(last.transferUs),
+      total: ms(last.totalUs),
     },
   };
 }
@@ -137,10 +154,12 @@ function alertmanager(message: Message): object {
     const alert = (kind: keyof typeof alerts, startsAt: number, endsAt: number) => ({
       labels: { ...alerts[kind], monitor, datacenter },
       annotations: {
-        ...{ summary: `${nameOf(change)} is ${status}`, description: reason },
+        summary: `${nameOf(change)} is ${status}`,
+        description: reason,
         ...(urlOf(change) !== null && { url: urlOf(change) }),
       },
-      ...{ startsAt: formatTime(startsAt), endsAt: formatTime(endsAt) },
+      startsAt: formatTime(startsAt),
+      endsAt: formatTime(endsAt),
       ...(link !== undefined && { generatorURL: link }),
     });
     const ended = [before, before.unconfirmed].flatMap((sent) => {

@@ -100,7 +100,9 @@ const sections: { readonly [Field in keyof Restated]: Section<Restated[Field], D
   claims: {
     restate: (claims) =>
       Array.from(claims, ([agent, { backends, predictive, host, restartedAt, ...rest }]) => ({
-        ...{ agent, ...rest, backends: [...backends.values()] },
+        agent,
+        ...rest,
+        backends: [...backends.values()],
         ...(predictive !== undefined && { predictive }),
         ...(host !== undefined && { host }),
         ...(restartedAt !== undefined && { restartedAt }),
@@ -216,7 +218,9 @@ function restoredServer({ host, health_check: healthCheck, agent, dns_name: dnsN
 
 function restatedHealth({ lastFailedAt, lastOkPosition, repeated, votedChecks, ...health }: BackendHealth): Data['health'][number] {
   return {
-    ...{ ...health, decidedBy: [...health.decidedBy], against: [...health.against] },
+    ...health,
+    decidedBy: [...health.decidedBy],
+    against: [...health.against],
     ...(lastFailedAt !== null && { lastFailedAt }),
     ...(lastOkPosition > 0 && { lastOkPosition }),
     ...(repeated !== undefined && { repeated: { ...repeated, votes: [...repeated.votes] } }),

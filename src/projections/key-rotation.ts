@@ -70,7 +70,13 @@ function newKey({ type, data, at, position }: EventOf<'key.generated' | 'key.imp
   const { zone, keyTag, algorithm, publicKey, successorOf, waitSeconds } = data;
   const isFirst = successorOf === null;
   return {
-    ...{ zone, keyTag, algorithm, publicKey, successorOf, position, since: at },
+    zone,
+    keyTag,
+    algorithm,
+    publicKey,
+    successorOf,
+    position,
+    since: at,
     stage: isFirst ? 'active' : 'published',
     until: isFirst ? null : at + waitSeconds * 1_000,
     createdAt: type === 'key.imported' ? data.createdAt : at,

@@ -48,7 +48,12 @@ export function createAgent(spec: Scenario['agents'][number], overwatchCount: nu
     const closers: Closer[] = [];
     const nodes = settings.gossip.overwatch_nodes ?? [];
     const core = createAgentCore({
-      ...{ configuration, version: 'simulated', logger: silentLogger, supervisor: { reportProblem() {} }, clock, closers },
+      configuration,
+      version: 'simulated',
+      logger: silentLogger,
+      supervisor: { reportProblem() {} },
+      clock,
+      closers,
       overwatches: { current: () => nodes, hostAddress: () => undefined, status: () => undefined, onChange() {}, stop() {} },
       memory: { name, folder, boot, openIdentity: () => ({ current: () => identity, stop() {} }) },
       random: seededRandom(seed, `${name} start ${boot}`),
@@ -56,8 +61,15 @@ export function createAgent(spec: Scenario['agents'][number], overwatchCount: nu
     });
     current = Object.assign(own, { core, closers });
     const started = await startAgentGossip({
-      ...{ settings, keys: storedKeysOf(settings.gossip.encryption_key), agent: name, version: 'simulated', now: clock.now() },
-      ...{ peers: nodes, links: core.links, failed() {}, start: gossip.starterFor(party, address) },
+      settings,
+      keys: storedKeysOf(settings.gossip.encryption_key),
+      agent: name,
+      version: 'simulated',
+      now: clock.now(),
+      peers: nodes,
+      links: core.links,
+      failed() {},
+      start: gossip.starterFor(party, address),
     });
     // Without waiting: the first checks take simulated time.
     void core
@@ -67,7 +79,9 @@ export function createAgent(spec: Scenario['agents'][number], overwatchCount: nu
   }
 
   return {
-    ...{ name, party, start },
+    name,
+    party,
+    start,
     get isDraining() {
       return current !== undefined && current.core.drains.list().length > 0;
     },

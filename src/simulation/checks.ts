@@ -43,8 +43,17 @@ function resultOf(
   const totalUs = 1_000 * afterMs;
   const hasStatus = status !== null && type.startsWith('http');
   return {
-    ...{ ok: error === null, status: hasStatus ? status : null, error, address },
-    ...{ dnsUs: null, connectUs: status === null ? totalUs : 500, tlsUs: null, firstByteUs: status === null ? null : totalUs - 500 },
-    ...{ transferUs: null, totalUs, certificateExpiresAt: null, response: null },
+    ok: error === null,
+    status: hasStatus ? status : null,
+    error,
+    address,
+    dnsUs: null,
+    connectUs: status === null ? totalUs : 500,
+    tlsUs: null,
+    firstByteUs: status === null ? null : totalUs - 500,
+    transferUs: null,
+    totalUs,
+    certificateExpiresAt: null,
+    response: null,
   };
 }

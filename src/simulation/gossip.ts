@@ -89,7 +89,9 @@ export function createGossip(clock: Pick<Clock, 'now' | 'schedule'>, network: Ne
     const nodeOf = (to: string | Address) => (typeof to === 'string' ? node.members.get(to)?.node : nodes.get(to.address));
     const unused = () => Promise.reject(new Error('not simulated'));
     return {
-      ...{ name, port, advertised: { address, port } },
+      name,
+      port,
+      advertised: { address, port },
       members: () => [self, ...Array.from(node.members.values(), (member) => member.node.self)],
       join: (addresses) => Promise.all(addresses.map((text) => join(node, text))),
       send(to, bytes, { reliable = false, answered = false } = {}) {

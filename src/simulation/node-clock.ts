@@ -13,7 +13,9 @@ export interface NodeClockOptions {
 
 export function createNodeClock({ trueClock, offsetMs = () => 0, isKilled, notBefore = 0, onStep = () => {} }: NodeClockOptions): Clock {
   return systemClock({
-    ...{ notBefore, onStep, monotonic: trueClock.now },
+    notBefore,
+    onStep,
+    monotonic: trueClock.now,
     wall: () => trueClock.now() + offsetMs(),
     startTimer: (callback, delayMs) => trueClock.schedule(trueClock.now() + Math.ceil(delayMs), () => isKilled() || callback()),
   });

@@ -191,7 +191,11 @@ export function createObserver({ now, overwatches, servers, network, zone, agent
           endpoint.service === service && !observed.some(({ address, port }) => address === endpoint.address && port === endpoint.port),
       );
       return {
-        ...{ now: now(), overwatch: name, answer, servers: observed, published },
+        now: now(),
+        overwatch: name,
+        answer,
+        servers: observed,
+        published,
         missing: missing.map(({ address, port }) => endpointText(address, port)),
         quietMs: isDisturbed() ? 0 : now() - quietSince,
       };

@@ -119,7 +119,10 @@ export function createOverwatch(index: number, name: string, world: SimulatedWor
     const log = disk.open();
     const own: { isKilled: boolean } = { isKilled: false };
     const clock: Clock = createNodeClock({
-      ...{ trueClock, offsetMs: () => clockOffsetMs, isKilled: () => own.isKilled, notBefore: log.end.at },
+      trueClock,
+      offsetMs: () => clockOffsetMs,
+      isKilled: () => own.isKilled,
+      notBefore: log.end.at,
       onStep: (step) => engine.observe({ type: 'clock.stepped', data: step }),
     });
     const random = seededRandom(seed, `${name} start ${starts}`);
@@ -135,7 +138,9 @@ export function createOverwatch(index: number, name: string, world: SimulatedWor
     await configureNode({ recovered }, configuration.configuration, { version, logger: silentLogger });
     const { max_concurrent: maxConcurrent } = configuration.configuration.overwatch.validation;
     const { assign, targets } = prepareChecks(recovered, {
-      ...{ maxConcurrent, logger: silentLogger, secrets: { current: configuration.secrets } },
+      maxConcurrent,
+      logger: silentLogger,
+      secrets: { current: configuration.secrets },
       checks: simulatedChecks({ observer: party, clock, servers, network, now: trueClock.now }),
     });
     listeners.push(afterServersChanged(assign));
@@ -146,9 +151,17 @@ export function createOverwatch(index: number, name: string, world: SimulatedWor
 
   async function joinGossip({ engine, world: own }: Pick<RecoveredEngine, 'engine' | 'world'>): Promise<void> {
     const agents = await openAgents({
-      ...{ engine, world: own, configuration: configuration.configuration, secrets: () => configuration.secrets },
-      ...{ folder: 'simulated', version, logger: silentLogger, identity, keys: storedKeysOf('') },
-      ...{ start: gossip.starterFor(party, overwatchAddress(index)), elapsed: () => 0 },
+      engine,
+      world: own,
+      configuration: configuration.configuration,
+      secrets: () => configuration.secrets,
+      folder: 'simulated',
+      version,
+      logger: silentLogger,
+      identity,
+      keys: storedKeysOf(''),
+      start: gossip.starterFor(party, overwatchAddress(index)),
+      elapsed: () => 0,
     });
     agents.begin();
   }
@@ -161,7 +174,10 @@ export function createOverwatch(index: number, name: string, world: SimulatedWor
     const { engine, world: own } = recovered;
     let keeper: LeaseKeeper | undefined;
     const publishers = prepareRecordPublishers({
-      ...{ recovered, secrets: { current: configuration.secrets }, logger: silentLogger, answerOf: answers.of },
+      recovered,
+      secrets: { current: configuration.secrets },
+      logger: silentLogger,
+      answerOf: answers.of,
       isReady: createHealthReadiness({ engine, clock: own.clock, targets }),
       permission: () => keeper?.permission(),
       openTarget: () => zone.targetFor(party),
@@ -170,7 +186,12 @@ export function createOverwatch(index: number, name: string, world: SimulatedWor
     // Without waiting: the first answer of the store takes simulated time.
     const store = joinWriterElection({ store: zone.leasesFor(party), state: engine.state, lastTerm: undefined, clock: own.clock });
     void startLeaseKeeper({
-      ...{ ...own, store, lease: dnsWriterLease, holder: name, ttlMs: leaseMs, logger: silentLogger },
+      ...own,
+      store,
+      lease: dnsWriterLease,
+      holder: name,
+      ttlMs: leaseMs,
+      logger: silentLogger,
       onGained: ({ lease, token, beganAt }) => engine.observe({ type: 'lease.gained', data: { lease, token, beganAt } }),
       onLost: ({ lease, token }, reason) => engine.observe({ type: 'lease.lost', data: { lease, token, reason } }),
     }).then((started) => {
@@ -179,7 +200,9 @@ export function createOverwatch(index: number, name: string, world: SimulatedWor
   }
 
   return {
-    ...{ name, party, start },
+    name,
+    party,
+    start,
     get isRunning() {
       return current !== undefined;
     },

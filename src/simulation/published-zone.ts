@@ -86,7 +86,9 @@ export function createPublishedZone({ clock, network, isConditional }: Published
       return new Map(Array.from(sets.values(), ({ name, values }) => [name, values]));
     },
     targetFor: (overwatch) => ({
-      ...{ name: 'simulated zone', ttlSeconds: { min: 0, max: 604_800 }, requests: () => 0 },
+      name: 'simulated zone',
+      ttlSeconds: { min: 0, max: 604_800 },
+      requests: () => 0,
       async read() {
         await reach(overwatch, zoneParty);
         return { sets: [...sets.values()], aliases: new Set() };

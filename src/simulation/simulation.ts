@@ -87,11 +87,21 @@ export async function simulate({ scenario, seed, onSecond = () => {}, ...options
   const overwatches = overwatchNames(scenario).map((name, index) => createOverwatch(index, name, world));
   const agents = scenario.agents.map((agent) => createAgent(agent, overwatches.length, world));
   const observer = createObserver({
-    ...{ now: clock.now, overwatches, servers, network, zone, agents, endpoints },
+    now: clock.now,
+    overwatches,
+    servers,
+    network,
+    zone,
+    agents,
+    endpoints,
     isDisturbed: () => steps.running > 0,
   });
   const clients = createClients({
-    ...{ services, overwatches, servers, network, random: seededRandom(seed, 'clients') },
+    services,
+    overwatches,
+    servers,
+    network,
+    random: seededRandom(seed, 'clients'),
     serverOf: (service, address) => endpoints.find((server) => server.service === service && server.address === address),
   });
 

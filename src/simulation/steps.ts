@@ -71,8 +71,15 @@ export function createSteps({ clock, overwatches, agents, servers, endpoints, ne
     const targets = selectServers(server, endpoints, any).filter((target) => service === undefined || target.service === service);
     for (const { service, address, port } of targets) {
       const command: SetOverride = {
-        ...{ kind: 'setOverride', service, address, port, action, reason, authority: 'human' },
-        ...{ expiresInMs: expires ?? null, force: true },
+        kind: 'setOverride',
+        service,
+        address,
+        port,
+        action,
+        reason,
+        authority: 'human',
+        expiresInMs: expires ?? null,
+        force: true,
       };
       await executeEverywhere(command, actor, (name) => observer.overrideSet(name, command));
     }

@@ -27,7 +27,8 @@ const names = Array.from({ length: 20 }, (_, index) => `app${index}.example.com`
 /** Five per service. */
 const servers = Array.from({ length: 100 }, (_, index) => ({
   service: names[index % names.length] as string,
-  ...{ address: `10.0.0.${index + 1}`, port: 80 },
+  address: `10.0.0.${index + 1}`,
+  port: 80,
 }));
 const whole = configuration.parse({ regions: [{ name: 'r', servers }], domains: names.map((name) => ({ name, regions: ['r'] })) });
 

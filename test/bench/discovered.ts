@@ -21,7 +21,9 @@ const folder = await mkdtemp(join(tmpdir(), 'opengslb-discovered-'));
 const path = join(folder, 'config.yaml');
 const configuration = {
   overwatch: {
-    ...{ identity: { node_id: 'bench' }, data_dir: join(folder, 'data'), validation: { enabled: false } },
+    identity: { node_id: 'bench' },
+    data_dir: join(folder, 'data'),
+    validation: { enabled: false },
     dnssec: { enabled: false, security_acknowledgment: acknowledgment },
     agent_tokens: { [wildcard]: benchToken },
     gossip: { bind_address: '127.0.0.1:0', encryption_key: key, preset: 'local' },
@@ -46,7 +48,9 @@ try {
     return Number(/^opengslb_overwatch_agent_messages_received_total\{type="heartbeat"\} (\d+)$/m.exec(text)?.[1]);
   };
   const names = Array.from({ length: count }, (_, index) => ({
-    ...{ name: `agent-${index}`, service: `app${index}.bench.local`, address: benchAddress(index) },
+    name: `agent-${index}`,
+    service: `app${index}.bench.local`,
+    address: benchAddress(index),
   }));
   const agents = await startSimulatedAgents({ agents: names, key, gossipPort, token: benchToken });
   const receivedBefore = await received();

@@ -45,8 +45,12 @@ function heartbeatBytes(claims: Claims | null): number {
 }
 
 const backends = Array.from({ length: (services * replicas) / hosts }, (_, index) => ({
-  ...{ service: `service-${1_000 + index}.example.com`, address: '100.64.0.42', port: 20_000 + index },
-  ...{ weight: 100, healthy: true, draining: null },
+  service: `service-${1_000 + index}.example.com`,
+  address: '100.64.0.42',
+  port: 20_000 + index,
+  weight: 100,
+  healthy: true,
+  draining: null,
 }));
 const changeBytes = hosts * heartbeatBytes({ missedThreshold: 3, predictive: null, backends, host: null });
 const gossip = gossipBytes() / measuredMs;

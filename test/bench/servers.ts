@@ -68,7 +68,8 @@ for (const { name, servers: serverCount, intervalMs } of cases) {
     const services = Array.from({ length: serverCount / serversPerService }, (_, index) => `app${index}.bench.local`);
     const servers = Array.from({ length: serverCount }, (_, index) => ({
       service: services[index % services.length] as string,
-      ...{ address: benchAddress(index), port },
+      address: benchAddress(index),
+      port,
     }));
     const check = { interval: `${intervalMs}ms`, timeout: `${Math.min(intervalMs, 2_000)}ms`, maxConcurrent: concurrent };
     const overwatch = await startLoadedOverwatch({ servers, services, check });

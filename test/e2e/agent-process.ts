@@ -91,7 +91,13 @@ export async function openAgentStage(): Promise<AgentStage> {
   }
 
   return {
-    ...{ folder, dnsPort, webPort, socketOf, drainFileOf, configOf, writeConfig },
+    folder,
+    dnsPort,
+    webPort,
+    socketOf,
+    drainFileOf,
+    configOf,
+    writeConfig,
     async startOverwatch() {
       const overwatch = await startOverwatchProcess(overwatchFile);
       overwatches.add(overwatch);

@@ -146,7 +146,10 @@ describe('monitor nodes', { skip: postgresMissing, timeout: 240_000 }, () => {
       const port = await freePort();
       const path = join(folder, `${name}.yaml`);
       const monitor = {
-        ...{ datacenter: 'ny', node_id: name, data_dir: join(folder, name), lease: { ttl: '2s' } },
+        datacenter: 'ny',
+        node_id: name,
+        data_dir: join(folder, name),
+        lease: { ttl: '2s' },
         monitors: Array.from({ length: 5 }, (_, index) => ({ id: `m${index}`, url: web.url, interval: '1s' })),
       };
       const configuration = { monitor, postgres: { url: server.url }, api: { enabled: true, address: `127.0.0.1:${port}` } };
@@ -190,7 +193,10 @@ describe('monitor nodes', { skip: postgresMissing, timeout: 240_000 }, () => {
     const configure = async (name: string) => {
       const path = join(folder, `notify-${name}.yaml`);
       const monitor = {
-        ...{ datacenter: 'notify', node_id: name, data_dir: join(folder, `notify-${name}`), lease: { ttl: '2s' } },
+        datacenter: 'notify',
+        node_id: name,
+        data_dir: join(folder, `notify-${name}`),
+        lease: { ttl: '2s' },
         monitors: [{ id: 'shop', url: `tcp://127.0.0.1:${port}`, interval: '1s', failure_threshold: 1, success_threshold: 1 }],
       };
       const webhooks = [{ name: 'incidents', url: receiver.url }];

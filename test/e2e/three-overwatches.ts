@@ -52,7 +52,10 @@ export async function threeOverwatches(
     );
     let running: RunningOverwatch | undefined;
     return {
-      ...{ name, address, dnsPort, url: `http://${address}:${apiPort}` },
+      name,
+      address,
+      dnsPort,
+      url: `http://${address}:${apiPort}`,
       start: async () => {
         assert.equal(running, undefined, `${name} is already running`);
         running = await startOverwatchProcess(configFile);
@@ -67,7 +70,8 @@ export async function threeOverwatches(
   const [first, second, third] = addresses;
   const members = [await member(first, 0), await member(second, 1), await member(third, 2)] as const;
   return {
-    ...{ folder, members },
+    folder,
+    members,
     remove: async () => {
       await Promise.all(members.map(({ kill }) => kill()));
       await rm(folder, { recursive: true, force: true });

@@ -35,7 +35,9 @@ const access = (role: string) => ({ ...api, tokens: [{ name: 'test', role, kind:
 function overwatchOf({ name }: Machine, folder: string, validation: object, role: string): object {
   return {
     overwatch: {
-      ...{ identity: { node_id: name }, data_dir: join(folder, name), validation },
+      identity: { node_id: name },
+      data_dir: join(folder, name),
+      validation,
       dnssec: { enabled: false, security_acknowledgment: acknowledgment },
     },
     dns: { listen_address: '0.0.0.0:53' },

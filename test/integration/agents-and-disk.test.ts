@@ -30,7 +30,8 @@ async function makePlace(test: TestContext, { isSmall = false } = {}): Promise<P
   const configFile = join(folder, 'config.yaml');
   const configuration = {
     overwatch: {
-      ...{ identity: { node_id: 'overwatch-1' }, data_dir: join(folder, 'data') },
+      identity: { node_id: 'overwatch-1' },
+      data_dir: join(folder, 'data'),
       dnssec: { enabled: false, security_acknowledgment: acknowledgment },
       validation: { enabled: false },
       agent_tokens: { [service]: token },

@@ -124,7 +124,9 @@ const member = {
   meta: writeMetadata({ role: 'overwatch', region: 'eu', version: '1' }, 0),
 };
 const agents = {
-  ...{ isConnected: () => true, isUdpBlocked: () => false, rejectedAgents: () => [] },
+  isConnected: () => true,
+  isUdpBlocked: () => false,
+  rejectedAgents: () => [],
   gossip: { members: () => [member] },
 } as unknown as RunOptions['agents'] & {};
 

@@ -87,7 +87,9 @@ test('an agent', { timeout: 60_000 }, (context) =>
           backends: [{ service: app, address, port, health_check }],
           // Port 1 is never assigned, so nothing listens there.
           gossip: {
-            ...{ bind_address: `${address}:0`, encryption_key: Buffer.alloc(32, 7).toString('base64'), preset: 'local' },
+            bind_address: `${address}:0`,
+            encryption_key: Buffer.alloc(32, 7).toString('base64'),
+            preset: 'local',
             overwatch_nodes: [`${address}:1`],
           },
         },

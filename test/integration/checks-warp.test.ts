@@ -33,19 +33,27 @@ describe('WARP check', { skip: engineMissing }, () => {
 
   test('decides whether a backend of an agent is healthy', async () => {
     const backend = (port: number, container: string) => ({
-      ...{ service: 'warp.example.com', address: '127.0.0.1', port },
+      service: 'warp.example.com',
+      address: '127.0.0.1',
+      port,
       health_check: { type: 'warp' as const, warp_container: container, trace_url: 'http://127.0.0.1/trace', timeout: '5s' },
     });
     const parsed = configuration.parse({
       mode: 'agent',
       agent: {
-        ...{ identity: {}, docker: { socket: engine.socket }, gossip: { encryption_key: '' } },
+        identity: {},
+        docker: { socket: engine.socket },
+        gossip: { encryption_key: '' },
         backends: [backend(1, 'gateway-on'), backend(2, 'gateway-off')],
       },
     });
     const watched = watchBackends({
-      ...{ configuration: parsed, clock: systemClock(), random: Math.random, checks: createChecks() },
-      ...{ changed: () => {}, failed: () => {} },
+      configuration: parsed,
+      clock: systemClock(),
+      random: Math.random,
+      checks: createChecks(),
+      changed: () => {},
+      failed: () => {},
     });
     try {
       await until('both are checked', () => watched.list().every(({ healthy }) => healthy !== null) || undefined);

@@ -73,7 +73,8 @@ describe('containers', { skip: engineMissing }, () => {
       logger: pino({ level: 'silent' }),
       configuration: configurationOf({
         overwatch: {
-          ...{ data_dir: join(folder, 'data'), identity: { node_id: 'overwatch-1' } },
+          data_dir: join(folder, 'data'),
+          identity: { node_id: 'overwatch-1' },
           gossip: { bind_address: `127.0.0.1:${gossipPort}`, encryption_key, preset: 'local' },
           agent_tokens: { [app]: token, [api]: token },
         },

@@ -25,7 +25,9 @@ for (const [what, damaged] of [
     const configure = (ttl: number) => {
       const settings = {
         overwatch: {
-          ...{ data_dir: join(folder, 'data'), validation: { enabled: false }, identity: { node_id: 'overwatch-1' } },
+          data_dir: join(folder, 'data'),
+          validation: { enabled: false },
+          identity: { node_id: 'overwatch-1' },
           geolocation: { database_path: database, default_region: 'eu' },
         },
         dns: { listen_address: '127.0.0.1:0' },

@@ -49,7 +49,8 @@ test('an agent adds a service below a wildcard, and removes it', async (context)
   const path = join(folder, 'overwatch.yaml');
   const settings = (ttl: number) => ({
     overwatch: {
-      ...{ data_dir: join(folder, 'data'), identity: { node_id: 'overwatch-1' } },
+      data_dir: join(folder, 'data'),
+      identity: { node_id: 'overwatch-1' },
       gossip: { bind_address: `127.0.0.1:${gossipPort}`, encryption_key: gossipKey, preset: 'local' },
       agent_tokens: { [wildcard]: token },
       stale: { threshold: '1s', remove_after: '1s' },
@@ -71,7 +72,8 @@ test('an agent adds a service below a wildcard, and removes it', async (context)
   const writeAgent = (...services: readonly (readonly [service: string, address: string, port: number])[]) => {
     const health_check = { path: '/', interval: '100ms', timeout: '100ms' };
     const agent = {
-      ...{ state_dir: join(folder, 'agent'), heartbeat: { interval: '1s' } },
+      state_dir: join(folder, 'agent'),
+      heartbeat: { interval: '1s' },
       identity: {
         agent_id: 'web-1',
         region: 'eu',

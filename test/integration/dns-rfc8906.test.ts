@@ -58,23 +58,33 @@ const rows: readonly Row[] = [
   {
     what: '8.2.5 EDNS version negotiation with unknown flags',
     dig: '+nocookie +edns=1 +noednsneg +noad +norec +ednsflags=0x40 soa demo.local',
-    ...{ status: 'BADVERS', flags: 'qr', edns, not: /MBZ/ },
+    status: 'BADVERS',
+    flags: 'qr',
+    edns,
+    not: /MBZ/,
   },
   {
     what: '8.2.6 EDNS version negotiation with unknown options',
     dig: '+nocookie +edns=1 +noednsneg +noad +norec +ednsopt=100 soa demo.local',
-    ...{ status: 'BADVERS', flags: 'qr', edns, not: /OPT=100/ },
+    status: 'BADVERS',
+    flags: 'qr',
+    edns,
+    not: /OPT=100/,
   },
   { what: '8.2.8 DO=1 handling', dig: '+nocookie +edns=0 +noad +norec +dnssec soa demo.local', soa: true, edns: withDo },
   {
     what: '8.2.9 EDNS version negotiation with DO=1',
     dig: '+nocookie +edns=1 +noednsneg +noad +norec +dnssec soa demo.local',
-    ...{ status: 'BADVERS', flags: 'qr', edns: withDo },
+    status: 'BADVERS',
+    flags: 'qr',
+    edns: withDo,
   },
   {
     what: '8.2.10 multiple defined EDNS options',
     dig: '+edns=0 +noad +norec +cookie +nsid +expire +subnet=0.0.0.0/0 soa demo.local',
-    ...{ soa: true, edns, not: /NSID|EXPIRE|COOKIE: [0-9a-f]{17}/ },
+    soa: true,
+    edns,
+    not: /NSID|EXPIRE|COOKIE: [0-9a-f]{17}/,
   },
 ];
 

@@ -186,10 +186,16 @@ test('agents: only the drain, failed checks and recoveries change the answer', a
   assert.deepEqual(causes, [...before, 'drain.started', 'drain.ended', ...checked(4)]);
   const [drained, , vetoed] = timeline.slice(before.length).map(({ cause }) => stateAt('agents.ndjson', cause.position as number));
   assert.deepEqual(reportedStatusOf('web3', drained as State), {
-    ...{ status: 'draining', decided_by: 'agent-drain', reason: 'a new kernel', claimed: true },
+    status: 'draining',
+    decided_by: 'agent-drain',
+    reason: 'a new kernel',
+    claimed: true,
   });
   assert.deepEqual(reportedStatusOf('web1', vetoed as State), {
-    ...{ status: 'unhealthy', decided_by: 'validation', reason: 'connection refused', claimed: true },
+    status: 'unhealthy',
+    decided_by: 'validation',
+    reason: 'connection refused',
+    claimed: true,
   });
 });
 
@@ -197,7 +203,9 @@ test('agents: a server with a stale agent is answered again when its health chec
   const end = stateAt('agents.ndjson', Number.MAX_SAFE_INTEGER);
   assert.ok(staleSinceOf(end.liveness, 'web2') !== null);
   assert.deepEqual(reportedStatusOf('web2', end), {
-    ...{ status: 'healthy', decided_by: 'validation', claimed: true },
+    status: 'healthy',
+    decided_by: 'validation',
+    claimed: true,
     reason: 'passing, although its agent web2 is stale',
   });
 });

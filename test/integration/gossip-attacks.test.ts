@@ -241,7 +241,9 @@ describe('an attacker that sends alive messages for many names', () => {
   afterEach((context) => survived(context as TestContext));
 
   const names = (spoken: number, round: number): Message => ({
-    ...{ type: 'pushPull', join: false, userState: nothing },
+    type: 'pushPull',
+    join: false,
+    userState: nothing,
     nodes: Array.from({ length: 30_000 }, (_, index): NodeRecord => {
       const addr = Uint8Array.of(127, 66, index >> 8, index & 255);
       const vsn = Uint8Array.of(1, 5, spoken, 0, 0, 0);

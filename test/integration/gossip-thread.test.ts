@@ -10,9 +10,16 @@ import { transportLimits } from '../../src/gossip/transport/transport-limits.ts'
 import { makeKey, startTestMember, until } from '../support/gossip-members.ts';
 
 const settings: MemberSettings = {
-  ...{ name: 'one', bind: { host: '127.0.0.1', port: 0 }, advertise: { address: '127.0.0.1', port: 0 } },
-  ...{ keys: [makeKey()], meta: new Uint8Array(), vsn: ownVsn, timing: timingPresets.local, compress: false },
-  ...{ limits: transportLimits, rejoinIntervalMs: 0 },
+  name: 'one',
+  bind: { host: '127.0.0.1', port: 0 },
+  advertise: { address: '127.0.0.1', port: 0 },
+  keys: [makeKey()],
+  meta: new Uint8Array(),
+  vsn: ownVsn,
+  timing: timingPresets.local,
+  compress: false,
+  limits: transportLimits,
+  rejoinIntervalMs: 0,
 };
 
 /** A worker with this code instead of the gossip thread. `port` is connected to the owner. */

@@ -75,7 +75,11 @@ export async function handDrivenAgent(test: TestContext, options: HandOptions): 
   const heard: AgentMessage[] = [];
   const decoded: Decoded[] = [];
   const gossip = await startGossip({
-    ...{ name: memberNameOf(agent), bind: `127.0.0.1:${port}`, key: gossipKey, preset: 'local', thread: false },
+    name: memberNameOf(agent),
+    bind: `127.0.0.1:${port}`,
+    key: gossipKey,
+    preset: 'local',
+    thread: false,
     meta: writeMetadata({ role: 'agent', region, version: '1.2.3' }, Date.now()),
     listeners: {
       messages: (batch) => {
@@ -103,7 +107,11 @@ export async function handDrivenAgent(test: TestContext, options: HandOptions): 
   const next = (): Mark => ({ boot, sequence: ++sequence });
 
   return {
-    ...{ gossip, certificate, heard, send, close },
+    gossip,
+    certificate,
+    heard,
+    send,
+    close,
     mark: () => ({ boot, sequence }),
     async introduce() {
       const self = { agent, region, version: '1.2.3', certificate, rotation, tokens: new Map(Object.entries(tokens)) };

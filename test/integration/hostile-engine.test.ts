@@ -68,7 +68,10 @@ async function agentWith(context: TestContext, containers: Readonly<Record<strin
 const labelsOf = (id: string, { labels = { 'opengslb.service': `${id}.example.com` } }: Described) => labels;
 const listed = (id: string, container: Described) => ({ Id: id, Labels: labelsOf(id, container) });
 const inspected = (id: string, container: Described) => ({
-  ...{ Id: id, Name: `/${id}`, State: { Status: container.state ?? 'running' }, Config: { Labels: labelsOf(id, container) } },
+  Id: id,
+  Name: `/${id}`,
+  State: { Status: container.state ?? 'running' },
+  Config: { Labels: labelsOf(id, container) },
   NetworkSettings: { Ports: { '80/tcp': [{ HostIp: '', HostPort: container.hostPort ?? `80${id.length}` }] } },
 });
 

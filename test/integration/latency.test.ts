@@ -49,7 +49,10 @@ test('learns the distance of each client network within 5 ms', { skip: whyNoRout
   const { port } = server.address() as AddressInfo;
   const states: string[] = [];
   const collector = startLatencyCollector({
-    ...{ settings, ports: [port], clock: systemClock(), random: Math.random },
+    settings,
+    ports: [port],
+    clock: systemClock(),
+    random: Math.random,
     onStatus: ({ state }) => states.push(state),
   });
   context.after(() => collector.stop());

@@ -43,7 +43,9 @@ test('learned latency decides where clients connect', async (context) => {
   const gossipPort = await freePort();
   const configuration = configurationOf({
     overwatch: {
-      ...{ data_dir: join(folder, 'data'), identity: { node_id: 'overwatch-1' }, validation: { enabled: false } },
+      data_dir: join(folder, 'data'),
+      identity: { node_id: 'overwatch-1' },
+      validation: { enabled: false },
       gossip: { bind_address: `127.0.0.1:${gossipPort}`, encryption_key: gossipKey, preset: 'local' },
       agent_tokens: { [app]: 'a token of app, long enough' },
       geolocation: { default_region: 'eu' },
@@ -68,7 +70,9 @@ test('learned latency decides where clients connect', async (context) => {
   await answeredBy(servers.eu);
   const report = async (name: string, region: string, rttUs: number) => {
     const agent = await handDrivenAgent(context, {
-      ...{ agent: name, region, tokens: { [app]: 'a token of app, long enough' } },
+      agent: name,
+      region,
+      tokens: { [app]: 'a token of app, long enough' },
       overwatch: { name: 'overwatch-1', port: gossipPort },
     });
     assert.equal(await agent.introduce(), 'welcomed');

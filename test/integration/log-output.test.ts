@@ -37,7 +37,8 @@ describe('log output', () => {
       }
     };
     return {
-      ...{ descriptor, read },
+      descriptor,
+      read,
       end: () => closeSync(reader),
       begin: () => {
         reader = openReader();

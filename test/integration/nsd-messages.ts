@@ -32,9 +32,17 @@ export function parsed(packet: Buffer): Said {
   const { rcode, questions = [], answers = [], authorities = [], additionals = [], ...flags } = decode(packet) as Decoded;
   const opt = additionals.find((record) => record.type === 'OPT') as { readonly flags: number } | undefined;
   return {
-    ...{ rcode, aa: flags.flag_aa, tc: flags.flag_tc, rd: flags.flag_rd, ra: flags.flag_ra, ad: flags.flag_ad, cd: flags.flag_cd },
+    rcode,
+    aa: flags.flag_aa,
+    tc: flags.flag_tc,
+    rd: flags.flag_rd,
+    ra: flags.flag_ra,
+    ad: flags.flag_ad,
+    cd: flags.flag_cd,
     question: questions.map(({ name, type, class: asked }) => `${name} ${type} ${asked}`),
-    ...{ answer: recordTexts(answers), authority: recordTexts(authorities), additional: recordTexts(additionals) },
+    answer: recordTexts(answers),
+    authority: recordTexts(authorities),
+    additional: recordTexts(additionals),
     opt: opt === undefined ? 'none' : (opt.flags & 0x8000) === 0 ? 'plain' : 'do',
   };
 }

@@ -32,7 +32,8 @@ type OverwatchInput = NonNullable<Parameters<typeof configurationOf>[0]['overwat
 function start(more: Partial<OverwatchInput> = {}, gossip: Partial<NonNullable<OverwatchInput['gossip']>> = {}): Promise<Overwatch> {
   const configuration = configurationOf({
     overwatch: {
-      ...{ data_dir: join(folder, 'data'), identity: { node_id: 'overwatch-1' } },
+      data_dir: join(folder, 'data'),
+      identity: { node_id: 'overwatch-1' },
       validation: { enabled: false },
       gossip: { bind_address: `127.0.0.1:${gossipPort}`, encryption_key: gossipKey, preset: 'local', ...gossip },
       agent_tokens: { [app]: token, [other]: otherToken },
@@ -263,7 +264,9 @@ describe('overwatch rejects, records and counts', () => {
     await web.acknowledged(web.mark());
     const certificate = makeCertificate({ role: 'agent', id: 'web-1', now: Date.now() });
     const thief = await handDrivenAgent(test, {
-      ...{ agent: 'thief', tokens: { [app]: token }, overwatch: { name: 'overwatch-1', port: gossipPort } },
+      agent: 'thief',
+      tokens: { [app]: token },
+      overwatch: { name: 'overwatch-1', port: gossipPort },
       certificate,
     });
     assert.equal(await thief.introduce(), 'certificate-invalid');

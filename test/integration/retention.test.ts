@@ -71,7 +71,12 @@ async function runNode(limits: RetentionLimits): Promise<RunningNode> {
   const snapshots = openSnapshotFolder(join(folder, 'snapshots'), Buffer.alloc(32, 1), unexpected);
   const snapshotKeeper = createSnapshotKeeper({ folder: snapshots, log, from: 0, warn: unexpected, every: 3_000 });
   const keeper = createRetention({
-    ...{ log, clock, engine: () => engine, limits: () => limits, intervalMs: hourMs, warn: unexpected },
+    log,
+    clock,
+    engine: () => engine,
+    limits: () => limits,
+    intervalMs: hourMs,
+    warn: unexpected,
     removeSnapshotsBefore: snapshots.removeBefore,
     onDeleted: (report) => reports.push(report),
   });
@@ -80,7 +85,10 @@ async function runNode(limits: RetentionLimits): Promise<RunningNode> {
   keeper.start();
   await engine.execute(order(applying(configuration, { force: true })));
   return {
-    ...{ log, clock, engine, reports },
+    log,
+    clock,
+    engine,
+    reports,
     async observe(facts) {
       for (const fact of facts) engine.observe(fact);
       await until('everything is appended', () => engine.waiting.observations === 0);

@@ -65,7 +65,10 @@ async function start(listedPort: number, validation: { readonly send_secrets_to?
     api: { enabled: true, address: '127.0.0.1:0', tokens: [...tokens] },
   });
   overwatch = await startOverwatch({
-    ...{ path: join(folder, 'config.yaml'), configuration, version: '1.2.3', logger: pino({ level: 'silent' }) },
+    path: join(folder, 'config.yaml'),
+    configuration,
+    version: '1.2.3',
+    logger: pino({ level: 'silent' }),
   });
   return overwatch.apiPort as number;
 }

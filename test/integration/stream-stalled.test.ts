@@ -44,7 +44,9 @@ async function startNode(context: TestContext, directory: string): Promise<Node>
   context.after(kill);
   const [port] = (await once(child, 'message')) as [number];
   return {
-    ...{ child, port, kill },
+    child,
+    port,
+    kill,
     peak() {
       const peak = /^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${child.pid}/status`, 'utf8'));
       writeFileSync(`/proc/${child.pid}/clear_refs`, '5');
@@ -79,7 +81,8 @@ async function open({ port }: Node, query = '', host = 2): Promise<Client | unde
   const isOpen = await new Promise((resolve) => socket.on('open', () => resolve(true)).on('error', () => resolve(false)));
   if (!isOpen) return undefined;
   return {
-    ...{ socket, closed },
+    socket,
+    closed,
     get first() {
       return first;
     },

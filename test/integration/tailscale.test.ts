@@ -70,7 +70,9 @@ describe('two overwatches and an agent in a tailnet', () => {
   async function startOverwatchAt(address: string): Promise<Overwatch> {
     const configuration = configurationOf({
       overwatch: {
-        ...{ data_dir: join(folder, address), identity: { node_id: `overwatch-${address}` }, validation: { enabled: false } },
+        data_dir: join(folder, address),
+        identity: { node_id: `overwatch-${address}` },
+        validation: { enabled: false },
         gossip: { bind_address: `${address}:${port}`, encryption_key: gossipKey, preset: 'local' },
         agent_tokens: { [service]: token },
       },

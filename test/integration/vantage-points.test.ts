@@ -35,8 +35,16 @@ const pointAt = (name: string, port: number, more: Partial<VantagePointSettings>
 };
 
 const checkOf = (port: number, more: Partial<CheckTarget> = {}): CheckTarget => ({
-  ...{ type: 'http', address: '127.0.0.1', port, timeoutMs: 5_000, path: '/health', method: 'GET', headers: {} },
-  ...{ expectedStatus: [[200, 299]], verifyTls: true, ...more },
+  type: 'http',
+  address: '127.0.0.1',
+  port,
+  timeoutMs: 5_000,
+  path: '/health',
+  method: 'GET',
+  headers: {},
+  expectedStatus: [[200, 299]],
+  verifyTls: true,
+  ...more,
 });
 
 /** Vantage points of an overwatch, with the votes that they recorded. */
@@ -45,7 +53,9 @@ function open(test: TestContext, settings: readonly VantagePointSettings[]) {
   const recorded: DataOf<'vote.recorded'>[] = [];
   const waiting: { readonly count: number; readonly resolve: () => void }[] = [];
   const points = createVantagePoints({
-    ...{ clock, logger: pino({ level: 'silent' }), settings: () => settings },
+    clock,
+    logger: pino({ level: 'silent' }),
+    settings: () => settings,
     record(events) {
       recorded.push(...events.map(({ data }) => data));
       for (const { count, resolve } of waiting) if (recorded.length >= count) resolve();
@@ -53,7 +63,9 @@ function open(test: TestContext, settings: readonly VantagePointSettings[]) {
   });
   test.after(() => points.stop());
   return {
-    ...{ clock, points, recorded },
+    clock,
+    points,
+    recorded,
     repeat: (target: CheckTarget, port = target.port) => points.repeat(target, [{ service: app, address: target.address, port }]),
     votes: (count: number) => new Promise<void>((resolve) => waiting.push({ count, resolve })),
   };
@@ -121,7 +133,8 @@ describe('vantage points', () => {
     const healthy = await serve(test, (_request, response) => response.end());
     let requests = 0;
     const { port } = await runApi(test, {
-      ...{ configuration, tokens },
+      configuration,
+      tokens,
       routes: (api) => void api.addHook('onRequest', async () => void (requests += 1)),
     });
     const { repeat, votes, recorded } = open(test, [pointAt('va', port)]);

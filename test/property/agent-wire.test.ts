@@ -81,7 +81,7 @@ const models: Models = {
   }),
   reject: fc.record({ type: kind('reject'), overwatch, agentNonce: bytes(16), reason }),
   latency: fc.record({ type: kind('latency'), ...who, networks: fc.array(networkLatency, { maxLength: 5 }) }),
-  'latency-ack': fc.record({ type: kind('latency-ack'), ...{ overwatch, boot: who.boot, sequence: who.sequence } }),
+  'latency-ack': fc.record({ type: kind('latency-ack'), overwatch, boot: who.boot, sequence: who.sequence }),
   heartbeat: fc.record({
     type: kind('heartbeat'),
     ...who,
@@ -91,7 +91,9 @@ const models: Models = {
   }),
   ack: fc.record({
     type: kind('ack'),
-    ...{ overwatch, boot: who.boot, sequence: who.sequence },
+    overwatch,
+    boot: who.boot,
+    sequence: who.sequence,
     ttlSeconds: fc.option(fc.integer({ min: 0, max: 604_800 })),
     rejected: fc.option(fc.record({ reason, service, address })),
   }),

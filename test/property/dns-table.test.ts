@@ -276,13 +276,17 @@ function comparable({ entries, otherTypes, below, dependsOn }: CompiledName): ob
     return { ...rest, body: hex(body), soa: soa && { ...soa, owner: hex(soa.owner) } };
   };
   const choice = ({ selection, selectionKey, variants, firstCounter = 0, ...rest }: CompiledAnswerSet) => ({
-    ...{ ...rest, selection, firstCounter },
+    ...rest,
+    selection,
+    firstCounter,
     // Random selection has no counter, unless variants are counted.
     selectionKey: selection === 'sequence' || variants.some(({ decision }) => decision !== undefined) ? selectionKey : undefined,
     variants: variants.map(({ plain, signed, ...variant }) => ({ ...variant, plain: parts(plain), signed: parts(signed) })),
   });
   return {
-    ...{ below, dependsOn, otherTypes: choice(otherTypes) },
+    below,
+    dependsOn,
+    otherTypes: choice(otherTypes),
     entries: entries.map((entry) => ({ type: entry.type, answerSet: choice(entry.answerSet) })),
   };
 }

@@ -46,7 +46,11 @@ function receivingOverwatch() {
   const observe = (event: NewEvent) =>
     void evolve(state, { ...event, position: state.position + 1, at: state.at + 1, node: 'ow', v: 1 } as Event);
   const receiver = createHeartbeatReceiver({
-    ...{ state, clock, observe, overwatch: 'ow', received: () => {} },
+    state,
+    clock,
+    observe,
+    overwatch: 'ow',
+    received: () => {},
     sessions: createSessions(state, overwatch),
     commands: createCommandQueue(() => assert.fail('a report is no command')),
     budget: createLogBudget(clock),

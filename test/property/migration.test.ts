@@ -15,8 +15,13 @@ const duration = one('0s', '5s', '30s', '1h30m', '168h');
 const encryption_key = Buffer.alloc(32, 1).toString('base64');
 
 const health_check = some({
-  ...{ type: one('http', 'https', 'tcp'), interval: duration, timeout: duration, path: one('', '/health'), host: one('', 'app.internal') },
-  ...{ failure_threshold: one(0, 3), success_threshold: one(0, 2) },
+  type: one('http', 'https', 'tcp'),
+  interval: duration,
+  timeout: duration,
+  path: one('', '/health'),
+  host: one('', 'app.internal'),
+  failure_threshold: one(0, 3),
+  success_threshold: one(0, 2),
 });
 const names = ['a.example.com', 'b.example.com'];
 const regionNames = ['eu', 'us', 'ap'];
@@ -29,8 +34,11 @@ const regions = fc.tuple(
   ...regionNames.map((name, index) =>
     fc.record(
       {
-        ...{ name: fc.constant(name), servers: fc.array(server(8000 + index), { minLength: 1, maxLength: 4 }), health_check },
-        ...{ countries: one([], ['DE', 'fr']), continents: one([], ['eu']) },
+        name: fc.constant(name),
+        servers: fc.array(server(8000 + index), { minLength: 1, maxLength: 4 }),
+        health_check,
+        countries: one([], ['DE', 'fr']),
+        continents: one([], ['eu']),
       },
       { requiredKeys: ['name', 'servers'] },
     ),
@@ -40,7 +48,9 @@ const domains = fc.tuple(
   ...names.map((name) =>
     fc.record(
       {
-        ...{ name: fc.constant(name), regions: fc.subarray(regionNames, { minLength: 1 }), ttl: one(0, 30) },
+        name: fc.constant(name),
+        regions: fc.subarray(regionNames, { minLength: 1 }),
+        ttl: one(0, 30),
         routing_algorithm: one('round-robin', 'RR', 'weight', 'active-standby', 'geo', 'latency', 'learned_latency'),
         latency_config: some({ smoothing_factor: one(0, 0.3), max_latency_ms: one(0, 500), min_samples: one(0, 3) }),
       },
@@ -52,17 +62,24 @@ const overwatch = some({
   identity: some({ node_id: one('', 'overwatch-1'), region: one('', 'eu') }),
   agent_tokens: one<object>({}, { webapp: 'a token of the service' }, { 'a.example.com': 'a token of the service' }),
   gossip: some({
-    ...{ bind_address: one('', '0.0.0.0:7946'), encryption_key: fc.constant(encryption_key) },
-    ...{ probe_interval: one('0s', '1s'), probe_timeout: one('0s', '500ms'), gossip_interval: one('0s', '200ms') },
+    bind_address: one('', '0.0.0.0:7946'),
+    encryption_key: fc.constant(encryption_key),
+    probe_interval: one('0s', '1s'),
+    probe_timeout: one('0s', '500ms'),
+    gossip_interval: one('0s', '200ms'),
   }),
   validation: some({ enabled: flag, check_interval: duration, check_timeout: duration }),
   stale: some({ threshold: one('0s', '30s'), remove_after: one('0s', '5m') }),
   dnssec: some({
-    ...{ enabled: flag, security_acknowledgment: one('', 'I accept the risk'), algorithm: one('', 'ECDSAP384SHA384', 'RSASHA256') },
+    enabled: flag,
+    security_acknowledgment: one('', 'I accept the risk'),
+    algorithm: one('', 'ECDSAP384SHA384', 'RSASHA256'),
     key_sync: some({ peers: one([], ['https://192.0.2.54:8080']), poll_interval: duration, timeout: duration }),
   }),
   geolocation: some({
-    ...{ database_path: one('', '/var/lib/country.mmdb'), default_region: one('', 'eu', 'mars'), ecs_enabled: flag },
+    database_path: one('', '/var/lib/country.mmdb'),
+    default_region: one('', 'eu', 'mars'),
+    ecs_enabled: flag,
     custom_mappings: one<object[]>([], [{ cidr: '10.0.0.0/8', region: 'us', comment: '' }], [{ cidr: '10.0.0.0/8', region: 'mars' }]),
   }),
   data_dir: one('', '/var/lib/opengslb'),
@@ -73,14 +90,24 @@ const common = {
 };
 const ofOverwatch = fc.record(
   {
-    ...{ mode: one('', 'overwatch'), overwatch, regions, domains, ...common },
+    mode: one('', 'overwatch'),
+    overwatch,
+    regions,
+    domains,
+    ...common,
     dns: some({
-      ...{ listen_address: one('', ':53'), default_ttl: one(0, 60), return_last_healthy: flag },
+      listen_address: one('', ':53'),
+      default_ttl: one(0, 60),
+      return_last_healthy: flag,
       zones: one([], ['example.com'], ['gslb.example.org']),
     }),
     api: some({
-      ...{ enabled: flag, address: one('', '127.0.0.1:8080'), allowed_networks: one([], ['10.0.0.0/8']), trust_proxy_headers: flag },
-      ...{ enable_cors: flag, cors: one({ allowed_origins: ['*'] }) },
+      enabled: flag,
+      address: one('', '127.0.0.1:8080'),
+      allowed_networks: one([], ['10.0.0.0/8']),
+      trust_proxy_headers: flag,
+      enable_cors: flag,
+      cors: one({ allowed_origins: ['*'] }),
     }),
   },
   { requiredKeys: ['regions', 'domains'] },

@@ -216,7 +216,10 @@ const anyHeartbeat = fc
   .map(({ agent, isOld, sequence, intervalMs, claims, cpu }) => (now: number): Heartbeat => {
     const { predictive: policy, ...rest } = claims ?? { predictive: undefined };
     return {
-      ...{ agent, boot: isOld ? 0 : now, sequence, intervalMs },
+      agent,
+      boot: isOld ? 0 : now,
+      sequence,
+      intervalMs,
       ...(cpu !== undefined && { signals: measuring(cpu) }),
       ...(claims !== null && { claims: { ...(rest as AgentClaims), ...(policy !== undefined && { predictive: policy }) } }),
     };

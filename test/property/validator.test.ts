@@ -27,8 +27,15 @@ const step = fc.record({
 
 function validationTarget({ service, port, path }: { service: string; port: number; path: string }): ScheduledCheck {
   const how: CheckTarget = {
-    ...{ type: 'http', address: '192.0.2.1', port, timeoutMs, path, method: 'GET' },
-    ...{ headers: {}, expectedStatus: [[200, 299]], verifyTls: true },
+    type: 'http',
+    address: '192.0.2.1',
+    port,
+    timeoutMs,
+    path,
+    method: 'GET',
+    headers: {},
+    expectedStatus: [[200, 299]],
+    verifyTls: true,
   };
   return { service, address: '192.0.2.1', port, intervalMs, check: how };
 }
@@ -61,7 +68,10 @@ test('every server is checked eventually, and every request is answered', async 
       const recordedAt = new Map<string, number>();
       const keyOf = ({ service, port }: Pick<ScheduledCheck, 'service' | 'port'>) => `${service} ${port}`;
       const validator = createHealthChecker({
-        ...{ clock, random: () => 0.5, checks: everyCheck(check), maxConcurrent },
+        clock,
+        random: () => 0.5,
+        checks: everyCheck(check),
+        maxConcurrent,
         record: (validations) => {
           for (const validation of validations) recordedAt.set(keyOf(validation), clock.now());
         },

@@ -169,7 +169,8 @@ const monitor = fc
     }),
     some({ name: sentence(100), interval: fc.constantFrom('1s', '1m'), body: sentence(50), warning: limits, critical: limits }),
     some({
-      ...{ failure_threshold: fc.integer({ min: 1, max: 3 }), success_threshold: fc.integer({ min: 1, max: 3 }) },
+      failure_threshold: fc.integer({ min: 1, max: 3 }),
+      success_threshold: fc.integer({ min: 1, max: 3 }),
       maintenance: fc.constant([{ cron: '0 3 * * 0', time_zone: 'Europe/Berlin', duration: '1h' }]),
     }),
   )
@@ -177,10 +178,19 @@ const monitor = fc
 const monitorSource = fc.constantFrom('configuration' as const, 'database' as const);
 const fencingToken = fc.nat(3);
 const monitorResult = {
-  ...{ scheduledAt: moment, startedAt: moment, token: fencingToken, ok: fc.boolean(), error: fc.option(sentence(200)) },
-  ...{ status: fc.option(fc.integer({ min: 100, max: 999 })), address: fc.option(address) },
-  ...{ dnsUs: fc.option(microseconds), connectUs: fc.option(microseconds), tlsUs: fc.option(microseconds) },
-  ...{ firstByteUs: fc.option(microseconds), transferUs: fc.option(microseconds), totalUs: microseconds },
+  scheduledAt: moment,
+  startedAt: moment,
+  token: fencingToken,
+  ok: fc.boolean(),
+  error: fc.option(sentence(200)),
+  status: fc.option(fc.integer({ min: 100, max: 999 })),
+  address: fc.option(address),
+  dnsUs: fc.option(microseconds),
+  connectUs: fc.option(microseconds),
+  tlsUs: fc.option(microseconds),
+  firstByteUs: fc.option(microseconds),
+  transferUs: fc.option(microseconds),
+  totalUs: microseconds,
   certificateExpiresAt: fc.option(moment),
 };
 const header = fc.option(sentence(200));
@@ -199,8 +209,13 @@ const registeredServer = fc
   )
   .map(([required, optional, since]) => ({ ...required, ...optional, ...since }));
 const tally = record({
-  ...{ status: fc.constantFrom('healthy', 'unhealthy', 'unknown'), since: moment, decidedBy: few(position), against: few(position) },
-  ...{ run: fc.nat(), ok: fc.boolean(), reason: fc.option(sentence(200)) },
+  status: fc.constantFrom('healthy', 'unhealthy', 'unknown'),
+  since: moment,
+  decidedBy: few(position),
+  against: few(position),
+  run: fc.nat(),
+  ok: fc.boolean(),
+  reason: fc.option(sentence(200)),
 });
 const checkpoint = record({
   version: label,
@@ -223,7 +238,9 @@ const checkpoint = record({
           lastError: fc.option(sentence(200)),
         }),
         some({
-          ...{ lastOkPosition: position, lastFailedAt: moment, confirmed: fc.boolean() },
+          lastOkPosition: position,
+          lastFailedAt: moment,
+          confirmed: fc.boolean(),
           votedChecks: few(record({ vote: position, check: position })),
         }),
       )
@@ -256,15 +273,25 @@ const checkpoint = record({
   ),
   liveness: few(
     record({
-      ...{ agent: agentName, heardAt: moment, position, intervalMs: position, limitMs: position },
-      ...{ until: fc.option(moment), staleSince: fc.option(moment), left: fc.boolean(), graced: fc.boolean() },
+      agent: agentName,
+      heardAt: moment,
+      position,
+      intervalMs: position,
+      limitMs: position,
+      until: fc.option(moment),
+      staleSince: fc.option(moment),
+      left: fc.boolean(),
+      graced: fc.boolean(),
     }),
   ),
   claims: few(
     fc
       .tuple(
         record({
-          ...{ agent: agentName, missedThreshold, position, at: moment },
+          agent: agentName,
+          missedThreshold,
+          position,
+          at: moment,
           backends: few(record({ ...claimedBackend, since: moment, position })),
         }),
         some({ predictive, host: hostDescription, restartedAt: moment }),
@@ -292,26 +319,40 @@ const checkpoint = record({
   agentDrains: few(record({ service: domainName, endpoint: sentence(20), agent: agentName, reason: sentence(100), position, at: moment })),
   weightReductions: few(
     record({
-      ...{
-        agent: agentName,
-        tenths: fc.integer({ min: 0, max: 10 }),
-        bad: fc.subarray<'cpu' | 'memory' | 'errorRate'>(['cpu', 'memory', 'errorRate']),
-      },
-      ...{ sinks: fc.boolean(), stepMs: fc.nat(), nextAt: fc.option(moment), since: moment, position },
+      agent: agentName,
+      tenths: fc.integer({ min: 0, max: 10 }),
+      bad: fc.subarray<'cpu' | 'memory' | 'errorRate'>(['cpu', 'memory', 'errorRate']),
+      sinks: fc.boolean(),
+      stepMs: fc.nat(),
+      nextAt: fc.option(moment),
+      since: moment,
+      position,
     }),
   ),
   keys: few(
     record({
       ...keyParts,
-      ...{ stage: fc.constantFrom(...keyStages), createdAt: moment, position, since: moment, until: fc.option(moment) },
+      stage: fc.constantFrom(...keyStages),
+      createdAt: moment,
+      position,
+      since: moment,
+      until: fc.option(moment),
       from: sentence(20),
     }),
   ),
   geoMappings: few(record({ ...mapping, position, at: moment })),
   monitors: fc.uniqueArray(
     record({
-      ...{ source: monitorSource, settings: monitor, position, definedAt: moment, availability: tally, speed: tally },
-      ...{ last: fc.option(record(monitorResult)), lastPosition: fc.nat(), scheduledUntil: moment, missed: fc.nat() },
+      source: monitorSource,
+      settings: monitor,
+      position,
+      definedAt: moment,
+      availability: tally,
+      speed: tally,
+      last: fc.option(record(monitorResult)),
+      lastPosition: fc.nat(),
+      scheduledUntil: moment,
+      missed: fc.nat(),
     }),
     { maxLength: 3, selector: ({ settings }) => settings.id },
   ),
@@ -322,7 +363,10 @@ const checkpoint = record({
   dnsNames: few(record({ ...resolvedName, position, at: moment })),
   serverLatencies: few(
     record({
-      ...{ service: domainName, endpoint: sentence(20), averageUs: fc.nat(), samples: position },
+      service: domainName,
+      endpoint: sentence(20),
+      averageUs: fc.nat(),
+      samples: position,
       slowerThan: record({ null: fc.nat(), '["eu"]': fc.nat() }),
     }),
   ),
@@ -369,7 +413,9 @@ const facts: { readonly [T in EventType]: fc.Arbitrary<NewEventOf<T>['data']> } 
   'agent.rotated': record({ agent: agentName, fingerprint: sha256, previous: sha256, certificate: base64 }),
   'agent.revoked': record({ agent: agentName, fingerprint: fc.option(sha256), reason: sentence(100) }),
   'agent.rejected': record({
-    ...{ agent: agentName, reason: fc.constantFrom(...agentRejectionReasons), address: fc.option(gossipAddress) },
+    agent: agentName,
+    reason: fc.constantFrom(...agentRejectionReasons),
+    address: fc.option(gossipAddress),
     count: fc.integer({ min: 1 }),
   }),
   'agent.left': record({ agent: agentName, ...mark }),
@@ -390,13 +436,17 @@ const facts: { readonly [T in EventType]: fc.Arbitrary<NewEventOf<T>['data']> } 
   'drain.started': drained,
   'drain.ended': drained,
   'gossip_key.rotated': record({
-    ...{ action: fc.constantFrom('installed' as const, 'used' as const, 'removed' as const), fingerprint: keyFingerprint },
+    action: fc.constantFrom('installed' as const, 'used' as const, 'removed' as const),
+    fingerprint: keyFingerprint,
     keys: fc.array(keyFingerprint, { minLength: 1, maxLength: 4 }),
   }),
   'key.generated': record({ ...keyParts, waitSeconds }),
   'key.stage_entered': record({
-    ...{ zone: domainName, keyTag, stage: fc.constantFrom('announced' as const, 'trusted' as const, 'active' as const) },
-    ...{ waitSeconds, evidence: sentence(100) },
+    zone: domainName,
+    keyTag,
+    stage: fc.constantFrom('announced' as const, 'trusted' as const, 'active' as const),
+    waitSeconds,
+    evidence: sentence(100),
   }),
   'key.imported': record({ ...keyParts, waitSeconds, createdAt: moment, from: sentence(20) }),
   'key.removed': record({ zone: domainName, keyTag, reason: sentence(100) }),

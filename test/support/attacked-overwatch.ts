@@ -89,7 +89,10 @@ export async function startAttackedOverwatch(): Promise<AttackedOverwatch> {
   }
 
   return {
-    ...{ key, gossipPort, apiUrl: running.apiUrl, events },
+    key,
+    gossipPort,
+    apiUrl: running.apiUrl,
+    events,
     place: `127.0.0.1:${gossipPort}`,
     async rejections(agent, reason) {
       const rejected = (await events('agent.rejected')).filter(({ data }) => data.agent === agent && data.reason === reason);
@@ -149,7 +152,8 @@ export async function makeAgent({
     mode: 'agent',
     agent: {
       identity: { agent_id: name, region: 'demo', service_token: tokens[service], cert_path, key_path },
-      ...{ state_dir, drain_timeout: '0s' },
+      state_dir,
+      drain_timeout: '0s',
       backends: [{ service, ...backend, health_check: { type: 'tcp', interval: '500ms', timeout: '400ms' } }],
       heartbeat: { interval: `${intervalMs}ms`, missed_threshold: missedThreshold },
       gossip: { bind_address, encryption_key: key, overwatch_nodes: [overwatchNode], preset: 'lan' },

@@ -93,7 +93,7 @@ export async function startCloudflareApi(
       records.set(before.id, { ...before, ...operation });
     }
     for (const operation of posts) {
-      const created = { ...{ type: '', name: '', content: '', ttl: 1, proxied: false, comment: null }, ...operation };
+      const created = { type: '', name: '', content: '', ttl: 1, proxied: false, comment: null, ...operation };
       const record = { ...created, id: randomBytes(16).toString('hex') };
       written.push(record);
       records.set(record.id, record);
@@ -206,7 +206,9 @@ export async function startCloudflareApi(
   return {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/client/v4`,
     nameserverPort: nameserver.address().port,
-    ...{ arrivals, requests, storedIn },
+    arrivals,
+    requests,
+    storedIn,
     recordsOf: (zone) =>
       storedIn(zone)
         .map(({ name, type, content }) => `${name} ${type} ${content}`)

@@ -38,7 +38,10 @@ export function numbered(service: string, number: number): ServiceAnswer {
   const low = `${(number >> 16) & 0xff}.${(number >> 8) & 0xff}.${number & 0xff}`;
   const variant = { addresses: [`10.${low}`, `11.${low}`], weight: 1 };
   return {
-    ...{ service, ttlSeconds: 20, algorithm: 'round-robin', candidates: [] },
+    service,
+    ttlSeconds: 20,
+    algorithm: 'round-robin',
+    candidates: [],
     families: { A: { tier: 'healthy', answerSet: { variants: [variant], selection: 'sequence' } }, AAAA: undefined },
   };
 }
@@ -90,12 +93,19 @@ export async function openStage(threads: number, options: Partial<TableServerOpt
   };
   publishNext();
   const server = await startTableServer({
-    ...{ listenAddress: '127.0.0.1:0', readers, clock: systemClock(), random: Math.random, logger },
+    listenAddress: '127.0.0.1:0',
+    readers,
+    clock: systemClock(),
+    random: Math.random,
+    logger,
     ...options,
   });
   const running: Clients[] = [];
   return {
-    ...{ server, readers, lines, publishNext },
+    server,
+    readers,
+    lines,
+    publishNext,
     replaceZones(next) {
       readers.writer.replaceZones(next, number, ++position);
       // The passing zone may have lost its answers, and new ones have none.

@@ -31,8 +31,18 @@ export function resultOf(monitor: string, scheduledAt: number, changes: Partial<
   return {
     type: 'monitor.checked',
     data: {
-      ...{ monitor, scheduledAt, startedAt: scheduledAt + 3, token: 1, ok: true, error: null, status: 200, address: '192.0.2.1' },
-      ...{ ...phases, certificateExpiresAt: null, response, ...changes },
+      monitor,
+      scheduledAt,
+      startedAt: scheduledAt + 3,
+      token: 1,
+      ok: true,
+      error: null,
+      status: 200,
+      address: '192.0.2.1',
+      ...phases,
+      certificateExpiresAt: null,
+      response,
+      ...changes,
     },
   };
 }
@@ -80,7 +90,10 @@ export function startExport(test: Pick<TestContext, 'after'>, options: ExportOpt
     events: () => createEventsTable(partitions(eventsTable)),
     heartbeats: () =>
       createHeartbeatsTable({
-        ...{ datacenter, lease, node: log.node, logger },
+        datacenter,
+        lease,
+        node: log.node,
+        logger,
         partitions: { results: partitions(resultsTable), heartbeats: partitions(heartbeatsTable) },
       }),
   };
@@ -90,7 +103,10 @@ export function startExport(test: Pick<TestContext, 'after'>, options: ExportOpt
   const stop = () => (stopping ??= follower.stop());
   test.after(stop);
   return {
-    ...{ ...follower, stop, lines, gaps },
+    ...follower,
+    stop,
+    lines,
+    gaps,
     async finished(limitMs = 60_000) {
       const isFinished = () => follower.firstNeeded() > log.synced.position || undefined;
       await until('all events are delivered', isFinished, limitMs).catch((timeout) => {

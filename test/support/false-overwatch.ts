@@ -23,7 +23,11 @@ export async function startFalseOverwatch(key: string, prove: (proof: Uint8Array
   const overwatch = 'overwatch-1';
   const certificate = makeCertificate({ role: 'overwatch', id: overwatch, now: Date.now() });
   const self: OverwatchIdentity = {
-    ...{ overwatch, certificate, rotation: null, tokens: new Map(), nonceKey: randomBytes(32) },
+    overwatch,
+    certificate,
+    rotation: null,
+    tokens: new Map(),
+    nonceKey: randomBytes(32),
     replaceLostCertificate: 'never',
     tokenNameOf: (service) => service,
   };
@@ -42,7 +46,11 @@ export async function startFalseOverwatch(key: string, prove: (proof: Uint8Array
   }
 
   const gossip: Gossip = await startGossip({
-    ...{ name: overwatch, bind: '127.0.0.1:0', key, preset: 'local', thread: false },
+    name: overwatch,
+    bind: '127.0.0.1:0',
+    key,
+    preset: 'local',
+    thread: false,
     meta: writeMetadata({ role: 'overwatch', region: 'demo', version: '1' }, Date.now()),
     listeners: {
       messages(batch) {

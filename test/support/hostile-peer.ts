@@ -119,7 +119,11 @@ export async function startHostilePeer(
   assert.equal(joined?.failure, undefined);
 
   const self: AgentIdentity = {
-    ...{ agent, region: 'demo', version: '1', certificate, rotation: null },
+    agent,
+    region: 'demo',
+    version: '1',
+    certificate,
+    rotation: null,
     tokens: new Map(services.map((one) => [one, token])),
   };
   const send = (bytes: Uint8Array, reliable = false) =>
@@ -143,7 +147,11 @@ export async function startHostilePeer(
   }
 
   return {
-    ...{ member, self, introduced, send, heard },
+    member,
+    self,
+    introduced,
+    send,
+    heard,
     async introduce(mark) {
       const said = await introduced(mark);
       send(said.bytes);

@@ -45,8 +45,15 @@ export function mmdbFile(networks: Readonly<Record<string, object>>, options: Mm
   };
   const tree = nodes.map(([left, right]) => encodeNode(recordOf(left), recordOf(right), recordBits));
   const metadata = encode({
-    ...{ node_count: nodes.length, record_size: recordBits, ip_version: ipVersion, database_type: type, languages: ['en'] },
-    ...{ binary_format_major_version: 2, binary_format_minor_version: 0, build_epoch: builtAt, description: { en: 'test' } },
+    node_count: nodes.length,
+    record_size: recordBits,
+    ip_version: ipVersion,
+    database_type: type,
+    languages: ['en'],
+    binary_format_major_version: 2,
+    binary_format_minor_version: 0,
+    build_epoch: builtAt,
+    description: { en: 'test' },
   });
   return Buffer.concat([...tree, Buffer.alloc(16), ...encoded, marker, metadata]);
 }

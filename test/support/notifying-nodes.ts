@@ -49,7 +49,11 @@ export function datacenter(context: TestContext, start = Date.UTC(2026, 0, 1)) {
       return status.state === 'holder' ? status.term.token : undefined;
     };
     const notifier = startNotifier({
-      ...{ ...common, datacenter: 'va', version: '1.2.3', monitors, webhooks: () => webhooks },
+      ...common,
+      datacenter: 'va',
+      version: '1.2.3',
+      monitors,
+      webhooks: () => webhooks,
       isInMaintenance: (monitor: MonitorState) => maintained.has(monitor.settings.id),
       lease: {
         token,
@@ -69,7 +73,10 @@ export function datacenter(context: TestContext, start = Date.UTC(2026, 0, 1)) {
     };
     context.after(stop);
     return {
-      ...{ notifier, keeper, maintained, stop },
+      notifier,
+      keeper,
+      maintained,
+      stop,
       /** A result of each monitor under the current term. */
       check(result: 'ok' | 'failed', checked = ids, words: Parameters<typeof monitorChecked>[1] = {}) {
         for (const monitor of checked) record(monitorChecked(result, { monitor, token: token() ?? 0, scheduledAt: clock.now(), ...words }));

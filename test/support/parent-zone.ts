@@ -75,7 +75,9 @@ export async function startParentZone(options: ParentOptions, first: Readonly<Re
     running.push(spawn(command, words, { env: toolsEnvironment, stdio: 'ignore' }));
   }
   return {
-    ...{ anchor, ports, publish },
+    anchor,
+    ports,
+    publish,
     async end() {
       await Promise.all(running.map(endOf));
     },

@@ -138,7 +138,10 @@ async function serve(folder: string, settings: readonly string[]): Promise<Postg
   const url = `postgres://postgres@127.0.0.1:${port}/postgres`;
   const postgres = openPostgres({ url, timeoutMs: 10_000, connectionsMax: 2 });
   return {
-    ...{ port, url, postgres, folder },
+    port,
+    url,
+    postgres,
+    folder,
     start,
     stop: () => end('SIGINT'),
     kill: () => end('SIGQUIT'),

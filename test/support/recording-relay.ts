@@ -36,7 +36,9 @@ export async function startRelay(to: number): Promise<RecordingRelay> {
     send(datagram);
   });
   return {
-    ...{ place: `127.0.0.1:${port}`, captured, send },
+    place: `127.0.0.1:${port}`,
+    captured,
+    send,
     async close() {
       for (const stream of streams) stream.destroy();
       server.close();

@@ -65,7 +65,8 @@ export async function startRecursiveResolver(port = 0, names = new Map<string, N
   await once(udp, 'listening');
   return {
     endpoint: `127.0.0.1:${bound}`,
-    ...{ names, queries },
+    names,
+    queries,
     async close() {
       udp.close();
       tcp.close();

@@ -138,7 +138,11 @@ export function ask<B = unknown>(
   return new Promise((resolve, reject) => {
     const asked = request(
       {
-        ...{ host: '127.0.0.1', port, method, agent: false, path: path.startsWith('//') ? path.slice(1) : `/api/v1${path}` },
+        host: '127.0.0.1',
+        port,
+        method,
+        agent: false,
+        path: path.startsWith('//') ? path.slice(1) : `/api/v1${path}`,
         headers: {
           ...(body !== undefined && { 'content-type': 'application/json' }),
           ...(sent !== undefined && { 'content-length': Buffer.byteLength(sent) }),

@@ -71,7 +71,10 @@ export async function runStream(
   const watched = Object.create(log, { read: { value: read } }) as EventLog;
   let access = { allowed_networks: ['127.0.0.0/8'], trust_proxy_headers: false, tokens };
   const api = createApi({
-    ...{ engine, log: watched, recentChanges, clock },
+    engine,
+    log: watched,
+    recentChanges,
+    clock,
     logger: pino({ level: 'silent' }),
     access: () => access,
     version: '1.2.3',
@@ -139,7 +142,10 @@ export function consume(url: string, { from, headers, protocols = [] }: OpenOpti
   opened.catch(() => {});
   closed.catch(() => {});
   return {
-    ...{ socket, opened, frames, closed },
+    socket,
+    opened,
+    frames,
+    closed,
     until: (holds) =>
       new Promise((resolve, reject) => {
         const timer = setTimeout(() => reject(new Error(`waited in vain; received ${JSON.stringify(frames).slice(0, 2_000)}`)), 15_000);

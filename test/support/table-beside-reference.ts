@@ -56,8 +56,12 @@ export function manualSteps(): ManualSteps {
 
 /** Every part of the table grows with nearly every name. */
 export const smallestSizes: InitialSizes = {
-  ...{ builderWords: 1, unsignedNameWords: 0, signedNameWords: 0, spareWords: 0 },
-  ...{ counters: 1, countedFamilies: 1 },
+  builderWords: 1,
+  unsignedNameWords: 0,
+  signedNameWords: 0,
+  spareWords: 0,
+  counters: 1,
+  countedFamilies: 1,
 };
 
 export interface Pair {

@@ -12,15 +12,38 @@ export interface TailnetHostOfTest {
 /** A status with all documented fields that matter to readers, and some others. Lists without entries are null. */
 export function tailscaleStatus(self: TailnetHostOfTest, peers: readonly TailnetHostOfTest[], state = 'Running') {
   const host = ({ name, addresses, tags, online = true }: TailnetHostOfTest) => ({
-    ...{ ID: `n-${name}`, PublicKey: `nodekey:${name}`, HostName: name, DNSName: `${name}.tail1234.ts.net.`, OS: 'linux', UserID: 1 },
-    ...{ TailscaleIPs: addresses, Tags: tags ?? null, PrimaryRoutes: null, Addrs: null, CurAddr: '', Relay: 'fra' },
-    ...{ RxBytes: 0, TxBytes: 0, Created: '2026-01-01T00:00:00Z', LastSeen: '0001-01-01T00:00:00Z' },
-    ...{ Online: online, ExitNode: false, Active: true },
+    ID: `n-${name}`,
+    PublicKey: `nodekey:${name}`,
+    HostName: name,
+    DNSName: `${name}.tail1234.ts.net.`,
+    OS: 'linux',
+    UserID: 1,
+    TailscaleIPs: addresses,
+    Tags: tags ?? null,
+    PrimaryRoutes: null,
+    Addrs: null,
+    CurAddr: '',
+    Relay: 'fra',
+    RxBytes: 0,
+    TxBytes: 0,
+    Created: '2026-01-01T00:00:00Z',
+    LastSeen: '0001-01-01T00:00:00Z',
+    Online: online,
+    ExitNode: false,
+    Active: true,
   });
   return {
-    ...{ Version: '1.90.6-t0123456789', TUN: true, BackendState: state, AuthURL: '', TailscaleIPs: self.addresses, Self: host(self) },
-    ...{ Health: null, MagicDNSSuffix: 'tail1234.ts.net', CurrentTailnet: { Name: 'example.com', MagicDNSEnabled: true } },
-    ...{ Peer: peers.length === 0 ? null : Object.fromEntries(peers.map((peer) => [`nodekey:${peer.name}`, host(peer)])), User: {} },
+    Version: '1.90.6-t0123456789',
+    TUN: true,
+    BackendState: state,
+    AuthURL: '',
+    TailscaleIPs: self.addresses,
+    Self: host(self),
+    Health: null,
+    MagicDNSSuffix: 'tail1234.ts.net',
+    CurrentTailnet: { Name: 'example.com', MagicDNSEnabled: true },
+    Peer: peers.length === 0 ? null : Object.fromEntries(peers.map((peer) => [`nodekey:${peer.name}`, host(peer)])),
+    User: {},
   };
 }
 

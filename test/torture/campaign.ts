@@ -58,8 +58,18 @@ interface Play extends CampaignOptions {
 
 export async function playCampaign(options: CampaignOptions): Promise<Tally> {
   const tally = {
-    ...{ rounds: 0, acknowledged: 0, unanswered: 0, executedUnanswered: 0, repeated: 0, killsInStop: 0, killsInSnapshot: 0 },
-    ...{ killsInStart: 0, startsInTheDark: 0, dnsAnswers: 0, events: 0, verified: 0 },
+    rounds: 0,
+    acknowledged: 0,
+    unanswered: 0,
+    executedUnanswered: 0,
+    repeated: 0,
+    killsInStop: 0,
+    killsInSnapshot: 0,
+    killsInStart: 0,
+    startsInTheDark: 0,
+    dnsAnswers: 0,
+    events: 0,
+    verified: 0,
   };
   const stage = await makeStage();
   let play: Play | undefined;

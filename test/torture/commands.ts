@@ -57,7 +57,10 @@ const register: Make = (target, _held, _key, draws) => {
   const weight = 1 + draws.whole(1000);
   const { service, address, port } = target;
   return {
-    ...{ method: 'POST', path: `/services/${service}/servers`, body: { address, port, weight }, fact: 'server.registered' },
+    method: 'POST',
+    path: `/services/${service}/servers`,
+    body: { address, port, weight },
+    fact: 'server.registered',
     effect: (held) => ({ ...held, weight, health: 'unknown' }),
   };
 };
@@ -69,7 +72,9 @@ const update: Make = (target, held, _key, draws) => {
 };
 
 const deregister: Make = (target) => ({
-  ...{ method: 'DELETE', path: serverPath(target), fact: 'server.deregistered' },
+  method: 'DELETE',
+  path: serverPath(target),
+  fact: 'server.deregistered',
   effect: (held) => ({ ...held, weight: undefined, health: 'unknown' }),
 });
 
@@ -79,7 +84,9 @@ const set: Make = (target, _held, key, draws) => {
 };
 
 const clear: Make = (target) => ({
-  ...{ method: 'DELETE', path: overridePath(target), fact: 'override.cleared' },
+  method: 'DELETE',
+  path: overridePath(target),
+  fact: 'override.cleared',
   effect: (held) => ({ ...held, override: undefined }),
 });
 

@@ -61,7 +61,10 @@ export async function makeStage(parent = tmpdir()): Promise<Stage> {
   };
   await light(true);
   return {
-    ...{ port, configFile, dataFolder, light },
+    port,
+    configFile,
+    dataFolder,
+    light,
     flap: () => (running.has(flappingServers[1]) ? stop : start)(flappingServers[1]),
     close: async () => {
       await light(false);

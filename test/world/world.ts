@@ -148,7 +148,11 @@ export async function buildWorld({ folder, seed, report, names = [], clocks = fa
 
   const cuts: Cable[] = [];
   return {
-    ...{ clients, observer, setClock, broken: programs.broken, flood: createFlood(overwatches, zone) },
+    clients,
+    observer,
+    setClock,
+    broken: programs.broken,
+    flood: createFlood(overwatches, zone),
     kill: (name) => programs.end(name, 'SIGKILL'),
     start: (...names) => names.forEach(programs.start),
     async restart(name) {

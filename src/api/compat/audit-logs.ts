@@ -74,8 +74,12 @@ const count = z.int().nonnegative();
 const counts = z.record(z.string(), count);
 const statsSchema = z.strictObject({
   total_entries: count.describe('Changes by people and tools in the whole log, as in all other fields.'),
-  ...{ entries_last_24h: count, entries_last_7d: count },
-  ...{ by_action: counts, by_resource: counts, by_status: counts, by_actor_type: counts },
+  entries_last_24h: count,
+  entries_last_7d: count,
+  by_action: counts,
+  by_resource: counts,
+  by_status: counts,
+  by_actor_type: counts,
   top_actors: z.array(z.strictObject({ actor: z.string(), count })).describe('The ten with the most entries.'),
   retention_days: z.number().nullable().describe('`log.retention`. If the log reaches `log.max_bytes`, entries are deleted earlier.'),
   oldest_entry: timestamp.optional(),
@@ -170,9 +174,13 @@ async function countEntries(batches: AsyncIterable<readonly Event[]>, now: numbe
   }
   const actors = Array.from(counted.actor, ([actor, count]) => ({ actor, count })).sort((a, b) => b.count - a.count);
   return {
-    ...{ total_entries: total, entries_last_24h: ages.day, entries_last_7d: ages.week },
-    ...{ by_action: Object.fromEntries(counted.action), by_resource: Object.fromEntries(counted.resource) },
-    ...{ by_status: Object.fromEntries(counted.status), by_actor_type: Object.fromEntries(counted.actor_type) },
+    total_entries: total,
+    entries_last_24h: ages.day,
+    entries_last_7d: ages.week,
+    by_action: Object.fromEntries(counted.action),
+    by_resource: Object.fromEntries(counted.resource),
+    by_status: Object.fromEntries(counted.status),
+    by_actor_type: Object.fromEntries(counted.actor_type),
     top_actors: actors.slice(0, 10),
     ...(oldest !== undefined && { oldest_entry: oldest }),
     ...(newest !== undefined && { newest_entry: newest }),
@@ -228,11 +236,16 @@ function encodeEntry(event: Event): Entry {
   const names = ['service', 'name', 'agent', 'zone', 'cidr'].flatMap((field) => Reflect.get(data, field) ?? []) as unknown[];
   const [name] = names.filter((each) => typeof each === 'string');
   return {
-    ...{ id: String(position), timestamp: formatTime(at), action, resource },
+    id: String(position),
+    timestamp: formatTime(at),
+    action,
+    resource,
     ...(name !== undefined && { resource_id: name }),
-    ...{ actor: actor?.name ?? '', actor_type: actorTypes[actor?.kind ?? 'system'] },
+    actor: actor?.name ?? '',
+    actor_type: actorTypes[actor?.kind ?? 'system'],
     ...(actor?.address !== undefined && { actor_ip: actor.address }),
-    ...{ status: 'success', details: describeEvent(event) },
+    status: 'success',
+    details: describeEvent(event),
     ...(request !== undefined && { request_id: request.key }),
   };
 }

@@ -17,7 +17,11 @@ import type { RouteContext } from '../routes/route-context.ts';
 import { findServer, regionName, weight } from '../routes/servers.ts';
 
 const backendSchema = z.strictObject({
-  ...{ id: z.string().describe('ADDRESS:PORT.'), address: z.string(), port: z.int(), weight: z.int(), region: z.string() },
+  id: z.string().describe('ADDRESS:PORT.'),
+  address: z.string(),
+  port: z.int(),
+  weight: z.int(),
+  region: z.string(),
   priority: z.null().describe('Always null.'),
   healthy: z.boolean(),
   enabled: z.boolean().describe('Whether its weight is more than 0.'),
@@ -28,14 +32,22 @@ function encodeBackend(state: State, server: Server): z.output<typeof backendSch
   const { service, address, port, weight, region } = server;
   const health = healthOf(state.health, service, address, port);
   return {
-    ...{ id: endpointText(address, port), address, port, weight, region, priority: null },
-    ...{ healthy: effectiveStatusText(state, server) === 'healthy', enabled: weight > 0 },
+    id: endpointText(address, port),
+    address,
+    port,
+    weight,
+    region,
+    priority: null,
+    healthy: effectiveStatusText(state, server) === 'healthy',
+    enabled: weight > 0,
     ...(health !== undefined && { last_check: formatTime(health.lastAt) }),
   };
 }
 
 const body = z.strictObject({
-  ...{ address, port, weight: weight.default(100) },
+  address,
+  port,
+  weight: weight.default(100),
   region: regionName.optional().describe('Optional if the domain has only one.'),
   priority: z.unknown().optional().describe('Ignored, as in the original.'),
   enabled: z.literal(true).optional(),

@@ -16,7 +16,8 @@ const overviewSchema = figuresSchema.extend({
   timestamp,
   uptime_seconds: z.int(),
   queries_per_sec: z.number().describe('Mean of the last minutes.'),
-  ...{ dnssec_enabled: z.boolean(), gossip_enabled: z.boolean() },
+  dnssec_enabled: z.boolean(),
+  gossip_enabled: z.boolean(),
 });
 
 const pointsExpected = 'expected a number from 2 to 500';
@@ -41,7 +42,9 @@ export function nodeMetricsRoutes(api: Api, context: RouteContext): void {
     const { state } = engine;
     return {
       overview: {
-        ...{ timestamp: generatedAt(), ...figures(), ...figuresOf(state) },
+        timestamp: generatedAt(),
+        ...figures(),
+        ...figuresOf(state),
         dnssec_enabled: state.configuration?.configuration.overwatch.dnssec.enabled ?? false,
         gossip_enabled: context.agents !== undefined,
       },

@@ -10,7 +10,10 @@ import { backendCount } from '../routes/agents.ts';
 import type { RouteContext } from '../routes/route-context.ts';
 
 const overwatchSchema = z.strictObject({
-  ...{ id: z.string(), name: z.string(), region: z.string(), version: z.string() },
+  id: z.string(),
+  name: z.string(),
+  region: z.string(),
+  version: z.string(),
   status: z.enum(['online', 'degraded']).describe('`degraded`: not ready.'),
   uptime_seconds: z.int(),
   last_seen: timestamp,
@@ -19,7 +22,10 @@ const overwatchSchema = z.strictObject({
 });
 
 const agentSchema = z.strictObject({
-  ...{ id: z.string(), name: z.string(), address: z.string(), region: z.string() },
+  id: z.string(),
+  name: z.string(),
+  address: z.string(),
+  region: z.string(),
   status: z.enum(['online', 'offline', 'pending']).describe('`pending`: no heartbeat yet.'),
   last_seen: timestamp.nullable(),
   target_count: z.int().describe('Number of backends that it reports.'),
@@ -27,11 +33,15 @@ const agentSchema = z.strictObject({
 });
 
 const memberSchema = z.strictObject({
-  ...{ id: z.string(), name: z.string(), address: z.string(), port: z.int() },
+  id: z.string(),
+  name: z.string(),
+  address: z.string(),
+  port: z.int(),
   status: z.enum(['online', 'offline']).describe('`online`: alive or suspect.'),
   state: z.enum(['alive', 'suspect', 'dead', 'left']),
   role: z.enum(['overwatch', 'agent']).nullable().describe('As the member claims, like region and version. null: it claims none.'),
-  ...{ region: z.string().nullable(), version: z.string().nullable() },
+  region: z.string().nullable(),
+  version: z.string().nullable(),
 });
 
 const agentStatuses = { healthy: 'online', stale: 'offline', left: 'offline', revoked: 'offline', unknown: 'pending' } as const;
@@ -56,7 +66,10 @@ export function nodesRoutes(api: Api, context: RouteContext): void {
     const { dns, health } = readiness();
     const { identity, dnssec } = state.configuration?.configuration.overwatch ?? {};
     const node = {
-      ...{ id: log.node, name: log.node, region: identity?.region ?? '', version },
+      id: log.node,
+      name: log.node,
+      region: identity?.region ?? '',
+      version,
       status: dns && health ? ('online' as const) : ('degraded' as const),
       ...figures(),
       last_seen: generatedAt(),
@@ -70,9 +83,14 @@ export function nodesRoutes(api: Api, context: RouteContext): void {
     const nodes = Array.from(state.trust.values(), (pin) => {
       const heardAt = state.liveness.get(pin.agent)?.heardAt;
       return {
-        ...{ id: pin.agent, name: pin.agent, address: pin.address, region: pin.region, status: agentStatuses[agentStatusOf(state, pin)] },
+        id: pin.agent,
+        name: pin.agent,
+        address: pin.address,
+        region: pin.region,
+        status: agentStatuses[agentStatusOf(state, pin)],
         last_seen: heardAt === undefined ? null : formatTime(heardAt),
-        ...{ target_count: backendCount(state, pin.agent), registered_at: formatTime(pin.pinnedAt) },
+        target_count: backendCount(state, pin.agent),
+        registered_at: formatTime(pin.pinnedAt),
       };
     });
     return { nodes, total: nodes.length, generated_at: generatedAt() };
@@ -80,11 +98,16 @@ export function nodesRoutes(api: Api, context: RouteContext): void {
 
   const members = z.strictObject({
     nodes: z.array(memberSchema).describe('All members that this node knows, including itself; empty if gossip is disabled.'),
-    ...{ total: z.int(), generated_at: timestamp },
+    total: z.int(),
+    generated_at: timestamp,
   });
   api.get('/gossip/nodes', { config: viewerAccess, schema: { querystring: noQuery, response: responses(members) } }, () => {
     const nodes = (context.agents?.gossip.members() ?? []).map(({ name, address, port, state: memberState, meta }) => ({
-      ...{ id: name, name, address, port, state: memberState },
+      id: name,
+      name,
+      address,
+      port,
+      state: memberState,
       status: memberState === 'alive' || memberState === 'suspect' ? ('online' as const) : ('offline' as const),
       ...(readMetadata(meta) ?? { role: null, region: null, version: null }),
     }));

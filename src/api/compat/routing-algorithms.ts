@@ -28,7 +28,9 @@ export function routingAlgorithmRoutes(api: Api, { engine: { state }, generatedA
   api.get('/routing/algorithms', { config: viewerAccess, schema: { querystring: noQuery, response: responses(answer) } }, () => {
     const used = Array.from(state.configuration?.domains.values() ?? [], ({ routing_algorithm: algorithm }) => algorithm);
     const algorithms = Object.entries(descriptions).map(([id, description]) => ({
-      ...{ id, description, default: id === 'round-robin' },
+      id,
+      description,
+      default: id === 'round-robin',
       domain_count: used.filter((algorithm) => algorithm === id).length,
     }));
     return { algorithms, total: algorithms.length, generated_at: generatedAt() };

@@ -13,7 +13,9 @@ import type { RouteContext } from '../routes/route-context.ts';
 const hourMs = 3_600_000;
 
 const decisionSchema = z.strictObject({
-  ...{ id: z.string(), timestamp, domain: z.string() },
+  id: z.string(),
+  timestamp,
+  domain: z.string(),
   selected_server: z.string().describe('First address of the new answer; empty: none.'),
   outcome: z.enum(['success', 'failover', 'fallback']).describe('`failover`: other servers than before. `fallback`: no server is healthy.'),
   reason: z.string(),

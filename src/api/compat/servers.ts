@@ -92,11 +92,23 @@ function encodeServer(state: State, server: Server): z.output<typeof serverSchem
   const status = effectiveStatusText(state, server);
   const health = healthOf(state.health, service, address, port);
   return {
-    ...{ id: idOf(server), name: service, address, port, protocol: check?.type ?? null, weight, priority: null, region },
-    ...{ enabled: weight > 0, healthy: status === 'healthy' },
+    id: idOf(server),
+    name: service,
+    address,
+    port,
+    protocol: check?.type ?? null,
+    weight,
+    priority: null,
+    region,
+    enabled: weight > 0,
+    healthy: status === 'healthy',
     metadata: {
-      ...{ service, source, effective_status: status, ...encodeClaim(state, server) },
-      ...{ validation_check: health === undefined ? null : formatTime(health.lastAt), smoothed_latency: null },
+      service,
+      source,
+      effective_status: status,
+      ...encodeClaim(state, server),
+      validation_check: health === undefined ? null : formatTime(health.lastAt),
+      smoothed_latency: null,
     },
     created_at: formatTime(server.registeredAt),
     updated_at: formatTime(server.updatedAt),
@@ -118,8 +130,13 @@ function encodeCheck(state: State, server: Server): z.output<typeof healthCheckS
   const { type, path, intervalMs, timeoutMs } = checkSettingsOf(active, server);
   const { failure, success } = thresholdsOf(active, server);
   return {
-    ...{ enabled: isValidationEnabled(active), type, path, interval: intervalMs * 1_000_000, timeout: timeoutMs * 1_000_000 },
-    ...{ healthy_threshold: success, unhealthy_threshold: failure },
+    enabled: isValidationEnabled(active),
+    type,
+    path,
+    interval: intervalMs * 1_000_000,
+    timeout: timeoutMs * 1_000_000,
+    healthy_threshold: success,
+    unhealthy_threshold: failure,
   };
 }
 
@@ -201,7 +218,13 @@ export function compatServerRoutes(api: Api, { engine, generatedAt }: RouteConte
     const { address, port, region = null, weight, metadata, service: named, name } = request.body;
     const service = serviceOf(metadata?.service ?? named ?? name);
     const envelope = commandEnvelope(identityOf(request), request.headers['idempotency-key'], {
-      ...{ kind: 'registerServer', service, address, port, region, weight: Math.max(1, weight), force: false },
+      kind: 'registerServer',
+      service,
+      address,
+      port,
+      region,
+      weight: Math.max(1, weight),
+      force: false,
     });
     await executeCommand(engine, envelope);
     return reply.code(201).send(shown({ service, address, port }));
@@ -215,11 +238,16 @@ export function compatServerRoutes(api: Api, { engine, generatedAt }: RouteConte
   const updateSchema = { params, querystring: noQuery, headers: commandHeaders, body: updateBody, response: responses(one) };
   for (const method of ['PUT', 'PATCH'] as const) {
     api.route({
-      ...{ method, url: '/servers/:id', config: operatorAccess, schema: updateSchema },
+      method,
+      url: '/servers/:id',
+      config: operatorAccess,
+      schema: updateSchema,
       handler: async (request) => {
         const { weight, region } = request.body;
         const envelope = commandEnvelope(identityOf(request), request.headers['idempotency-key'], {
-          ...{ kind: 'updateServer', ...request.params.id, force: false },
+          kind: 'updateServer',
+          ...request.params.id,
+          force: false,
           ...(weight !== undefined && { weight }),
           ...(region !== undefined && { region }),
         });
@@ -230,12 +258,16 @@ export function compatServerRoutes(api: Api, { engine, generatedAt }: RouteConte
   }
 
   const deleteSchema = {
-    ...{ params, querystring: noQuery, headers: commandHeaders },
+    params,
+    querystring: noQuery,
+    headers: commandHeaders,
     response: { ...errorResponses, 204: z.undefined().describe('The server is deregistered.') },
   };
   api.delete('/servers/:id', { config: operatorAccess, schema: deleteSchema }, async (request, reply) => {
     const envelope = commandEnvelope(identityOf(request), request.headers['idempotency-key'], {
-      ...{ kind: 'deregisterServer', ...request.params.id, force: false },
+      kind: 'deregisterServer',
+      ...request.params.id,
+      force: false,
     });
     await executeCommand(engine, envelope);
     return reply.code(204).send();

@@ -113,22 +113,32 @@ function encodeAgent({ engine: { state }, agents, clock }: RouteContext, pin: Pi
   const notAfter = certificateExpiry(pin);
   const now = clock.now();
   return {
-    ...{ agent_id: agent, fingerprint, region, first_seen: formatTime(pin.pinnedAt) },
+    agent_id: agent,
+    fingerprint,
+    region,
+    first_seen: formatTime(pin.pinnedAt),
     last_seen: liveness === undefined ? null : formatTime(liveness.heardAt),
     not_after: notAfter === null ? null : formatTime(notAfter),
     expires_in_hours: notAfter === null ? null : Math.floor((notAfter - clock.systemNow()) / millisecondsPerHour),
     revoked: revokedAt !== null,
     ...(revokedAt !== null && { revoked_at: formatTime(revokedAt), revoked_reason: revokedBecause ?? '' }),
-    ...{ status: agentStatusOf(state, pin), unauthenticated: pin.legacy },
+    status: agentStatusOf(state, pin),
+    unauthenticated: pin.legacy,
     connected: agents?.isConnected(agent, address) ?? null,
     udp_blocked: agents?.isUdpBlocked(agent) ?? null,
     heartbeat_age_seconds: liveness === undefined ? null : Math.max(0, now - liveness.heardAt) / 1_000,
     interval_seconds: liveness === undefined ? null : liveness.intervalMs / 1_000,
     stale_after_seconds: liveness === undefined ? null : liveness.limitMs / 1_000,
     stale_since: liveness === undefined || liveness.staleSince === null ? null : formatTime(liveness.staleSince),
-    ...{ cordon: encodeCordon(state, agent), host: encodeHost(state, agent) },
-    ...{ services: [...services], backend_count: backendCount(state, agent), rejected_backends: rejectedBackends(state, agent) },
-    ...{ address, boot, sequence, position },
+    cordon: encodeCordon(state, agent),
+    host: encodeHost(state, agent),
+    services: [...services],
+    backend_count: backendCount(state, agent),
+    rejected_backends: rejectedBackends(state, agent),
+    address,
+    boot,
+    sequence,
+    position,
   };
 }
 
@@ -142,7 +152,10 @@ function encodeHost(state: State, agent: string): z.output<typeof agentSchema>['
   if (description === undefined) return null;
   const { publicAddresses, privateAddress, priority, capabilities, restarts } = description;
   return {
-    ...{ public_addresses: [...publicAddresses], private_address: privateAddress, priority, capabilities: [...capabilities] },
+    public_addresses: [...publicAddresses],
+    private_address: privateAddress,
+    priority,
+    capabilities: [...capabilities],
     restarts: restarts.map(({ at, ...restart }) => ({ ...restart, at: formatTime(at) })),
   };
 }
@@ -168,9 +181,17 @@ function encodeAgentDetails(context: RouteContext, pin: Pin): z.output<typeof ag
     const server = serverOf(state.registry, service, address, port);
     const rejected = claimRejectionOf(state, agent, claim) ?? null;
     return {
-      ...{ service, address, port, weight, healthy, draining, since: formatTime(since), accepted: server?.agent === agent },
+      service,
+      address,
+      port,
+      weight,
+      healthy,
+      draining,
+      since: formatTime(since),
+      accepted: server?.agent === agent,
       effective_status: server === undefined ? null : effectiveStatusText(state, server),
-      ...{ rejected, remedy: rejected === null ? null : remedyOf(state, rejected, agent, claim) },
+      rejected,
+      remedy: rejected === null ? null : remedyOf(state, rejected, agent, claim),
     };
   });
   const tenths = remainingTenths(state.weightReductions, agent);
@@ -306,7 +327,9 @@ export function agentRoutes(api: Api, context: RouteContext): void {
   }
 
   const deleteSchema = {
-    ...{ params: agentPath, querystring: deleteQuery, headers: commandHeaders },
+    params: agentPath,
+    querystring: deleteQuery,
+    headers: commandHeaders,
     response: { ...responses(dryRunSchema), 204: z.undefined().describe('The agent is revoked.') },
   };
   api.delete('/overwatch/agents/:id', { config: adminAccess, schema: deleteSchema }, async (request, reply) => {

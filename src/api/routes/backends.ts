@@ -56,7 +56,12 @@ function encodeBackend(state: State, server: Server): z.output<typeof backendSch
   const health = healthOf(state.health, service, address, port);
   const override = decidingOverride(state.overrides, service, address, port);
   return {
-    ...{ service, address, port, weight, agent_id: agent ?? null, region },
+    service,
+    address,
+    port,
+    weight,
+    agent_id: agent ?? null,
+    region,
     ...(isUnauthenticated(state, server) && { agent_unauthenticated: true as const }),
     effective_status: effectiveStatusText(state, server),
     agent_healthy: claimOn(state.claims, server)?.healthy ?? null,
@@ -88,7 +93,11 @@ const statsSchema = z.strictObject({
   backends_by_region: z.record(z.string(), count),
   mode: z.literal('overwatch'),
   started_at: timestamp,
-  ...{ agent_count: count, backend_count: count, healthy_count: count, unhealthy_count: count, stale_count: count },
+  agent_count: count,
+  backend_count: count,
+  healthy_count: count,
+  unhealthy_count: count,
+  stale_count: count,
   domain_count: count.describe('This field and those above, from `mode` on, are for the command-line tool of the original.'),
   dnssec_enabled: z.boolean(),
   generated_at: timestamp,
@@ -101,7 +110,10 @@ function encodeStats(state: State): Omit<z.output<typeof statsSchema>, 'generate
   const [total, healthy, unhealthy, stale] = [backends.length, withStatus('healthy'), withStatus('unhealthy'), withStatus('stale')];
   const agents = [...state.trust.values()].filter((pin) => agentStatusOf(state, pin) === 'healthy').length;
   return {
-    ...{ total_backends: total, healthy_backends: healthy, unhealthy_backends: unhealthy, stale_backends: stale },
+    total_backends: total,
+    healthy_backends: healthy,
+    unhealthy_backends: unhealthy,
+    stale_backends: stale,
     active_overrides: [...state.overrides.values()].reduce((sum, ofService) => sum + ofService.size, 0),
     validation_enabled: isValidationEnabled(state.configuration),
     validated_backends: backends.filter((backend) => backend.validation_healthy !== undefined).length,
@@ -110,14 +122,12 @@ function encodeStats(state: State): Omit<z.output<typeof statsSchema>, 'generate
     unique_services: new Set(servers.map(({ service }) => service)).size,
     backends_by_service: countByName(servers.map(({ service }) => service)),
     backends_by_region: countByName(servers.map(({ region }) => region)),
-    ...{
-      mode: 'overwatch',
-      agent_count: agents,
-      backend_count: total,
-      healthy_count: healthy,
-      unhealthy_count: unhealthy,
-      stale_count: stale,
-    },
+    mode: 'overwatch',
+    agent_count: agents,
+    backend_count: total,
+    healthy_count: healthy,
+    unhealthy_count: unhealthy,
+    stale_count: stale,
     domain_count: state.configuration?.domains.size ?? 0,
     dnssec_enabled: state.configuration?.configuration.overwatch.dnssec.enabled ?? false,
   };
@@ -190,16 +200,19 @@ export function backendRoutes(api: Api, context: RouteContext): void {
   });
 
   const path = '/overwatch/backends/:service/:address/:port/override';
-  const setSchema = {
-    ...{ params: backendPath, querystring: setQuery, headers: overrideHeaders, body: overrideBody, response: responses(done) },
-  };
+  const setSchema = { params: backendPath, querystring: setQuery, headers: overrideHeaders, body: overrideBody, response: responses(done) };
   api.post(path, { config: operatorAccess, schema: setSchema }, async (request) => {
     const { params, query, headers, body } = request;
     const identity = identityOf(request);
     const action = body.healthy ? 'up' : 'down';
     const envelope = commandEnvelope(namedBy(identity, headers['x-user']), headers['idempotency-key'], {
-      ...{ kind: 'setOverride', ...params, action, reason: body.reason },
-      ...{ authority: identity.authority, expiresInMs: null, force: query.force },
+      kind: 'setOverride',
+      ...params,
+      action,
+      reason: body.reason,
+      authority: identity.authority,
+      expiresInMs: null,
+      force: query.force,
     });
     await executeCommand(engine, envelope);
     return { success: true as const, message: `override ${action} set on ${nameOf(params)}` };
@@ -210,7 +223,11 @@ export function backendRoutes(api: Api, context: RouteContext): void {
     const { params, query, headers } = request;
     const identity = identityOf(request);
     const envelope = commandEnvelope(namedBy(identity, headers['x-user']), headers['idempotency-key'], {
-      ...{ kind: 'clearOverride', ...params, reason: query.reason ?? null, authority: identity.authority, force: query.force },
+      kind: 'clearOverride',
+      ...params,
+      reason: query.reason ?? null,
+      authority: identity.authority,
+      force: query.force,
     });
     const outcome = await engine.execute(envelope);
     if (!isRejection(outcome)) return { success: true as const, message: `override on ${nameOf(params)} cleared` };

@@ -54,7 +54,11 @@ export function clusterRoutes(api: Api, context: RouteContext): void {
       const { agent, region, legacy } = pin;
       const heardAt = state.liveness.get(agent)?.heardAt;
       return {
-        ...{ agent_id: agent, region, status, unauthenticated: legacy, backend_count: backendCount(state, agent) },
+        agent_id: agent,
+        region,
+        status,
+        unauthenticated: legacy,
+        backend_count: backendCount(state, agent),
         last_seen: heardAt === undefined ? null : formatTime(heardAt),
         heartbeat_age_seconds: heardAt === undefined ? null : Math.max(0, clock.now() - heardAt) / 1_000,
       };
@@ -83,7 +87,10 @@ export function clusterRoutes(api: Api, context: RouteContext): void {
       },
       agents,
       ...(expected !== undefined && { expected_agents: expected }),
-      ...{ healthy_agents: healthy, gossip_members: members.length, backend_summary: summary(), generated_at: generatedAt() },
+      healthy_agents: healthy,
+      gossip_members: members.length,
+      backend_summary: summary(),
+      generated_at: generatedAt(),
     };
   });
 }

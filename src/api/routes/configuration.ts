@@ -43,8 +43,11 @@ export function configurationRoutes(api: Api, { reload, logger }: RouteContext):
     if (force) logger.warn({ actor, reason }, 'configuration applied with force');
     const { position, replaced, needRestart, variables } = outcome;
     return {
-      ...{ applied: true as const, position, replaced_changes: [...replaced] },
-      ...{ restart_required: [...needRestart], environment_variables: [...variables] },
+      applied: true as const,
+      position,
+      replaced_changes: [...replaced],
+      restart_required: [...needRestart],
+      environment_variables: [...variables],
     };
   });
 }

@@ -9,8 +9,8 @@ import { isRejection } from '../../commands/command.ts';
 import type { SyncResult } from '../../dns/dnssec/key-sync/key-sync.ts';
 import { keySyncLimits } from '../../dns/dnssec/key-sync/protocol.ts';
 import { dsRecordOf, dsText } from '../../dns/dnssec/keys/key-records.ts';
+import type { Keys } from '../../dns/dnssec/keys/keys.ts';
 import { keyLimits } from '../../dns/dnssec/keys/limits.ts';
-import type { Keys } from '../../dns/dnssec/keys/zone-keys.ts';
 import { formatTime } from '../../events/format-time.ts';
 import { keyStages } from '../../events/keys.ts';
 import { domainName } from '../../events/scalars.ts';
@@ -49,15 +49,19 @@ const keySchema = z.strictObject({
 function encodeKey({ log, keys, clock }: RouteContext, key: ZoneKey): z.output<typeof keySchema> {
   const { zone, keyTag: tag, createdAt, from, since, until } = key;
   return {
-    ...{ zone, key_tag: tag, algorithm: key.algorithm, flags: keyFlags, public_key: key.publicKey },
-    ...{ created_at: formatTime(createdAt), age_seconds: Math.max(0, clock.now() - createdAt) / 1_000 },
-    ...{ node_id: from === 'this node' ? log.node : from, can_sign: keys?.canSign(key) === true },
-    ...{
-      stage: key.stage,
-      since: formatTime(since),
-      until: until === null ? null : formatDeadline(clock, until),
-      successor_of: key.successorOf,
-    },
+    zone,
+    key_tag: tag,
+    algorithm: key.algorithm,
+    flags: keyFlags,
+    public_key: key.publicKey,
+    created_at: formatTime(createdAt),
+    age_seconds: Math.max(0, clock.now() - createdAt) / 1_000,
+    node_id: from === 'this node' ? log.node : from,
+    can_sign: keys?.canSign(key) === true,
+    stage: key.stage,
+    since: formatTime(since),
+    until: until === null ? null : formatDeadline(clock, until),
+    successor_of: key.successorOf,
   };
 }
 
@@ -81,8 +85,14 @@ function encodeDs(keys: readonly ZoneKey[]): z.output<typeof dsSchema>[] {
   return wanted.map((key) => {
     const { keyTag: tag, digest } = dsRecordOf(key, 2);
     return {
-      ...{ zone: key.zone, key_tag: tag, algorithm: key.algorithm, digest_type: 2, digest: digest.toUpperCase() },
-      ...{ ds_record: dsText(key), created_at: formatTime(key.createdAt), stage: key.stage },
+      zone: key.zone,
+      key_tag: tag,
+      algorithm: key.algorithm,
+      digest_type: 2,
+      digest: digest.toUpperCase(),
+      ds_record: dsText(key),
+      created_at: formatTime(key.createdAt),
+      stage: key.stage,
     };
   });
 }
@@ -112,12 +122,10 @@ function encodeZone({ engine, keys, clock }: RouteContext, zone: string): z.outp
   const lastCheck = keys?.lastParentCheck(zone);
   const signing = keys?.signingOf(zone);
   return {
-    ...{
-      zone,
-      signed: signing !== undefined,
-      signing_key_tag: signing?.dataKey.keyTag ?? null,
-      successor: successorOf(zoneKeys)?.keyTag ?? null,
-    },
+    zone,
+    signed: signing !== undefined,
+    signing_key_tag: signing?.dataKey.keyTag ?? null,
+    successor: successorOf(zoneKeys)?.keyTag ?? null,
     dnskey_ttl_seconds: engine.state.configuration === undefined ? 0 : dnskeyTtlSecondsOf(engine.state.configuration.configuration),
     next_step: zoneKeys.length === 0 ? 'key' : (next?.step ?? null),
     until: next === undefined || next.step === 'ask-parent' ? null : formatDeadline(clock, next.at),
@@ -164,7 +172,12 @@ const syncSchema = z.strictObject({
   ),
 });
 const statusAnswer = z.strictObject({
-  ...{ enabled, message, zones: z.array(zoneSchema), keys: z.array(keySchema), sync: syncSchema.optional(), generated_at: timestamp },
+  enabled,
+  message,
+  zones: z.array(zoneSchema),
+  keys: z.array(keySchema),
+  sync: syncSchema.optional(),
+  generated_at: timestamp,
 });
 const done = z.strictObject({ success: z.literal(true), message: z.string(), repeated: z.boolean() });
 const changeAnswer = z.strictObject({ ...zoneSchema.shape, keys: z.array(keySchema), repeated: z.boolean() });
@@ -203,7 +216,9 @@ function readRoutes(api: Api, context: RouteContext): void {
 
   const keysSchema = { querystring: ofOneZone, response: responses(keysAnswer) };
   api.get('/dnssec/keys', { config: viewerAccess, schema: keysSchema }, ({ query }) => ({
-    ...{ ...enabledOf(context), keys: shown(wanted(query.zone)), generated_at: generatedAt() },
+    ...enabledOf(context),
+    keys: shown(wanted(query.zone)),
+    generated_at: generatedAt(),
   }));
 
   const statusSchema = { querystring: noQuery, response: responses(statusAnswer) };
@@ -223,7 +238,8 @@ function changeRoutes(api: Api, context: RouteContext): void {
   const { engine } = context;
   const after = (name: string, repeated: boolean) => ({
     ...encodeZone(context, name),
-    ...{ keys: keysOf(engine.state, name).map((key) => encodeKey(context, key)), repeated },
+    keys: keysOf(engine.state, name).map((key) => encodeKey(context, key)),
+    repeated,
   });
 
   const rotateSchema = { querystring: noQuery, headers: commandHeaders, body: zoneBody, response: responses(changeAnswer) };
@@ -284,9 +300,16 @@ function describeRound(round: SyncResult | undefined): string {
 function encodeSync({ keySync }: RouteContext, interval: string): z.output<typeof syncSchema> {
   const peers = keySync?.peers() ?? [];
   return {
-    ...{ running: peers.length > 0, poll_interval: interval, fingerprint: keySync?.fingerprint() ?? null, port: keySync?.port ?? null },
+    running: peers.length > 0,
+    poll_interval: interval,
+    fingerprint: keySync?.fingerprint() ?? null,
+    port: keySync?.port ?? null,
     peers: peers.map(({ url, fingerprint = null, lastSync, lastSuccess, lastError, rejectedKeys }) => ({
-      ...{ peer: url, fingerprint, last_sync: orNull(lastSync), last_success: orNull(lastSuccess), last_error: lastError },
+      peer: url,
+      fingerprint,
+      last_sync: orNull(lastSync),
+      last_success: orNull(lastSuccess),
+      last_error: lastError,
       rejected_keys: rejectedKeys,
     })),
   };

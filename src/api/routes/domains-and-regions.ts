@@ -36,7 +36,8 @@ const enabled = z.literal(true).optional().describe('For clients of the original
 const bodies = {
   domain: z.strictObject({
     ...changesOf(domainSettings.shape),
-    ...{ enabled, routing_policy: routingAlgorithm.optional().describe('Another name of `routing_algorithm`, as in the original.') },
+    enabled,
+    routing_policy: routingAlgorithm.optional().describe('Another name of `routing_algorithm`, as in the original.'),
   }),
   region: z.strictObject({ ...changesOf(regionSettings.shape), health_check: checkWithoutSecrets.nullable().optional(), enabled }),
 } as const;
@@ -98,7 +99,8 @@ function subjectRoutes(api: Api, { engine, generatedAt, logger }: RouteContext, 
     suspended: z
       .array(z.strictObject({ name: z.string(), reason: z.string() }))
       .describe('Changes at run time that do not apply, because they do not fit the configuration file.'),
-    ...{ total: z.int(), generated_at: timestamp },
+    total: z.int(),
+    generated_at: timestamp,
   });
   const answer = z.strictObject({ [subject]: items[subject] });
 

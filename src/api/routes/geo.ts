@@ -48,7 +48,9 @@ export function geoRoutes(api: Api, context: RouteContext): void {
   setRoutes(api, context);
 
   const removeSchema = {
-    ...{ params: z.strictObject({ cidr: network }), querystring: changeQuery, headers: commandHeaders },
+    params: z.strictObject({ cidr: network }),
+    querystring: changeQuery,
+    headers: commandHeaders,
     response: { ...responses(dryRunSchema), 204: z.undefined().describe('The mapping is removed.') },
   };
   api.delete('/geo/mappings/:cidr', { config: operatorAccess, schema: removeSchema }, async (request, reply) => {
@@ -64,7 +66,9 @@ export function geoRoutes(api: Api, context: RouteContext): void {
 /** The original treats both methods the same. */
 function setRoutes(api: Api, { engine }: RouteContext): void {
   const schema = {
-    ...{ querystring: changeQuery, headers: commandHeaders, body: setBody },
+    querystring: changeQuery,
+    headers: commandHeaders,
+    body: setBody,
     response: { 200: dryRunSchema, 201: setAnswer, ...errorResponses },
   };
   for (const method of ['post', 'put'] as const) {

@@ -37,7 +37,9 @@ const done = { install: 'installed', use: 'used', remove: 'removed' } as const;
 export function gossipKeyRoutes(api: Api, { engine, agents, generatedAt }: RouteContext): void {
   const generateSchema = { querystring: noQuery, response: responses(generatedAnswer) };
   api.post('/gossip/generate-key', { config: adminAccess, schema: generateSchema }, () => ({
-    ...{ key: generateGossipKey(), algorithm: 'AES-256-GCM' as const, bits: 256 as const },
+    key: generateGossipKey(),
+    algorithm: 'AES-256-GCM' as const,
+    bits: 256 as const,
   }));
 
   api.get('/gossip/keys', { config: adminAccess, schema: { querystring: noQuery, response: responses(listAnswer) } }, async () => ({

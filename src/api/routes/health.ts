@@ -54,7 +54,8 @@ const regionSchema = z.strictObject({
 });
 
 const vantagePointSchema = z.strictObject({
-  ...{ name: z.string(), url: z.string() },
+  name: z.string(),
+  url: z.string(),
   error: z.string().nullable().describe('Why it is unreachable; null: it is reachable, or was not used yet.'),
 });
 
@@ -80,7 +81,12 @@ function encodeServer(state: State, server: Server): z.output<typeof serverSchem
   const effectiveStatus = effectiveStatusOf(state, server);
   const health = healthOf(state.health, service, address, port);
   return {
-    ...{ service, address, port, region, healthy: effectiveStatus.status === 'healthy', status: compatStatuses[effectiveStatus.status] },
+    service,
+    address,
+    port,
+    region,
+    healthy: effectiveStatus.status === 'healthy',
+    status: compatStatuses[effectiveStatus.status],
     decided_by: effectiveStatus.decidedBy,
     health: encodeStatus(effectiveStatus),
     ...(health === undefined ? neverChecked : encodeChecks(health)),

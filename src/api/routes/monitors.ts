@@ -186,8 +186,15 @@ function encodeMonitor(id: string, monitor: MonitorState, maintenance: boolean):
   const { source, settings, last, missed } = monitor;
   const { status, since, reason, causes } = monitorStatusOf(monitor);
   return {
-    ...{ id, name: settings.name ?? id, url: settings.url, source },
-    ...{ status, since: formatTime(since), reason, causes: [...causes], maintenance },
+    id,
+    name: settings.name ?? id,
+    url: settings.url,
+    source,
+    status,
+    since: formatTime(since),
+    reason,
+    causes: [...causes],
+    maintenance,
     last: last === null ? null : encodeRecorded(monitor, last),
     missed_checks: missed,
   };
@@ -204,9 +211,17 @@ function encodeResult({ settings }: MonitorState, last: Result) {
   const { status, address, dnsUs, connectUs, tlsUs, firstByteUs, transferUs, totalUs, certificateExpiresAt } = last;
   const inMs = (us: number | null) => (us === null ? null : us / 1_000);
   return {
-    ...{ ok: error === null, error, warning, http_status: status, address },
+    ok: error === null,
+    error,
+    warning,
+    http_status: status,
+    address,
     timings: {
-      ...{ dns: inMs(dnsUs), connect: inMs(connectUs), tls: inMs(tlsUs), first_byte: inMs(firstByteUs), transfer: inMs(transferUs) },
+      dns: inMs(dnsUs),
+      connect: inMs(connectUs),
+      tls: inMs(tlsUs),
+      first_byte: inMs(firstByteUs),
+      transfer: inMs(transferUs),
       total: totalUs / 1_000,
     },
     certificate_expires_at: certificateExpiresAt === null ? null : formatTime(certificateExpiresAt),

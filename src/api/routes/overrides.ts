@@ -48,7 +48,14 @@ type OverrideResponse = z.output<typeof overrideSchema>;
 function encodeOverride(clock: Clock, { at, until, position, actor: by, ...override }: Omit<Override, 'agent'>): OverrideResponse {
   const { service, address, port, action, reason, authority } = override;
   return {
-    ...{ service, address, port, action, healthy: action === 'up', reason, source: by?.name ?? authority, authority },
+    service,
+    address,
+    port,
+    action,
+    healthy: action === 'up',
+    reason,
+    source: by?.name ?? authority,
+    authority,
     ...(by !== undefined && { actor: by }),
     created_at: formatTime(at),
     expires_at: until === null ? null : formatDeadline(clock, until),
@@ -106,7 +113,10 @@ export function overrideRoutes(api: Api, { engine, clock, generatedAt }: RouteCo
   });
 
   const setSchema = {
-    ...{ params: overridePath, querystring: setQuery, headers: commandHeaders, body: setBody },
+    params: overridePath,
+    querystring: setQuery,
+    headers: commandHeaders,
+    body: setBody,
     response: responses(z.union([setAnswer, dryRunSchema])),
   };
   api.put('/overrides/:service/:target', { config: operatorAccess, schema: setSchema }, async (request) => {
@@ -114,7 +124,12 @@ export function overrideRoutes(api: Api, { engine, clock, generatedAt }: RouteCo
     const { service, target } = params;
     const identity = identityOf(request);
     const envelope = commandEnvelope(namedBy(identity, body.source), headers['idempotency-key'], {
-      ...{ kind: 'setOverride', service, ...target, authority: identity.authority, reason: body.reason, force: query.force },
+      kind: 'setOverride',
+      service,
+      ...target,
+      authority: identity.authority,
+      reason: body.reason,
+      force: query.force,
       action: body.action ?? (body.healthy ? 'up' : 'down'),
       expiresInMs: body.expires_in ?? null,
     });
@@ -127,7 +142,9 @@ export function overrideRoutes(api: Api, { engine, clock, generatedAt }: RouteCo
   });
 
   const clearSchema = {
-    ...{ params: overridePath, querystring: clearQuery, headers: commandHeaders },
+    params: overridePath,
+    querystring: clearQuery,
+    headers: commandHeaders,
     response: { ...responses(dryRunSchema), 204: z.undefined().describe('The override is cleared.') },
   };
   api.delete('/overrides/:service/:target', { config: operatorAccess, schema: clearSchema }, async (request, reply) => {
@@ -135,7 +152,11 @@ export function overrideRoutes(api: Api, { engine, clock, generatedAt }: RouteCo
     const { service, target } = params;
     const identity = identityOf(request);
     const envelope = commandEnvelope(identity, headers['idempotency-key'], {
-      ...{ kind: 'clearOverride', service, ...target, authority: identity.authority, force: query.force },
+      kind: 'clearOverride',
+      service,
+      ...target,
+      authority: identity.authority,
+      force: query.force,
       reason: query.reason ?? null,
     });
     if (query.dry_run) return executeDryRun(engine, envelope);

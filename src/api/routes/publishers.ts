@@ -53,7 +53,10 @@ async function compared(reconciler: Pick<Reconciler, 'status' | 'compare'>): Pro
     const plan = await reconciler.compare();
     if (plan === undefined) return { name, changes: [], problems: [], error: 'the first health checks have not finished' };
     const changes = plan.changes.map(({ name: record, type, before, after }) => ({
-      ...{ name: record, type, before: [...(before?.values ?? [])], after: [...(after?.values ?? [])] },
+      name: record,
+      type,
+      before: [...(before?.values ?? [])],
+      after: [...(after?.values ?? [])],
     }));
     return { name, changes, problems: plan.problems.map(({ message, remedy }) => ({ message, remedy })), error: null };
   } catch (error) {

@@ -6,7 +6,7 @@ import type { Agents } from '../../agent-sessions/agents.ts';
 import type { OldRelease } from '../../compatibility/mode.ts';
 import type { Reload } from '../../configuration/reload.ts';
 import type { KeySync } from '../../dns/dnssec/key-sync/key-sync.ts';
-import type { Keys } from '../../dns/dnssec/keys/zone-keys.ts';
+import type { Keys } from '../../dns/dnssec/keys/keys.ts';
 import type { NameResolver } from '../../dns/resolution/name-resolver.ts';
 import type { Engine } from '../../engine/engine.ts';
 import type { Geography } from '../../geography/geography.ts';

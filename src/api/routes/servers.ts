@@ -43,11 +43,18 @@ const serverSchema = z.strictObject({
 function encodeServer(state: State, server: Server): z.output<typeof serverSchema> {
   const { service, address, port, region, weight, host, healthCheck: check, dnsName, source, position } = server;
   return {
-    ...{ service, address, port, region, weight },
+    service,
+    address,
+    port,
+    region,
+    weight,
     ...(host !== undefined && { host }),
     ...(check !== undefined && { health_check: check }),
     ...(dnsName !== undefined && { dns_name: dnsName }),
-    ...{ source, registered_at: formatTime(server.registeredAt), updated_at: formatTime(server.updatedAt), position },
+    source,
+    registered_at: formatTime(server.registeredAt),
+    updated_at: formatTime(server.updatedAt),
+    position,
     health: encodeStatus(effectiveStatusOf(state, server)),
   };
 }
@@ -62,7 +69,9 @@ const fileRejected = 'files of the node are not accepted here: configure them in
 const noFile = z.never(fileRejected).optional().describe('Not accepted here.');
 const notAccepted = {
   headers: z.never(headersRejected).optional().describe('Not accepted here.'),
-  ...{ ca_path: noFile, client_cert_path: noFile, client_key_path: noFile },
+  ca_path: noFile,
+  client_cert_path: noFile,
+  client_key_path: noFile,
 };
 export const checkWithoutSecrets = healthCheck.extend({
   ...notAccepted,
@@ -128,14 +137,21 @@ export function serverRoutes(api: Api, { engine, generatedAt, logger }: RouteCon
   }
 
   const registerSchema = {
-    ...{ params: ofService, querystring: commandQuery, headers: commandHeaders, body: registerBody },
+    params: ofService,
+    querystring: commandQuery,
+    headers: commandHeaders,
+    body: registerBody,
     response: { ...responses(dryRunSchema), 201: commandResponse },
   };
   api.post('/services/:service/servers', { config: operatorAccess, schema: registerSchema }, async (request, reply) => {
     const { body, query, params } = request;
     const { health_check: own, host: newHost, region = null, ...attributes } = body;
     const done = await executeOrDryRun(commandRequest(request), {
-      ...{ kind: 'registerServer', service: params.service, ...attributes, region, force: query.force },
+      kind: 'registerServer',
+      service: params.service,
+      ...attributes,
+      region,
+      force: query.force,
       ...(newHost !== undefined && { host: newHost }),
       ...(own !== undefined && { healthCheck: acceptedCheck(own) }),
     });
@@ -145,14 +161,20 @@ export function serverRoutes(api: Api, { engine, generatedAt, logger }: RouteCon
   });
 
   const updateSchema = {
-    ...{ params: oneServer, querystring: commandQuery, headers: commandHeaders, body: updateBody },
+    params: oneServer,
+    querystring: commandQuery,
+    headers: commandHeaders,
+    body: updateBody,
     response: responses(z.union([commandResponse, dryRunSchema])),
   };
   api.patch('/services/:service/servers/:server', { config: operatorAccess, schema: updateSchema }, async (request) => {
     const { query, params } = request;
     const { health_check: own, region, weight: share, host: newHost } = request.body;
     const done = await executeOrDryRun(commandRequest(request), {
-      ...{ kind: 'updateServer', service: params.service, ...params.server, force: query.force },
+      kind: 'updateServer',
+      service: params.service,
+      ...params.server,
+      force: query.force,
       ...(region !== undefined && { region }),
       ...(share !== undefined && { weight: share }),
       ...(newHost !== undefined && { host: newHost }),
@@ -163,7 +185,9 @@ export function serverRoutes(api: Api, { engine, generatedAt, logger }: RouteCon
   });
 
   const deregisterSchema = {
-    ...{ params: oneServer, querystring: commandQuery, headers: commandHeaders },
+    params: oneServer,
+    querystring: commandQuery,
+    headers: commandHeaders,
     response: { ...responses(dryRunSchema), 204: z.undefined().describe('The server is deregistered.') },
   };
   api.delete('/services/:service/servers/:server', { config: operatorAccess, schema: deregisterSchema }, async (request, reply) => {

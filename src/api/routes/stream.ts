@@ -76,8 +76,8 @@ export function streamRoutes(api: Api, { log, scans, logger, access, clock, rece
         perMessageDeflate: false,
         // By default it would be the first one, which may contain a token.
         handleProtocols: (offered) => offered.has(streamProtocol) && streamProtocol,
-        // Missing in the types of the package.
-        ...{ closeTimeout: apiLimits.streamClosingMsMax },
+        // @ts-expect-error: missing in the types of the package.
+        closeTimeout: apiLimits.streamClosingMsMax,
       },
       errorHandler: (_error, socket) => socket.terminate(),
       preClose(done) {

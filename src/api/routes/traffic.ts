@@ -36,7 +36,8 @@ export function trafficRoutes(api: Api, { recentQueries, generatedAt }: RouteCon
     const services = Array.from(names, ([name, answers]) => ({ name, queries: totalOf(answers), answers }));
     services.sort((a, b) => b.queries - a.queries || (a.name < b.name ? -1 : 1));
     return {
-      ...{ seconds, queries },
+      seconds,
+      queries,
       services: services.slice(0, namesMax).map((service) => ({ ...service, answers: encodeAnswers(service.answers) })),
       generated_at: generatedAt(),
     };
@@ -55,7 +56,9 @@ function encodeAnswers(answers: readonly AnsweredQueries[]): z.output<typeof ans
   return [...answers]
     .sort((a, b) => b.queries - a.queries)
     .map(({ address, region, queries }) => ({
-      ...{ address, ...(region !== undefined && { region }) },
-      ...{ queries, share: queries / totals[familyOf(address)] },
+      address,
+      ...(region !== undefined && { region }),
+      queries,
+      share: queries / totals[familyOf(address)],
     }));
 }

@@ -88,12 +88,19 @@ export interface AgentChange {
 
 export const changeAgent = (client: NodeClient, { verb, agent, reason }: AgentChange, { key, force }: CommandOptions) =>
   client.request({
-    ...{ method: 'POST', path: `${pathOfAgent(agent)}/${verb}`, body: { reason }, key },
-    ...{ query: { force: yes(force) }, shape: z.looseObject({ success: z.boolean() }) },
+    method: 'POST',
+    path: `${pathOfAgent(agent)}/${verb}`,
+    body: { reason },
+    key,
+    query: { force: yes(force) },
+    shape: z.looseObject({ success: z.boolean() }),
   });
 
 export const tryChangeAgent = (client: NodeClient, { verb, agent, reason }: AgentChange, force: boolean) =>
   client.request({
-    ...{ method: 'POST', path: `${pathOfAgent(agent)}/${verb}`, body: { reason }, shape: dryRunShape },
+    method: 'POST',
+    path: `${pathOfAgent(agent)}/${verb}`,
+    body: { reason },
+    shape: dryRunShape,
     query: { force: yes(force), dry_run: true },
   });

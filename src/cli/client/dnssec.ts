@@ -6,14 +6,27 @@ const moment = z.string();
 const keyTag = z.number();
 
 const keyShape = z.looseObject({
-  ...{ zone: z.string(), key_tag: keyTag, algorithm: z.number(), created_at: moment, age_seconds: z.number(), node_id: z.string() },
-  ...{ can_sign: z.boolean(), stage: z.string(), since: moment, until: moment.nullable(), successor_of: keyTag.nullable() },
+  zone: z.string(),
+  key_tag: keyTag,
+  algorithm: z.number(),
+  created_at: moment,
+  age_seconds: z.number(),
+  node_id: z.string(),
+  can_sign: z.boolean(),
+  stage: z.string(),
+  since: moment,
+  until: moment.nullable(),
+  successor_of: keyTag.nullable(),
 });
 export type ShownKey = z.output<typeof keyShape>;
 
 const zoneShape = z.looseObject({
-  ...{ zone: z.string(), signed: z.boolean(), signing_key_tag: keyTag.nullable(), successor: keyTag.nullable() },
-  ...{ next_step: z.string().nullable(), until: moment.nullable() },
+  zone: z.string(),
+  signed: z.boolean(),
+  signing_key_tag: keyTag.nullable(),
+  successor: keyTag.nullable(),
+  next_step: z.string().nullable(),
+  until: moment.nullable(),
   parent: z.looseObject({ result: z.string(), message: z.string(), at: moment }).nullable(),
   blocked_by: z.string().nullable(),
   /** Nodes of older versions do not return these fields. */

@@ -6,8 +6,12 @@ import { dryRunShape } from './node-api.ts';
 const mappingShape = z.looseObject({ cidr: z.string(), region: z.string(), source: z.string(), comment: z.string().optional() });
 const mappingsShape = z.looseObject({ mappings: z.array(mappingShape) });
 const locationShape = z.looseObject({
-  ...{ ip: z.string(), region: z.string().nullable(), match_type: z.string() },
-  ...{ matched_cidr: z.string().optional(), comment: z.string().optional(), country: z.string().optional() },
+  ip: z.string(),
+  region: z.string().nullable(),
+  match_type: z.string(),
+  matched_cidr: z.string().optional(),
+  comment: z.string().optional(),
+  country: z.string().optional(),
   matched_continent: z.string().optional(),
   latencies: z.array(z.looseObject({ region: z.string(), latency_ms: z.number(), samples: z.number() })).optional(),
 });
@@ -25,7 +29,11 @@ const pathOfMapping = (cidr: string) => `${pathOfMappings}/${encodeURIComponent(
 export const geoMappingsOf = async (client: NodeClient) => (await client.request({ path: pathOfMappings, shape: mappingsShape })).mappings;
 
 const latencyShape = z.looseObject({
-  ...{ subnet: z.string(), region: z.string(), backend: z.string(), ewma_ms: z.number(), sample_count: z.number() },
+  subnet: z.string(),
+  region: z.string(),
+  backend: z.string(),
+  ewma_ms: z.number(),
+  sample_count: z.number(),
   last_updated: z.string(),
 });
 export type ShownLatency = z.output<typeof latencyShape>;

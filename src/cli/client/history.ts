@@ -12,7 +12,9 @@ export const stateShape = moment.extend({
   totals: z.looseObject({ services: count, critical: count, warning: count, notice: count }),
   services: z.array(
     z.looseObject({
-      ...{ name: z.string(), behind: z.string().optional(), families: familiesShape },
+      name: z.string(),
+      behind: z.string().optional(),
+      families: familiesShape,
       problems: z.array(z.looseObject({ severity: z.string(), text: z.string() })),
       servers: z.array(z.looseObject({ address: z.string(), port: count, region: z.string(), answers: z.boolean(), health: healthShape })),
     }),
@@ -20,8 +22,14 @@ export const stateShape = moment.extend({
   agents: z.array(z.looseObject({ agent: z.string(), region: z.string(), status: z.string(), cordon: z.string().nullable() })),
   overrides: z.array(
     z.looseObject({
-      ...{ service: z.string(), address: z.string(), port: count.nullable(), action: z.string() },
-      ...{ reason: z.string(), by: z.string(), since: time, until: time.nullable() },
+      service: z.string(),
+      address: z.string(),
+      port: count.nullable(),
+      action: z.string(),
+      reason: z.string(),
+      by: z.string(),
+      since: time,
+      until: time.nullable(),
     }),
   ),
 });
@@ -31,7 +39,9 @@ const addresses = z.array(z.looseObject({ address: z.string(), share: count }));
 const answer = z.record(
   z.string(),
   z.looseObject({
-    ...{ tier: z.string().nullable(), nodata: z.boolean().optional(), addresses },
+    tier: z.string().nullable(),
+    nodata: z.boolean().optional(),
+    addresses,
     regions: z
       .array(z.looseObject({ region: z.string(), tier: z.string().nullable().optional(), nodata: z.boolean().optional(), addresses }))
       .optional(),
@@ -42,7 +52,9 @@ const changeOf = <S extends z.ZodRawShape, V extends z.ZodType>(subject: S, valu
   z.array(z.looseObject({ ...subject, before: value.nullable(), after: value.nullable() }));
 
 export const differencesShape = z.looseObject({
-  ...{ from: moment, to: moment, omitted: count },
+  from: moment,
+  to: moment,
+  omitted: count,
   services: changeOf({ service: z.string() }, answer),
   servers: changeOf(
     { service: z.string(), server: z.string() },
@@ -70,8 +82,11 @@ export const differencesOf = (client: NodeClient, query: { readonly from: string
 const timelineShape = z.looseObject({
   entries: z.array(
     z.looseObject({
-      ...{ kind: z.string(), at: time, service: z.string().nullable().default(null) },
-      ...{ before: answer.nullable().default(null), after: answer.nullable().default(null) },
+      kind: z.string(),
+      at: time,
+      service: z.string().nullable().default(null),
+      before: answer.nullable().default(null),
+      after: answer.nullable().default(null),
       ttl: z.looseObject({ before: count, after: count }).optional(),
       cause: z.looseObject({ text: z.string() }).optional(),
       text: z.string().optional(),

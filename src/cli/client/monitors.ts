@@ -4,10 +4,7 @@ import type { NodeClient } from './client.ts';
 import { noneReachable, requestEach } from './many-nodes.ts';
 
 const phaseMs = z.number().nullable();
-const timings = z.looseObject({
-  ...{ dns: phaseMs, connect: phaseMs, tls: phaseMs, first_byte: phaseMs, transfer: phaseMs },
-  total: z.number(),
-});
+const timings = z.looseObject({ dns: phaseMs, connect: phaseMs, tls: phaseMs, first_byte: phaseMs, transfer: phaseMs, total: z.number() });
 const resultShape = z.looseObject({
   ok: z.boolean(),
   error: z.string().nullable(),

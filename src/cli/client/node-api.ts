@@ -17,7 +17,10 @@ const variants = z.array(z.looseObject({ addresses: z.array(z.string()), share: 
 export const familiesShape = z.record(
   z.string(),
   z.looseObject({
-    ...{ tier, nodata, variants, subset_of: count.optional() },
+    tier,
+    nodata,
+    variants,
+    subset_of: count.optional(),
     regions: z.array(z.looseObject({ region: z.string(), variants })).optional(),
   }),
 );
@@ -298,7 +301,10 @@ export const setOverride = (client: NodeClient, target: OverrideTarget, change: 
 
 export const trySetOverride = (client: NodeClient, target: OverrideTarget, change: OverrideRequest, force: boolean) =>
   client.request({
-    ...{ method: 'PUT', path: ofTarget(target), body: overrideBody(change), shape: dryRunShape },
+    method: 'PUT',
+    path: ofTarget(target),
+    body: overrideBody(change),
+    shape: dryRunShape,
     query: { dry_run: true, force: yes(force) },
   });
 

@@ -113,7 +113,9 @@ function problemsOfNode({ status, overview }: NodeView): readonly Problem[] {
     const isUnserved = subject === 'domain' && removed;
     const effect = isUnserved ? 'clients receive no address, because ' : '';
     problems.push({
-      ...{ severity: isUnserved ? 'critical' : 'warning', subject: `${subject} ${name}`, command: `opengslb ${subject}s reset ${name}` },
+      severity: isUnserved ? 'critical' : 'warning',
+      subject: `${subject} ${name}`,
+      command: `opengslb ${subject}s reset ${name}`,
       text: `${effect}its change at run time is suspended until the configuration file fits: ${reason}`,
     });
   }
@@ -137,7 +139,9 @@ function problemsOfNode({ status, overview }: NodeView): readonly Problem[] {
   const failing = agents.filter(({ status: agentStatus }) => agentStatus === 'stale' || agentStatus === 'unknown');
   if (failing.length > 0)
     problems.push({
-      ...{ severity: 'warning', subject: 'agents', command: 'opengslb agents list' },
+      severity: 'warning',
+      subject: 'agents',
+      command: 'opengslb agents list',
       text: `${counted(failing.length, 'agent')} without heartbeats: ${firstOf(failing.map(({ agent_id: agent }) => agent))}`,
     });
   if (rejectedAgents.length > 0)

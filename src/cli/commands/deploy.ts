@@ -73,7 +73,9 @@ async function deploy(file: string, { dryRun = false, pull = false, socket, json
     return;
   }
   await applySteps(steps, {
-    ...{ engine, deployment, signal },
+    engine,
+    deployment,
+    signal,
     started: (step) =>
       progress(`${stderrStyle.dim(`${steps.indexOf(step) + 1}/${steps.length}`)} ${progressTexts[step.kind]} ${step.name}`),
   });

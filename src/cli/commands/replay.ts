@@ -89,7 +89,10 @@ async function run(path: string, options: ReplayOptions): Promise<void> {
     const { from, to } = await recordedPeriod(options, opened);
     if (policies !== undefined) {
       const report = await whatIf(source, {
-        ...{ policies, from, to, ...restoring },
+        policies,
+        from,
+        to,
+        ...restoring,
         onProgress: (events) => line.show(() => progressText(events, opened.progress())),
       });
       line.clear();
@@ -146,8 +149,12 @@ const containsAll = 'omit it: the page contains the whole file; save a part of t
 
 /** The page contains the whole file, and must not look shorter than it is. */
 const withoutReport: Readonly<Record<string, string>> = {
-  ...{ set: comparesItself, config: comparesItself, sweep: comparesItself },
-  ...{ from: containsAll, to: containsAll, service: containsAll },
+  set: comparesItself,
+  config: comparesItself,
+  sweep: comparesItself,
+  from: containsAll,
+  to: containsAll,
+  service: containsAll,
 };
 
 function rejectReport({ name, bundle }: ReplaySource, options: ReplayOptions): void {

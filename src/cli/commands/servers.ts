@@ -81,7 +81,11 @@ function serverRows(servers: readonly ShownServer[]): string {
 
 /** Overwatches of a newer version may have others. */
 const statuses: Readonly<Record<string, (text: string) => string>> = {
-  ...{ healthy: style.good, unhealthy: style.bad, draining: style.odd, stale: style.odd, unknown: style.odd },
+  healthy: style.good,
+  unhealthy: style.bad,
+  draining: style.odd,
+  stale: style.odd,
+  unknown: style.odd,
 };
 
 function statusCell(status: string): string {

@@ -64,7 +64,9 @@ async function run(options: SimulateOptions): Promise<void> {
   const line = progress();
   const { duration } = read.scenario;
   const report = await simulate({
-    ...{ scenario: read.scenario, configuration, seed },
+    scenario: read.scenario,
+    configuration,
+    seed,
     onSecond: (at) => line.show(() => `simulating: ${durationText(at)} of ${durationText(duration)}`),
   }).finally(line.clear);
   if (options.output !== undefined) await writeLog(options.output, logOf(report, options.overwatch));

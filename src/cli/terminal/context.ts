@@ -32,7 +32,10 @@ export function contextCommand(): Command {
 function list(file: SettingsFile, json: true | undefined): void {
   file.warnings?.forEach(warn);
   const shown = [...file.contexts].map(([name, context]) => ({
-    ...{ name, current: name === file.current, endpoints: context.endpoints, token: tokenSource(context) },
+    name,
+    current: name === file.current,
+    endpoints: context.endpoints,
+    token: tokenSource(context),
     timeout: context.timeout ?? null,
   }));
   if (json) {

@@ -14,7 +14,9 @@ export function joinTimelines(earlier: PastTimeline, later: PastTimeline): PastT
     const { service, changes, outages, without_healthy_ms: ms } = summary;
     const before = services.get(service);
     const joined = before && {
-      ...{ service, changes: before.changes + changes, outages: before.outages + outages },
+      service,
+      changes: before.changes + changes,
+      outages: before.outages + outages,
       without_healthy_ms: before.without_healthy_ms + ms,
     };
     services.set(service, joined ?? summary);
@@ -24,7 +26,10 @@ export function joinTimelines(earlier: PastTimeline, later: PastTimeline): PastT
   const recomputed = [...(earlier.recomputed ?? []), ...(later.recomputed ?? [])];
   return {
     ...(recomputed.length > 0 && { recomputed }),
-    ...{ from: earlier.from, to: later.to, services: [...services.values()] },
-    ...{ entries: entries.slice(omitted), omitted: earlier.omitted + later.omitted + omitted },
+    from: earlier.from,
+    to: later.to,
+    services: [...services.values()],
+    entries: entries.slice(omitted),
+    omitted: earlier.omitted + later.omitted + omitted,
   };
 }

@@ -94,13 +94,11 @@ function Chart({ results, highest }: { readonly results: readonly CheckResult[];
     const tints = ['55', '99', 'ff'];
     const created = new uPlot(
       {
-        ...{
-          width: parent.clientWidth,
-          height: heightPx,
-          legend: { show: false },
-          cursor: { show: false },
-          tzDate: (at) => uPlot.tzDate(new Date(at * 1_000), 'UTC'),
-        },
+        width: parent.clientWidth,
+        height: heightPx,
+        legend: { show: false },
+        cursor: { show: false },
+        tzDate: (at) => uPlot.tzDate(new Date(at * 1_000), 'UTC'),
         scales: { y: { range: (_, _low, high) => [0, Math.max(high, 1)] } },
         axes: [
           { ...axis, space: 70, size: 22, values: '{HH}:{mm}:{ss}' },

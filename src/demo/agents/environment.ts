@@ -100,7 +100,10 @@ export async function openAgentEnvironment(options: AgentEnvironmentOptions): Pr
     const overwatch = overwatches[0]?.[1] as Child;
     return {
       ...processes,
-      ...{ client, log, close, dataFolder: join(folder, first.name) },
+      client,
+      log,
+      close,
+      dataFolder: join(folder, first.name),
       async stopOverwatch() {
         const { code } = await overwatch.stop();
         if (code !== 0) throw childFailed(first.name, overwatch);

@@ -68,7 +68,9 @@ export async function startConstellation({ program, folder, site, clock, signal 
     await Promise.all(site.hosts.map((host) => startNode(host, 'overwatch', overwatchText(host, settings))));
     await Promise.all(site.hosts.map((host) => startNode(host, 'agent', agentText(host, settings))));
     return {
-      ...{ leaseStore: leaseStore.name, proxy: proxy.name, nameserver },
+      leaseStore: leaseStore.name,
+      proxy: proxy.name,
+      nameserver,
       running: () => [...processes.keys()],
       async kill(host) {
         const killed = processes.get(host) ?? [];

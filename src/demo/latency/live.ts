@@ -35,8 +35,13 @@ const onLookups = (place: Place, lookups: readonly Lookup[]) => {
 
 const onStep = (step: string) => void process.send?.({ kind: 'step', step, afterMs: performance.now() - startedAt } satisfies StartStep);
 const environment = await openLatencyEnvironment({
-  ...{ program, folder, families: [4], clientsPerPlace },
-  ...{ pathBetween: pathOfMap, onLookups, onStep },
+  program,
+  folder,
+  families: [4],
+  clientsPerPlace,
+  pathBetween: pathOfMap,
+  onLookups,
+  onStep,
 });
 const until = performance.now() + learningLimitMs;
 while (!isComplete(placeRows(observations)) && performance.now() < until) {

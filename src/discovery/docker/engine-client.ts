@@ -65,7 +65,10 @@ export function createEngineClient(socket: string): EngineClient {
     const content = body === undefined ? undefined : Buffer.from(JSON.stringify(body));
     const answer = await new Promise<IncomingMessage>((resolve, reject) => {
       const request = httpRequest({
-        ...{ socketPath: socket, method, path: `${path}?${parameters}`, agent: false },
+        socketPath: socket,
+        method,
+        path: `${path}?${parameters}`,
+        agent: false,
         headers: {
           host: 'localhost',
           ...(content !== undefined && { 'content-type': 'application/json', 'content-length': content.length }),

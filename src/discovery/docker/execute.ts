@@ -27,7 +27,9 @@ export async function executeInContainer(engine: EngineClient, options: CommandI
   const { container, command, timeoutMs, signal } = options;
   const { Id: id } = await engine.request(
     {
-      ...{ method: 'POST', path: `/containers/${encodeURIComponent(container)}/exec`, signal },
+      method: 'POST',
+      path: `/containers/${encodeURIComponent(container)}/exec`,
+      signal,
       body: { AttachStdout: true, AttachStderr: true, Tty: false, Cmd: command },
     },
     z.object({ Id: z.string().min(1) }),

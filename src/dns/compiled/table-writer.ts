@@ -96,7 +96,10 @@ export function createTableWriter(source: AnswerTable, options: TableWriterOptio
   let countersGrew = false;
   let services: string[] = [];
   const counters = createVariantCounters({
-    ...{ readers: workers, expected: expectedVariants(source), sizes, numberOf },
+    readers: workers,
+    expected: expectedVariants(source),
+    sizes,
+    numberOf,
     serviceOf(number) {
       if (services.length !== serviceNumbers.size) services = [...serviceNumbers.keys()];
       return services[number] ?? assert.fail(`no service has the number ${number}`);
@@ -108,7 +111,11 @@ export function createTableWriter(source: AnswerTable, options: TableWriterOptio
     },
   });
   const parts = {
-    ...{ control, counters, numberOf, onBuffers, sizes },
+    control,
+    counters,
+    numberOf,
+    onBuffers,
+    sizes,
     // 0 means none.
     regionNumberOf: (region: string) => 1 + numberIn(regionNumbers, region),
     regionSlotOf: (text: string) => numberIn(regionSlots, text),

@@ -117,7 +117,8 @@ export function createNameResolver(options: NameResolverOptions): NameResolver {
   }
 
   return {
-    ...{ problems, counts },
+    problems,
+    counts,
     async setNames(names) {
       for (const [name, { cancel }] of entries) {
         if (names.has(name)) continue;

@@ -116,13 +116,11 @@ export function createTableReaders(source: AnswerTable, threads: number): TableR
     collectCounts: totals.collect,
     answerTcp({ random, sample, onSample, tap: tapSettings, onError }) {
       const answers = createQueryProcessor({
-        ...{
-          buffers: buffers as TableBuffers,
-          counts: main,
-          transport: 'tcp' as const,
-          selector: createTableVariantSelector(random),
-          onError,
-        },
+        buffers: buffers as TableBuffers,
+        counts: main,
+        transport: 'tcp' as const,
+        selector: createTableVariantSelector(random),
+        onError,
         slot: { control: writer.control, workers: readers, worker: threads },
         receive() {
           if (!hasUpdate) return undefined;
@@ -146,7 +144,9 @@ export function createTableReaders(source: AnswerTable, threads: number): TableR
         queries: totals.queries,
         dropped: () => {
           const ofSockets = Object.entries(dropReasons).map(([counter, reason]) => ({
-            ...{ transport: 'udp' as const, reason, count: total(udp(counter as keyof typeof dropReasons)) },
+            transport: 'udp' as const,
+            reason,
+            count: total(udp(counter as keyof typeof dropReasons)),
           }));
           return [...totals.dropped(), ...ofSockets.filter(({ count }) => count > 0), ...tcp().dropped];
         },
@@ -173,8 +173,11 @@ export function createTableReaders(source: AnswerTable, threads: number): TableR
           return { names, bytes: bufferBytes, publication: writer.publication.number };
         },
         threads: () => ({
-          ...{ kind: kind(), serving: pool()?.serving ?? 0, crashes: pool()?.crashes ?? 0 },
-          ...{ received: udp('received'), batches: udp('batches') },
+          kind: kind(),
+          serving: pool()?.serving ?? 0,
+          crashes: pool()?.crashes ?? 0,
+          received: udp('received'),
+          batches: udp('batches'),
           samplesDropped: total(counts.map((each) => each.words[words.samplesDropped]!)),
         }),
       };

@@ -70,12 +70,19 @@ export async function startTableServer(options: TableServerOptions): Promise<Tab
   const { dnstap: tap } = options;
   const dnstap = tap && openDnstapOutput({ socket: tap.socket, clock, logger });
   const answer = readers.answerTcp({
-    ...{ random, sample, onSample: queryLog.write, onError },
+    random,
+    sample,
+    onSample: queryLog.write,
+    onError,
     ...(tap && dnstap && { tap: { ...tap, write: dnstap.write } }),
   });
   const tcp = createTcpServer({ answer, onCount: counter.count, limits, clock });
   const threads = await openThreads(udp, tcp, {
-    ...{ ...options, sample, limits, onSample: queryLog.writeFromWorker, onError },
+    ...options,
+    sample,
+    limits,
+    onSample: queryLog.writeFromWorker,
+    onError,
     onTapped: tappedByWorkers(readers.counts, dnstap),
   }).catch((error: unknown) => {
     dnstap?.close();
@@ -85,7 +92,9 @@ export async function startTableServer(options: TableServerOptions): Promise<Tab
   const numbers = readers.numbers({ tcp: counter.totals, kind: () => udp.kind, pool: () => threads.pool, dnstap });
   let closing: Promise<unknown> | undefined;
   return {
-    ...{ port: threads.port, numbers, pool: threads.pool },
+    port: threads.port,
+    numbers,
+    pool: threads.pool,
     get addresses() {
       return threads.addresses();
     },
@@ -144,7 +153,12 @@ async function openThreads(udp: Udp, tcp: TcpServer, options: ThreadsOptions): P
   try {
     const { control, workers } = readers.writer;
     const pool = await startWorkerPool({
-      ...{ counts, clock, logger, sample, tap, slot: { control, workers } },
+      counts,
+      clock,
+      logger,
+      sample,
+      tap,
+      slot: { control, workers },
       updateFor: readers.updateFor,
       onUpdate: readers.onUpdate,
       socketsFor: sockets.socketsFor,

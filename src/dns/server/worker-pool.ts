@@ -69,7 +69,12 @@ interface WorkerSlot {
 export async function startWorkerPool(options: WorkerPoolOptions): Promise<WorkerPool> {
   const { counts, clock, logger } = options;
   const slots: WorkerSlot[] = counts.map((_, worker) => ({
-    ...{ worker, running: undefined, isStopping: false, startedAt: 0, failures: 0, cancel: () => {} },
+    worker,
+    running: undefined,
+    isStopping: false,
+    startedAt: 0,
+    failures: 0,
+    cancel: () => {},
   }));
   let crashes = 0;
   let isClosing = false;
@@ -84,7 +89,11 @@ export async function startWorkerPool(options: WorkerPoolOptions): Promise<Worke
     ofWorker.services = domains;
     Atomics.store(ofWorker.words, words.stop, 0);
     const workerData: WorkerSettings = {
-      ...{ buffers, counts: ofWorker, port: port2, sample: options.sample, tap: options.tap },
+      buffers,
+      counts: ofWorker,
+      port: port2,
+      sample: options.sample,
+      tap: options.tap,
       sockets: options.socketsFor(worker),
       slot: { ...options.slot, worker },
     };

@@ -51,7 +51,11 @@ const send = (message: WorkerMessage) => port.postMessage(message);
 let hasFailed = false;
 let limitReportedAt = Number.NEGATIVE_INFINITY;
 const answers = createQueryProcessor({
-  ...{ slot, buffers, counts, transport: 'udp' as const, selector: createTableVariantSelector(Math.random) },
+  slot,
+  buffers,
+  counts,
+  transport: 'udp' as const,
+  selector: createTableVariantSelector(Math.random),
   rateLimiter: createRateLimiter(randomInt(2 ** 32)),
   onLimited: reportLimited,
   receive: () => receiveMessageOnPort(port)?.message as TableUpdate | undefined,

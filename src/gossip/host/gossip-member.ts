@@ -57,15 +57,22 @@ interface RunningMember extends MemberParts {
 /** Throws a `ListenError` if a socket cannot be bound. `notify` is never called during `execute`. */
 export async function startMember(settings: MemberSettings, notify: (notification: MemberNotification) => void): Promise<GossipMember> {
   const parts: MemberParts = {
-    ...{ settings, notify, clock: systemClock(), ring: ringOf(settings.keys) },
-    ...{ inbox: createInbox(settings.limits), roundTrips: createRoundTrips() },
-    ...{ sent: zeros(messageTypes), received: zeros(messageTypes) },
+    settings,
+    notify,
+    clock: systemClock(),
+    ring: ringOf(settings.keys),
+    inbox: createInbox(settings.limits),
+    roundTrips: createRoundTrips(),
+    sent: zeros(messageTypes),
+    received: zeros(messageTypes),
   };
   // Messages that arrive before the protocol has started are dropped; their senders retry.
   let member: RunningMember | undefined;
   const transport = await openTransport(
     {
-      ...{ bind: settings.bind, limits: settings.limits, compress: settings.compress },
+      bind: settings.bind,
+      limits: settings.limits,
+      compress: settings.compress,
       streamTimeoutMs: settings.timing.tcpTimeoutMs,
       ring: () => (member ?? parts).ring,
       isMember: (address) => member !== undefined && isMemberAddress(member, address),
@@ -89,10 +96,18 @@ function startProtocol(parts: MemberParts, transport: Transport): RunningMember 
   const swim = createSwim({ ...swimSettings(timing), rejoinIntervalMs }, self, Math.random, clock.now());
   const receivedCount = () => transport.counts.datagrams.received + transport.counts.streams.receivedBytes;
   const member: RunningMember = {
-    ...{ ...parts, transport, swim, timer: createTimer(clock, receivedCount, () => step(member, { type: 'tick' })) },
-    ...{ joins: new Map(), metaUpdates: [], leaves: [], left: undefined },
+    ...parts,
+    transport,
+    swim,
+    timer: createTimer(clock, receivedCount, () => step(member, { type: 'tick' })),
+    joins: new Map(),
+    metaUpdates: [],
+    leaves: [],
+    left: undefined,
     udpProbes: createUdpProbes(clock, (message, to) => sendDatagram(member, { type: 'send', messages: [message], to, crc: false })),
-    ...{ memberAddresses: undefined, isBatchScheduled: false, isClosed: false },
+    memberAddresses: undefined,
+    isBatchScheduled: false,
+    isClosed: false,
   };
   return member;
 }
@@ -281,8 +296,13 @@ function countersOf({ sent, received, transport, swim, roundTrips }: RunningMemb
   const members: Record<MemberState, number> = { alive: 0, suspect: 0, dead: 0, left: 0 };
   for (const member of swim.members()) members[member.state] += 1;
   return {
-    ...{ sent: { ...sent }, received: { ...received }, ...structuredClone(transport.counts) },
-    ...{ swim: swim.counters(), members, queueLength: swim.queueLength(), awareness: swim.awareness() },
+    sent: { ...sent },
+    received: { ...received },
+    ...structuredClone(transport.counts),
+    swim: swim.counters(),
+    members,
+    queueLength: swim.queueLength(),
+    awareness: swim.awareness(),
     roundTrips: roundTrips.counts(),
   };
 }

@@ -182,7 +182,9 @@ function statusOf(
       const one = byId.get(id);
       const restarts = restarter.statusOf(id);
       return {
-        ...{ name, state, health },
+        name,
+        state,
+        health,
         backends: (one?.backends ?? []).map(({ service, address, port }) => ({ service, address, port })),
         problems: one === undefined ? [] : problemsOf(one).map(({ reason, remedy }) => ({ reason, remedy })),
         restarts: mayRestart(container) ? { count: restarts.count, exhausted: restarts.isExhausted } : null,

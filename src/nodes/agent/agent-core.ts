@@ -94,10 +94,15 @@ export function createAgentCore(options: AgentCoreOptions): AgentCore {
 
   let gossip: Gossip | undefined;
   const status = () =>
-    agentStatusOf({ ...{ agent: name, version, boot, report, drains, links }, latency: () => latency.status(), containers, overwatches });
+    agentStatusOf({ agent: name, version, boot, report, drains, links, latency: () => latency.status(), containers, overwatches });
   const discarded = countDiscardedResults(clock, logger);
   const metrics = createAgentMetrics({
-    ...{ version, agent: name, region, status, lostLines, discardedResults: discarded.total },
+    version,
+    agent: name,
+    region,
+    status,
+    lostLines,
+    discardedResults: discarded.total,
     containerRestarts: () => containers.restartsTotal(),
     signals: () => report.signals(),
     badSignals: () => report.badSignals(),
@@ -109,9 +114,17 @@ export function createAgentCore(options: AgentCoreOptions): AgentCore {
   closers.push(() => containers.stop());
   const reportFor = (active: Configuration) =>
     createAgentReport({
-      ...{ configuration: active, clock, random, checks, drains, containers },
+      configuration: active,
+      clock,
+      random,
+      checks,
+      drains,
+      containers,
       maxConcurrent: concurrentChecksWithinFileLimit(active.overwatch.validation.max_concurrent, logger),
-      ...{ changed: publish, checked: metrics.checked, discarded: discarded.add, hostAddress: overwatches.hostAddress },
+      changed: publish,
+      checked: metrics.checked,
+      discarded: discarded.add,
+      hostAddress: overwatches.hostAddress,
     });
   let report = reportFor(configuration);
   const tokens = createProvenTokens(settings);
@@ -121,7 +134,12 @@ export function createAgentCore(options: AgentCoreOptions): AgentCore {
   const outbox = createOutbox<Claims>({ boot, claims: report.claims(), intervalMs });
   const logEvent = createLinkLog(logger, name);
   const links = createOverwatchLinks({
-    ...{ clock, random, boot, intervalMs, outbox, pins },
+    clock,
+    random,
+    boot,
+    intervalMs,
+    outbox,
+    pins,
     transport: gossipTransport(() => gossip as Gossip),
     identity: () => {
       const active = report.settings;
@@ -180,7 +198,14 @@ export function createAgentCore(options: AgentCoreOptions): AgentCore {
   }
 
   return {
-    ...{ name, folder: folder.path, boot, drains, links, containers, metrics, status },
+    name,
+    folder: folder.path,
+    boot,
+    drains,
+    links,
+    containers,
+    metrics,
+    status,
     report: () => report,
     begin(started) {
       gossip = started;

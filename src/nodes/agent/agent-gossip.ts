@@ -29,7 +29,11 @@ export function startAgentGossip(options: AgentGossipOptions): Promise<Gossip> {
   const { bind_address: bind, advertise_address: advertise, encryption_key: key, preset } = settings.gossip;
   const start = withStoredKeys(keys, options.start ?? startGossip);
   return start({
-    ...{ name: memberNameOf(agent), bind, key, preset, peers },
+    name: memberNameOf(agent),
+    bind,
+    key,
+    preset,
+    peers,
     ...(advertise !== undefined && { advertise }),
     meta: writeMetadata({ role: 'agent', region: settings.identity.region, version }, now),
     listeners: {

@@ -77,7 +77,12 @@ export function createAgentReport(options: AgentReportOptions): AgentReport {
     completed = [];
   };
   const backends = watchBackends({
-    ...{ configuration, clock, random, checks, checked, discarded },
+    configuration,
+    clock,
+    random,
+    checks,
+    checked,
+    discarded,
     maxConcurrent: options.maxConcurrent,
     failed: (at) => failures.failed(at),
     changed() {
@@ -197,7 +202,9 @@ export function agentStatusOf({
   const docker = containers.status();
   const tailscale = overwatches.status();
   return {
-    ...{ agent, version, boot },
+    agent,
+    version,
+    boot,
     backends: report.backends().map(({ service, address, port, weight, healthy, error, draining = null }) => {
       return { service, address, port, weight, healthy, error, draining: drains.reasonOf(service) ?? draining };
     }),

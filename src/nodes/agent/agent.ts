@@ -85,7 +85,8 @@ function openMemory({
   const paths = agentPaths(settings);
   const folder = openStateFolder(settings.state_dir);
   return {
-    ...{ name: paths.id, folder },
+    name: paths.id,
+    folder,
     boot: countBoot(join(folder.path, 'boot'), clock.now(), (sentence) => logger.warn(sentence)),
     openIdentity: (renewed) => openAgentIdentity({ paths, clock, logger, renewed }),
   };
@@ -149,7 +150,9 @@ async function openListeners(options: ListenerOptions): Promise<Agent> {
   logger.info({ agent: name, boot, ...ports, socket: socket.path }, 'agent started');
   supervisor.ready(`Watching ${report().backends().length} backends`);
   return {
-    ...{ ...ports, status, broken },
+    ...ports,
+    status,
+    broken,
     async reload() {
       const applied = await supervisor.whileReloading(reload);
       metrics.reloaded(applied);

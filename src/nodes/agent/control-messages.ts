@@ -148,7 +148,8 @@ type RejectionCode =
 export const controlReply = z.discriminatedUnion('ok', [
   /** The request was executed; the status is the one after it. */
   z.object({
-    ...{ ok: z.literal(true), status: agentStatus },
+    ok: z.literal(true),
+    status: agentStatus,
     /** Only for requests about keys. The primary key encrypts. */
     keys: z.array(gossipKey).optional(),
   }),

@@ -35,7 +35,10 @@ export function startLatencyReports({ settings: initial, clock, random, logger, 
     const inputs = inputsOf(settings);
     const { learning, ports } = inputs;
     const collector = startLatencyCollector({
-      ...{ settings: ports.length === 0 ? { ...learning, enabled: false } : learning, ports, clock, random },
+      settings: ports.length === 0 ? { ...learning, enabled: false } : learning,
+      ports,
+      clock,
+      random,
       onStatus({ state, ...problem }) {
         if ('reason' in problem) logger.warn({ state, ...problem }, 'cannot measure client latency');
         else if (state === 'ok') logger.info('measuring client latency');

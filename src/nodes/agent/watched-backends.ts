@@ -85,10 +85,7 @@ export function watchBackends(options: WatchedBackendsOptions): WatchedBackends 
   };
 
   const { maxConcurrent = configuration.overwatch.validation.max_concurrent } = options;
-  const checker = createHealthChecker({
-    ...{ clock, random, checks, maxConcurrent, discarded },
-    record: (results) => results.forEach(record),
-  });
+  const checker = createHealthChecker({ clock, random, checks, maxConcurrent, discarded, record: (results) => results.forEach(record) });
   const setDiscovered = (discovered: readonly BackendSettings[]) => {
     const before = backends;
     backends = [...agent.backends, ...discovered];
@@ -134,7 +131,10 @@ function watched(backend: BackendSettings, health: Health): WatchedBackend {
   const { service, address, port, weight } = backend;
   const known = healthOf(health, service, address, port);
   return {
-    ...{ service, address, port, weight },
+    service,
+    address,
+    port,
+    weight,
     healthy: isHealthy(health, backend),
     since: known?.since ?? null,
     checkedAt: known?.lastAt ?? null,

@@ -66,7 +66,8 @@ function settingsOf(row: MonitorRow): MonitorSettings | string {
   const body = row.body === null || row.body === '' ? undefined : typeof row.body === 'string' ? row.body : JSON.stringify(row.body);
   const isJson = typeof row.body === 'object' && row.body !== null && !Object.keys(headers).some((name) => /^content-type$/i.test(name));
   const parsed = monitorSettings.safeParse({
-    ...{ id: String(row.id), name: row.name?.trim().slice(0, nameCharactersMax) || undefined },
+    id: String(row.id),
+    name: row.name?.trim().slice(0, nameCharactersMax) || undefined,
     url: completeUrl,
     interval: `${row.interval}s`,
     timeout: `${Math.max(timeoutMsDefault, row.thresholds_critical ?? 0)}ms`,
@@ -74,7 +75,8 @@ function settingsOf(row: MonitorRow): MonitorSettings | string {
     headers: { ...headers, ...(isJson && { 'Content-Type': 'application/json' }) },
     ...(body !== undefined && { body }),
     include_response: row.include_response_body === true && /^https?:/i.test(completeUrl),
-    ...{ warning: limit(row.thresholds_warning), critical: limit(row.thresholds_critical) },
+    warning: limit(row.thresholds_warning),
+    critical: limit(row.thresholds_critical),
   });
   const issue = parsed.error?.issues[0];
   if (parsed.data === undefined) return `${issue?.path.join('.')}: ${issue?.message}`;

@@ -104,9 +104,13 @@ async function run(node: OpenNode, parts: Parts): Promise<MonitorNode> {
     access = accessOf(engine.state, node.secrets, access);
   });
   const apiPort = await serveApi(node, parts, {
-    ...{ reload, access: () => access },
+    reload,
+    access: () => access,
     monitors: {
-      ...{ lease: () => lease(), isInMaintenance, runNow: monitoring.runNow, webhooks },
+      lease: () => lease(),
+      isInMaintenance,
+      runNow: monitoring.runNow,
+      webhooks,
       testWebhook: async (name) => notifier?.test(name),
     },
   });
@@ -123,7 +127,12 @@ async function run(node: OpenNode, parts: Parts): Promise<MonitorNode> {
   logger.info({ node: log.node, ...ports, monitors: monitors.size, lease: lease().state, position }, 'serving');
   supervisor.ready(`Running ${monitors.size} monitors`);
   return {
-    ...{ engine, lease, apiPort, metricsPort: ports.metrics, reload, atRest: recovered.atRest },
+    engine,
+    lease,
+    apiPort,
+    metricsPort: ports.metrics,
+    reload,
+    atRest: recovered.atRest,
     async stop(reason) {
       if (reason !== restoreReason) supervisor.stopping();
       await closeAll(closers, logger);
@@ -146,8 +155,13 @@ async function openDatabaseMonitors(
     return undefined;
   }
   const database = await followDatabaseMonitors({
-    ...{ node, logger, onNewSecrets, url: postgres.url, folder: resolve(settings.data_dir) },
-    ...{ datacenter: Number(settings.datacenter), reloadMs: durationMs(settings.reload_interval) },
+    node,
+    logger,
+    onNewSecrets,
+    url: postgres.url,
+    folder: resolve(settings.data_dir),
+    datacenter: Number(settings.datacenter),
+    reloadMs: durationMs(settings.reload_interval),
   });
   closers.push(() => database.stop());
   return database;

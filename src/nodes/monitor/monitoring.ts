@@ -28,7 +28,8 @@ export function prepareMonitoring({ engine, world, listeners }: RecoveredEngine,
   const assign = () => runner.setMonitors(monitors());
   listeners.push(afterMonitorsChanged(assign));
   return {
-    ...{ runner, assign },
+    runner,
+    assign,
     async runNow({ settings }) {
       const target = targetOf(settings, secrets);
       return target && checks[target.type](target, new AbortController().signal);

@@ -18,7 +18,10 @@ export interface NotificationOptions extends Pick<NotifierOptions, 'datacenter' 
 export function sendNotifications({ node, lease, closers, ...options }: NotificationOptions): Notifier {
   const { engine, world } = node.recovered;
   const notifier = startNotifier({
-    ...{ ...options, clock: world.clock, random: world.random, monitors: engine.state.monitors },
+    ...options,
+    clock: world.clock,
+    random: world.random,
+    monitors: engine.state.monitors,
     webhooks: webhooksOf(engine, (text) => restoreSecrets(text, node.secrets.current)),
     lease: {
       ...lease,
@@ -41,7 +44,8 @@ function webhooksOf({ state }: Pick<Engine, 'state'>, restore: (text: string) =>
     if (webhooks === known) return complete;
     known = webhooks;
     complete = webhooks.map(({ secret, ...webhook }) => ({
-      ...{ ...webhook, url: restore(webhook.url) },
+      ...webhook,
+      url: restore(webhook.url),
       ...(secret !== undefined && { secret: restore(secret) }),
     }));
     return complete;

@@ -55,7 +55,8 @@ export function targetOf(settings: MonitorSettings, secrets: Secrets): CheckTarg
   const restore = (text: string) => restoreSecrets(text, { get });
   const { url, headers, body } = settings;
   const complete = {
-    ...{ ...settings, url: restore(url) },
+    ...settings,
+    url: restore(url),
     headers: Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, restore(value)])),
     ...(body !== undefined && { body: restore(body) }),
   };

@@ -45,7 +45,9 @@ export function prepareChecks(
   const discarded = countDiscardedResults(world.clock, logger);
   const tlsContexts = createTlsContexts();
   const vantagePoints = createVantagePoints({
-    ...{ clock: world.clock, logger, settings: vantagePointSettings(engine.state, secrets) },
+    clock: world.clock,
+    logger,
+    settings: vantagePointSettings(engine.state, secrets),
     record: ([first, ...others]) => first && engine.observe(first, ...others),
   });
   const checker = createHealthChecker({
@@ -61,8 +63,12 @@ export function prepareChecks(
   });
   const targets = validationTargets(engine.state, () => secrets.current);
   return {
-    ...{ checker, vantagePoints, targets, assign: () => checker.setChecks(targets()) },
-    ...{ reloadFiles: tlsContexts.reload, discardedResults: discarded.total },
+    checker,
+    vantagePoints,
+    targets,
+    assign: () => checker.setChecks(targets()),
+    reloadFiles: tlsContexts.reload,
+    discardedResults: discarded.total,
   };
 }
 

@@ -30,7 +30,8 @@ export function resolveDnsNames({ engine, clock, random, logger }: DnsNamesOptio
   const problemLog = createProblemLog(clock, logger);
   let settings: LookupSettings | undefined;
   const resolver = createNameResolver({
-    ...{ clock, random },
+    clock,
+    random,
     lookUp: async (name) => usable(await lookups.lookUp(name, settings?.overwatch.resolvers), settings),
     knownAddresses: (name) => engine.state.dnsNames.get(name)?.addresses ?? [],
     isRotating: (name) => engine.state.dnsNames.get(name)?.rotates ?? false,
@@ -38,7 +39,8 @@ export function resolveDnsNames({ engine, clock, random, logger }: DnsNamesOptio
     onProblem: problemLog.add,
   });
   return {
-    ...{ problems: resolver.problems, counts: resolver.counts },
+    problems: resolver.problems,
+    counts: resolver.counts,
     async prepare(configuration) {
       settings = lookupSettings(configuration);
       const names = configuration.regions.flatMap(({ servers }) => servers.flatMap(({ dns_name: name }) => name ?? []));

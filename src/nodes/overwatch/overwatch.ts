@@ -163,7 +163,12 @@ async function serve(node: OpenNode, parts: Parts & { readonly dnsNames: DnsName
   const leases = holdOverwatchLeases({ node, configuration, folder: parts.folder, logger, closers: listenerClosers });
   const isHealthReady = createHealthReadiness({ engine, clock: world.clock, targets: checking.targets });
   const publishers = prepareRecordPublishers({
-    ...{ recovered, secrets, logger, answerOf: readers.writer.answerOf, isReady: isHealthReady, permission: leases.permission },
+    recovered,
+    secrets,
+    logger,
+    answerOf: readers.writer.answerOf,
+    isReady: isHealthReady,
+    permission: leases.permission,
   });
   const logHead = createLogHead(world.clock, log, logger);
   const { dnsPort, isDnsReady, metricsPort, metrics } = await serveDns(
@@ -171,7 +176,8 @@ async function serve(node: OpenNode, parts: Parts & { readonly dnsNames: DnsName
     recovered,
     { readers, onAddresses: publisher.replaceZones },
     {
-      ...{ agents, dnsNames },
+      agents,
+      dnsNames,
       keys: signing.keys,
       keySync,
       discardedResults: checking.discardedResults,
@@ -203,7 +209,11 @@ async function serve(node: OpenNode, parts: Parts & { readonly dnsNames: DnsName
     checkNow: checking.checker.checkNow,
     vantagePoints: checking.vantagePoints.status,
     leases: leases.views,
-    ...{ dnsNames, keys: signing.keys, keySync, reload, geography },
+    dnsNames,
+    keys: signing.keys,
+    keySync,
+    reload,
+    geography,
     publishers: { ...publishers, status: () => [...(parts.traefik ? [parts.traefik.status()] : []), ...publishers.status()] },
     ...(agents !== undefined && { agents }),
   });
@@ -223,7 +233,13 @@ async function serve(node: OpenNode, parts: Parts & { readonly dnsNames: DnsName
   const gossipPort = agents?.gossip.port ?? null;
   reportServing(parts, node, engine.state, { dns: dnsPort, api: apiPort, metrics: metricsPort, gossip: gossipPort });
   return {
-    ...{ engine, dnsPort, apiPort, metricsPort, gossipPort, reload, atRest: recovered.atRest },
+    engine,
+    dnsPort,
+    apiPort,
+    metricsPort,
+    gossipPort,
+    reload,
+    atRest: recovered.atRest,
     stop: async (reason) => {
       if (reason !== restoreReason) supervisor.stopping();
       await closeAll(listenerClosers, logger);

@@ -68,7 +68,11 @@ export function prepareRecordPublishers(options: RecordPublisherOptions): Record
 
   function start({ settings, open }: Publisher): Reconciler {
     return startReconciler({
-      ...{ ...world, settings, permission, logger, target: openTarget?.(settings) ?? open() },
+      ...world,
+      settings,
+      permission,
+      logger,
+      target: openTarget?.(settings) ?? open(),
       desired: () => (isReady() ? desiredRecords(state, settings, answerOf) : undefined),
       onPublished: (data) => engine.observe({ type: 'records.published', data }),
     });

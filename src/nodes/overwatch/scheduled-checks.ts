@@ -65,11 +65,10 @@ function targetOf(active: ActiveConfiguration, server: Server, secrets: Readonly
   const { service, address, port } = server;
   const plain = Object.entries(headers).map(([name, value]) => [name, secrets.get(value) ?? value]);
   return {
-    ...{ service, address, port, intervalMs },
-    check: {
-      ...{ address, port },
-      ...settings,
-      ...{ path: restoreSecrets(path, secrets), headers: Object.fromEntries(plain) },
-    },
+    service,
+    address,
+    port,
+    intervalMs,
+    check: { address, port, ...settings, path: restoreSecrets(path, secrets), headers: Object.fromEntries(plain) },
   };
 }

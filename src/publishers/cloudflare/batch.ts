@@ -52,7 +52,10 @@ export function batchOf(change: RecordChange, stored: StoredSet | undefined, { z
   }
   const comment = `managed by opengslb, owner ${owner}`;
   const contentOf = (content: string): RecordContent => ({
-    ...{ type: after.type, name: after.name, content, proxied },
+    type: after.type,
+    name: after.name,
+    content,
+    proxied,
     ttl: proxied ? 1 : after.ttlSeconds,
   });
   const kept = records.filter(({ content }) => after.values.includes(content));

@@ -73,7 +73,9 @@ function createTarget(settings: CloudflareSettings, client: CloudflareClient): R
       const records = new Map<string, StoredRecord>();
       for (let page = 1; page <= pagesMax; page += 1) {
         const { result, total } = await client.request({
-          ...{ path: `${path}?page=${page}&per_page=${pageSize}`, signal, result: z.array(record) },
+          path: `${path}?page=${page}&per_page=${pageSize}`,
+          signal,
+          result: z.array(record),
         });
         for (const entry of result) records.set(entry.id, entry);
         if (result.length === 0 || page * pageSize >= total) break;

@@ -98,9 +98,13 @@ export function startReconciler(options: ReconcilerOptions): Reconciler {
   function published({ changes, token: writtenWith }: PublishedChanges): void {
     writes += 1;
     onPublished({
-      ...{ publisher: target.name, token: writtenWith },
+      publisher: target.name,
+      token: writtenWith,
       changes: changes.map(({ name, type, before, after }) => ({
-        ...{ name, type, before: (before?.values ?? []).slice(0, recordedMax), after: [...(after?.values ?? [])] },
+        name,
+        type,
+        before: (before?.values ?? []).slice(0, recordedMax),
+        after: [...(after?.values ?? [])],
       })),
     });
   }
@@ -204,7 +208,9 @@ export function startReconciler(options: ReconcilerOptions): Reconciler {
       if (running === undefined) schedule(Math.max(notBefore, clock.now() + collectMs));
     },
     status: () => ({
-      ...{ name: target.name, state: state(), summary: plan === undefined ? 'not compared yet' : `record sets: ${plan.equal}` },
+      name: target.name,
+      state: state(),
+      summary: plan === undefined ? 'not compared yet' : `record sets: ${plan.equal}`,
       problems: [
         ...(error === undefined ? [] : [error]),
         ...undone(),
@@ -212,7 +218,10 @@ export function startReconciler(options: ReconcilerOptions): Reconciler {
       ],
     }),
     statistics: () => ({
-      ...{ publisher: target.name, requests: target.requests(), writes, failures },
+      publisher: target.name,
+      requests: target.requests(),
+      writes,
+      failures,
       records: plan && { equal: plan.equal, waiting: plan.changes.length, blocked: plan.problems.length },
     }),
     compare: () => planFor(desired),

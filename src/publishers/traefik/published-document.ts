@@ -18,8 +18,11 @@ export function publishedDocument(document: TraefikDocument, problems: readonly 
   const count = (map: 'routers' | 'services') =>
     Object.values(document).reduce((sum, section) => sum + Object.keys(section[map] ?? {}).length, 0);
   return {
-    ...{ document, text, problems },
+    document,
+    text,
+    problems,
     version: createHash('sha256').update(text).digest('hex').slice(0, 12),
-    ...{ routers: count('routers'), services: count('services') },
+    routers: count('routers'),
+    services: count('services'),
   };
 }

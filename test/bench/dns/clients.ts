@@ -40,7 +40,8 @@ const configuration = configurationOf({
   },
   dns: { zones: ['example.com'] },
   regions: continents.map((continent, place) => ({
-    ...{ name: continent, continents: [continent] },
+    name: continent,
+    continents: [continent],
     servers: algorithms.flatMap((algorithm) =>
       Array.from({ length: namesEach }, (_, index) => ({
         service: nameOf(algorithm, index),
@@ -50,7 +51,9 @@ const configuration = configurationOf({
   })),
   domains: algorithms.flatMap((algorithm) =>
     Array.from({ length: namesEach }, (_, index) => ({
-      ...{ name: nameOf(algorithm, index), routing_algorithm: algorithm, regions: [...continents] },
+      name: nameOf(algorithm, index),
+      routing_algorithm: algorithm,
+      regions: [...continents],
     })),
   ),
 });

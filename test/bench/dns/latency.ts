@@ -99,8 +99,12 @@ export async function measureLatency(folder: string, programs: Programs & { read
       load.child.kill('SIGTERM');
       const asked = JSON.parse((await ended)[0]) as { replies: number; ms: number; medianUs: number; p99Us: number };
       loads.push({
-        ...{ askedPerSecond, claims, overrides, answeredPerSecond: (1_000 * asked.replies) / asked.ms },
-        ...{ replyMedianUs: asked.medianUs, replyP99Us: asked.p99Us },
+        askedPerSecond,
+        claims,
+        overrides,
+        answeredPerSecond: (1_000 * asked.replies) / asked.ms,
+        replyMedianUs: asked.medianUs,
+        replyP99Us: asked.p99Us,
       });
     }
     return { loads, bareSyncs: await timedSyncs(count, join(own, 'bare')) };

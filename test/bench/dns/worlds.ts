@@ -57,12 +57,14 @@ function partOf(world: World, part: number): object {
   const servers = indices.flatMap((index) =>
     addressesAt(index).map((address, place) => ({
       service: nameAt(index),
-      ...{ address, port: 443 },
+      address,
+      port: 443,
       ...(routing === 'weighted' && { weight: [50, 30, 20][place] }),
     })),
   );
   const places = (dependsOnClient(world) ? continents : []).map((continent, place) => ({
-    ...{ name: continent, continents: [continent] },
+    name: continent,
+    continents: [continent],
     servers: indices.map((index) => ({ service: nameAt(index), address: `192.0.${place}.${1 + (index % 254)}`, port: 443 })),
   }));
   const regions = [{ name: `r${part}`, servers }, ...places];

@@ -37,10 +37,14 @@ test('a cordoned host receives no new traffic until it is uncordoned, and is des
 
   const start = () =>
     startOverwatch({
-      ...{ path: join(folder, 'config.yaml'), version: '1.2.3', logger },
+      path: join(folder, 'config.yaml'),
+      version: '1.2.3',
+      logger,
       configuration: configurationOf({
         overwatch: {
-          ...{ data_dir: join(folder, 'data'), identity: { node_id: 'overwatch-1' }, agent_tokens: { [app]: token } },
+          data_dir: join(folder, 'data'),
+          identity: { node_id: 'overwatch-1' },
+          agent_tokens: { [app]: token },
           validation: { enabled: true, check_interval: '200ms', check_timeout: '100ms' },
           gossip: { bind_address: `127.0.0.1:${gossipPort}`, encryption_key: key, preset: 'local' },
         },

@@ -49,7 +49,10 @@ let isReached = true;
 function status(): AgentStatus {
   const backend = { service, address: '192.0.2.1', port: 80, weight: 100, healthy: true, error: null };
   return {
-    ...{ agent: 'web-1', version: '1.2.3', boot: 4, drains: [...drains.list()] },
+    agent: 'web-1',
+    version: '1.2.3',
+    boot: 4,
+    drains: [...drains.list()],
     backends: [{ ...backend, draining: drains.reasonOf(service) }],
     overwatches: [
       { address: '192.0.2.53:7946', name: 'o1', reached: isReached, failures: 0, sent: 9, acknowledged: 8, current: true, problem: null },

@@ -86,7 +86,9 @@ describe('a node with PostgreSQL', { skip: postgresMissing, timeout: 120_000 }, 
       {},
       {
         overwatch: { data_dir: folder, identity: { node_id: 'ow-1' }, validation: { enabled: false } },
-        ...{ api: { enabled: false }, metrics: { enabled: false }, dns: { listen_address: '127.0.0.1:0', workers: 1 } },
+        api: { enabled: false },
+        metrics: { enabled: false },
+        dns: { listen_address: '127.0.0.1:0', workers: 1 },
         postgres: { url, events: true },
       },
     );

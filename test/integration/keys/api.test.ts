@@ -43,8 +43,19 @@ describe('DNSSEC API', () => {
     assert.deepEqual(rest, { enabled: true, generated_at: startText });
     assert.deepEqual(keys, [
       {
-        ...{ zone: app, key_tag: first, algorithm: 13, flags: 257, public_key: key?.publicKey, created_at: startText, age_seconds: 0 },
-        ...{ node_id: 'test', can_sign: true, stage: 'active', since: startText, until: null, successor_of: null },
+        zone: app,
+        key_tag: first,
+        algorithm: 13,
+        flags: 257,
+        public_key: key?.publicKey,
+        created_at: startText,
+        age_seconds: 0,
+        node_id: 'test',
+        can_sign: true,
+        stage: 'active',
+        since: startText,
+        until: null,
+        successor_of: null,
       },
     ]);
     type Ds = { ds_records: { digest: string; ds_record: string; stage: string }[] };

@@ -39,7 +39,12 @@ function ask(port: number, { identity, rotation = null, path = '/v1/keys', metho
   return new Promise((resolve, reject) => {
     const asked = request(
       {
-        ...{ host: '127.0.0.1', port, path, method, agent: false, rejectUnauthorized: false },
+        host: '127.0.0.1',
+        port,
+        path,
+        method,
+        agent: false,
+        rejectUnauthorized: false,
         ...(identity && tlsIdentity(identity)),
         headers: {
           'content-length': Buffer.byteLength(sent),

@@ -6,7 +6,8 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { pino } from 'pino';
 import { type Command, isRejection } from '../../../src/commands/command.ts';
-import { type Keys, type KeysParts, openKeys } from '../../../src/dns/dnssec/keys/zone-keys.ts';
+import type { Keys } from '../../../src/dns/dnssec/keys/keys.ts';
+import { type KeysParts, openKeys } from '../../../src/dns/dnssec/keys/zone-keys.ts';
 import { createEngine, type Engine, type Listener } from '../../../src/engine/engine.ts';
 import type { Configuration } from '../../../src/events/configuration.ts';
 import type { Event } from '../../../src/events/event.ts';
@@ -97,8 +98,12 @@ export async function runNode(
   // An earlier version may have accepted what is invalid now.
   await give({ ...applying(configuration, { force: true }), checkedDigest: configurationDigest(configuration) });
   const keys = await openKeys({
-    ...{ engine, clock, secrets: join(folder, 'secrets'), logger: pino({ level: 'debug' }, { write: (line) => logged.push(line) }) },
-    ...{ onChange: (zone: string) => changed.push(zone), ...(resolver !== undefined && { resolver }) },
+    engine,
+    clock,
+    secrets: join(folder, 'secrets'),
+    logger: pino({ level: 'debug' }, { write: (line) => logged.push(line) }),
+    onChange: (zone: string) => changed.push(zone),
+    ...(resolver !== undefined && { resolver }),
     ...(servedSince !== undefined && { servedSince }),
   });
   closers.unshift(() => keys.stop());
@@ -108,7 +113,14 @@ export async function runNode(
   const numbers = new Map<number, number>();
   const numberOf = (keyTag: number) => numbers.get(keyTag) ?? numbers.set(keyTag, numbers.size + 1).size;
   return {
-    ...{ engine, log, keys, clock, logged, changed, give, stop },
+    engine,
+    log,
+    keys,
+    clock,
+    logged,
+    changed,
+    give,
+    stop,
     closing: (close) => void closers.unshift(close),
     stages: (zone = app) =>
       keysOf(engine.state, zone)

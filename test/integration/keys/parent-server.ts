@@ -27,7 +27,12 @@ export async function startParentServer(test: TestContext): Promise<ParentServer
   udp.bind(port, '127.0.0.1');
   await once(udp, 'listening');
   const server: ParentServer = {
-    ...{ address: `127.0.0.1:${port}`, port, records: [], ttlSeconds: 600, manner: 'well', asked: { udp: 0, tcp: 0 } },
+    address: `127.0.0.1:${port}`,
+    port,
+    records: [],
+    ttlSeconds: 600,
+    manner: 'well',
+    asked: { udp: 0, tcp: 0 },
   };
 
   function replyTo(query: Buffer, overUdp: boolean): Buffer {
@@ -35,7 +40,10 @@ export async function startParentServer(test: TestContext): Promise<ParentServer
     const [question] = questions;
     const name = question?.name ?? '.';
     const answers = server.records.map(({ digest, ...rest }) => ({
-      ...{ type: 'DS', name, class: 'IN', ttl: server.ttlSeconds },
+      type: 'DS',
+      name,
+      class: 'IN',
+      ttl: server.ttlSeconds,
       data: { ...rest, digest: Buffer.from(digest, 'hex') },
     })) as Answer[];
     const cut = overUdp && server.manner === 'truncated';

@@ -20,7 +20,9 @@ import { startParentServer } from './parent-server.ts';
 const zone = 'app.example.com';
 /** The key of RFC 6605 section 6.1, with its DS. */
 const rfc6605 = {
-  ...{ zone: 'example.net', keyTag: 55_648, algorithm: 13 as const },
+  zone: 'example.net',
+  keyTag: 55_648,
+  algorithm: 13 as const,
   publicKey: 'GojIhhXUN/u4v54ZQqGSnyhWJwaubCvTmeexv7bR6edbkrSqQpF64cYbcB7wNcP+e+MAnLr+Wi9xMWyQLc8NAA==',
 };
 const old: DsRecord = { keyTag: 1, algorithm: 13, digestType: 2, digest: 'aa'.repeat(32) };
@@ -145,7 +147,9 @@ async function resolverWith(test: TestContext, records: Readonly<Record<string, 
 describe('findParent', () => {
   const records = {
     'com NS': ['a.example', 'b.example'],
-    ...{ 'a.example A': ['127.0.0.2', '127.0.0.3'], 'a.example AAAA': ['::1'], 'b.example A': ['127.0.0.4'] },
+    'a.example A': ['127.0.0.2', '127.0.0.3'],
+    'a.example AAAA': ['::1'],
+    'b.example A': ['127.0.0.4'],
   };
   const noResolver = {} as ParentResolver;
 

@@ -46,7 +46,9 @@ export async function runSyncNode(
   const sync = await openKeySync({ engine, log, clock, random: () => 0, keys, secrets: `${folder}/secrets`, node: name, logger });
   node.closing(() => sync.stop());
   return {
-    ...{ ...node, sync, folder },
+    ...node,
+    sync,
+    folder,
     peer: { url: `https://127.0.0.1:${sync.port}`, fingerprint: sync.fingerprint() as string },
     knows: async (...named) => void (await node.give(applying(configured(named), { force: true }))),
   };

@@ -24,7 +24,8 @@ function clockOf(times: number): Clock {
   const startedAt = performance.now();
   const now = () => 1_000_000 + Math.floor((performance.now() - startedAt) * times);
   return {
-    ...{ now, systemNow: now },
+    now,
+    systemNow: now,
     schedule(at, callback) {
       const timer = setTimeout(callback, (at - now()) / times + 1);
       return () => clearTimeout(timer);
@@ -68,14 +69,19 @@ function startNodes(context: TestContext, api: Pick<CloudflareApi, 'url'>, optio
     const published: DataOf<'records.published'>[] = [];
     let desired: DesiredRecords | undefined;
     const reconciler = startReconciler({
-      ...{ target: targetOf(settings!), settings: settings!, clock, random: () => 0.5, logger: { info() {}, warn() {} } },
+      target: targetOf(settings!),
+      settings: settings!,
+      clock,
+      random: () => 0.5,
+      logger: { info() {}, warn() {} },
       desired: () => desired,
       permission: options.permission ?? (() => alone),
       onPublished: (data) => published.push(data),
     });
     context.after(() => reconciler.stop());
     return {
-      ...{ reconciler, published },
+      reconciler,
+      published,
       want(addresses) {
         desired = recordsWith(addresses);
         reconciler.wake();
@@ -112,7 +118,8 @@ describe('records at Cloudflare', () => {
     await has(c);
     await waitFor(() => node.published.length === 2);
     assert.deepEqual(node.published[1], {
-      ...{ publisher: 'cloudflare example.com', token: null },
+      publisher: 'cloudflare example.com',
+      token: null,
       changes: [{ name: app, type: 'A', before: [a, b], after: [c] }],
     });
   });

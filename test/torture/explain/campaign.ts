@@ -56,7 +56,7 @@ export async function explainAnswers({ queries, secondsMin = 0, seed, onStep = (
     await writeFile(configFile, configurationFile(dataFolder, port, 0), { mode: 0o600 });
     await writeLatencies(dataFolder);
     const node = await startOverwatchProcess(configFile);
-    const changes = createChanges({ apiUrl: node.apiUrl, ...{ configFile, dataFolder, port, running } }, seed);
+    const changes = createChanges({ apiUrl: node.apiUrl, configFile, dataFolder, port, running }, seed);
     const startedAt = performance.now();
     let recorded: Recorded;
     try {

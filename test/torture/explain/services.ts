@@ -89,7 +89,11 @@ export function configurationFile(dataFolder: string, port: number, version: num
     Array.from({ length: kinds }, (_, kind) => {
       const name = nameOf(algorithm, kind);
       return {
-        ...{ name, routing_algorithm: algorithm, regions, ttl: 10 + ((row + version) % 5), ...settings[kind] },
+        name,
+        routing_algorithm: algorithm,
+        regions,
+        ttl: 10 + ((row + version) % 5),
+        ...settings[kind],
         ...(kind === 1 && { aliases: [aliasOf(name)] }),
         ...(kind === 3 && row % 2 === 0 && { when_all_unhealthy: 'servfail' }),
       };

@@ -98,7 +98,13 @@ function playWorld(seed: number, packets: number, answer: Answer, figures: FuzzF
     if (fault === undefined) return;
     const packet = Buffer.from(bytes.subarray(0, length));
     throw new FoundDifference({
-      ...{ seed, packets: count, transport, client: asker.text, packet: packet.toString('hex'), fault, world: world.tell() },
+      seed,
+      packets: count,
+      transport,
+      client: asker.text,
+      packet: packet.toString('hex'),
+      fault,
+      world: world.tell(),
       shortest: shortest(packet, pair, transport, asker).toString('hex'),
     });
   };

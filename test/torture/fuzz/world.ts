@@ -283,16 +283,16 @@ export function makeWorld(draws: Draws, workers: number): World {
   const servers = services.flatMap((service) =>
     Array.from(
       { length: happens(0.05) ? 0 : service.startsWith('small-') ? 1 : 1 + whole(happens(0.5) ? 4 : 24) },
-      (): Server => ({
-        ...{ service, address: pick(addresses), port: pick([80, 81]) },
-        ...{ region: pick(regionNames), weight: pick(weights) },
-      }),
+      (): Server => ({ service, address: pick(addresses), port: pick([80, 81]), region: pick(regionNames), weight: pick(weights) }),
     ),
   );
   const crowded = drafts.domains.find(({ answers }) => answers === 'all') ?? drafts.domains[0];
   const inCrowd = (index: number): Server => ({
-    ...{ service: crowded?.name ?? '', address: addressInCrowd(index), port: 80 },
-    ...{ region: regionNames[index % regionNames.length] as string, weight: 1 + (index % 4) },
+    service: crowded?.name ?? '',
+    address: addressInCrowd(index),
+    port: 80,
+    region: regionNames[index % regionNames.length] as string,
+    weight: 1 + (index % 4),
   });
   if (crowded !== undefined) for (let index = 0; index < crowds.servers; index += 1) servers.push(inCrowd(index));
   for (const { address, ...of } of servers) fold([registered(address, of)]);

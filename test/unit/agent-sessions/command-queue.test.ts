@@ -24,7 +24,9 @@ beforeEach(() => {
 });
 
 const order = (agent: string, idempotencyKey: string): CommandEnvelope => ({
-  ...{ command: { kind: 'forgetAgent', agent }, actor: { kind: 'agent', name: agent }, idempotencyKey },
+  command: { kind: 'forgetAgent', agent },
+  actor: { kind: 'agent', name: agent },
+  idempotencyKey,
 });
 const submit = (agent: string, key: string) => commands.submit(agent, order(agent, key), () => settled.push(`${agent}${key}`));
 const sent = () => running.map(({ agent }) => agent);

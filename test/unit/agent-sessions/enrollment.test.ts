@@ -28,8 +28,13 @@ const agent = makeCertificate({ role: 'agent', id: 'web-1', now: start });
 const own = makeCertificate({ role: 'overwatch', id: 'ow', now: start });
 const token = 'a token, long enough';
 const self: OverwatchIdentity = {
-  ...{ overwatch: 'ow', certificate: own, rotation: null, tokens: new Map([[app, token]]) },
-  ...{ nonceKey: randomBytes(32), replaceLostCertificate: 'when-stale', tokenNameOf: (service) => service },
+  overwatch: 'ow',
+  certificate: own,
+  rotation: null,
+  tokens: new Map([[app, token]]),
+  nonceKey: randomBytes(32),
+  replaceLostCertificate: 'when-stale',
+  tokenNameOf: (service) => service,
 };
 
 let state: State;
@@ -75,7 +80,11 @@ beforeEach(() => {
   };
   messenger = createAgentMessenger(() => ({ send, answer: send, authenticated: () => {} }));
   handler = createEnrollmentHandler({
-    ...{ clock, self: () => self, sessions, commands, budget: createLogBudget(clock) },
+    clock,
+    self: () => self,
+    sessions,
+    commands,
+    budget: createLogBudget(clock),
     rejections: createRejectionLog({ clock, isPinned: () => true, observe: () => {} }),
     messenger,
   });

@@ -72,7 +72,11 @@ beforeEach(() => {
   const pin = { agent: 'web-1', fingerprint: agent.fingerprint, certificate, region: 'eu', services: [app], legacy: false };
   evolveAll([...configured(oneDomain([], {}, believing)), { type: 'agent.pinned', data: { ...pin, address: '192.0.2.9:7946' } }]);
   receiver = createHeartbeatReceiver({
-    ...{ state, clock, observe, overwatch: 'ow', received: () => {} },
+    state,
+    clock,
+    observe,
+    overwatch: 'ow',
+    received: () => {},
     sessions: createSessions(state, overwatch),
     commands: createCommandQueue(execute),
     budget: createLogBudget(clock),

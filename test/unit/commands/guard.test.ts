@@ -160,7 +160,8 @@ describe('the guard', () => {
         ),
       );
     const recent = (queries: number) => () => ({
-      ...{ seconds: 290, queries },
+      seconds: 290,
+      queries,
       names: new Map([[app, [{ address: a, region: undefined, queries }]]]),
     });
     const unused = () => assert.fail('queries were counted');

@@ -181,7 +181,13 @@ describe('a wait in a rotation', () => {
   const enter = (stage: 'announced' | 'active'): Command => ({ kind: 'enterKeyStage', zone: app, keyTag: 2, stage });
   const seen: Command = { kind: 'confirmDs', zone: app, keyTag: null, dsTtlSeconds: 60, evidence: 'x' };
   const offered = (words: Partial<ImportKey>): Command => ({
-    ...{ kind: 'importKey', zone: app, ...made, successorOf: 1, signs: true, createdAt: 5_000, from: 'overwatch-2' },
+    kind: 'importKey',
+    zone: app,
+    ...made,
+    successorOf: 1,
+    signs: true,
+    createdAt: 5_000,
+    from: 'overwatch-2',
     ...words,
   });
   const ofPeers = 630;
@@ -248,8 +254,16 @@ describe('removing the keys of a zone', () => {
 
 describe('importing a key from a peer', () => {
   const offered = (keyTag: number, words: Partial<ImportKey> = {}): Command => ({
-    ...{ kind: 'importKey', zone: app, keyTag, algorithm: 13, publicKey: publicKeyOf(String(keyTag)), successorOf: null },
-    ...{ signs: true, createdAt: 5_000, from: 'overwatch-2', ...words },
+    kind: 'importKey',
+    zone: app,
+    keyTag,
+    algorithm: 13,
+    publicKey: publicKeyOf(String(keyTag)),
+    successorOf: null,
+    signs: true,
+    createdAt: 5_000,
+    from: 'overwatch-2',
+    ...words,
   });
   const successor = (keyTag: number, createdAt: number, words = {}) => offered(keyTag, { successorOf: 1, createdAt, ...words });
   for (const [name, command, state, expected] of [

@@ -15,7 +15,12 @@ const environment: Readonly<Record<string, string>> = {
   OPENGSLB_SERVICE_TOKEN: 'the value of the token',
   OPENGSLB_AGENT_ID: 'web1',
   OPENGSLB_BACKEND: '192.0.2.21',
-  ...{ DOMAIN: 'example.com', HOST: 'host1', HOST1: '192.0.2.1', HOST2: '192.0.2.2', HOST3: '192.0.2.3', PUBLIC_ADDRESS: '192.0.2.1' },
+  DOMAIN: 'example.com',
+  HOST: 'host1',
+  HOST1: '192.0.2.1',
+  HOST2: '192.0.2.2',
+  HOST3: '192.0.2.3',
+  PUBLIC_ADDRESS: '192.0.2.1',
 };
 /** The network of the containers has no other clients; the file documents the setting for other networks. */
 const warnings: Readonly<Record<string, readonly RegExp[]>> = {

@@ -57,8 +57,10 @@ const whole = configuration.parse({
   monitor: {
     monitors: [
       {
-        ...{ id: 'shop', url: 'https://shop.example.com/health?key=url-of-the-monitor' },
-        ...{ headers: { Authorization: 'Bearer monitor' }, body: 'body of the monitor' },
+        id: 'shop',
+        url: 'https://shop.example.com/health?key=url-of-the-monitor',
+        headers: { Authorization: 'Bearer monitor' },
+        body: 'body of the monitor',
       },
       { id: 'dns', url: 'dns://192.0.2.53/a-name-that-is-no-secret.example.com?type=AAAA' },
     ],

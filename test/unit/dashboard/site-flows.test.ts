@@ -12,12 +12,22 @@ const server = (
   region: string,
   status: Service['servers'][number]['health']['status'] = 'healthy',
 ): Service['servers'][number] => ({
-  ...{ address, port: 80, region, weight: 100, answers: true },
+  address,
+  port: 80,
+  region,
+  weight: 100,
+  answers: true,
   health: { status, decided_by: 'validation', since: '2026-12-23T03:12:00.000Z', reason: '', causes: [] },
 });
 const servers = [server('192.0.2.1', 'eu'), server('192.0.2.2', 'eu'), server('198.51.100.1', 'us')];
 const service = (families: Service['families'], of = servers): Service => ({
-  ...{ name: 'app.example.com', algorithm: 'weighted', ttl: 30, regions: ['eu', 'us'], problems: [], families, servers: of },
+  name: 'app.example.com',
+  algorithm: 'weighted',
+  ttl: 30,
+  regions: ['eu', 'us'],
+  problems: [],
+  families,
+  servers: of,
 });
 const variants = (...shares: readonly (readonly [string, number])[]) => shares.map(([address, share]) => ({ addresses: [address], share }));
 
@@ -25,7 +35,8 @@ const rounded = (sites: ReadonlyMap<string, number> | undefined) =>
   Array.from(sites ?? [], ([site, share]) => [site, Math.round(share * 100)]);
 const byRegion = service({
   A: {
-    ...{ tier: 'healthy', variants: variants(['192.0.2.1', 1]) },
+    tier: 'healthy',
+    variants: variants(['192.0.2.1', 1]),
     regions: [
       { region: 'us', variants: variants(['198.51.100.1', 1]) },
       { region: 'asia', variants: variants(['192.0.2.2', 1]) },

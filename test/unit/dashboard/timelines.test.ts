@@ -10,11 +10,19 @@ const answer = (...addresses: string[]): AnswerEntry['after'] => ({
   A: { tier: addresses.length === 0 ? null : 'healthy', addresses: addresses.map((address) => ({ address, share: 1 / addresses.length })) },
 });
 const changed = (second: number, service: string, text: string, before: string[], after: string[]): Entry => ({
-  ...{ kind: 'answer', at: time(second), service, before: answer(...before), after: answer(...after) },
+  kind: 'answer',
+  at: time(second),
+  service,
+  before: answer(...before),
+  after: answer(...after),
   cause: { kind: 'validation.recorded', position: 7, text },
 });
 const timeline = (entries: Entry[], services: PastTimeline['services'] = [], omitted = 0): PastTimeline => ({
-  ...{ from: time(0), to: time(9), entries, services, omitted },
+  from: time(0),
+  to: time(9),
+  entries,
+  services,
+  omitted,
 });
 
 describe('changes', () => {

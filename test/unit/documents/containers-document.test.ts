@@ -24,7 +24,14 @@ test('its labelled container is a backend', () => {
   const { labels, ports } = compose.services.shop;
   const [published, port] = ports[0].split(':').map(Number);
   const container = {
-    ...{ id: 'shop', name: 'shop', labels, state: 'running', health: null, lastCheck: null, isOnHostNetwork: false, networks: {} },
+    id: 'shop',
+    name: 'shop',
+    labels,
+    state: 'running',
+    health: null,
+    lastCheck: null,
+    isOnHostNetwork: false,
+    networks: {},
     ports: [{ port, published: [{ address: '0.0.0.0', port: published }] }],
   };
   const [found] = discoverBackends([container], configurationOf(agent).agent as AgentSettings);

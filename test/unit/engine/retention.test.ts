@@ -28,7 +28,11 @@ async function running(
   const warnings: string[] = [];
   const snapshots: number[] = [];
   const keeper = createRetention({
-    ...{ log, clock, engine: () => engine, ...(limits && { limits: () => limits }), ...(firstNeeded && { firstNeeded }) },
+    log,
+    clock,
+    engine: () => engine,
+    ...(limits && { limits: () => limits }),
+    ...(firstNeeded && { firstNeeded }),
     removeSnapshotsBefore: async (position) => void snapshots.push(position),
     onDeleted: (report) => reports.push(report),
     warn: (_details, message) => warnings.push(message),
@@ -155,7 +159,10 @@ describe('retention', () => {
     await engine.fold(log);
     engine.start();
     const again = createRetention({
-      ...{ log: watched, clock, engine: () => engine, limits: () => plenty },
+      log: watched,
+      clock,
+      engine: () => engine,
+      limits: () => plenty,
       removeSnapshotsBefore: async () => {},
       onDeleted: () => {},
       warn: (_details, message) => warnings.push(message),

@@ -46,7 +46,8 @@ test('the path of a URL names the query of a DNS server and the service of a gRP
   const question = (path: string) => dnsQuestionOf({ path });
   assert.deepEqual(question('/example.com'), { name: 'example.com', type: 'A', answers: [] });
   assert.deepEqual(question('/_sip._tcp.Example.com.?type=srv&answer=1+2+5060+a.example&answer=b'), {
-    ...{ name: '_sip._tcp.example.com', type: 'SRV' },
+    name: '_sip._tcp.example.com',
+    type: 'SRV',
     answers: ['1 2 5060 a.example', 'b'],
   });
   const service = (url: string) => grpcServiceOf(parseMonitorUrl(url) as MonitorUrl);

@@ -43,8 +43,13 @@ describe('readCountryDatabase', () => {
         const database = read(mmdbFile(networks, { ipVersion, recordBits, builtAt: 1_700_000_000 }));
         assert.deepEqual([database.type, database.builtAt], ['Test-Country', 1_700_000_000_000]);
         const expected = {
-          ...{ '192.0.1.255': undefined, '192.0.2.0': 'DE EU', '192.0.2.127': 'DE EU', '192.0.2.128': 'JP AS', '192.0.3.0': undefined },
-          ...{ '2001:db8::1': ipVersion === 6 ? 'JP AS' : undefined, '::c000:201': undefined },
+          '192.0.1.255': undefined,
+          '192.0.2.0': 'DE EU',
+          '192.0.2.127': 'DE EU',
+          '192.0.2.128': 'JP AS',
+          '192.0.3.0': undefined,
+          '2001:db8::1': ipVersion === 6 ? 'JP AS' : undefined,
+          '::c000:201': undefined,
         };
         for (const [address, country] of Object.entries(expected)) assert.equal(countryOf(database, address), country, address);
       });

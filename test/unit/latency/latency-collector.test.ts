@@ -25,7 +25,10 @@ function started(results: readonly (readonly [TcpInfoStatus, readonly Measured[]
   const [polledAt, reported, opened]: [number[], TcpInfoStatus[], TcpInfoOptions[]] = [[], [], []];
   let isClosed = false;
   const collector = startLatencyCollector({
-    ...{ settings, ports: [443], clock, random: Math.random },
+    settings,
+    ports: [443],
+    clock,
+    random: Math.random,
     onStatus: (status) => reported.push(status),
     open: async (options) => {
       opened.push(options);

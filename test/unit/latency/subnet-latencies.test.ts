@@ -8,8 +8,14 @@ const intervalMs = 10_000;
 
 function learned(options: Partial<SubnetLatencyOptions> = {}) {
   const latencies = createSubnetLatencies({
-    ...{ prefixes: { ipv4: 24, ipv6: 48 }, alpha: 0.5, intervalMs, subnetsMax: 100, ttlMs: 3_600_000, samplesMin: 1 },
-    ...{ random: Math.random, ...options },
+    prefixes: { ipv4: 24, ipv6: 48 },
+    alpha: 0.5,
+    intervalMs,
+    subnetsMax: 100,
+    ttlMs: 3_600_000,
+    samplesMin: 1,
+    random: Math.random,
+    ...options,
   });
   return {
     latencies,

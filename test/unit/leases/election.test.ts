@@ -64,7 +64,11 @@ describe('an election', () => {
       const store: LeaseStore = { ...local, acquire: connect(local.acquire), release: connect(local.release), list: connect(local.list) };
       const election = joinElection({ store, candidate: () => now[index]!, lastTerm, onOther: () => void leaders.delete(index), clock });
       return await startLeaseKeeper({
-        ...{ store: election, lease: 'lb-leader', holder: holderOf(index), ttlMs, clock },
+        store: election,
+        lease: 'lb-leader',
+        holder: holderOf(index),
+        ttlMs,
+        clock,
         ...(lastTerm && { lastTerm }),
         // Different for each node, and always the same.
         random: () => ((index * 7) % 20) / 20,
@@ -78,7 +82,12 @@ describe('an election', () => {
     }
     const keepers = await Promise.all(candidates.map((_, index) => join(index)));
     return {
-      ...{ keepers, isolated, now, leaders, changes, join },
+      keepers,
+      isolated,
+      now,
+      leaders,
+      changes,
+      join,
       wait: (share: number) => clock.moveTo(clock.now() + ttlMs * share),
       /** Those that certainly hold the lease. */
       held: () => keepers.flatMap((keeper, index) => (keeper.isHeld() ? [index] : [])),

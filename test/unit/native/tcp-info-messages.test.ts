@@ -13,8 +13,15 @@ function read(view: DataView, sequence = 1): { readonly reading: Reading; readon
 }
 
 const connection: Connection = {
-  ...{ idHigh: 0, idLow: 0, localPort: 443, remote: [0, 0, 0xffff, 0xc000_0207], rttUs: 10_000 },
-  ...{ sentSegments: 8, retransmittedSegments: 3, acknowledgedSegments: 9, isClosed: false },
+  idHigh: 0,
+  idLow: 0,
+  localPort: 443,
+  remote: [0, 0, 0xffff, 0xc000_0207],
+  rttUs: 10_000,
+  sentSegments: 8,
+  retransmittedSegments: 3,
+  acknowledgedSegments: 9,
+  isClosed: false,
 };
 
 describe('messages about TCP connections', () => {

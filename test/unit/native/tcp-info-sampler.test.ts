@@ -4,8 +4,14 @@ import { describe, test } from 'node:test';
 import { type Connection, createSampler, emptyConnection } from '../../../src/native/tcp-info-sampler.ts';
 
 const connection = (fields: Partial<Connection> = {}): Connection => ({
-  ...{ ...emptyConnection(), idLow: 1, localPort: 443, rttUs: 10_000 },
-  ...{ sentSegments: 8, retransmittedSegments: 1, acknowledgedSegments: 9, ...fields },
+  ...emptyConnection(),
+  idLow: 1,
+  localPort: 443,
+  rttUs: 10_000,
+  sentSegments: 8,
+  retransmittedSegments: 1,
+  acknowledgedSegments: 9,
+  ...fields,
 });
 
 /** Sent, retransmitted and acknowledged segments of each sample. */

@@ -65,7 +65,9 @@ describe('status of monitors', () => {
 
   it('names the reason and the results that caused it', () => {
     assert.deepEqual(statusAfter(limited, ok, slow, slow, slow), {
-      ...{ status: 'degraded', since: 5_000, causes: [3, 4, 5] },
+      status: 'degraded',
+      since: 5_000,
+      causes: [3, 4, 5],
       reason: 'checks succeed, but check took 600ms, limit 500ms',
     });
     const recovering = statusAfter(limited, failed, failed, failed, ok);

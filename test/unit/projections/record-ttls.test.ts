@@ -50,7 +50,8 @@ describe('caches may keep records', () => {
       configurationOf({
         overwatch: { dnssec: { dnskey_ttl: '1s' } },
         dns: {
-          ...{ apex_ttl: 1, default_ttl: 1 },
+          apex_ttl: 1,
+          default_ttl: 1,
           zones: [
             zone('a.test', changed === 'second record' ? [1, of('second record')] : [of('first record'), 1]),
             zone('b.test', [of('first zone')]),
@@ -101,7 +102,8 @@ it('longestTtlSecondsOf returns the longest TTL of a zone, or of all zones witho
   const configuration = configurationOf({
     overwatch: { dnssec: { dnskey_ttl: '1s' } },
     dns: {
-      ...{ apex_ttl: 2, default_ttl: 3 },
+      apex_ttl: 2,
+      default_ttl: 3,
       zones: [
         {
           name: 'a.test',

@@ -6,7 +6,13 @@ import { mergeTimeline } from '../../../src/simulation/timeline.ts';
 
 const one: ShownAnswer = { A: { tier: 'healthy', addresses: [{ address: '192.0.2.1', share: 1 }] } };
 const changed = (at: number, overwatch: string, to: ShownAnswer | null): AnswerChange => ({
-  ...{ at, overwatch, service: 'app.example.com', from: to === null ? one : null, to, cause: 'check', isRestart: false },
+  at,
+  overwatch,
+  service: 'app.example.com',
+  from: to === null ? one : null,
+  to,
+  cause: 'check',
+  isRestart: false,
 });
 
 function merged(...changes: readonly AnswerChange[]) {

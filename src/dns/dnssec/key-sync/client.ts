@@ -51,7 +51,10 @@ export interface KeySyncClientOptions {
 
 export function createKeySyncClient(parts: KeySyncClientOptions): KeySyncClient {
   const agent = new Agent({
-    ...{ ...tlsIdentity(parts.identity), keepAlive: true, maxSockets: 1, maxCachedSessions: 0 },
+    ...tlsIdentity(parts.identity),
+    keepAlive: true,
+    maxSockets: 1,
+    maxCachedSessions: 0,
     // The peer is authenticated by its certificate, not by its name or address.
     checkServerIdentity: () => undefined,
   });
@@ -103,7 +106,8 @@ interface PeerResponse {
 
 function exchange(url: URL, agent: Agent, body: Buffer, { rotation }: OwnIdentity, signal: AbortSignal): Promise<PeerResponse> {
   const headers = {
-    ...{ 'content-type': 'application/json', 'content-length': body.length },
+    'content-type': 'application/json',
+    'content-length': body.length,
     ...(rotation !== null && { [rotationHeader]: rotationText(rotation) }),
   };
   return new Promise((resolve, reject) => {

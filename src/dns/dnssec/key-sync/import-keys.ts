@@ -10,7 +10,7 @@ import { importKey } from '../../../commands/zone-keys.ts';
 import type { Engine } from '../../../engine/engine.ts';
 import { assertNever } from '../../../projections/assert-never.ts';
 import { activeKeyOf, keysOf, successorOf, type ZoneKey } from '../../../projections/key-rotation.ts';
-import type { Keys } from '../keys/zone-keys.ts';
+import type { Keys } from '../keys/keys.ts';
 import { hashOf, signingKey } from '../signing-key.ts';
 import { type KeySyncClient, KeySyncError } from './client.ts';
 import type { ListedKey, ListedZone } from './protocol.ts';

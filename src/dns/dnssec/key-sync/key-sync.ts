@@ -14,7 +14,7 @@ import type { EventLog } from '../../../log/log.ts';
 import type { Clock, RandomSource } from '../../../platform/clock.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import { isSigned, keysOf } from '../../../projections/key-rotation.ts';
-import type { Keys } from '../keys/zone-keys.ts';
+import type { Keys } from '../keys/keys.ts';
 import { createKeySyncClient } from './client.ts';
 import { chunksOf, importKeys } from './import-keys.ts';
 import { createMissedCommands } from './missed-commands.ts';
@@ -102,7 +102,11 @@ export async function openKeySync({ engine, log, clock, random, keys, secrets, n
   const clientOf = (peer: PeerState, timeoutMs = settings().timeoutMs) =>
     createKeySyncClient({ peer, identity: identity(), timeoutMs, signal: stopping.signal, onPeer: peer.seen });
   const missed = createMissedCommands({
-    ...{ engine, log, clock, peers, logger },
+    engine,
+    log,
+    clock,
+    peers,
+    logger,
     clientOf: (peer) => clientOf(peer, Math.min(settings().timeoutMs, keySyncLimits.commandsEveryMs)),
   });
 
@@ -175,7 +179,9 @@ export async function openKeySync({ engine, log, clock, random, keys, secrets, n
   const listenAddress = dnssec()?.enabled ? dnssec()?.key_sync.listen_address : undefined;
   if (listenAddress !== undefined) {
     listener = await startKeySyncServer({
-      ...{ listenAddress, identity: identity(), peers: configured },
+      listenAddress,
+      identity: identity(),
+      peers: configured,
       keysOf: ({ zones }) => listingOf(state, keys, zones, node, clock.now()),
       privateKeysOf: ({ keys: requested }, { url }) => {
         const answer = privateKeysOf(keys, requested);

@@ -78,6 +78,8 @@ export function tlsIdentity({ certificate }: OwnIdentity): TlsIdentity {
   return {
     cert: ['-----BEGIN CERTIFICATE-----', ...lines, '-----END CERTIFICATE-----', ''].join('\n'),
     key: certificate.privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
-    ...{ minVersion: 'TLSv1.3', maxVersion: 'TLSv1.3', rejectUnauthorized: false },
+    minVersion: 'TLSv1.3',
+    maxVersion: 'TLSv1.3',
+    rejectUnauthorized: false,
   };
 }

@@ -12,7 +12,7 @@ import type { OwnIdentity } from '../../../identity/own-certificate.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import { truncateText } from '../../../platform/truncate-text.ts';
 import type { ZoneKey } from '../../../projections/key-rotation.ts';
-import type { RotationGuard } from '../keys/zone-keys.ts';
+import type { RotationGuard } from '../keys/keys.ts';
 import type { Offer } from './import-keys.ts';
 import type { RecognizedPeer } from './peer-identity.ts';
 import { keySyncLimits, type ListedKey, type ListedZone } from './protocol.ts';
@@ -82,7 +82,9 @@ function createPeerState(peer: KeyPeer, logger: Pick<Logger, 'warn' | 'error'>):
     lastSync: null as number | null,
     lastSuccess: null as number | null,
     lastError: null as string | null,
-    ...{ successes: 0, failures: 0, rejectedKeys: 0 },
+    successes: 0,
+    failures: 0,
+    rejectedKeys: 0,
     zones: undefined as ReadonlyMap<string, ListedZone> | undefined,
     answered(at: number, zones: ReadonlyMap<string, ListedZone>) {
       self.lastSync = at;

@@ -19,7 +19,7 @@ import { openHttpListener, plainAddress } from '../../../platform/listen.ts';
 import { readLimited } from '../../../platform/read-limited.ts';
 import { isSigned, keysOf, type ZoneKey } from '../../../projections/key-rotation.ts';
 import type { State } from '../../../projections/state.ts';
-import type { Keys } from '../keys/zone-keys.ts';
+import type { Keys } from '../keys/keys.ts';
 import { privateKeyText } from './import-keys.ts';
 import { type RecognizedPeer, recognizePeer, rotationText, tlsIdentity, type UnknownPeer } from './peer-identity.ts';
 import { keySyncLimits, type ListedKey, type Messages, paths, readMessage, rotationHeader, writeMessage } from './protocol.ts';
@@ -49,9 +49,14 @@ export async function startKeySyncServer(parts: KeySyncServerOptions): Promise<K
   const { requestMsMax, idleMsMax, headBytesMax, connectionsMax } = keySyncLimits;
   const server = createServer(
     {
-      ...{ ...tlsIdentity(parts.identity), requestCert: true, handshakeTimeout: requestMsMax },
-      ...{ requestTimeout: requestMsMax, headersTimeout: requestMsMax, keepAliveTimeout: idleMsMax },
-      ...{ maxHeaderSize: headBytesMax, connectionsCheckingInterval: 1_000 },
+      ...tlsIdentity(parts.identity),
+      requestCert: true,
+      handshakeTimeout: requestMsMax,
+      requestTimeout: requestMsMax,
+      headersTimeout: requestMsMax,
+      keepAliveTimeout: idleMsMax,
+      maxHeaderSize: headBytesMax,
+      connectionsCheckingInterval: 1_000,
     },
     (request, response) => void answer(parts, request, response),
   );
@@ -67,7 +72,8 @@ async function answer(parts: KeySyncServerOptions, request: IncomingMessage, res
     const [status, body] = await answerTo(parts, request);
     const { rotation } = parts.identity;
     response.writeHead(status, {
-      ...{ 'content-type': 'application/json', 'content-length': body.length },
+      'content-type': 'application/json',
+      'content-length': body.length,
       ...(rotation !== null && { [rotationHeader]: rotationText(rotation) }),
       ...(status !== 200 && { connection: 'close' }),
     });
@@ -139,7 +145,12 @@ function cachedSeconds({ since, until }: ZoneKey, servedSince: number | undefine
 
 function listed({ keyTag, algorithm, publicKey, successorOf, stage, createdAt, since, until }: ZoneKey, now: number): ListedKey {
   return {
-    ...{ key_tag: keyTag, algorithm, public_key: publicKey, successor_of: successorOf, stage, created_at: createdAt },
+    key_tag: keyTag,
+    algorithm,
+    public_key: publicKey,
+    successor_of: successorOf,
+    stage,
+    created_at: createdAt,
     stage_seconds: Math.max(0, Math.floor((now - since) / 1_000)),
     left_seconds: until === null ? null : Math.max(0, Math.ceil((until - now) / 1_000)),
   };

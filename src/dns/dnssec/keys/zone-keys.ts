@@ -14,11 +14,11 @@
  */
 
 import type { KeyObject } from 'node:crypto';
-import { type CommandEnvelope, type GeneratedKey, type ImportKey, isRejection, type Rejection } from '../../../commands/command.ts';
+import { type CommandEnvelope, type GeneratedKey, type ImportKey, isRejection } from '../../../commands/command.ts';
 import { rotationRefusal } from '../../../commands/zone-keys.ts';
 import type { Engine, Listener, Outcome } from '../../../engine/engine.ts';
 import { durationMs } from '../../../events/duration.ts';
-import type { Actor, Event } from '../../../events/event.ts';
+import type { Actor } from '../../../events/event.ts';
 import type { KeyAlgorithm } from '../../../events/keys.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import type { Logger } from '../../../platform/logger.ts';
@@ -42,9 +42,10 @@ import type { SigningKey, ZoneSigning } from '../zone-signing.ts';
 import { createKeyErrors } from './key-errors.ts';
 import { type KeyFiles, openKeyFiles } from './key-files.ts';
 import { apexOf, zoneSigningOf } from './key-records.ts';
+import type { Keys, RotationGuard } from './keys.ts';
 import { keyLimits } from './limits.ts';
 import type { ParentResolver } from './parent-check.ts';
-import { createParentMonitor, isConfirmed, type LastParentCheck, type ParentMonitor } from './parent-check.ts';
+import { createParentMonitor, isConfirmed } from './parent-check.ts';
 import { createRecheckTimers } from './served-key-changes.ts';
 
 export interface KeysParts {
@@ -61,47 +62,6 @@ export interface KeysParts {
   /** Finds the servers of parents. Default: the system resolver. */
   readonly resolver?: ParentResolver;
 }
-
-export interface Keys {
-  /** For the engine: receives each applied event. */
-  readonly listener: Listener;
-  /** The current keys of the zone; undefined: it is not signed, or has no key yet. */
-  signingOf(zone: string): ZoneSigning | undefined;
-  /** Whether this node has the private key. */
-  canSign(key: ZoneKey): boolean;
-  /** Signed zones that cannot be signed now. */
-  withoutKey(): readonly string[];
-  /** Those of them that wait for the key of a peer; the others have an error. */
-  waiting(): readonly string[];
-  /** Why the keys of a zone cannot be used; undefined: there is no error. */
-  errorOf(zone: string): SecretsError | undefined;
-  /** Starts a rotation: creates the successor, stores it on disk and records an event. */
-  rotate(
-    zone: string,
-    actor: Actor,
-    idempotencyKey?: string,
-  ): Promise<Rejection | { readonly events: readonly Event[]; readonly repeated: boolean }>;
-  /** Imports a key that matches the command: stores it on disk and records an event. */
-  importKey(command: Omit<ImportKey, 'kind'>, privateKey: KeyObject): Promise<Outcome>;
-  /** Returns a key of this node for signing. */
-  signingKeyOf(zone: string, keyTag: number): SigningKey | undefined;
-  /** Registers a check that can delay rotations, because other overwatches of the zone may not have the key yet. */
-  setRotationGuard(rotationGuard: RotationGuard): void;
-  /** The time since when DNS answers reflect the stage of a key; undefined: not yet. */
-  servedSince(key: ZoneKey): number | undefined;
-  /** Why a due step is delayed. */
-  blockedBy(zone: string): string | undefined;
-  lastParentCheck(zone: string): LastParentCheck | undefined;
-  /** Number of parent checks by result. */
-  readonly parentChecks: ParentMonitor['counts'];
-  /** Starts executing due steps. */
-  start(): void;
-  /** Cancels running queries and waits for the current step. */
-  stop(): Promise<void>;
-}
-
-/** The reason why a rotation step has to wait for other overwatches; undefined: there is none. */
-export type RotationGuard = (key: ZoneKey, step: 'announced' | 'remove') => string | undefined;
 
 const system: Actor = { kind: 'system', name: 'keys' };
 const algorithms: Readonly<Record<'ECDSAP256SHA256' | 'ECDSAP384SHA384', KeyAlgorithm>> = { ECDSAP256SHA256: 13, ECDSAP384SHA384: 14 };
@@ -189,7 +149,8 @@ export async function openKeys({ engine, clock, secrets, logger, onChange, resol
 
   async function rotate(zone: string, actor: Actor, idempotencyKey?: string) {
     const commandFor = (made: GeneratedKey): CommandEnvelope => ({
-      ...{ command: { kind: 'startRotation', zone, made }, actor },
+      command: { kind: 'startRotation', zone, made },
+      actor,
       ...(idempotencyKey !== undefined && { idempotencyKey }),
     });
     // A repeated command returns the earlier result without a new key.
@@ -366,9 +327,13 @@ export async function openKeys({ engine, clock, secrets, logger, onChange, resol
     listener,
     signingOf,
     canSign: (key) => opened.has(nameOfKey(key)),
-    ...{ withoutKey, waiting },
+    withoutKey,
+    waiting,
     errorOf: (zone) => (signingOf(zone) === undefined ? errors.of(zone) : undefined),
-    ...{ rotate, importKey, blockedBy, servedSince: ({ zone, since }) => servedSince(zone, since) },
+    rotate,
+    importKey,
+    blockedBy,
+    servedSince: ({ zone, since }) => servedSince(zone, since),
     signingKeyOf(zone, keyTag) {
       const key = keysOf(state, zone).find((one) => one.keyTag === keyTag);
       return key && errors.orLog(zone, () => keyOf(key));

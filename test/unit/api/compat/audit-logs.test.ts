@@ -42,9 +42,13 @@ test('counts the entries of the whole log', async (context) => {
   const { ask } = await running(context);
   const { body } = await ask<{ stats: object }>('GET', '/audit-logs/stats');
   assert.deepEqual(body.stats, {
-    ...{ total_entries: 7, entries_last_24h: 3, entries_last_7d: 3 },
-    ...{ by_action: { applied: 1, registered: 2, set: 4 }, by_resource: { configuration: 1, server: 2, override: 4 } },
-    ...{ by_status: { success: 7 }, by_actor_type: { user: 7 } },
+    total_entries: 7,
+    entries_last_24h: 3,
+    entries_last_7d: 3,
+    by_action: { applied: 1, registered: 2, set: 4 },
+    by_resource: { configuration: 1, server: 2, override: 4 },
+    by_status: { success: 7 },
+    by_actor_type: { user: 7 },
     top_actors: [{ actor: 'kim', count: 7 }],
     retention_days: 30,
     oldest_entry: new Date(start).toISOString(),

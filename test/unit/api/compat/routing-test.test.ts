@@ -39,20 +39,31 @@ describe('POST /routing/test', () => {
     assert.ok(status === 200 && Number.isInteger(duration) && duration > 0);
     const backend = { region: 'us', port: 8080, priority: null, healthy: true };
     assert.deepEqual(result, {
-      ...{ domain: app, client_ip: '10.1.2.3', client_region: 'us', algorithm: 'geolocation' },
+      domain: app,
+      client_ip: '10.1.2.3',
+      client_region: 'us',
+      algorithm: 'geolocation',
       selected_backend: { address: '192.0.2.4', ...backend, weight: 300, score: 0.75 },
       alternatives: [{ address: b, ...backend, weight: 100, score: 0.25 }],
       factors: [
         {
-          ...{ name: 'health', type: 'health', weight: 1, impact: 'positive' },
+          name: 'health',
+          type: 'health',
+          weight: 1,
+          impact: 'positive',
           value: 'active: healthy (registered, health checks are disabled)',
         },
         {
-          ...{ name: 'client', type: 'geo', weight: 1, impact: 'positive' },
+          name: 'client',
+          type: 'geo',
+          weight: 1,
+          impact: 'positive',
           value: 'client region us: 10.1.0.0/16, set in the configuration; receives the answer of that region',
         },
       ],
-      ...{ decision: 'success', ttl: 60, timestamp: startText },
+      decision: 'success',
+      ttl: 60,
+      timestamp: startText,
     });
   });
 

@@ -35,51 +35,105 @@ async function running(test: TestContext | undefined, options: Partial<RunOption
 
 const backends = [
   {
-    ...{ service: app, address: a, port: 80, weight: 100, region: 'eu', effective_status: 'healthy', ...noAgent },
-    ...{ validation_healthy: true, validation_last_check: startText },
+    service: app,
+    address: a,
+    port: 80,
+    weight: 100,
+    region: 'eu',
+    effective_status: 'healthy',
+    ...noAgent,
+    validation_healthy: true,
+    validation_last_check: startText,
   },
   { service: app, address: a6, port: 443, weight: 100, region: 'eu', effective_status: 'unknown', ...noAgent },
   {
-    ...{ service: app, address: b, port: 81, weight: 0, region: 'us', effective_status: 'draining', ...noAgent },
-    ...{ validation_healthy: false, validation_last_check: minuteLater, validation_error: 'status 500' },
-    ...{ override_status: false, override_reason: 'because', override_by: 'kim', override_at: minuteLater },
+    service: app,
+    address: b,
+    port: 81,
+    weight: 0,
+    region: 'us',
+    effective_status: 'draining',
+    ...noAgent,
+    validation_healthy: false,
+    validation_last_check: minuteLater,
+    validation_error: 'status 500',
+    override_status: false,
+    override_reason: 'because',
+    override_by: 'kim',
+    override_at: minuteLater,
   },
 ];
 const generated_at = minuteLater;
 
 const metadata = { service: app, source: 'static', agent_healthy: null, agent_last_seen: null, smoothed_latency: null };
-const check = {
-  ...{ enabled: true, type: 'http', path: '/health', interval: 30e9, timeout: 5e9, healthy_threshold: 2, unhealthy_threshold: 3 },
-};
+const check = { enabled: true, type: 'http', path: '/health', interval: 30e9, timeout: 5e9, healthy_threshold: 2, unhealthy_threshold: 3 };
 const common = { name: app, protocol: 'http', priority: null, created_at: startText, updated_at: startText, health_check: check };
 const serverA = {
-  ...{ ...common, id: `${app}:${a}:80`, address: a, port: 80, weight: 100, region: 'eu', enabled: true, healthy: true },
+  ...common,
+  id: `${app}:${a}:80`,
+  address: a,
+  port: 80,
+  weight: 100,
+  region: 'eu',
+  enabled: true,
+  healthy: true,
   metadata: { ...metadata, effective_status: 'healthy', validation_check: startText },
   status: {
-    ...{ healthy: true, last_check: startText, last_healthy: startText, consecutive_failures: 0, consecutive_successes: 1 },
+    healthy: true,
+    last_check: startText,
+    last_healthy: startText,
+    consecutive_failures: 0,
+    consecutive_successes: 1,
     response_time_ms: 1.1,
   },
 };
 const serverA6 = {
-  ...{ ...common, id: `${app}:[${a6}]:443`, address: a6, port: 443, weight: 100, region: 'eu', enabled: true, healthy: false },
+  ...common,
+  id: `${app}:[${a6}]:443`,
+  address: a6,
+  port: 443,
+  weight: 100,
+  region: 'eu',
+  enabled: true,
+  healthy: false,
   metadata: { ...metadata, effective_status: 'unknown', validation_check: null },
   status: { healthy: false, consecutive_failures: 0, consecutive_successes: 0 },
 };
 const serverB = {
-  ...{ ...common, id: `${app}:${b}:81`, address: b, port: 81, weight: 0, region: 'us', enabled: false, healthy: false },
+  ...common,
+  id: `${app}:${b}:81`,
+  address: b,
+  port: 81,
+  weight: 0,
+  region: 'us',
+  enabled: false,
+  healthy: false,
   metadata: { ...metadata, effective_status: 'draining', validation_check: minuteLater },
   status: {
-    ...{ healthy: false, last_check: minuteLater, consecutive_failures: 1, consecutive_successes: 0 },
-    ...{ last_error: 'status 500', response_time_ms: 1.1 },
+    healthy: false,
+    last_check: minuteLater,
+    consecutive_failures: 1,
+    consecutive_successes: 0,
+    last_error: 'status 500',
+    response_time_ms: 1.1,
   },
 };
 
 const [, , draining] = backends;
 const servers = (...listed: unknown[]) => ({ servers: listed, total: listed.length, generated_at });
 const newServer = {
-  ...{ ...common, id: `${app}:192.0.2.9:8080`, address: '192.0.2.9', port: 8080, region: 'us', enabled: true, healthy: false },
+  ...common,
+  id: `${app}:192.0.2.9:8080`,
+  address: '192.0.2.9',
+  port: 8080,
+  region: 'us',
+  enabled: true,
+  healthy: false,
   metadata: { ...metadata, source: 'api', effective_status: 'unknown', validation_check: null },
-  ...{ status: serverA6.status, created_at: minuteLater, updated_at: minuteLater, weight: 7 },
+  status: serverA6.status,
+  created_at: minuteLater,
+  updated_at: minuteLater,
+  weight: 7,
 };
 const creating = { address: '192.0.2.9', port: 8080, region: 'us', weight: 7, protocol: 'tcp', name: 'web', metadata: { service: app } };
 
@@ -96,12 +150,29 @@ const table: readonly Row[] = [
   [
     ...(['GET', '/overwatch/stats', undefined, 200] as const),
     {
-      ...{ total_backends: 3, healthy_backends: 1, unhealthy_backends: 0, stale_backends: 0, active_overrides: 1, unique_services: 1 },
-      ...{ validation_enabled: true, validated_backends: 2, disagreement_count: 0, active_agents: 0, generated_at },
-      ...{ backends_by_service: { [app]: 3 }, backends_by_region: { eu: 2, us: 1 } },
+      total_backends: 3,
+      healthy_backends: 1,
+      unhealthy_backends: 0,
+      stale_backends: 0,
+      active_overrides: 1,
+      unique_services: 1,
+      validation_enabled: true,
+      validated_backends: 2,
+      disagreement_count: 0,
+      active_agents: 0,
+      generated_at,
+      backends_by_service: { [app]: 3 },
+      backends_by_region: { eu: 2, us: 1 },
       // For the command-line tool of the original.
-      ...{ mode: 'overwatch', started_at: '2026-11-21T03:12:00.000Z', domain_count: 1, dnssec_enabled: true },
-      ...{ agent_count: 0, backend_count: 3, healthy_count: 1, unhealthy_count: 0, stale_count: 0 },
+      mode: 'overwatch',
+      started_at: '2026-11-21T03:12:00.000Z',
+      domain_count: 1,
+      dnssec_enabled: true,
+      agent_count: 0,
+      backend_count: 3,
+      healthy_count: 1,
+      unhealthy_count: 0,
+      stale_count: 0,
     },
   ],
   ['POST', overrideOf(b, 81), { healthy: true, reason: 'x' }, 200, done(`override up set on ${b}:81 of ${app}`)],

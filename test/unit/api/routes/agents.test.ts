@@ -48,21 +48,31 @@ test('lists an agent with its proof, age and status', async (context) => {
   const { first_seen: _at, position: _position, not_after: end, ...shown } = web ?? {};
   assert.equal(end, new Date(start - 3_600_000 + 365 * day).toISOString());
   assert.deepEqual(shown, {
-    ...{ agent_id: 'web-1', fingerprint, region: 'eu', last_seen: new Date(start).toISOString(), expires_in_hours: 365 * 24 - 2 },
-    ...{
-      revoked: false,
-      status: 'healthy',
-      unauthenticated: false,
-      connected: null,
-      udp_blocked: null,
-      heartbeat_age_seconds: 12.5,
-      interval_seconds: 10,
-    },
-    ...{ stale_after_seconds: 30, stale_since: null, services: [app], backend_count: 3, address: '192.0.2.9:7946', boot: 7, sequence: 9 },
-    ...{ cordon: null, host: null },
+    agent_id: 'web-1',
+    fingerprint,
+    region: 'eu',
+    last_seen: new Date(start).toISOString(),
+    expires_in_hours: 365 * 24 - 2,
+    revoked: false,
+    status: 'healthy',
+    unauthenticated: false,
+    connected: null,
+    udp_blocked: null,
+    heartbeat_age_seconds: 12.5,
+    interval_seconds: 10,
+    stale_after_seconds: 30,
+    stale_since: null,
+    services: [app],
+    backend_count: 3,
+    address: '192.0.2.9:7946',
+    boot: 7,
+    sequence: 9,
+    cordon: null,
+    host: null,
     rejected_backends: [
       {
-        ...{ reason: 'service-not-proven', count: 1 },
+        reason: 'service-not-proven',
+        count: 1,
         remedy: 'The agent did not prove the token of the service. Set it in agent.identity.tokens.',
       },
     ],
@@ -169,7 +179,10 @@ test('shows the description of the host', async (context) => {
   await engine.execute(order({ kind: 'receiveClaims', heartbeat: { agent: 'web-1', boot: 7, sequence: 10, intervalMs: 10_000, claims } }));
   const { body } = await ask<{ host: object }>('GET', '/overwatch/agents/web-1');
   assert.deepEqual(body.host, {
-    ...{ public_addresses: ['203.0.113.10'], private_address: '100.64.0.1', priority: 80, capabilities: ['gpu'] },
+    public_addresses: ['203.0.113.10'],
+    private_address: '100.64.0.1',
+    priority: 80,
+    capabilities: ['gpu'],
     restarts: [{ container: 'app', reason: 'unhealthy for 30s', at: new Date(start).toISOString() }],
   });
 });

@@ -15,7 +15,8 @@ function logOf(length: number): Parameters<typeof readEventPage>[0] {
   const batch = events(at(0, ...times(length, checked(a, 'ok'))));
   const end = { position: length, at: 0, hash: noHash };
   return {
-    ...{ synced: end, oldest: { position: 1, at: 0 } },
+    synced: end,
+    oldest: { position: 1, at: 0 },
     async *read() {
       yield { ...end, first: 1, last: length, events: batch };
     },

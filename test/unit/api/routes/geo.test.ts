@@ -126,8 +126,13 @@ describe('the answer for one client', () => {
     const api = await running(test);
     await api.ask('PUT', '/geo/mappings', { body: mapping('10.1.0.0/16', 'us') });
     assert.deepEqual(await clientOf(api, 'client=10.2.3.4'), {
-      ...{ ip: '10.2.3.4', network: '10.2.3.4/32', region: 'eu', match_type: 'custom_mapping' },
-      ...{ matched_cidr: '10.0.0.0/8', comment: 'from the file', source: 'config' },
+      ip: '10.2.3.4',
+      network: '10.2.3.4/32',
+      region: 'eu',
+      match_type: 'custom_mapping',
+      matched_cidr: '10.0.0.0/8',
+      comment: 'from the file',
+      source: 'config',
       explanation: 'client region eu: 10.0.0.0/8, set in the configuration; receives the answer of that region',
       // 10.0.0.0/8 without 10.1.0.0/16: the widest prefix around 10.2.3.4 with one answer is 10.2.0.0/15.
       families: { A: { region: 'eu', variants: only(a), scope: 15, scope_network: '10.2.0.0/15', records: [`${app}. 60 IN A ${a}`] } },

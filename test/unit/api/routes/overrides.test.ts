@@ -10,8 +10,18 @@ const down = { action: 'down', reason: 'disk is full' };
 
 /** The override that most tests set first. */
 const shown = {
-  ...{ service: app, address: a, port: null, action: 'down', healthy: false, reason: 'disk is full', source: 'local', authority: 'human' },
-  ...{ actor: { kind: 'human', name: 'local', address: '127.0.0.1' }, created_at: startText, expires_at: null, position: 5 },
+  service: app,
+  address: a,
+  port: null,
+  action: 'down',
+  healthy: false,
+  reason: 'disk is full',
+  source: 'local',
+  authority: 'human',
+  actor: { kind: 'human', name: 'local', address: '127.0.0.1' },
+  created_at: startText,
+  expires_at: null,
+  position: 5,
 };
 
 type Shown = Readonly<Omit<typeof shown, 'port'> & { port: number | null }>;

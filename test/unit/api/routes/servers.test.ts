@@ -9,8 +9,16 @@ const configuration = oneDomain([a, { address: '192.0.2.7', region: 'us', port: 
 const servers = `/services/${app}/servers`;
 const health = { status: 'healthy', decided_by: 'registration', since: startText, reason: 'registered, health checks are disabled' };
 const shown = {
-  ...{ service: app, address: b, port: 8080, region: 'eu', weight: 100, source: 'api', registered_at: startText, updated_at: startText },
-  ...{ position: 4, health: { ...health, causes: [4] } },
+  service: app,
+  address: b,
+  port: 8080,
+  region: 'eu',
+  weight: 100,
+  source: 'api',
+  registered_at: startText,
+  updated_at: startText,
+  position: 4,
+  health: { ...health, causes: [4] },
 };
 const body = { address: b, port: 8080, region: 'eu' };
 

@@ -55,8 +55,12 @@ test('sends method, path, query, body, token and idempotency key', async (contex
   const answer = await client.request({ method: 'PUT', path: '/a%2Fb', query, body: { action: 'up' }, key: 'k1', shape });
   assert.deepEqual(answer, { ok: true, more: 1 }, 'unknown fields are kept');
   assert.deepEqual(seen, {
-    ...{ method: 'PUT', url: '/api/v1/a%2Fb?force=true&limit=3&reason=a+b%26c', authorization: 'Bearer a-token' },
-    ...{ type: 'application/json', key: 'k1', body: '{"action":"up"}' },
+    method: 'PUT',
+    url: '/api/v1/a%2Fb?force=true&limit=3&reason=a+b%26c',
+    authorization: 'Bearer a-token',
+    type: 'application/json',
+    key: 'k1',
+    body: '{"action":"up"}',
   });
 });
 

@@ -15,8 +15,16 @@ function withAgent(endpoint: string, status: string, fingerprint: string | null 
   const age = endpoint.length;
   const own = { agent_id: 'web-1', region: 'eu', unauthenticated: false, not_after: null, heartbeat_age_seconds: age, position: age };
   const agent: ShownAgent = {
-    ...{ ...own, status, fingerprint, stale_after_seconds: 30, services: ['a'], backend_count: 1, rejected_backends: [] },
-    ...{ address: '192.0.2.7:7946', boot: 1, sequence: age },
+    ...own,
+    status,
+    fingerprint,
+    stale_after_seconds: 30,
+    services: ['a'],
+    backend_count: 1,
+    rejected_backends: [],
+    address: '192.0.2.7:7946',
+    boot: 1,
+    sequence: age,
   };
   return { ...nodeWith(endpoint, {}), agents: [agent] };
 }

@@ -8,8 +8,22 @@ import { countProblems, type NodeView, problemsOfNodes, type ServiceOverview } f
 
 const [one, two, three] = ['http://one', 'http://two', 'http://three'];
 const healthy: Omit<NodeStatus, 'endpoint'> = {
-  ...{ node: 'n', version: '1', ready: true, missing: null, unsigned: null, keyErrors: [], zoneKeys: {}, eventTimeOffset: 0, position: 1 },
-  ...{ services: [], overrides: [], agents: [], rejectedAgents: [], vantagePoints: [], publishers: [], leases: [] },
+  node: 'n',
+  version: '1',
+  ready: true,
+  missing: null,
+  unsigned: null,
+  keyErrors: [],
+  zoneKeys: {},
+  eventTimeOffset: 0,
+  position: 1,
+  services: [],
+  overrides: [],
+  agents: [],
+  rejectedAgents: [],
+  vantagePoints: [],
+  publishers: [],
+  leases: [],
 };
 type Services = ServiceOverview['services'];
 

@@ -137,7 +137,8 @@ function terminal(columns: number, rows: number) {
     },
   };
   const stream = Object.assign(new EventEmitter(), {
-    ...{ columns, rows },
+    columns,
+    rows,
     write(text: string) {
       for (const [part, count, code] of text.matchAll(outputParts)) {
         if (code !== undefined) codes[code]?.(Number(count));

@@ -4,8 +4,16 @@ import type { ShownOverride } from '../../../../src/cli/client/node-api.ts';
 import { appliesText } from '../../../../src/cli/terminal/override-rows.ts';
 
 const override = (authority: 'human' | 'tool', port: number | null): ShownOverride => ({
-  ...{ service: 'app.example.com', address: '192.0.2.7', port, authority, action: 'down' },
-  ...{ reason: 'r', source: 's', created_at: 'then', expires_at: null, position: 1 },
+  service: 'app.example.com',
+  address: '192.0.2.7',
+  port,
+  authority,
+  action: 'down',
+  reason: 'r',
+  source: 's',
+  created_at: 'then',
+  expires_at: null,
+  position: 1,
 });
 const [person, personOnPort, tool, toolOnPort] = [
   override('human', null),

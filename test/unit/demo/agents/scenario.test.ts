@@ -27,7 +27,10 @@ test('stops a server after its drain, and ends the drain after the restart', asy
   const note = (action: string) => async (machine: { readonly name: string }) => void done.push(`${action} ${machine.name}`);
   const environment = {
     client: { start: () => done.push('start'), requestDirectly: async (address: string) => void done.push(`ask ${address}`) },
-    ...{ killWeb: note('kill'), startWeb: note('start'), drain: note('drain'), endDrain: note('end') },
+    killWeb: note('kill'),
+    startWeb: note('start'),
+    drain: note('drain'),
+    endDrain: note('end'),
   } as unknown as AgentEnvironment;
   for (const step of steps) await step.run(environment);
   assert.deepEqual(done, ['start', 'kill web2', 'start web2', 'drain web3', `ask ${three}`, 'kill web3', 'start web3', 'end web3']);

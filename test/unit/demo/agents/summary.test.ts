@@ -12,7 +12,11 @@ const [one, two, three] = loopbackMachines.webs.map(({ address }) => address) as
 
 /** Each step takes a second: warm-up from 0, die from 1,000, return, drain from 3,000, direct, stop, end. */
 const outcomes: readonly StepOutcome[] = steps.map(({ name, action, answer: wanted }, index) => ({
-  ...{ name, action, answer: wanted, ok: true, missing: null },
+  name,
+  action,
+  answer: wanted,
+  ok: true,
+  missing: null,
   startedAt: index * 1_000,
   endedAt: index * 1_000 + 999,
 }));

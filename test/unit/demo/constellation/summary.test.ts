@@ -12,7 +12,8 @@ const base: Failover = { killed: 'host1', killedAt, situations: [{ at: 900, ...b
 const requests = (text: string) =>
   [...text].map((result, index) => ({
     ...({ kind: 'request', address: '127.30.0.1', direct: false } as const),
-    ...{ startedAt: killedAt + index * 50, at: killedAt + index * 50 + 10 },
+    startedAt: killedAt + index * 50,
+    at: killedAt + index * 50 + 10,
     ...(result === 'x' ? { server: null, error: 'status 502' } : { server: 'host2', error: null }),
   }));
 

@@ -6,9 +6,15 @@ import { type BackendPlace, backendsOf, isSelected } from '../../../../src/disco
 
 const service = 'opengslb.service';
 const container = (changes: Partial<Container> = {}): Container => ({
-  ...{ id: 'c1', name: 'shop-1', labels: { [service]: 'app.example.com' }, state: 'running', health: null, lastCheck: null },
+  id: 'c1',
+  name: 'shop-1',
+  labels: { [service]: 'app.example.com' },
+  state: 'running',
+  health: null,
+  lastCheck: null,
   ports: [{ port: 80, published: [{ address: '0.0.0.0', port: 8080 }] }],
-  ...{ isOnHostNetwork: false, networks: {} },
+  isOnHostNetwork: false,
+  networks: {},
   ...changes,
 });
 const place: BackendPlace = { domain: undefined, network: undefined, hostAddress: '10.0.0.1', publicAddresses: [] };

@@ -5,7 +5,9 @@ import { inspectedContainer } from '../../../../src/discovery/docker/container.t
 test('a container is unhealthy only after as many failures as its health check permits, whatever the engine reports while it is paused', () => {
   const healthOf = (Status: string, FailingStreak?: number, Retries?: number) =>
     inspectedContainer.parse({
-      ...{ Id: 'c1', Name: '/web', NetworkSettings: {} },
+      Id: 'c1',
+      Name: '/web',
+      NetworkSettings: {},
       State: { Status: 'running', Health: { Status, FailingStreak } },
       Config: { Healthcheck: { Retries } },
     }).health;

@@ -15,14 +15,17 @@ const mappings = (...words: readonly (readonly [cidr: string, region: string])[]
   words.map(([cidr, region]): Mapping => ({ cidr, region, comment: null, source: 'api' }));
 
 const A = {
-  ...{ tier: 'healthy' as const, answerSet: answerSet('192.0.2.1', '192.0.2.2') },
+  tier: 'healthy' as const,
+  answerSet: answerSet('192.0.2.1', '192.0.2.2'),
   regionAnswerSets: [
     { region: 'eu', answerSet: answerSet('192.0.2.11', '192.0.2.12') },
     { region: 'us', answerSet: answerSet('192.0.2.21', '192.0.2.22') },
   ],
 };
 const placed = (usesSubnet = true): ServiceAnswer => ({
-  ...{ ...serviceAnswer('app.demo.local', {}), families: { A, AAAA: undefined }, clientRegions: clientRegions(usesSubnet) },
+  ...serviceAnswer('app.demo.local', {}),
+  families: { A, AAAA: undefined },
+  clientRegions: clientRegions(usesSubnet),
 });
 
 const networks = mappings(
@@ -88,7 +91,8 @@ describe('answer table with client regions returns the same as the reference', (
 
   it('with a selection counter for each service, family and client region', () => {
     const AAAA = {
-      ...{ tier: 'healthy' as const, answerSet: answerSet('2001:db8::1', '2001:db8::2') },
+      tier: 'healthy' as const,
+      answerSet: answerSet('2001:db8::1', '2001:db8::2'),
       regionAnswerSets: [
         { region: 'eu', answerSet: answerSet('2001:db8::11', '2001:db8::12') },
         { region: 'us', answerSet: answerSet('2001:db8::21', '2001:db8::22') },

@@ -10,7 +10,10 @@ function counting(readers: number, onGrown: () => number) {
   const services: string[] = [];
   const current = new Map<string, Decisions>();
   const counters = createVariantCounters({
-    ...{ readers, expected: 0, sizes: initialSizes, onGrown },
+    readers,
+    expected: 0,
+    sizes: initialSizes,
+    onGrown,
     numberOf: (service) => (services.includes(service) ? services.indexOf(service) : services.push(service) - 1),
     serviceOf: (number) => services[number] ?? '',
     decisionsOf: (service) => current.get(service) ?? new Map(),

@@ -38,7 +38,9 @@ describe('the examples of RFC 9018', () => {
     [
       'A.4: IPv6, and a secret that was replaced',
       {
-        ...{ at: 1_559_741_961, client: '2001:db8:220:1:59de:d0f4:8769:82b8', secrets: newSecret + oldSecret },
+        at: 1_559_741_961,
+        client: '2001:db8:220:1:59de:d0f4:8769:82b8',
+        secrets: newSecret + oldSecret,
         cookie: '22681ab97d52c298010000005cf7c57926556bd0934c72f8',
       },
       true,

@@ -21,7 +21,8 @@ function started(answer: (name: string) => AddressLookup | Promise<AddressLookup
   const rotating = new Set<string>();
   const problems: string[] = [];
   const resolver = createNameResolver({
-    ...{ clock, random },
+    clock,
+    random,
     lookUp: async (name) => {
       lookups.push({ name, at: clock.now() });
       return answer(name);

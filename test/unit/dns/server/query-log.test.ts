@@ -34,7 +34,9 @@ describe('query sample', () => {
   const samples: QuerySample[] = [];
   const readers = createTableReaders(demoTable(), 0);
   const answer = readers.answerTcp({
-    ...{ random: () => 0, sample: 1, onSample: (sample) => samples.push(sample) },
+    random: () => 0,
+    sample: 1,
+    onSample: (sample) => samples.push(sample),
     onError: (error) => assert.fail(String(error)),
   });
   const sampled = (...asked: Parameters<typeof query>) => {

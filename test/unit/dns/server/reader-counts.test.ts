@@ -75,12 +75,10 @@ describe('counters of all readers', () => {
     readers.onUpdate(() => updates.push(readers.updateFor(worker)));
     const answers = createQueryProcessor({
       // A thread has its own copy of the object and shares only the memory.
-      ...{
-        ...readers.updateFor(worker),
-        counts: { ...readers.counts[worker]! },
-        transport: 'udp',
-        selector: createTableVariantSelector(chance),
-      },
+      ...readers.updateFor(worker),
+      counts: { ...readers.counts[worker]! },
+      transport: 'udp',
+      selector: createTableVariantSelector(chance),
       slot: { control, workers, worker },
       receive: () => updates.shift(),
       onError: (error) => failures.push(error),

@@ -6,8 +6,13 @@ import type { Member, MemberChange } from '../../../../src/gossip/swim/swim-inte
 const from = { address: '192.0.2.1', port: 7946 };
 const message = (length: number) => ({ from, bytes: new Uint8Array(length) });
 const member = (name: string, incarnation = 1): Member => ({
-  ...{ ...from, name, incarnation, since: 0, state: 'alive' },
-  ...{ meta: new Uint8Array(), vsn: new Uint8Array() },
+  ...from,
+  name,
+  incarnation,
+  since: 0,
+  state: 'alive',
+  meta: new Uint8Array(),
+  vsn: new Uint8Array(),
 });
 const limits = { inboxMessages: 3, inboxBytes: 100 };
 

@@ -21,8 +21,15 @@ function settings(identity: object = { service_token: token }): AgentSettings {
 }
 
 const container = (name: string, service: string, port: number, changes: Partial<Container> = {}): Container => ({
-  ...{ id: name, name, labels: { 'opengslb.service': service }, state: 'running', health: null, lastCheck: null },
-  ...{ ports: [{ port, published: [] }], isOnHostNetwork: true, networks: {} },
+  id: name,
+  name,
+  labels: { 'opengslb.service': service },
+  state: 'running',
+  health: null,
+  lastCheck: null,
+  ports: [{ port, published: [] }],
+  isOnHostNetwork: true,
+  networks: {},
   ...changes,
 });
 const results = (containers: readonly Container[], active = settings()) =>

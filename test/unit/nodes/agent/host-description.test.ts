@@ -25,7 +25,11 @@ it('describes no host without settings, but reports restarts of its containers',
   assert.equal(hostDescriptionOf({}, [], tailscaleAddress), null);
   const restarts = [{ container: 'app', reason: 'unhealthy', at: 1 }];
   assert.deepEqual(hostDescriptionOf({ docker: docker.parse({}) }, restarts), {
-    ...{ publicAddresses: [], privateAddress: null, priority: 50, capabilities: [], restarts },
+    publicAddresses: [],
+    privateAddress: null,
+    priority: 50,
+    capabilities: [],
+    restarts,
   });
 });
 

@@ -58,9 +58,14 @@ describe('links', () => {
   let key: Uint8Array | undefined;
 
   const overwatchWith = (certificate: OwnCertificate, changes: Partial<OverwatchIdentity> = {}): OverwatchIdentity => ({
-    ...{ overwatch: 'ow-1', certificate, rotation: null, tokens: new Map([[service, token]]) },
-    ...{ nonceKey: randomBytes(32), replaceLostCertificate: 'when-stale' as const },
-    ...{ tokenNameOf: (service: string) => service, ...changes },
+    overwatch: 'ow-1',
+    certificate,
+    rotation: null,
+    tokens: new Map([[service, token]]),
+    nonceKey: randomBytes(32),
+    replaceLostCertificate: 'when-stale' as const,
+    tokenNameOf: (service: string) => service,
+    ...changes,
   });
   const settle = () => new Promise((resolve) => setImmediate(resolve));
   const newest = <T extends AgentMessage['type']>(type: T) =>
@@ -95,7 +100,11 @@ describe('links', () => {
     outbox = createOutbox({ boot: 7, claims, intervalMs: 1_000 });
     overwatch = overwatchWith(makeCertificate({ role: 'overwatch', id: 'ow-1', now: start }));
     links = createOverwatchLinks({
-      ...{ clock, boot: 7, intervalMs: 1_000, pins, outbox },
+      clock,
+      boot: 7,
+      intervalMs: 1_000,
+      pins,
+      outbox,
       random: () => 0.5,
       transport: {
         join: () => (isReachable ? Promise.resolve(address) : Promise.reject(new Error('connection refused'))),
@@ -109,7 +118,11 @@ describe('links', () => {
         },
       },
       identity: () => ({
-        ...{ agent: 'web-1', region: '', version: '1', certificate: agentCertificate, rotation: null },
+        agent: 'web-1',
+        region: '',
+        version: '1',
+        certificate: agentCertificate,
+        rotation: null,
         tokens: new Map([[service, token]]),
       }),
       signals: () => null,

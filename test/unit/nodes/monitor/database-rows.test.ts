@@ -5,8 +5,17 @@ import { type MonitorRow, monitorsOfRows } from '../../../../src/nodes/monitor/d
 import { monitor } from '../../../support/given-monitors.ts';
 
 const row: MonitorRow = {
-  ...{ id: 7, name: 'Shop', method: 'get', type: 'HTTPS', url: 'https://shop.example.com/health', headers: null, body: null },
-  ...{ interval: 30, include_response_body: false, thresholds_warning: 500, thresholds_critical: 0 },
+  id: 7,
+  name: 'Shop',
+  method: 'get',
+  type: 'HTTPS',
+  url: 'https://shop.example.com/health',
+  headers: null,
+  body: null,
+  interval: 30,
+  include_response_body: false,
+  thresholds_warning: 500,
+  thresholds_critical: 0,
 };
 const read = (words: Partial<MonitorRow>) => monitorsOfRows([{ ...row, ...words }], (id) => id === '9');
 

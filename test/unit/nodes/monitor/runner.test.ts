@@ -24,7 +24,9 @@ function world({ maxConcurrent = 8, behaviour = () => ({}) }: { maxConcurrent?: 
   const events: NewEventOf<'monitor.checked' | 'monitor.missed'>[] = [];
   const running = new Set<string>();
   const runner = createRunner({
-    ...{ clock, maxConcurrent, record: (event) => events.push(event) },
+    clock,
+    maxConcurrent,
+    record: (event) => events.push(event),
     checks: everyCheck(({ address }, signal) => {
       assert.ok(!running.has(address), `the check of ${address} runs twice at once`);
       running.add(address);

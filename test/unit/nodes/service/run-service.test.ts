@@ -35,7 +35,8 @@ function startService(script: string, options: { readonly restartAfterMs?: numbe
     },
   });
   return {
-    ...{ ended, reports },
+    ended,
+    reports,
     request: (control) => request(control),
     logged: (expected) =>
       new Promise((found) => {

@@ -63,7 +63,9 @@ const table: readonly (readonly [fact: NewEvent, sentence: string])[] = [
     {
       type: 'vote.recorded',
       data: {
-        ...{ service: app, address: a, port: 80 },
+        service: app,
+        address: a,
+        port: 80,
         votes: [
           { site: 'va', ok: true, error: null },
           { site: 'ny', ok: false, error: 'connection refused' },

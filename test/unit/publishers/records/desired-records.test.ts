@@ -79,7 +79,8 @@ describe('desired records', () => {
       { name: app, regions: ['eu'], behind: '*.example.com' },
     ];
     assert.deepEqual(recordsOf(configured(configurationOf({ ...unchecked, regions, domains }))), {
-      ...{ sets: [`*.example.com 30 A ${a}`], names: ['*.example.com'] },
+      sets: [`*.example.com 30 A ${a}`],
+      names: ['*.example.com'],
     });
   });
 

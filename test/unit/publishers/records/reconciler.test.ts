@@ -29,7 +29,10 @@ function given(context: TestContext) {
     ttlMax: Infinity,
   };
   const target: RecordTarget = {
-    ...{ name: 'memory', ttlSeconds: { min: 0, max: 86_400 }, requests: () => 0, close: async () => {} },
+    name: 'memory',
+    ttlSeconds: { min: 0, max: 86_400 },
+    requests: () => 0,
+    close: async () => {},
     async read() {
       story.push(`${seconds()} read`);
       if (node.failure !== undefined) throw Object.assign(new Error('failed'), { remedy: 'wait', ...node.failure });
@@ -45,7 +48,10 @@ function given(context: TestContext) {
     },
   };
   const reconciler = startReconciler({
-    ...{ target, clock, random: () => 1, logger: { info() {}, warn() {} } },
+    target,
+    clock,
+    random: () => 1,
+    logger: { info() {}, warn() {} },
     onPublished: (data) => void recordsPublished.data.parse(data),
     settings: { zone: 'example.com', owner: 'opengslb', policy: 'sync' },
     desired: () => node.desired,
@@ -53,7 +59,9 @@ function given(context: TestContext) {
   });
   context.after(() => reconciler.stop());
   return {
-    ...{ node, reconciler, zone },
+    node,
+    reconciler,
+    zone,
     want(...values: readonly string[]) {
       node.desired = desiredOf(...values);
       reconciler.wake();

@@ -23,7 +23,9 @@ async function open(settings: Partial<TraefikSettings> = {}): Promise<void> {
   const configuration = oneDomain([a, b], {}, { publishers: { traefik } });
   const defaults = configuration.publishers.traefik as TraefikSettings;
   publisher = await openTraefikPublisher({
-    ...{ settings: { ...defaults, address: '127.0.0.1:0' }, path: path(), clock: { now: () => now } },
+    settings: { ...defaults, address: '127.0.0.1:0' },
+    path: path(),
+    clock: { now: () => now },
     logger: pino({ level: 'warn' }, { write: (line) => warnings.push(JSON.parse(line).msg) }),
   });
 }

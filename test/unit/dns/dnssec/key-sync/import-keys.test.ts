@@ -8,12 +8,27 @@ import type { ZoneKey } from '../../../../../src/projections/key-rotation.ts';
 import { app, publicKeyOf } from '../../../../support/given.ts';
 
 const listed = (keyTag: number, stage: KeyStage): ListedKey => ({
-  ...{ key_tag: keyTag, algorithm: 13, public_key: publicKeyOf(String(keyTag)), successor_of: keyTag === 1 ? null : keyTag - 1 },
-  ...{ stage, created_at: 1_000, stage_seconds: 0, left_seconds: null },
+  key_tag: keyTag,
+  algorithm: 13,
+  public_key: publicKeyOf(String(keyTag)),
+  successor_of: keyTag === 1 ? null : keyTag - 1,
+  stage,
+  created_at: 1_000,
+  stage_seconds: 0,
+  left_seconds: null,
 });
 const here = (keyTag: number, stage: KeyStage): ZoneKey => ({
-  ...{ zone: app, keyTag, algorithm: 13, publicKey: publicKeyOf(String(keyTag)), successorOf: keyTag === 1 ? null : keyTag - 1 },
-  ...{ stage, createdAt: 1_000, position: 1, since: 1_000, until: null, from: 'this node' },
+  zone: app,
+  keyTag,
+  algorithm: 13,
+  publicKey: publicKeyOf(String(keyTag)),
+  successorOf: keyTag === 1 ? null : keyTag - 1,
+  stage,
+  createdAt: 1_000,
+  position: 1,
+  since: 1_000,
+  until: null,
+  from: 'this node',
 });
 
 describe('offersOf a peer', () => {

@@ -10,8 +10,15 @@ import { app, publicKeyOf } from '../../../../support/given.ts';
 const key = { zone: app, keyTag: 2, publicKey: publicKeyOf('2') } as ZoneKey;
 /** `kept`: how long caches may keep earlier records. Missing in older versions, which report only the remaining time. */
 const there = (stage: KeyStage, left: number | null = null, kept?: number): ListedKey => ({
-  ...{ key_tag: 2, algorithm: 13, public_key: key.publicKey, successor_of: 1, stage },
-  ...{ created_at: 0, stage_seconds: 0, left_seconds: left, ...(kept !== undefined && { kept_seconds: kept }) },
+  key_tag: 2,
+  algorithm: 13,
+  public_key: key.publicKey,
+  successor_of: 1,
+  stage,
+  created_at: 0,
+  stage_seconds: 0,
+  left_seconds: left,
+  ...(kept !== undefined && { kept_seconds: kept }),
 });
 const shows = (...keys: readonly ListedKey[]): PeerZones => ({
   peer: 'https://b.example',
