@@ -18,7 +18,7 @@ import type { Logger } from '../platform/logger.ts';
 import { openSecretsFolder } from '../platform/secrets-folder.ts';
 import { openSupervisor, type Supervisor, type SupervisorOptions } from '../platform/supervisor.ts';
 import { allServers } from '../projections/registry.ts';
-import { type Exports, prepareExports } from './exports.ts';
+import { type Exports, prepareExports } from './features/exports/setup.ts';
 import { checkAfterCrash, closeToOtherUsers, openOwnLog } from './own-log.ts';
 import { type RecoveredEngine, recoverEngine } from './recovered-engine.ts';
 import { reportExcludedServers } from './upgrade.ts';

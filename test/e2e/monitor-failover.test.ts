@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { withStoppedLog } from '../../src/log/offline-log.ts';
-import { migrateTables } from '../../src/nodes/monitor/database-tables.ts';
+import { migrateTables } from '../../src/nodes/features/monitors/database-tables.ts';
 import { openPostgres, type Postgres } from '../../src/platform/postgres.ts';
 import { type PostgresServer, postgresMissing, startPostgres } from '../support/postgres-server.ts';
 import { startCheckedServer } from '../support/running-monitor.ts';

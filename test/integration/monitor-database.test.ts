@@ -4,7 +4,7 @@ import { rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { openPostgresLeases } from '../../src/leases/postgres-leases.ts';
-import { migrateTables } from '../../src/nodes/monitor/database-tables.ts';
+import { migrateTables } from '../../src/nodes/features/monitors/database-tables.ts';
 import { openPostgres, type Postgres } from '../../src/platform/postgres.ts';
 import { until } from '../e2e/overwatch-process.ts';
 import { type PostgresServer, postgresMissing, startPostgres } from '../support/postgres-server.ts';

@@ -11,7 +11,7 @@ import type { VantagePointSettings } from '../../src/events/configuration.ts';
 import type { DataOf } from '../../src/events/event.ts';
 import type { CheckTarget } from '../../src/health/check.ts';
 import { probeLimits } from '../../src/health/probe.ts';
-import { createVantagePoints } from '../../src/nodes/overwatch/vantage-points.ts';
+import { createVantagePoints } from '../../src/nodes/features/checks/vantage-points.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
 import { app, oneDomain } from '../support/given.ts';
 import { bearer, runApi, start } from '../support/running-api.ts';

@@ -14,7 +14,7 @@ import { createEventsTable, eventsTable } from '../../src/exporters/postgres-eve
 import { createHeartbeatsTable, heartbeatsTable, resultsTable } from '../../src/exporters/postgres-heartbeats.ts';
 import { openPostgresTarget, type PostgresTable } from '../../src/exporters/postgres-target.ts';
 import type { EventLog } from '../../src/log/log.ts';
-import { migrateTables } from '../../src/nodes/monitor/database-tables.ts';
+import { migrateTables } from '../../src/nodes/features/monitors/database-tables.ts';
 import { systemClock } from '../../src/platform/clock.ts';
 import type { Postgres } from '../../src/platform/postgres.ts';
 import { until } from '../e2e/overwatch-process.ts';

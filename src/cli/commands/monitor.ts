@@ -61,7 +61,7 @@ function migrateCommand(): Command {
       }
       const [{ openPostgres }, { migrateTables }] = await Promise.all([
         import('../../platform/postgres.ts'),
-        import('../../nodes/monitor/database-tables.ts'),
+        import('../../nodes/features/monitors/database-tables.ts'),
       ]);
       const postgres = openPostgres({ url, timeoutMs: migrationTimeoutMs, connectionsMax: 1 });
       try {

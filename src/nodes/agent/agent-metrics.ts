@@ -2,8 +2,8 @@
 import type { Gossip } from '../../gossip/host/gossip.ts';
 import type { Signals } from '../../identity/agent-messages.ts';
 import { countCheck, createExposition, createLabelledCounter, type Exposition } from '../../metrics/exposition.ts';
-import { gossipMetrics } from '../../metrics/gossip.ts';
 import { logOutputMetrics, reloadCounter } from '../../metrics/node.ts';
+import { gossipMetrics } from '../features/agents/gossip-metrics.ts';
 import type { AgentStatus } from './control-messages.ts';
 import type { LinkEvent } from './link.ts';
 import type { SignalName } from './signals.ts';

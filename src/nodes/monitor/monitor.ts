@@ -10,20 +10,20 @@ import type { Configuration } from '../../events/configuration.ts';
 import { durationMs } from '../../events/duration.ts';
 import type { LeaseStatus } from '../../leases/lease-keeper.ts';
 import { listenMetrics } from '../../metrics/listen.ts';
-import { createMonitorMetrics } from '../../metrics/monitors.ts';
 import type { Notifier } from '../../notifications/notifier.ts';
 import { type Closer, closeAll } from '../../platform/close-all.ts';
 import { concurrentChecksWithinFileLimit } from '../../platform/file-limit.ts';
 import { accessOf } from '../api-access.ts';
+import { type DatabaseMonitors, followDatabaseMonitors } from '../features/monitors/database-monitors.ts';
+import { holdDatacenterLease } from '../features/monitors/datacenter-lease.ts';
+import { createMaintenance } from '../features/monitors/maintenance.ts';
+import { createMonitorMetrics } from '../features/monitors/metrics.ts';
+import { prepareMonitoring } from '../features/monitors/monitoring.ts';
+import { sendNotifications } from '../features/monitors/notifications.ts';
+import type { Secrets } from '../features/monitors/scheduled-monitors.ts';
+import { logMonitors } from '../features/monitors/status-changes.ts';
 import { configureNode, type NodeOptions, type OpenNode, openNode } from '../open-node.ts';
 import { restoreReason } from '../restores.ts';
-import { type DatabaseMonitors, followDatabaseMonitors } from './database-monitors.ts';
-import { holdDatacenterLease } from './datacenter-lease.ts';
-import { createMaintenance } from './maintenance.ts';
-import { prepareMonitoring } from './monitoring.ts';
-import { sendNotifications } from './notifications.ts';
-import type { Secrets } from './scheduled-monitors.ts';
-import { logMonitors } from './status-changes.ts';
 
 export interface MonitorNode {
   readonly engine: Engine;

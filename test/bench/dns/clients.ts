@@ -18,7 +18,7 @@ import { readCountryDatabase } from '../../../src/geography/country-database.ts'
 import { createGeography } from '../../../src/geography/geography.ts';
 import { databaseFile } from '../../../src/geography/load-database.ts';
 import { openMemoryLog } from '../../../src/log/memory-log.ts';
-import { answerPublisher, answersOf } from '../../../src/nodes/overwatch/published-answers.ts';
+import { answerPublisher, answersOf } from '../../../src/nodes/features/dns/published-answers.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
 import { signedZones } from '../../support/dnssec-keys.ts';
 import { applying, configurationOf, order, unchecked } from '../../support/given.ts';

@@ -5,7 +5,7 @@
 import { appendFileSync } from 'node:fs';
 import { pino } from 'pino';
 import { configuration } from '../../../src/events/configuration.ts';
-import { holdOverwatchLeases } from '../../../src/nodes/overwatch/leases.ts';
+import { holdOverwatchLeases } from '../../../src/nodes/features/leases/setup.ts';
 import { systemClock } from '../../../src/platform/clock.ts';
 import type { ActiveConfiguration } from '../../../src/projections/configuration.ts';
 import { initialState } from '../../../src/projections/state.ts';

@@ -7,7 +7,7 @@ import { createEngine, type Listener } from '../../../src/engine/engine.ts';
 import type { Configuration } from '../../../src/events/configuration.ts';
 import { openMemoryLog } from '../../../src/log/memory-log.ts';
 import { createMetrics } from '../../../src/metrics/metrics.ts';
-import { answerPublisher, answersOf } from '../../../src/nodes/overwatch/published-answers.ts';
+import { answerPublisher, answersOf } from '../../../src/nodes/features/dns/published-answers.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
 import {
   a,

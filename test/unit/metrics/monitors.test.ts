@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { it } from 'node:test';
 import { createEngine, type Listener } from '../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../src/log/memory-log.ts';
-import { createMonitorMetrics } from '../../../src/metrics/monitors.ts';
+import { createMonitorMetrics } from '../../../src/nodes/features/monitors/metrics.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
 import { monitorChecked, monitorDefined, monitorMissed, shop } from '../../support/given-monitors.ts';
 

@@ -1,7 +1,7 @@
 /** Rows of a UptimeOAgent database as monitors. A row that makes no sense has a reason. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type MonitorRow, monitorsOfRows } from '../../../../src/nodes/monitor/database-rows.ts';
+import { type MonitorRow, monitorsOfRows } from '../../../../src/nodes/features/monitors/database-rows.ts';
 import { monitor } from '../../../support/given-monitors.ts';
 
 const row: MonitorRow = {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { redactMonitors } from '../../../../src/configuration/secrets.ts';
-import { targetOf } from '../../../../src/nodes/monitor/scheduled-monitors.ts';
+import { targetOf } from '../../../../src/nodes/features/monitors/scheduled-monitors.ts';
 import { monitor } from '../../../support/given-monitors.ts';
 
 test('a check needs every secret of its monitor, also one that looks like a digest', () => {

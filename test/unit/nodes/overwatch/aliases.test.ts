@@ -8,7 +8,7 @@ import { createTableWriter } from '../../../../src/dns/compiled/table-writer.ts'
 import { createEngine, type Listener } from '../../../../src/engine/engine.ts';
 import type { Configuration } from '../../../../src/events/configuration.ts';
 import { openMemoryLog } from '../../../../src/log/memory-log.ts';
-import { answerPublisher, answersOf } from '../../../../src/nodes/overwatch/published-answers.ts';
+import { answerPublisher, answersOf } from '../../../../src/nodes/features/dns/published-answers.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
 import { signedZones } from '../../../support/dnssec-keys.ts';
 import { a, applying, b, configurationOf, order, settingOverride, unchecked } from '../../../support/given.ts';

@@ -8,7 +8,7 @@ import { pino } from 'pino';
 import { createEngine } from '../../../../src/engine/engine.ts';
 import { createGeography } from '../../../../src/geography/geography.ts';
 import { openMemoryLog } from '../../../../src/log/memory-log.ts';
-import { startDelayMaxMs, watchCountryDatabase } from '../../../../src/nodes/overwatch/country-database.ts';
+import { startDelayMaxMs, watchCountryDatabase } from '../../../../src/nodes/features/geography/country-database.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
 import { a, applying, oneDomain, order } from '../../../support/given.ts';
 import { mmdbFile } from '../../../support/mmdb-file.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { redactSecrets } from '../../../../src/configuration/secrets.ts';
 import type { Configuration } from '../../../../src/events/configuration.ts';
-import { cookieSecretsOf } from '../../../../src/nodes/overwatch/dns-settings.ts';
+import { cookieSecretsOf } from '../../../../src/nodes/features/dns/dns-settings.ts';
 import type { State } from '../../../../src/projections/state.ts';
 import { configurationOf } from '../../../support/given.ts';
 

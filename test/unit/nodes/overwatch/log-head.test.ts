@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { noHash } from '../../../../src/log/log.ts';
-import { createLogHead } from '../../../../src/nodes/overwatch/log-head.ts';
+import { createLogHead } from '../../../../src/nodes/features/audit/log-head.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
 
 it('publishes each head once', async () => {

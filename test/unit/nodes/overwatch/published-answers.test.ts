@@ -6,7 +6,7 @@ import { isRejection } from '../../../../src/commands/command.ts';
 import { createTableWriter } from '../../../../src/dns/compiled/table-writer.ts';
 import { createEngine, type Listener } from '../../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../../src/log/memory-log.ts';
-import { answerPublisher, answersOf } from '../../../../src/nodes/overwatch/published-answers.ts';
+import { answerPublisher, answersOf } from '../../../../src/nodes/features/dns/published-answers.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
 import { signedZones } from '../../../support/dnssec-keys.ts';
 import { applying, configurationOf, order, unchecked } from '../../../support/given.ts';

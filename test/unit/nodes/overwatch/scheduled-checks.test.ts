@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { NewEvent } from '../../../../src/events/event.ts';
-import { validationTargets } from '../../../../src/nodes/overwatch/scheduled-checks.ts';
+import { validationTargets } from '../../../../src/nodes/features/checks/scheduled-checks.ts';
 import { evolve } from '../../../../src/projections/evolve.ts';
 import type { State } from '../../../../src/projections/state.ts';
 import {

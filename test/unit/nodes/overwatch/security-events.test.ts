@@ -4,7 +4,7 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { createSecurityEvents } from '../../../../src/nodes/overwatch/security-events.ts';
+import { createSecurityEvents } from '../../../../src/nodes/features/audit/security-events.ts';
 import { initialState } from '../../../../src/projections/state.ts';
 import { a, at, events, heartbeat, overridden, pinned, received } from '../../../support/given.ts';
 

@@ -1,0 +1,74 @@
+/** Lists the health checks of an overwatch: every server of every service, with the active settings. */
+import { isDeepStrictEqual } from 'node:util';
+import { restoreSecrets } from '../../../configuration/secrets.ts';
+import type { ScheduledCheck } from '../../../health/health-checker.ts';
+import { checkSettingsOf, isValidationEnabled } from '../../../projections/checks.ts';
+import type { ActiveConfiguration } from '../../../projections/configuration.ts';
+import { type Server, type ServersOfService, serversOf } from '../../../projections/registry.ts';
+import type { State } from '../../../projections/state.ts';
+
+/**
+ * `secrets` maps the keyed digests of a configuration to their values: checks send headers and paths as the file contains them,
+ * while events contain digests. An unchanged server keeps its object, so that schedules can be compared by identity.
+ */
+export function validationTargets(state: State, secrets: () => ReadonlyMap<string, string>): () => readonly ScheduledCheck[] {
+  let cache: KnownTargets = noTargets();
+  let inputs: readonly unknown[] = [];
+  return () => {
+    const { configuration: active, registry } = state;
+    if (active === undefined || !isValidationEnabled(active)) return [];
+    const values = secrets();
+    if (active !== inputs[0] || values !== inputs[1]) cache = noTargets();
+    inputs = [active, values];
+    const build = (server: Server) => targetOf(active, server, values);
+    const targets: ScheduledCheck[] = [];
+    for (const [service, servers] of registry) {
+      if (!active.domains.has(service)) continue;
+      // A `Map` of servers keeps unchanged ones; a short list is replaced as a whole when one changes.
+      if (servers instanceof Map) for (const server of servers.values()) targets.push(ofServer(cache, server, build));
+      else targets.push(...ofList(cache, service, servers, () => Array.from(serversOf(registry, service), build)));
+    }
+    return targets;
+  };
+}
+
+interface KnownTargets {
+  readonly byServer: WeakMap<Server, ScheduledCheck>;
+  readonly byService: Map<string, { readonly list: ServersOfService; readonly targets: readonly ScheduledCheck[] }>;
+}
+
+function noTargets(): KnownTargets {
+  return { byServer: new WeakMap(), byService: new Map() };
+}
+
+function ofServer({ byServer }: KnownTargets, server: Server, build: (server: Server) => ScheduledCheck): ScheduledCheck {
+  const target = byServer.get(server) ?? build(server);
+  byServer.set(server, target);
+  return target;
+}
+
+function ofList(
+  { byService }: KnownTargets,
+  service: string,
+  list: ServersOfService,
+  build: () => readonly ScheduledCheck[],
+): readonly ScheduledCheck[] {
+  const before = byService.get(service);
+  if (before?.list === list) return before.targets;
+  const targets = build().map((target) => before?.targets.find((other) => isDeepStrictEqual(other, target)) ?? target);
+  byService.set(service, { list, targets });
+  return targets;
+}
+
+function targetOf(active: ActiveConfiguration, server: Server, secrets: ReadonlyMap<string, string>): ScheduledCheck {
+  const { intervalMs, headers, path, ...settings } = checkSettingsOf(active, server);
+  const { service, address, port } = server;
+  const plain = Object.entries(headers).map(([name, value]) => [name, secrets.get(value) ?? value]);
+  return {
+    service,
+    address,
+    port,
+    intervalMs,
+    check: { address, port, ...settings, path: restoreSecrets(path, secrets), headers: Object.fromEntries(plain) },
+  };
+}

@@ -1,0 +1,271 @@
+/**
+ * Metrics of DNS queries, responses, latency and selected servers, and of zone keys. DNS workers count in shared memory, which is read at
+ * each scrape. Clients choose the query names, so only configured names become labels.
+ */
+import type { KeySync } from '../../../dns/dnssec/key-sync/key-sync.ts';
+import type { Keys } from '../../../dns/dnssec/keys/keys.ts';
+import type { DnsStatistics } from '../../../dns/protocol/statistics.ts';
+import { durationBuckets } from '../../../dns/server/reader-counts.ts';
+import type { Event } from '../../../events/event.ts';
+import { createLabelledCounter, type Exposition, type Sample } from '../../../metrics/exposition.ts';
+import type { Clock } from '../../../platform/clock.ts';
+import { getOrCreate } from '../../../projections/endpoint.ts';
+import { activeKeyOf } from '../../../projections/key-rotation.ts';
+import { serversOf } from '../../../projections/registry.ts';
+import type { State } from '../../../projections/state.ts';
+
+export interface DnsMetrics {
+  /** Deletes the counts of removed servers. */
+  forget(state: State): void;
+}
+
+/** The label of all names that are not configured. */
+const otherNames = 'other';
+
+export function dnsMetrics(exposition: Exposition, dns: DnsStatistics, state: State): DnsMetrics {
+  const decisions = createLabelledCounter();
+  const byRegion = createLabelledCounter();
+  const fallbacks = createLabelledCounter();
+  const isConfigured = (name: string) => state.configuration?.domains.has(name) === true || state.configuration?.aliases.has(name) === true;
+
+  dns.onDecisions(({ service, algorithm, addresses, region }, count) => {
+    for (const address of addresses) decisions.addMany(count, service, algorithm, address);
+    if (region === null) fallbacks.addMany(count, service);
+    else if (region !== undefined) byRegion.addMany(count, service, region);
+  });
+
+  exposition.counter(
+    {
+      name: 'dns_queries_total',
+      help: 'Answered queries, by record type (other, none) and response code.',
+      labels: ['domain', 'type', 'status'],
+    },
+    () => {
+      const samples = dns.queries().flatMap(({ service = otherNames, type, rcode, count }): Sample[] => {
+        const isLabel = service === otherNames || isConfigured(service);
+        return isLabel ? [[count, service, type, rcode]] : [];
+      });
+      return [...samples, ...failuresToCome(samples)];
+    },
+  );
+  exposition.counter(
+    { name: 'dns_refused_total', help: 'Queries answered with REFUSED: outside the zones, another class, or a zone transfer.' },
+    () => {
+      const refused = dns.queries().filter(({ rcode }) => rcode === 'REFUSED');
+      return [[refused.reduce((sum, { count }) => sum + count, 0)]];
+    },
+  );
+  exposition.counter(
+    { name: 'dns_dropped_total', help: 'Packets and connections without a response.', labels: ['transport', 'reason'] },
+    () => dns.dropped().map(({ count, transport, reason }) => [count, transport, reason]),
+  );
+  exposition.counter(
+    { name: 'dns_rate_limited_total', help: 'UDP responses that exceeded dns.rate_limit: reported or truncated.', labels: ['action'] },
+    () => Object.entries(dns.limited()).map(([action, count]) => [count, action]),
+  );
+  exposition.counter(
+    { name: 'routing_explorations_total', help: 'Answers under learned_latency from any region, to measure its latency.' },
+    () => [[dns.explored()]],
+  );
+  exposition.counter({ name: 'dns_failures_total', help: 'Queries answered with SERVFAIL because of an internal error.' }, () => [
+    [dns.failed()],
+  ]);
+  exposition.counter({ name: 'dns_socket_errors_total', help: 'Errors of DNS sockets, which continue to work.' }, () => [
+    [dns.socketFailed()],
+  ]);
+  exposition.counter(
+    {
+      name: 'routing_decisions_total',
+      help: 'How often an address was in a selected answer.',
+      labels: ['domain', 'algorithm', 'server'],
+    },
+    () => {
+      dns.collectDecisions();
+      return decisions.samples();
+    },
+  );
+  exposition.counter(
+    {
+      name: 'routing_geo_decisions_total',
+      help: "Answers under geolocation that were selected by the client's region.",
+      labels: ['domain', 'region'],
+    },
+    () => {
+      dns.collectDecisions();
+      return byRegion.samples();
+    },
+  );
+  exposition.counter(
+    {
+      name: 'routing_geo_fallback_total',
+      help: 'Answers under geolocation that ignored the region of the client.',
+      labels: ['domain'],
+    },
+    () => {
+      dns.collectDecisions();
+      return fallbacks.samples();
+    },
+  );
+  exposition.countedHistogram(
+    {
+      name: 'dns_query_duration_seconds',
+      help: 'Time from query to response, without the sockets.',
+      labels: ['status'],
+      buckets: durationBuckets,
+    },
+    () => dns.durations().map(({ rcode, replies, seconds }) => ({ labels: [rcode], counts: replies, sum: seconds })),
+  );
+  threadMetrics(exposition, dns);
+
+  return {
+    forget({ registry, configuration }) {
+      dns.collectDecisions();
+      const known = new Map<string, ReadonlySet<string>>();
+      const addressesOf = (service: string) =>
+        getOrCreate(known, service, () => new Set(Array.from(serversOf(registry, service), ({ address }) => address)));
+      const regions = new Set(configuration?.configuration.regions.map(({ name }) => name));
+      byRegion.retain(([domain = '', region = '']) => isConfigured(domain) && regions.has(region));
+      fallbacks.retain(([domain = '']) => isConfigured(domain));
+      decisions.retain(([domain = '', , server = '']) => isConfigured(domain) && addressesOf(domain).has(server));
+    },
+  };
+}
+
+/** SERVFAIL as 0 for each name and type that has been queried, so that `increase()` includes the first failure. */
+function failuresToCome(samples: readonly Sample[]): Sample[] {
+  const missing = new Map(
+    samples.map(([, service = '', type = '']): [string, Sample] => [`${service} ${type}`, [0, service, type, 'SERVFAIL']]),
+  );
+  for (const [, service, type, status] of samples) if (status === 'SERVFAIL') missing.delete(`${service} ${type}`);
+  return [...missing.values()];
+}
+
+/** The threads that answer UDP queries, and their answer table. */
+function threadMetrics(exposition: Exposition, dns: DnsStatistics): void {
+  const byWorker = (numbers: readonly number[]): Sample[] => numbers.map((number, worker) => [number, String(worker)]);
+  exposition.gauge({ name: 'dns_workers', help: 'Running DNS workers.', labels: ['kind'] }, () => {
+    const { kind, serving } = dns.threads();
+    return kind === undefined ? [] : [[serving, kind]];
+  });
+  exposition.counter({ name: 'dns_worker_crashes_total', help: 'Crashed DNS workers, which were replaced.' }, () => [
+    [dns.threads().crashes],
+  ]);
+  exposition.counter({ name: 'dns_worker_received_total', help: 'Datagrams received by a DNS worker.', labels: ['worker'] }, () =>
+    byWorker(dns.threads().received),
+  );
+  exposition.counter({ name: 'dns_worker_batches_total', help: 'Batches of datagrams.', labels: ['worker'] }, () =>
+    byWorker(dns.threads().batches),
+  );
+  exposition.counter(
+    { name: 'dns_query_log_dropped_total', help: 'Sampled queries that were not logged because too many were waiting.' },
+    () => [[dns.threads().samplesDropped]],
+  );
+  exposition.gauge({ name: 'dnstap_connected', help: '1 if the dnstap receiver accepts responses.' }, () => {
+    const dnstap = dns.dnstap();
+    return dnstap === undefined ? [] : [[Number(dnstap.isConnected)]];
+  });
+  exposition.counter({ name: 'dnstap_dropped_total', help: 'Sampled responses that were not sent to dnstap.' }, () => [
+    [dns.dnstap()?.dropped ?? 0],
+  ]);
+  exposition.gauge({ name: 'dns_table_names', help: 'Names in the answer table.' }, () => [[dns.table().names]]);
+  exposition.gauge({ name: 'dns_table_bytes', help: 'Memory of the answer table.' }, () => [[dns.table().bytes]]);
+  exposition.gauge({ name: 'dns_table_publication', help: 'Number of the latest publication of the answer table.' }, () => [
+    [dns.table().publication],
+  ]);
+}
+
+/* Zone keys: signing status, key age, rotation stage and the DS records that parents publish. */
+
+export interface KeyMetrics {
+  /** Counts keys received from peers. */
+  count(event: Event): void;
+}
+
+export interface KeyMetricsOptions {
+  readonly state: State;
+  readonly clock: Pick<Clock, 'now'>;
+  /** Undefined: this node signs nothing. */
+  readonly keys: Keys | undefined;
+  /** Undefined: this node shares no keys. */
+  readonly keySync?: KeySync | undefined;
+}
+
+export function keyMetrics(exposition: Exposition, { state, clock, keys, keySync }: KeyMetricsOptions): KeyMetrics {
+  const imported = createLabelledCounter();
+  const all = () => [...state.keys.values()].flat();
+  const ageOf = ({ createdAt }: { readonly createdAt: number }) => Math.max(0, clock.now() - createdAt) / 1_000;
+  const isEnabled = () => keys !== undefined && state.configuration?.configuration.overwatch.dnssec.enabled === true;
+  const signed = () => [...(state.configuration?.zones ?? [])].filter((zone) => keys?.signingOf(zone) !== undefined);
+
+  exposition.gauge({ name: 'dnssec_enabled', help: '1 if this node signs its zones.' }, () => [[isEnabled() ? 1 : 0]]);
+  exposition.gauge({ name: 'dnssec_managed_zones', help: 'Signed zones with a key on this node.' }, () => [[signed().length]]);
+  exposition.gauge(
+    { name: 'dnssec_zones_without_key', help: "Zones that cannot be signed: a peer's key has not arrived, or the key file is missing." },
+    () => [[isEnabled() ? (keys?.withoutKey().length ?? 0) : 0]],
+  );
+  exposition.gauge({ name: 'dnssec_key_age_seconds', help: 'Age of the oldest active key; 0 without one.' }, () => {
+    const active = [...state.keys.values()].flatMap((ofZone) => activeKeyOf(ofZone) ?? []);
+    return [[active.reduce((oldest, key) => Math.max(oldest, ageOf(key)), 0)]];
+  });
+  exposition.gauge({ name: 'dnssec_key_age_by_zone_seconds', help: 'Age of each key.', labels: ['zone', 'key_tag'] }, () =>
+    all().map((key) => [ageOf(key), key.zone, String(key.keyTag)]),
+  );
+  exposition.gauge(
+    {
+      name: 'dnssec_key_stage',
+      help: 'Always 1; stage is published, announced, trusted, active or retiring.',
+      labels: ['zone', 'key_tag', 'stage'],
+    },
+    () => all().map(({ zone, keyTag, stage }) => [1, zone, String(keyTag), stage]),
+  );
+  exposition.gauge(
+    { name: 'dnssec_key_stage_timestamp_seconds', help: 'When the key entered its stage.', labels: ['zone', 'key_tag', 'stage'] },
+    () => all().map(({ zone, keyTag, stage, since }) => [since / 1_000, zone, String(keyTag), stage]),
+  );
+  exposition.counter(
+    { name: 'dnssec_keys_imported_total', help: 'Keys received from peers; file for keys that were missing in the log.', labels: ['peer'] },
+    imported.samples,
+  );
+  exposition.counter(
+    {
+      name: 'dnssec_parent_queries_total',
+      help: 'Queries to parents for a new DS record: published, waiting, failed.',
+      labels: ['result'],
+    },
+    () => (keys === undefined ? [] : Object.entries(keys.parentChecks).map(([result, count]) => [count, result])),
+  );
+
+  syncMetrics(exposition, keySync);
+
+  return {
+    count(event) {
+      if (event.type === 'key.imported') imported.add(event.data.from);
+    },
+  };
+}
+
+/** Results of key requests to peers and from peers. */
+function syncMetrics(exposition: Exposition, keySync: KeySync | undefined): void {
+  const peers = () => keySync?.peers() ?? [];
+  exposition.counter({ name: 'dnssec_key_sync_success_total', help: 'Successful key requests to peers.' }, () => [
+    [peers().reduce((sum, { successes }) => sum + successes, 0)],
+  ]);
+  exposition.counter({ name: 'dnssec_key_sync_failures_total', help: 'Failed key requests to peers.', labels: ['peer'] }, () =>
+    peers().map(({ url, failures }) => [failures, url]),
+  );
+  exposition.gauge(
+    {
+      name: 'dnssec_key_sync_last_success_timestamp_seconds',
+      help: 'Last successful key request to the peer; 0 if none since the start.',
+      labels: ['peer'],
+    },
+    () => peers().map(({ url, lastSuccess }) => [(lastSuccess ?? 0) / 1_000, url]),
+  );
+  exposition.counter(
+    { name: 'dnssec_keys_rejected_total', help: 'Rejected keys of peers, because they are unrelated to the active key.', labels: ['peer'] },
+    () => peers().map(({ url, rejectedKeys }) => [rejectedKeys, url]),
+  );
+  exposition.counter({ name: 'dnssec_key_sync_unknown_peers_total', help: 'Rejected key requests from unknown peers.' }, () => [
+    [keySync?.unknownPeerRequests() ?? 0],
+  ]);
+}

@@ -1,0 +1,153 @@
+/**
+ * Publishes changed answers to the DNS answer table after each change of state, before any other work.
+ */
+
+import type { ZoneSigningSource } from '../../../dns/authority/records-at.ts';
+import { type AnswerTable, createAnswerTable } from '../../../dns/compiled/answer-table.ts';
+import type { TableWriter } from '../../../dns/compiled/table-writer.ts';
+import { checkedZoneSet } from '../../../dns/zones/zones.ts';
+import type { Listener } from '../../../engine/engine.ts';
+import { createGeography } from '../../../geography/geography.ts';
+import { reachableListenAddresses } from '../../../platform/listen.ts';
+import { answerOf, type ServiceAnswer } from '../../../projections/answers.ts';
+import type { ActiveConfiguration } from '../../../projections/configuration.ts';
+import { changesConfiguration } from '../../../projections/runtime-changes.ts';
+import type { State } from '../../../projections/state.ts';
+import type { Steps } from '../../../projections/steps.ts';
+
+/** Builds the answer table from the state. The serial of each answer is the time of its last change. */
+export function answersOf(state: State, signed: ZoneSigningSource, geography = createGeography(state)): AnswerTable {
+  const active = state.configuration as ActiveConfiguration;
+  const table = createAnswerTable(zonesOf(active), active.at, signed);
+  table.setClients(geography.clients());
+  for (const service of active.domains.keys()) {
+    table.publish(answersFor([service], state), state.changedAt.get(service) ?? active.at);
+  }
+  return table;
+}
+
+export interface AnswerPublisher {
+  readonly listener: Listener;
+  /** Publishes all changes so far, and each later one immediately. */
+  begin(table: TableWriter): void;
+  /** The country database changed. */
+  updateClients(): void;
+  /** The addresses of the machine changed, which zones without configured nameservers name. */
+  replaceZones(): void;
+  /** Stops publishing. */
+  stop(): void;
+}
+
+/** If a configuration changes more answers than this, they are published in slices. */
+const atOnceMax = 256;
+/** Duration of a slice, after which the event loop runs other work. */
+const sliceMs = 5;
+
+/**
+ * Publishes changed answers in the microtask after the events that changed them, once per service, before a command is confirmed.
+ * If a configuration changes many answers, they are published in slices, because compiling and signing a hundred thousand answers
+ * would block the event loop.
+ */
+export function answerPublisher(state: State, geography = createGeography(state)): AnswerPublisher {
+  let table: TableWriter | undefined;
+  const changed = new Set<string>();
+  let zonesChanged = false;
+  let isDue = false;
+  /** Client networks with another latency; undefined: all. */
+  let latencies: string[] | undefined = [];
+  /** Services whose answers are published in slices, each as it is at that time. */
+  const later = new Set<string>();
+  let nextSlice: NodeJS.Immediate | undefined;
+  const publishSlice = () => {
+    nextSlice = undefined;
+    table?.publish(answersFor(takeUntil(later, performance.now() + sliceMs), state), state.at, state.position);
+    if (later.size > 0) nextSlice = setImmediate(publishSlice);
+  };
+  const postpone = () => {
+    for (const service of changed) later.add(service);
+    changed.clear();
+    nextSlice ??= setImmediate(publishSlice);
+  };
+  /** Publishes the answers of new names before their zones are built, so that their first query is answered. */
+  function* publishNew(): Steps<void> {
+    for (const service of later) {
+      if (table !== undefined && table.answerOf(service) === undefined) {
+        later.delete(service);
+        table.publish(answersFor([service], state), state.at, state.position);
+      }
+      yield;
+    }
+  }
+  const updateClients = () => {
+    const clients = geography.clients();
+    if (table !== undefined && table.clients !== clients) table.setClients(clients);
+  };
+  const publish = () => {
+    isDue = false;
+    if (table === undefined) return;
+    if (zonesChanged && changed.size > atOnceMax) postpone();
+    // Large zones take long to build; meanwhile the previous zones are served, and changes are published to both.
+    if (zonesChanged) {
+      const zones = zonesOf(state.configuration as ActiveConfiguration);
+      void table.replaceZonesInBackground(zones, state.at, state.position, publishNew());
+    }
+    zonesChanged = false;
+    updateClients();
+    if (latencies === undefined || latencies.length > 0) table.updateLatencies(latencies);
+    latencies = [];
+    if (changed.size > 0) table.publish(answersFor(changed, state), state.at, state.position);
+    changed.clear();
+  };
+  return {
+    listener({ cause, services }) {
+      if ('event' in cause && changesConfiguration(cause.event)) zonesChanged = true;
+      for (const service of services) changed.add(service);
+      if ('event' in cause && cause.event.type === 'latency.reported')
+        latencies?.push(...cause.event.data.networks.map(({ network }) => network));
+      if ('event' in cause && cause.event.type === 'agent.revoked') latencies = undefined;
+      if (isDue || (changed.size === 0 && !zonesChanged && latencies?.length === 0)) return;
+      isDue = true;
+      queueMicrotask(publish);
+    },
+    begin(target) {
+      table = target;
+      publish();
+    },
+    updateClients,
+    replaceZones() {
+      zonesChanged = true;
+      publish();
+    },
+    stop() {
+      table = undefined;
+      clearImmediate(nextSlice);
+    },
+  };
+}
+
+/** Removes and yields services until the deadline; at least one. */
+function* takeUntil(services: Set<string>, until: number): Generator<string> {
+  for (const service of services) {
+    services.delete(service);
+    yield service;
+    if (performance.now() >= until) return;
+  }
+}
+
+const noCandidates: ServiceAnswer['candidates'] = [];
+
+function* answersFor(services: Iterable<string>, state: State): Generator<ServiceAnswer> {
+  for (const service of services) {
+    const answer = answerOf(state, service);
+    // DNS has no records for a name behind a wildcard.
+    if (answer === undefined || answer.behind !== undefined) continue;
+    // Explanations are computed from the state on request; here they would only use memory.
+    const published = { ...answer, candidates: noCandidates };
+    yield published;
+    for (const alias of state.configuration?.domains.get(service)?.aliases ?? []) yield { ...published, service: alias };
+  }
+}
+
+function zonesOf({ configuration }: ActiveConfiguration) {
+  return checkedZoneSet(configuration, reachableListenAddresses(configuration.dns.listen_address));
+}

@@ -1,0 +1,64 @@
+/** The DNS queries of the last minutes, by service and answer. */
+import { z } from 'zod';
+import type { Api } from '../../../api/http/server.ts';
+import { noQuery, responses, viewerAccess } from '../../../api/http/shapes.ts';
+import type { RouteContext } from '../../../api/routes/route-context.ts';
+import { timestamp } from '../../../history/answer-shapes.ts';
+import { familyOf } from '../../../projections/address-family.ts';
+import type { AnsweredQueries } from '../../../projections/query-mix.ts';
+
+/** Those with the most queries; `queries` counts all. */
+const namesMax = 1_000;
+
+const count = z.int().nonnegative();
+const answerSchema = z.strictObject({
+  address: z.string().describe('First address of the answer, to which clients usually connect.'),
+  region: z
+    .string()
+    .nullable()
+    .optional()
+    .describe('Client region of the answer; null: the default answer. Omitted: all clients get the same.'),
+  queries: count,
+  share: z.number().min(0).max(1).describe('Share of the queries for the same name and address family.'),
+});
+const answer = z.strictObject({
+  seconds: count.describe('Period in which the queries arrived: at most five minutes.'),
+  queries: count.describe('Queries that this node answered with addresses of services.'),
+  services: z
+    .array(z.strictObject({ name: z.string().describe('Service or alias.'), queries: count, answers: z.array(answerSchema) }))
+    .describe(`The ${namesMax} names with the most queries.`),
+  generated_at: timestamp,
+});
+
+export function trafficRoutes(api: Api, { recentQueries, generatedAt }: RouteContext): void {
+  api.get('/traffic', { config: viewerAccess, schema: { querystring: noQuery, response: responses(answer) } }, () => {
+    const { seconds, queries, names } = recentQueries?.() ?? { seconds: 0, queries: 0, names: new Map<string, AnsweredQueries[]>() };
+    const services = Array.from(names, ([name, answers]) => ({ name, queries: totalOf(answers), answers }));
+    services.sort((a, b) => b.queries - a.queries || (a.name < b.name ? -1 : 1));
+    return {
+      seconds,
+      queries,
+      services: services.slice(0, namesMax).map((service) => ({ ...service, answers: encodeAnswers(service.answers) })),
+      generated_at: generatedAt(),
+    };
+  });
+}
+
+function totalOf(answers: readonly AnsweredQueries[]): number {
+  return answers.reduce((sum, { queries }) => sum + queries, 0);
+}
+
+function encodeAnswers(answers: readonly AnsweredQueries[]): z.output<typeof answerSchema>[] {
+  const totals = {
+    A: totalOf(answers.filter(({ address }) => familyOf(address) === 'A')),
+    AAAA: totalOf(answers.filter(({ address }) => familyOf(address) === 'AAAA')),
+  };
+  return [...answers]
+    .sort((a, b) => b.queries - a.queries)
+    .map(({ address, region, queries }) => ({
+      address,
+      ...(region !== undefined && { region }),
+      queries,
+      share: queries / totals[familyOf(address)],
+    }));
+}

@@ -1,0 +1,98 @@
+/** The leases of a node: one store for all, and an event for each term that begins or ends. */
+import { createHash } from 'node:crypto';
+import type { Engine } from '../../../engine/engine.ts';
+import { durationMs } from '../../../events/duration.ts';
+import { type LeaseKeeper, type LeaseKeeperOptions, startLeaseKeeper } from '../../../leases/lease-keeper.ts';
+import type { LeaseStore, Term } from '../../../leases/lease-store.ts';
+import { type LeaseSettings, openLeaseStore } from '../../../leases/open-lease-store.ts';
+import type { Closer } from '../../../platform/close-all.ts';
+import type { Logger } from '../../../platform/logger.ts';
+import type { OpenNode } from '../../open-node.ts';
+
+/** What leases need of a node. */
+export interface LeasingNode {
+  readonly log: Pick<OpenNode['log'], 'node'>;
+  readonly redactionKey: Uint8Array;
+  readonly recovered: {
+    readonly engine: Pick<Engine, 'state' | 'observe'>;
+    readonly world: Pick<OpenNode['recovered']['world'], 'clock' | 'random'>;
+  };
+}
+
+export interface NodeLeaseOptions {
+  readonly node: LeasingNode;
+  readonly settings: LeaseSettings;
+  /** Data directory of the node. */
+  readonly folder: string;
+  readonly logger: Logger;
+  readonly closers: Closer[];
+}
+
+interface HoldOptions extends Pick<LeaseKeeperOptions, 'onGained' | 'onLost'> {
+  /** Default: that of the node. */
+  readonly store?: LeaseKeeperOptions['store'];
+}
+
+export interface NodeLeases {
+  readonly store: LeaseStore;
+  /** Name of this node in all leases. */
+  readonly holder: string;
+  readonly ttlMs: number;
+  /** The last term of this node for a lease, if no event ended it. */
+  lastTerm(lease: string): Term | undefined;
+  /** Resolves after the first answer of the store, or when it is unreachable. The caller stops the keeper. */
+  hold(lease: string, options: HoldOptions): Promise<LeaseKeeper>;
+}
+
+export function openNodeLeases({ node, settings, folder, logger, closers }: NodeLeaseOptions): NodeLeases {
+  const { engine, world } = node.recovered;
+  const holder = holderName(node);
+  const ttlMs = durationMs(settings.ttl);
+  const termOf = (lease: string) => {
+    const last = engine.state.leases.get(lease);
+    return last && { term: { lease, holder, token: last.token, beganAt: last.beganAt }, isHeld: last.isHeld };
+  };
+  const last = [...engine.state.leases.keys()].flatMap((lease) => termOf(lease)?.term ?? []);
+  const store = openLeaseStore(settings, { clock: world.clock, folder, last });
+  closers.push(() => store.close());
+  const lastTerm = (lease: string) => {
+    const last = termOf(lease);
+    return last?.isHeld === true ? last.term : undefined;
+  };
+  return {
+    store,
+    holder,
+    ttlMs,
+    lastTerm,
+    hold(lease, { onGained, onLost, ...options }) {
+      const term = lastTerm(lease);
+      return startLeaseKeeper({
+        clock: world.clock,
+        random: world.random,
+        store,
+        lease,
+        holder,
+        ttlMs,
+        logger,
+        ...(term !== undefined && { lastTerm: term }),
+        ...options,
+        onGained(term) {
+          engine.observe({ type: 'lease.gained', data: { lease, token: term.token, beganAt: term.beganAt } });
+          // Operators of UptimeOAgent search for this message.
+          logger.info({ token: term.token }, `Acquired lock for ${lease}`);
+          onGained(term);
+        },
+        onLost(term, reason) {
+          engine.observe({ type: 'lease.lost', data: { lease, token: term.token, reason } });
+          logger.info({ lease, reason }, 'lease lost');
+          onLost(term, reason);
+        },
+      });
+    },
+  };
+}
+
+/** Unique even if two nodes have the same name: both would hold the lease. */
+function holderName({ log, redactionKey }: LeasingNode): string {
+  return `${log.node} (${createHash('sha256').update(redactionKey).digest('hex').slice(0, 8)})`;
+}

@@ -1,0 +1,26 @@
+/** The leases of an overwatch: the leader, and the writer of DNS records. */
+import { z } from 'zod';
+import type { Api } from '../../../api/http/server.ts';
+import { noQuery, responses, viewerAccess } from '../../../api/http/shapes.ts';
+import type { RouteContext } from '../../../api/routes/route-context.ts';
+import { timestamp } from '../../../history/answer-shapes.ts';
+
+const leaseSchema = z.strictObject({
+  name: z.string(),
+  state: z
+    .enum(['holder', 'unconfirmed', 'standby', 'unknown'])
+    .describe(
+      '`unconfirmed`: this node is the last holder, but the store does not confirm it. `unknown`: no node is known to hold the lease.',
+    ),
+  holder: z.string().nullable().describe('Name of the active node, with a suffix that makes it unique; null: unknown.'),
+  own: z.boolean().describe('Whether it is this node.'),
+  problem: z.string().nullable().describe('Why this node cannot do the work of the holder, such as a failed command.'),
+});
+const answer = z.strictObject({ leases: z.array(leaseSchema), generated_at: timestamp });
+
+export function leaseRoutes(api: Api, { leases, generatedAt }: RouteContext): void {
+  api.get('/leases', { config: viewerAccess, schema: { querystring: noQuery, response: responses(answer) } }, () => ({
+    leases: leases().map(({ lease, state, holder = null, isOwn, problem = null }) => ({ name: lease, state, holder, own: isOwn, problem })),
+    generated_at: generatedAt(),
+  }));
+}

@@ -1,0 +1,19 @@
+/** Whether a monitor is in a maintenance window now. The answer is kept until a window begins or ends, because it takes long to compute. */
+import type { MonitorSettings } from '../../../events/monitor-settings.ts';
+import type { Clock } from '../../../platform/clock.ts';
+import type { MonitorState } from '../../../projections/monitors.ts';
+import { type Maintenance, maintenanceAt } from '../../../projections/schedule.ts';
+
+export function createMaintenance(clock: Pick<Clock, 'now'>): (monitor: Pick<MonitorState, 'settings'>) => boolean {
+  const known = new WeakMap<MonitorSettings, Maintenance>();
+  return ({ settings }) => {
+    if (settings.maintenance.length === 0) return false;
+    const now = clock.now();
+    let maintenance = known.get(settings);
+    if (maintenance === undefined || (maintenance.until !== null && maintenance.until <= now)) {
+      maintenance = maintenanceAt(settings, now);
+      known.set(settings, maintenance);
+    }
+    return maintenance.isActive;
+  };
+}

@@ -1,0 +1,53 @@
+/** Runs the checks of the monitors in the state, and updates their list when monitors change. */
+import type { MonitorAccess } from '../../../api/routes/route-context.ts';
+import type { Listener } from '../../../engine/engine.ts';
+import { createChecks } from '../../../health/check-kinds.ts';
+import type { RecoveredEngine } from '../../recovered-engine.ts';
+import { createRunner, type Runner } from './runner.ts';
+import { type Secrets, scheduledMonitors, targetOf } from './scheduled-monitors.ts';
+
+export interface Monitoring {
+  readonly runner: Runner;
+  readonly runNow: MonitorAccess['runNow'];
+  /** Uses the current monitors. Called by itself when events change them. */
+  readonly assign: () => void;
+}
+
+export interface MonitoringOptions {
+  readonly maxConcurrent: number;
+  readonly secrets: Secrets;
+  readonly checkStarted: (lateMs: number) => void;
+}
+
+/** Runs nothing before the runner has a term. */
+export function prepareMonitoring({ engine, world, listeners }: RecoveredEngine, options: MonitoringOptions): Monitoring {
+  const { maxConcurrent, secrets, checkStarted: started } = options;
+  const checks = createChecks();
+  const runner = createRunner({ clock: world.clock, checks, maxConcurrent, started, record: (event) => engine.observe(event) });
+  const monitors = scheduledMonitors(engine.state.monitors, secrets);
+  const assign = () => runner.setMonitors(monitors());
+  listeners.push(afterMonitorsChanged(assign));
+  return {
+    runner,
+    assign,
+    async runNow({ settings }) {
+      const target = targetOf(settings, secrets);
+      return target && checks[target.type](target, new AbortController().signal);
+    },
+  };
+}
+
+/** Calls `assign` once for each batch of events that changes the list of monitors. */
+function afterMonitorsChanged(assign: () => void): Listener {
+  let isDue = false;
+  return ({ cause }) => {
+    if (isDue || !('event' in cause)) return;
+    const { type } = cause.event;
+    if (type !== 'monitor.defined' && type !== 'monitor.removed') return;
+    isDue = true;
+    queueMicrotask(() => {
+      isDue = false;
+      assign();
+    });
+  };
+}

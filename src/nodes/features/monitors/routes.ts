@@ -1,0 +1,234 @@
+/** The monitors of a monitor node: their statuses, their results, and a check on request. */
+import { z } from 'zod';
+import { identityOf } from '../../../api/http/authentication.ts';
+import { ApiError, shortened } from '../../../api/http/errors.ts';
+import type { Api } from '../../../api/http/server.ts';
+import { noQuery, operatorAccess, responses, viewerAccess } from '../../../api/http/shapes.ts';
+import { pageLimit, readEventPage } from '../../../api/routes/events.ts';
+import { momentText, readTime } from '../../../api/routes/moment-parameter.ts';
+import type { RouteContext } from '../../../api/routes/route-context.ts';
+import { configuration } from '../../../events/configuration.ts';
+import type { Event, EventOf } from '../../../events/event.ts';
+import { formatTime } from '../../../events/format-time.ts';
+import { monitorSettings } from '../../../events/monitor-settings.ts';
+import { timestamp } from '../../../history/answer-shapes.ts';
+import { firstPositionSince } from '../../../history/find-position.ts';
+import type { LeaseStatus } from '../../../leases/lease-keeper.ts';
+import { evaluate, type MonitorState, monitorStatuses, monitorStatusOf } from '../../../projections/monitors.ts';
+
+const ms = z.number().nonnegative();
+const phaseMs = ms.nullable().describe('Milliseconds; null: the phase did not run.');
+
+const result = {
+  ok: z.boolean().describe('Whether the check succeeded and no critical limit was exceeded.'),
+  error: z.string().nullable().describe('Reason of a failure.'),
+  warning: z.string().nullable().describe('Why a successful check counts as slow.'),
+  http_status: z.int().nullable(),
+  address: z.string().nullable().describe('Address that the name resolved to.'),
+  timings: z.strictObject({ dns: phaseMs, connect: phaseMs, tls: phaseMs, first_byte: phaseMs, transfer: phaseMs, total: ms }),
+  certificate_expires_at: timestamp.nullable(),
+};
+const recordedResult = z.strictObject({ scheduled_at: timestamp, started_at: timestamp, ...result });
+
+const monitorSchema = z.strictObject({
+  id: z.string(),
+  name: z.string(),
+  url: z.string().describe('With digests in place of secrets.'),
+  source: z.enum(['configuration', 'database']),
+  status: z.enum(monitorStatuses),
+  since: timestamp,
+  reason: z.string().describe('Reason of the status, as a sentence.'),
+  causes: z.array(z.int()).describe('Positions of the results that caused it.'),
+  maintenance: z.boolean().describe('Whether a maintenance window suppresses notifications now.'),
+  last: recordedResult.nullable().describe('The newest result; null: none.'),
+  missed_checks: z.int().describe('Scheduled checks that did not run.'),
+});
+
+const leaseSchema = z.strictObject({
+  state: z
+    .enum(['holder', 'unconfirmed', 'standby', 'unknown'])
+    .describe(
+      '`holder`: this node runs the monitors. `unconfirmed`: it does, but the store is unreachable. `standby`: another node does. `unknown`: the store is unreachable.',
+    ),
+  holder: z.string().optional().describe('The active node.'),
+});
+
+const webhookSchema = z.strictObject({
+  name: z.string(),
+  template: configuration.shape.webhooks.unwrap().element.shape.template.unwrap(),
+  waiting: z.int().describe('Changes that were not sent yet.'),
+  error: z.string().nullable().describe('Why the last attempt failed; null: it succeeded.'),
+});
+
+const listQuery = z.strictObject({ status: z.enum(monitorStatuses).optional() });
+const listSchema = z.strictObject({
+  monitors: z.array(monitorSchema),
+  lease: leaseSchema,
+  webhooks: z.array(webhookSchema),
+  generated_at: timestamp,
+});
+const oneSchema = monitorSchema.extend({ settings: monitorSettings, generated_at: timestamp });
+const idPath = z.strictObject({ id: z.string().min(1) });
+const namePath = z.strictObject({ name: z.string().min(1) });
+const testSchema = z.strictObject({
+  accepted: z.boolean().describe('Whether the receiver accepted the message.'),
+  error: z.string().nullable().describe('Why it did not.'),
+});
+
+const resultsQuery = z.strictObject({
+  from: momentText.optional().describe('Default: an hour ago.'),
+  to: momentText.optional().describe('Default: now.'),
+  after: z
+    .string()
+    .regex(/^\d{1,15}$/, 'expected `next` of the previous page')
+    .transform(Number)
+    .optional()
+    .describe('`next` of the previous page.'),
+  limit: pageLimit,
+});
+const resultsSchema = z.strictObject({
+  results: z.array(recordedResult),
+  missed: z.array(z.strictObject({ from: timestamp, to: timestamp, checks: z.int(), reason: z.string() })),
+  next: z.int().nullable().describe('For the next page. An empty page does not mean the end. null: the period is complete.'),
+});
+
+const readySchema = z.strictObject({
+  ready: z.boolean(),
+  message: z.string().optional().describe('What is not ready.'),
+  lease: leaseSchema.shape.state,
+  log_ready: z.boolean().describe('Whether the log can be written. Checks go on without it.'),
+});
+
+export function monitorRoutes(api: Api, context: RouteContext): void {
+  const { engine, monitors: access, generatedAt } = context;
+  if (access === undefined) return;
+  const { state } = engine;
+  const encode = (id: string, monitor: MonitorState) => encodeMonitor(id, monitor, access.isInMaintenance(monitor));
+
+  const monitorOf = (id: string): MonitorState => {
+    const monitor = state.monitors.get(id);
+    if (monitor !== undefined) return monitor;
+    throw new ApiError('unknown-monitor', `there is no monitor ${shortened(id)}`, 'GET /api/v1/monitors lists the monitors');
+  };
+
+  api.get('/ready', { config: { access: 'open' }, schema: { response: { 200: readySchema, 503: readySchema } } }, (_request, reply) => {
+    const lease = access.lease().state;
+    const ready = lease !== 'unknown';
+    void reply.code(ready ? 200 : 503);
+    const message = ready ? undefined : 'the store of the lease is unreachable';
+    return { ready, ...(message !== undefined && { message }), lease, log_ready: engine.logError === undefined };
+  });
+
+  api.get('/monitors', { config: viewerAccess, schema: { querystring: listQuery, response: responses(listSchema) } }, ({ query }) => {
+    const all = Array.from(state.monitors, ([id, monitor]) => encode(id, monitor));
+    return {
+      monitors: all.filter(({ status }) => query.status === undefined || status === query.status),
+      lease: encodeLease(access.lease()),
+      webhooks: access.webhooks().map(({ name, template, waiting, error = null }) => ({ name, template, waiting, error })),
+      generated_at: generatedAt(),
+    };
+  });
+
+  const oneRoute = { params: idPath, querystring: noQuery, response: responses(oneSchema) };
+  api.get('/monitors/:id', { config: viewerAccess, schema: oneRoute }, ({ params: { id } }) => {
+    const monitor = monitorOf(id);
+    return { ...encode(id, monitor), settings: monitor.settings, generated_at: generatedAt() };
+  });
+
+  const runRoute = { params: idPath, querystring: noQuery, response: responses(z.strictObject(result)) };
+  api.post('/monitors/:id/run', { config: operatorAccess, schema: runRoute }, async ({ params: { id } }) => {
+    const monitor = monitorOf(id);
+    const found = await access.runNow(monitor);
+    if (found !== undefined) return encodeResult(monitor, { ...found, scheduledAt: 0, startedAt: context.clock.now(), token: 0 });
+    throw new ApiError('not-available', `a secret of the monitor ${id} is unknown`, 'retry when the database is reachable');
+  });
+
+  const testRoute = { params: namePath, querystring: noQuery, response: responses(testSchema) };
+  api.post('/webhooks/:name/test', { config: operatorAccess, schema: testRoute }, async ({ params: { name } }) => {
+    const outcome = await access.testWebhook(name);
+    if (outcome === undefined) {
+      throw new ApiError('unknown-webhook', `there is no webhook ${shortened(name)}`, 'GET /api/v1/monitors lists the webhooks');
+    }
+    return { accepted: outcome.kind === 'accepted', error: 'reason' in outcome ? outcome.reason : null };
+  });
+
+  resultRoutes(api, context, monitorOf);
+}
+
+function resultRoutes(api: Api, { log, scans, clock }: RouteContext, monitorOf: (id: string) => MonitorState): void {
+  const schema = { params: idPath, querystring: resultsQuery, response: responses(resultsSchema) };
+  api.get('/monitors/:id/results', { config: { ...viewerAccess, takesTurns: true }, schema }, async (request) => {
+    const { params, query, socket } = request;
+    const monitor = monitorOf(params.id);
+    return scans.run(identityOf(request), socket, async (pause) => {
+      const first = query.after ?? (await firstPositionSince(log, readTime(query.from ?? '-1h', { clock })));
+      const end =
+        query.to === undefined ? log.synced.position + 1 : await firstPositionSince(log, readTime(query.to, { clock }, 'end') + 1);
+      const period = { oldest: log.oldest, synced: { ...log.synced, position: end - 1 }, read: log.read };
+      const page = await readEventPage(period, Math.max(first, 1), query.limit, (event) => isAbout(event, params.id), pause);
+      const ofType = <T extends Event['type']>(type: T) => page.events.filter((event) => event.type === type) as unknown as EventOf<T>[];
+      return {
+        results: ofType('monitor.checked').map(({ data }) => encodeRecorded(monitor, data)),
+        missed: ofType('monitor.missed').map(({ data: { from, to, checks, reason } }) => {
+          return { from: formatTime(from), to: formatTime(to), checks, reason };
+        }),
+        next: page.next < end ? page.next : null,
+      };
+    });
+  });
+}
+
+function isAbout({ type, data }: Event, id: string): boolean {
+  return (type === 'monitor.checked' || type === 'monitor.missed') && data.monitor === id;
+}
+
+function encodeMonitor(id: string, monitor: MonitorState, maintenance: boolean): z.output<typeof monitorSchema> {
+  const { source, settings, last, missed } = monitor;
+  const { status, since, reason, causes } = monitorStatusOf(monitor);
+  return {
+    id,
+    name: settings.name ?? id,
+    url: settings.url,
+    source,
+    status,
+    since: formatTime(since),
+    reason,
+    causes: [...causes],
+    maintenance,
+    last: last === null ? null : encodeRecorded(monitor, last),
+    missed_checks: missed,
+  };
+}
+
+type Result = NonNullable<MonitorState['last']>;
+
+function encodeRecorded(monitor: MonitorState, last: Result): z.output<typeof recordedResult> {
+  return { scheduled_at: formatTime(last.scheduledAt), started_at: formatTime(last.startedAt), ...encodeResult(monitor, last) };
+}
+
+function encodeResult({ settings }: MonitorState, last: Result) {
+  const { error, warning } = evaluate(settings, last);
+  const { status, address, dnsUs, connectUs, tlsUs, firstByteUs, transferUs, totalUs, certificateExpiresAt } = last;
+  const inMs = (us: number | null) => (us === null ? null : us / 1_000);
+  return {
+    ok: error === null,
+    error,
+    warning,
+    http_status: status,
+    address,
+    timings: {
+      dns: inMs(dnsUs),
+      connect: inMs(connectUs),
+      tls: inMs(tlsUs),
+      first_byte: inMs(firstByteUs),
+      transfer: inMs(transferUs),
+      total: totalUs / 1_000,
+    },
+    certificate_expires_at: certificateExpiresAt === null ? null : formatTime(certificateExpiresAt),
+  };
+}
+
+function encodeLease(lease: LeaseStatus): z.output<typeof leaseSchema> {
+  if (lease.state === 'standby') return { state: lease.state, holder: lease.holder };
+  return 'term' in lease ? { state: lease.state, holder: lease.term.holder } : { state: lease.state };
+}

@@ -1,0 +1,225 @@
+/**
+ * Runs the checks of monitors at their scheduled times, while this node has the lease. Every scheduled time in its term leads to exactly
+ * one event:
+ *
+ *     the check                                        event
+ *     starts in time, and ends                         monitor.checked
+ *     would start too late, or the node was stopped    monitor.missed, with all times that passed meanwhile
+ *     fails because of this machine                    monitor.missed
+ *     is cancelled, as its monitor changed             monitor.missed
+ *
+ * A successful check above a critical limit is recorded as failed, so that status, log output, metrics and database agree.
+ *
+ * The last time with an event is part of the state, so a restarted node continues behind it: nothing runs twice.
+ */
+import type { NewEventOf } from '../../../events/event.ts';
+import type { MonitorSettings } from '../../../events/monitor-settings.ts';
+import type { CheckTarget, FullResult } from '../../../health/check.ts';
+import type { Checks } from '../../../health/check-kinds.ts';
+import { createSlots, type Lane, otherShare } from '../../../health/concurrency.ts';
+import { isWithoutResources } from '../../../health/failure-reasons.ts';
+import { createAgenda } from '../../../health/schedule.ts';
+import type { Clock } from '../../../platform/clock.ts';
+import { evaluate } from '../../../projections/monitors.ts';
+import type { Schedule } from '../../../projections/schedule.ts';
+
+export interface ScheduledMonitor {
+  readonly id: string;
+  readonly settings: MonitorSettings;
+  readonly target: CheckTarget;
+  readonly schedule: Schedule;
+  /** Time between two checks. */
+  readonly intervalMs: number;
+  /** The last scheduled time with an event, or that of the definition. */
+  readonly doneUntil: number;
+  /** Whether the last check succeeded: those that fail may wait long, and must not delay the others. */
+  readonly passes: boolean;
+}
+
+/** The part of a lease's term that matters here. */
+export interface RunnerTerm {
+  readonly token: number;
+  readonly beganAt: number;
+}
+
+export interface RunnerOptions {
+  readonly clock: Clock;
+  readonly checks: Checks;
+  /** Maximum number of concurrent checks; at least 2. */
+  readonly maxConcurrent: number;
+  readonly record: (event: NewEventOf<'monitor.checked' | 'monitor.missed'>) => void;
+  /** Called at the start of each check, with its delay. */
+  readonly started?: (lateMs: number) => void;
+}
+
+export interface Runner {
+  /** Replaces the list. Monitors that are the same object as before keep their schedule. */
+  setMonitors(monitors: readonly ScheduledMonitor[]): void;
+  /** Runs the checks from the beginning of the term on. Undefined: another node does; checks that have started still count. */
+  setTerm(term: RunnerTerm | undefined): void;
+  /** Runs no further check, and resolves when the last one has ended. Those that take long are cancelled. */
+  stop(): Promise<void>;
+}
+
+interface Job {
+  readonly monitor: ScheduledMonitor;
+  /** All scheduled times up to this one have their event. */
+  doneUntil: number;
+  lane: Lane;
+  running: AbortController | undefined;
+}
+
+/** A check may start so much later than scheduled, but at most half an interval. */
+export const lateMsMax = 10_000;
+/** Time for running checks to end when the node stops. */
+const stopMs = 3_000;
+
+const reasons = {
+  late: 'the node was stopped or busy',
+  busy: 'too many checks were running; see monitor.max_concurrent',
+  changed: 'the monitor changed during the check',
+  stopped: 'the node stopped during the check',
+  stalled: 'the process stalled during the check',
+} as const;
+
+export function createRunner({ clock, checks, maxConcurrent, record, started = () => {} }: RunnerOptions): Runner {
+  const jobs = new Map<string, Job>();
+  const agenda = createAgenda<Job>();
+  // Each monitor is an endpoint of its own: it runs one check at a time.
+  const slots = createSlots<Job>(maxConcurrent, ({ monitor }) => monitor.id, otherShare.monitors);
+  let term: RunnerTerm | undefined;
+  let running = 0;
+  let timer: { readonly at: number; readonly cancel: () => void } | undefined;
+  let stopping: Promise<void> | undefined;
+  let onIdle = () => {};
+
+  function miss({ monitor }: Job, from: number, to: number, count: number, reason: string): void {
+    record({ type: 'monitor.missed', data: { monitor: monitor.id, from, to, checks: count, reason } });
+  }
+
+  /** Records the scheduled times for which it is too late, and returns the next one. */
+  function nextTime(job: Job, reason: string): number | undefined {
+    const { schedule, intervalMs } = job.monitor;
+    const missed = schedule.between(job.doneUntil, clock.now() - Math.min(lateMsMax, intervalMs / 2));
+    if (missed !== undefined) {
+      miss(job, missed.first, missed.last, missed.count, reason);
+      job.doneUntil = missed.last;
+    }
+    return schedule.next(job.doneUntil);
+  }
+
+  function plan(job: Job): void {
+    const at = nextTime(job, reasons.late);
+    if (at !== undefined) agenda.put(job, at);
+  }
+
+  function startDue(to: number): void {
+    for (let job = agenda.take(to); job !== undefined; job = agenda.take(to)) {
+      const at = nextTime(job, reasons.late);
+      if (at !== undefined && at > to) agenda.put(job, at);
+      else if (at !== undefined) slots.wait(job, job.lane, false);
+    }
+    for (let next = slots.take(); next !== undefined; next = slots.take()) void run(next.item, next.lane);
+    const at = agenda.next();
+    if (at === timer?.at) return;
+    timer?.cancel();
+    timer = at === undefined ? undefined : { at, cancel: clock.schedule(at, () => onTimer(at)) };
+  }
+
+  function onTimer(at: number): void {
+    timer = undefined;
+    startDue(Math.max(at, clock.now()));
+  }
+
+  async function run(job: Job, lane: Lane): Promise<void> {
+    const { id, settings, target } = job.monitor;
+    const scheduledAt = nextTime(job, reasons.busy);
+    const startedAt = clock.now();
+    if (term === undefined || scheduledAt === undefined || scheduledAt > startedAt) {
+      slots.free(job, lane, false);
+      if (scheduledAt !== undefined) agenda.put(job, scheduledAt);
+      return;
+    }
+    const { token } = term;
+    const abort = new AbortController();
+    job.doneUntil = scheduledAt;
+    job.running = abort;
+    running += 1;
+    started(startedAt - scheduledAt);
+    const { isStalled = false, ...measured } = await checks[target.type](target, abort.signal);
+    const result = { scheduledAt, startedAt, token, ...measured };
+    const { error } = evaluate(settings, result);
+    running -= 1;
+    job.running = undefined;
+    job.lane = error === null ? 'passing' : 'other';
+    slots.free(job, lane, false);
+    const reason = missedReason(abort.signal, isStalled, measured);
+    if (reason === undefined) record({ type: 'monitor.checked', data: { monitor: id, ...result, ok: error === null, error } });
+    else miss(job, scheduledAt, scheduledAt, 1, reason);
+    if (term !== undefined && jobs.get(id) === job) plan(job);
+    startDue(clock.now());
+    if (running === 0) onIdle();
+  }
+
+  /** All scheduled checks; running ones continue. */
+  function cancelScheduled(job: Job): void {
+    agenda.drop(job);
+    slots.leave(job);
+  }
+
+  return {
+    setMonitors(monitors) {
+      if (stopping !== undefined) return;
+      const listed = new Map(monitors.map((monitor) => [monitor.id, monitor]));
+      for (const [id, job] of jobs) {
+        if (listed.get(id) === job.monitor) continue;
+        cancelScheduled(job);
+        job.running?.abort(reasons.changed);
+        jobs.delete(id);
+      }
+      for (const monitor of monitors) {
+        if (jobs.has(monitor.id)) continue;
+        const doneUntil = Math.max(monitor.doneUntil, (term?.beganAt ?? 0) - 1);
+        const job: Job = { monitor, doneUntil, lane: monitor.passes ? 'passing' : 'other', running: undefined };
+        jobs.set(monitor.id, job);
+        if (term !== undefined) plan(job);
+      }
+      startDue(clock.now());
+    },
+    setTerm(next) {
+      if (stopping !== undefined || next?.token === term?.token) return;
+      term = next;
+      for (const job of jobs.values()) {
+        cancelScheduled(job);
+        if (next === undefined) continue;
+        job.doneUntil = Math.max(job.doneUntil, next.beganAt - 1);
+        if (job.running === undefined) plan(job);
+      }
+      startDue(clock.now());
+    },
+    stop() {
+      stopping ??= new Promise((resolve) => {
+        for (const job of jobs.values()) cancelScheduled(job);
+        term = undefined;
+        startDue(clock.now());
+        const cancel = clock.schedule(clock.now() + stopMs, () => {
+          for (const { running: check } of jobs.values()) check?.abort(reasons.stopped);
+        });
+        onIdle = () => {
+          cancel();
+          resolve();
+        };
+        if (running === 0) onIdle();
+      });
+      return stopping;
+    },
+  };
+}
+
+/** Why a result has no information about the monitored server; undefined: it has. */
+function missedReason(signal: AbortSignal, isStalled: boolean, { ok, error }: Pick<FullResult, 'ok' | 'error'>): string | undefined {
+  if (signal.aborted) return String(signal.reason);
+  if (ok) return undefined;
+  if (isStalled) return reasons.stalled;
+  return error !== null && isWithoutResources(error) ? error : undefined;
+}

@@ -1,0 +1,66 @@
+/** Converts the monitors of the state to scheduled checks: with their secrets, which the state does not contain. */
+import { restoreSecrets } from '../../../configuration/secrets.ts';
+import type { MonitorSettings } from '../../../events/monitor-settings.ts';
+import type { CheckTarget } from '../../../health/check.ts';
+import { monitorTarget } from '../../../health/monitor-target.ts';
+import type { Monitors } from '../../../projections/monitors.ts';
+import { intervalMsOf, type Schedule, scheduleOf } from '../../../projections/schedule.ts';
+import type { ScheduledMonitor } from './runner.ts';
+
+/** From digest to plaintext. */
+export type Secrets = Pick<ReadonlyMap<string, string>, 'get'>;
+
+/** Returns the current list. Unchanged monitors are the same objects as in the last call. */
+export function scheduledMonitors(monitors: Monitors, secrets: Secrets): () => readonly ScheduledMonitor[] {
+  let before = new Map<string, { readonly settings: MonitorSettings; readonly scheduled: ScheduledMonitor }>();
+  return () => {
+    const schedules = createSchedules();
+    const now: typeof before = new Map();
+    for (const [id, { settings, definedAt, scheduledUntil, last }] of monitors) {
+      const known = before.get(id);
+      if (known?.settings === settings) {
+        now.set(id, known);
+        continue;
+      }
+      const target = targetOf(settings, secrets);
+      if (target === undefined) continue;
+      const timing = { schedule: schedules(settings), intervalMs: intervalMsOf(settings), doneUntil: Math.max(definedAt, scheduledUntil) };
+      now.set(id, { settings, scheduled: { id, settings, target, ...timing, passes: last?.ok === true } });
+    }
+    before = now;
+    return Array.from(now.values(), ({ scheduled }) => scheduled);
+  };
+}
+
+/** Monitors with the same cron expression share its computed times. */
+function createSchedules(): (settings: MonitorSettings) => Schedule {
+  const known = new Map<string, Schedule>();
+  return (settings) => {
+    if (settings.cron === undefined) return scheduleOf(settings);
+    const key = `${settings.cron} ${settings.time_zone}`;
+    const schedule = known.get(key) ?? scheduleOf(settings);
+    known.set(key, schedule);
+    return schedule;
+  };
+}
+
+/** Undefined: a secret is unknown. This happens after a restart while the database is unreachable and its copy was deleted. */
+export function targetOf(settings: MonitorSettings, secrets: Secrets): CheckTarget | undefined {
+  let isComplete = true;
+  const get = (digest: string) => {
+    const secret = secrets.get(digest);
+    isComplete &&= secret !== undefined;
+    return secret;
+  };
+  const restore = (text: string) => restoreSecrets(text, { get });
+  const { url, headers, body } = settings;
+  const complete = {
+    ...settings,
+    url: restore(url),
+    headers: Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, restore(value)])),
+    ...(body !== undefined && { body: restore(body) }),
+  };
+  if (!isComplete) return undefined;
+  const target = monitorTarget(complete);
+  return { ...target, timeoutMs: Math.min(target.timeoutMs, intervalMsOf(settings)) };
+}

@@ -1,0 +1,107 @@
+/** Publishes the answers of an overwatch in DNS zones of other providers, as the active configuration requires. */
+import type { ActiveSecrets } from '../../../configuration/reload.ts';
+import { restoreSecrets } from '../../../configuration/secrets.ts';
+import type { Listener } from '../../../engine/engine.ts';
+import type { RecordSettings } from '../../../events/publisher-settings.ts';
+import type { LeasePermission } from '../../../leases/lease-keeper.ts';
+import type { Logger } from '../../../platform/logger.ts';
+import { mayChangeHosts } from '../../../projections/agent-host.ts';
+import type { ServiceAnswer } from '../../../projections/answers.ts';
+import { cloudflareTargets } from '../../../publishers/cloudflare/cloudflare-target.ts';
+import { createDnsUpdateTarget } from '../../../publishers/dns-update/dns-update-target.ts';
+import type { PublisherStatus } from '../../../publishers/publisher-status.ts';
+import { desiredRecords } from '../../../publishers/records/desired-records.ts';
+import { type Reconciler, type RecordStatistics, startReconciler } from '../../../publishers/records/reconciler.ts';
+import type { RecordTarget } from '../../../publishers/records/record-target.ts';
+import type { RecoveredEngine } from '../../recovered-engine.ts';
+
+export interface RecordPublisherOptions {
+  readonly recovered: Pick<RecoveredEngine, 'engine' | 'world' | 'listeners'>;
+  readonly secrets: ActiveSecrets;
+  /** The current answer of a service. */
+  readonly answerOf: (service: string) => ServiceAnswer | undefined;
+  /** Whether answers depend on current health checks. Before, they may contain failed servers. */
+  readonly isReady: () => boolean;
+  /** Undefined: another node may write. */
+  readonly permission: () => LeasePermission | undefined;
+  readonly logger: Logger;
+  /** Opens the zone of a publisher. Default: at its provider. */
+  readonly openTarget?: (settings: RecordSettings) => RecordTarget;
+}
+
+export interface RecordPublishers {
+  /** Starts the publishers of the active configuration, and ends others. */
+  configure(): void;
+  readonly reconcilers: () => readonly Reconciler[];
+  readonly status: () => readonly PublisherStatus[];
+  readonly statistics: () => readonly RecordStatistics[];
+  /** Ends running requests. Call it before the lease is released. */
+  stop(): Promise<void>;
+}
+
+interface Publisher {
+  /** Of the active configuration, without secrets. */
+  readonly settings: RecordSettings;
+  readonly open: () => RecordTarget;
+}
+
+export function prepareRecordPublishers(options: RecordPublisherOptions): RecordPublishers {
+  const { recovered, secrets, answerOf, isReady, permission, logger, openTarget } = options;
+  const { engine, world, listeners } = recovered;
+  const { state } = engine;
+  const openCloudflare = cloudflareTargets(world.clock);
+  /** By their settings as text. */
+  const running = new Map<string, Reconciler>();
+  const ending = new Set<Promise<void>>();
+
+  function configured(): readonly Publisher[] {
+    const { cloudflare = [], dns_update: dnsUpdate = [] } = state.configuration?.configuration.publishers ?? {};
+    const restore = (text: string) => restoreSecrets(text, secrets.current);
+    return [
+      ...cloudflare.map((settings) => ({ settings, open: () => openCloudflare({ ...settings, token: restore(settings.token) }) })),
+      ...dnsUpdate.map((settings) => ({
+        settings,
+        open: () => createDnsUpdateTarget({ ...settings, tsig: { ...settings.tsig, secret: restore(settings.tsig.secret) } }, world),
+      })),
+    ];
+  }
+
+  function start({ settings, open }: Publisher): Reconciler {
+    return startReconciler({
+      ...world,
+      settings,
+      permission,
+      logger,
+      target: openTarget?.(settings) ?? open(),
+      desired: () => (isReady() ? desiredRecords(state, settings, answerOf) : undefined),
+      onPublished: (data) => engine.observe({ type: 'records.published', data }),
+    });
+  }
+
+  function end(key: string, reconciler: Reconciler): void {
+    running.delete(key);
+    const ended = reconciler.stop().finally(() => ending.delete(ended));
+    ending.add(ended);
+  }
+
+  const listener: Listener = ({ cause, services }) => {
+    if (services.length > 0 || ('event' in cause && mayChangeHosts(cause.event)))
+      for (const reconciler of running.values()) reconciler.wake();
+  };
+  listeners.push(listener);
+
+  return {
+    configure() {
+      const publishers = new Map(configured().map((publisher) => [JSON.stringify(publisher.settings), publisher]));
+      for (const [key, reconciler] of running) if (!publishers.has(key)) end(key, reconciler);
+      for (const [key, publisher] of publishers) if (!running.has(key)) running.set(key, start(publisher));
+    },
+    reconcilers: () => [...running.values()],
+    status: () => Array.from(running.values(), (reconciler) => reconciler.status()),
+    statistics: () => Array.from(running.values(), (reconciler) => reconciler.statistics()),
+    async stop() {
+      for (const [key, reconciler] of running) end(key, reconciler);
+      await Promise.all(ending);
+    },
+  };
+}
