@@ -1,6 +1,6 @@
 /**
  * Disk usage of check results, in batches of the size that results from the number of servers
- * within 50 ms. These are the figures in docs/deployment.md.
+ * within 50 ms. These are the figures in docs/performance.md.
  */
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';

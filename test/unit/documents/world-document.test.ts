@@ -1,4 +1,4 @@
-/** docs/world.md: its results cover every scenario, and its example is one of them. */
+/** The example of docs/world.md is a scenario, and the results in docs/performance.md cover every scenario. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
@@ -9,7 +9,7 @@ const text = read('docs/world.md');
 
 describe('docs/world.md', () => {
   test('has results of exactly the existing scenarios', () => {
-    const rows = [...text.matchAll(/^\| `([a-z0-9-]+)` \| \d+ \|/gm)].map(([, name]) => name);
+    const rows = [...read('docs/performance.md').matchAll(/^\| `([a-z0-9-]+)` \| \d+ \|/gm)].map(([, name]) => name);
     assert.deepEqual(rows.sort(), Object.keys(scenarios).sort());
   });
 
