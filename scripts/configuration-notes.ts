@@ -1,6 +1,6 @@
 /** Notes on settings beyond the schema: unit, effect of a higher and a lower value, and origin. */
 
-import { phases } from '../src/events/monitor-settings.ts';
+import { phases } from '../src/events/settings/monitor.ts';
 
 /** By the end of a path. `unit`: of a bare number. */
 export interface TuningNote {

@@ -6,22 +6,18 @@
  * Types, defaults and ranges are read from the schema, descriptions from its comments, and the effects of higher and lower
  * values from `configuration-notes.ts`. A numeric setting without a note is an error.
  */
-import { readFileSync, realpathSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { z } from 'zod';
 import { restartRequired } from '../src/configuration/restart-required.ts';
-import { backendCheck, configuration, healthCheck } from '../src/events/configuration.ts';
+import { configuration } from '../src/events/settings/configuration.ts';
+import { backendCheck, healthCheck } from '../src/events/settings/health-check.ts';
 import { laterSettings, ownSettings, tuningNotes } from './configuration-notes.ts';
 import { type SourceField, schemaComments } from './schema-comments.ts';
 
+const folder = new URL('../src/events/settings/', import.meta.url);
 /** The files with the schema. */
-export const sources = [
-  'configuration.ts',
-  'monitor-settings.ts',
-  'publisher-settings.ts',
-  'discovery-settings.ts',
-  'traefik-settings.ts',
-].map((name) => new URL(`../src/events/${name}`, import.meta.url));
+export const sources = readdirSync(folder).map((name) => new URL(name, folder));
 export const target = new URL('../docs/configuration.md', import.meta.url);
 const template = new URL('./configuration-introduction.md', import.meta.url);
 

@@ -13,8 +13,8 @@ export interface SourceField {
 }
 
 /**
- * By path: `domains[].ttl`, `overwatch.agent_tokens.*`. In a union, the first schema with the field is used. The first file contains the
- * schema `configuration`, the others schemas that it uses.
+ * By path: `domains[].ttl`, `overwatch.agent_tokens.*`. In a union, the first schema with the field is used. The files contain the
+ * schema `configuration` and those that it uses, which are found by their names.
  */
 export function schemaComments(files: readonly URL[]): ReadonlyMap<string, SourceField> {
   const trees = files.map((file) => ts.createSourceFile('schema.ts', readFileSync(file, 'utf8'), ts.ScriptTarget.Latest, true));

@@ -4,7 +4,7 @@
  */
 import { isRejection } from '../commands/command.ts';
 import { unusedDomains } from '../commands/discovered-domains.ts';
-import { durationMs } from '../events/duration.ts';
+import { durationMs } from '../events/values/duration.ts';
 import type { Gossip } from '../gossip/host/gossip.ts';
 import type { Clock, RandomSource } from '../platform/clock.ts';
 import { isReachable } from '../projections/agent-terms.ts';

@@ -5,8 +5,8 @@
  */
 import { join } from 'node:path';
 import type { World } from '../engine/world.ts';
-import type { Configuration } from '../events/configuration.ts';
-import { durationMs } from '../events/duration.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
+import { durationMs } from '../events/values/duration.ts';
 import type { Gossip, GossipOptions } from '../gossip/host/gossip.ts';
 import { openStoredKeys, type StoredKeys, withStoredKeys } from '../gossip/host/gossip-keys.ts';
 import { startGossip } from '../gossip/host/start-gossip.ts';

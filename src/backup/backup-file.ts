@@ -12,7 +12,7 @@ import { pipeline, Readable } from 'node:stream';
 import { createGzip } from 'node:zlib';
 import { createTarDecoder, createTarPacker } from 'modern-tar';
 import { z } from 'zod';
-import { sha256, timestamp } from '../events/scalars.ts';
+import { sha256, timestamp } from '../events/values/scalars.ts';
 import { decompressed } from '../log/ndjson-source.ts';
 
 export const backupFormat = 1;

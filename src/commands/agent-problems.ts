@@ -2,8 +2,8 @@
  * Validates the agent settings of a configuration against each other and against the overwatch settings: tokens,
  * gossip addresses, timeouts and signal thresholds. Both sides are validated here, because one file may contain both.
  */
-import type { Configuration } from '../events/configuration.ts';
-import { durationMs } from '../events/duration.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
+import { durationMs } from '../events/values/duration.ts';
 import { secretSettings } from '../projections/checks.ts';
 import { endpointText } from '../projections/endpoint.ts';
 import { isBelow } from '../projections/wildcards.ts';

@@ -14,8 +14,8 @@
  *     any                      an earlier one         any                                     rejected: certificate-superseded
  */
 
-import { durationMs } from '../events/duration.ts';
 import type { NewEvent } from '../events/event.ts';
+import { durationMs } from '../events/values/duration.ts';
 import { isAdmitted } from '../projections/added-servers.ts';
 import { type Family, families, familyOf } from '../projections/address-family.ts';
 import type { Liveness } from '../projections/agent-status.ts';

@@ -4,8 +4,8 @@
  * were registered by API stay as they are, and servers of agents stay if the new configuration allows them.
  */
 import type { AgentRejectionReason } from '../events/agents.ts';
-import type { Region } from '../events/configuration.ts';
 import type { DataOf, NewEvent, NewEventOf } from '../events/event.ts';
+import type { Region } from '../events/settings/regions.ts';
 import { backendKey, claimedServers } from '../projections/claims.ts';
 import { hasSamePackedServers } from '../projections/compact-configuration.ts';
 import {

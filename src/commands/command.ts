@@ -1,9 +1,11 @@
 /** The commands of a node, and the two possible decisions: events, or a rejection with a remedy. */
-import type { Configuration, HealthCheck } from '../events/configuration.ts';
+
 import type { Actor, NewEvent } from '../events/event.ts';
 import type { Heartbeat } from '../events/heartbeats.ts';
 import type { KeyAlgorithm } from '../events/keys.ts';
-import type { MonitorSettings } from '../events/monitor-settings.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
+import type { HealthCheck } from '../events/settings/health-check.ts';
+import type { MonitorSettings } from '../events/settings/monitor.ts';
 import type { GeoDatabase } from '../projections/geo-mappings.ts';
 import type { Authority } from '../projections/overrides.ts';
 import type { RejectionReason } from './rejection-reasons.ts';

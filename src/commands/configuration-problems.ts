@@ -3,10 +3,11 @@
  * pure, so a file, a dry run and a command are rejected by the same rules. Settings that are not implemented are
  * rejected and not ignored.
  */
-import type { Configuration, HealthCheck } from '../events/configuration.ts';
-import { redactedSecret } from '../events/configuration.ts';
-import { durationMs } from '../events/duration.ts';
-import { canonicalAddress } from '../events/scalars.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
+import type { HealthCheck } from '../events/settings/health-check.ts';
+import { redactedSecret } from '../events/settings/secret-paths.ts';
+import { durationMs } from '../events/values/duration.ts';
+import { canonicalAddress } from '../events/values/scalars.ts';
 import { endpointText } from '../projections/endpoint.ts';
 import type { Steps } from '../projections/steps.ts';
 import { agentProblems, agentProblemsOfValidPart } from './agent-problems.ts';

@@ -6,7 +6,8 @@
  *     servers with a DNS name   never: it may be the name of a new domain
  *     other domains             if one domain changed, and neither settings nor domains refer to others; except those with a name of it
  */
-import type { Configuration, Domain } from '../events/configuration.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
+import type { Domain } from '../events/settings/domains.ts';
 import { withoutServers } from '../projections/compact-configuration.ts';
 import type { ActiveConfiguration } from '../projections/configuration.ts';
 import type { Steps } from '../projections/steps.ts';

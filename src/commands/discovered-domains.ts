@@ -19,10 +19,11 @@
  *
  * A domain that a new configuration no longer contains becomes a discovered one if agents claim it, and may add it.
  */
-import type { Domain } from '../events/configuration.ts';
+
 import { discoveredDomainsMax } from '../events/domains.ts';
-import { durationMs } from '../events/duration.ts';
 import type { NewEvent } from '../events/event.ts';
+import type { Domain } from '../events/settings/domains.ts';
+import { durationMs } from '../events/values/duration.ts';
 import type { ActiveConfiguration } from '../projections/configuration.ts';
 import type { DiscoveredDomains } from '../projections/discovered-domains.ts';
 import { getOrCreate } from '../projections/endpoint.ts';

@@ -11,7 +11,7 @@
  *
  * Warns once for each region whose health checks do not send their secrets to the addresses of a name.
  */
-import type { Configuration } from '../events/configuration.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
 import { mayNamesGetSecrets, secretSettings } from '../projections/checks.ts';
 import { namesOf } from '../projections/configuration.ts';
 import { wildcardsAbove } from '../projections/wildcards.ts';

@@ -1,5 +1,5 @@
 /** Problems of the leases of monitor nodes and overwatches. */
-import type { Configuration } from '../events/configuration.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
 import { type ConfigurationProblem, error, warning } from './configuration-problem.ts';
 
 export function* leaseProblems({ mode, monitor, overwatch, postgres, etcd, publishers }: Configuration): Iterable<ConfigurationProblem> {

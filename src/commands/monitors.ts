@@ -9,9 +9,10 @@
  *     database         by the configuration           -
  *     not any more     by that source                 monitor.removed
  */
-import type { Configuration } from '../events/configuration.ts';
+
 import type { NewEvent } from '../events/event.ts';
-import type { MonitorSettings } from '../events/monitor-settings.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
+import type { MonitorSettings } from '../events/settings/monitor.ts';
 import { isSame } from '../projections/configuration.ts';
 import type { MonitorState } from '../projections/monitors.ts';
 import type { State } from '../projections/state.ts';

@@ -11,7 +11,7 @@
  *     has no region of a domain                        warning: its clients never receive an address of the domain
  *     is set, and no client belongs to the region      warning: it has no effect
  */
-import type { Configuration } from '../events/configuration.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
 import { addOrUse, type ConfigurationProblem, error, repeated, warning } from './configuration-problem.ts';
 
 export function* neighbourRegions({ regions, domains, overwatch: { geolocation } }: Configuration): Iterable<ConfigurationProblem> {

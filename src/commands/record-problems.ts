@@ -1,6 +1,7 @@
 /** Problems of publishers of records: of their settings with each other, and with the domains. */
-import { type Configuration, redactedSecret } from '../events/configuration.ts';
-import type { RecordSettings } from '../events/publisher-settings.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
+import type { RecordSettings } from '../events/settings/publishers.ts';
+import { redactedSecret } from '../events/settings/secret-paths.ts';
 import { isInZone } from '../projections/configuration.ts';
 import {
   type ConfigurationPath,

@@ -10,8 +10,9 @@
  *
  * Changes that apply take precedence over suspended ones.
  */
-import type { Region } from '../events/configuration.ts';
+
 import type { NewEventOf } from '../events/event.ts';
+import type { Region } from '../events/settings/regions.ts';
 import { withoutServers } from '../projections/compact-configuration.ts';
 import { type ActiveConfiguration, isSame, type LookupTables } from '../projections/configuration.ts';
 import {

@@ -14,7 +14,7 @@
  * Server networks are `overwatch.server_networks`. The default is the private networks, and loopback if DNS listens on
  * loopback only. Otherwise a loopback address is useless to clients, and the API of the node listens there.
  */
-import type { Configuration } from '../events/configuration.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
 import { type ActiveConfiguration, listsAddress } from '../projections/configuration.ts';
 import { addressBits, isWithin, networkBits, unmappedAddress, unmappedNetwork } from '../projections/network-bits.ts';
 import type { Rejection } from './command.ts';

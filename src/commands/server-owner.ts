@@ -17,7 +17,7 @@
  *
  * An agent is gone if it is not trusted, left in order, or was stale for `overwatch.stale.remove_after`.
  */
-import { durationMs } from '../events/duration.ts';
+import { durationMs } from '../events/values/duration.ts';
 import { staleSinceOf } from '../projections/agent-status.ts';
 import { hostOf, isReachable, isReachedAt, listedAgents, termsOfService } from '../projections/agent-terms.ts';
 import type { Server } from '../projections/registry.ts';

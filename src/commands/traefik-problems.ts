@@ -10,8 +10,8 @@
  *     has servers that are proxies for others               warning: it is not published
  *     none at all is published                              warning
  */
-import type { Configuration } from '../events/configuration.ts';
-import type { TraefikService, TraefikSettings } from '../events/traefik-settings.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
+import type { TraefikService, TraefikSettings } from '../events/settings/traefik.ts';
 import { isBelow, proxyDomains } from '../projections/wildcards.ts';
 import { type ConfigurationPath, type ConfigurationProblem, error, warning } from './configuration-problem.ts';
 

@@ -11,7 +11,7 @@
  *     a wildcard                                 has a TTL                            warning: ignored
  *     a wildcard                                 any other                            -
  */
-import type { Configuration } from '../events/configuration.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
 import { isBelow } from '../projections/wildcards.ts';
 import { type ConfigurationPath, type ConfigurationProblem, domainNames, error, unknownDomain, warning } from './configuration-problem.ts';
 import { hidingName } from './hidden-names.ts';

@@ -3,8 +3,9 @@
  * is generated and stored on disk before the command; only its public part is used here. Each step checks its own
  * precondition, so a command that is repeated, or sent again after a restart, has one effect.
  */
-import { durationMs, durationText } from '../events/duration.ts';
+
 import type { NewEvent } from '../events/event.ts';
+import { durationMs, durationText } from '../events/values/duration.ts';
 import { activeKeyOf, isSigned, keysOf, retiringKeyOf, successorOf, type ZoneKey } from '../projections/key-rotation.ts';
 import { dnskeyKeptSeconds, recordsKeptSeconds } from '../projections/record-ttls.ts';
 import type { State } from '../projections/state.ts';

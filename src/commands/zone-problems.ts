@@ -3,9 +3,10 @@
  * 2181 sections 5.2 and 10). Names are compared as text here. The server builds its zones by the same rules and
  * rejects any remaining problem.
  */
-import type { Configuration, StaticRecord, Zone } from '../events/configuration.ts';
-import { genericTypeNumber } from '../events/record-data.ts';
-import { isServiceName } from '../events/scalars.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
+import type { StaticRecord, Zone } from '../events/settings/zones.ts';
+import { genericTypeNumber } from '../events/values/record-data.ts';
+import { isServiceName } from '../events/values/scalars.ts';
 import { isInZone, namesOf, zoneOfDomain } from '../projections/configuration.ts';
 import { getOrCreate } from '../projections/endpoint.ts';
 import { type ConfigurationPath, type ConfigurationProblem, domainNames, error, warning } from './configuration-problem.ts';

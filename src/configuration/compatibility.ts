@@ -2,7 +2,7 @@
 import { serverNetworks } from '../commands/server-networks.ts';
 import { compatibilityVariable, oldRelease } from '../compatibility/mode.ts';
 import { oldDefaults, oldSettings } from '../compatibility/old-inputs.ts';
-import type { Configuration } from '../events/configuration.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
 import type { Environment } from './environment.ts';
 import { formatLocation, type Report } from './problem.ts';
 import { isEmpty, locationAt, type MapTree, plainValue } from './tree.ts';

@@ -3,7 +3,7 @@
  * do not: a damaged file of another party must not stop DNS, so they continue without it and log an error.
  */
 import type { ConfigurationProblem } from '../commands/configuration-problem.ts';
-import type { Configuration } from '../events/configuration.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
 import { CountryDatabaseError, type CountryDatabaseErrorCode, checkCountryDatabase } from '../geography/country-database.ts';
 import { builtinPackage, databaseFile } from '../geography/load-database.ts';
 

@@ -2,7 +2,7 @@
  * Text that YAML accepts, but that is probably not what the user means. Each function returns the explanation, or undefined for ordinary
  * text. No explanation contains the text, which may be a secret.
  */
-import { codePointText } from '../events/scalars.ts';
+import { codePointText } from '../events/values/scalars.ts';
 import type { Environment } from './environment.ts';
 import type { Explanation } from './problem.ts';
 

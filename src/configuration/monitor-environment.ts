@@ -6,7 +6,7 @@ import { accessSync, constants } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { configurationProblems } from '../commands/configuration-problems.ts';
-import { type Configuration, configuration } from '../events/configuration.ts';
+import { type Configuration, configuration } from '../events/settings/configuration.ts';
 import type { Environment } from './environment.ts';
 
 /** Undefined: the variable for the database is not set. Throws an error with a remedy if a value is not valid. */

@@ -3,8 +3,8 @@
  * folder of the file that contains them. Files are in the order of the list, those of one pattern sorted, each file
  * once. A circular include is an error; two files may include the same third file.
  */
-import { configuration } from '../events/configuration.ts';
-import { knownKeys } from '../events/known-keys.ts';
+import { configuration } from '../events/settings/configuration.ts';
+import { knownKeys } from '../events/settings/known-keys.ts';
 import { modeRemedy } from '../platform/file-modes.ts';
 import type { Environment } from './environment.ts';
 import { isPattern, matchFiles } from './glob.ts';

@@ -7,7 +7,7 @@
 
 import type { ConfigurationProblem } from '../commands/configuration-problem.ts';
 import { configurationProblems, problemsOfValidPart } from '../commands/configuration-problems.ts';
-import { type Configuration, configuration as configurationSchema } from '../events/configuration.ts';
+import { type Configuration, configuration as configurationSchema } from '../events/settings/configuration.ts';
 import { withCompatibility, withCurrentNames } from './compatibility.ts';
 import type { Environment } from './environment.ts';
 import { withServiceNames } from './missing-service.ts';

@@ -1,5 +1,5 @@
 /** Settings that are read only at start. A reload stores new values, and they apply after the next restart. */
-import type { Configuration } from '../events/configuration.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
 import type { Logger } from '../platform/logger.ts';
 
 /** Each entry is a section, or a path in one. */

@@ -4,8 +4,8 @@
  */
 import type { z } from 'zod';
 import { closestMatch } from '../events/closest-match.ts';
-import { knownKeys } from '../events/known-keys.ts';
-import { messageFor, typeNames, unionChoices } from '../events/schema-message.ts';
+import { knownKeys } from '../events/settings/known-keys.ts';
+import { messageFor, typeNames, unionChoices } from '../events/values/schema-message.ts';
 import { withHostPaths } from '../platform/host-path.ts';
 import { invisibleCharacterIn } from './misreadings.ts';
 import { type Path, type Problem, pathText, quoted } from './problem.ts';

@@ -3,9 +3,9 @@
  * can be stored and shown. Equal secrets have equal digests, so changes are visible, but without the key a guess cannot be tested.
  */
 import { createHmac } from 'node:crypto';
-import type { Configuration } from '../events/configuration.ts';
-import type { MonitorSettings } from '../events/monitor-settings.ts';
-import { checkPaths, secretPaths, urlPaths } from '../events/secret-paths.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
+import type { MonitorSettings } from '../events/settings/monitor.ts';
+import { checkPaths, secretPaths, urlPaths } from '../events/settings/secret-paths.ts';
 import { configurationDigest } from '../projections/configuration.ts';
 import { getOrCreate } from '../projections/endpoint.ts';
 import type { Path } from './problem.ts';

@@ -4,7 +4,7 @@
  */
 import type { ConfigurationProblem } from '../commands/configuration-problem.ts';
 import { configuredChecks } from '../commands/health-check-problems.ts';
-import type { Configuration } from '../events/configuration.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
 import { createClientContext, TlsFileError, type TlsFilePaths } from '../platform/tls-files.ts';
 
 const settings = { caPath: 'ca_path', clientCertPath: 'client_cert_path', clientKeyPath: 'client_key_path' } as const;

@@ -1,11 +1,11 @@
 /**
- * Converts a tree to the values that a schema validates, each as its setting needs it (`events/setting-type.ts`). A number where text is
+ * Converts a tree to the values that a schema validates, each as its setting needs it (`events/settings/setting-type.ts`). A number where text is
  * expected stays as it was typed: `010`, `1.10`. What the schema would accept with another meaning than the user's is reported: as an error
  * if no user means it so, else as a warning.
  */
 import { z } from 'zod';
-import { asciiName } from '../events/scalars.ts';
-import { type SettingType, settingType, typedText } from '../events/setting-type.ts';
+import { type SettingType, settingType, typedText } from '../events/settings/setting-type.ts';
+import { asciiName } from '../events/values/scalars.ts';
 import { type Environment, withoutLineEnd } from './environment.ts';
 import { foreignVariableIn, paddingIn } from './misreadings.ts';
 import { type Explanation, type Location, type Path, pathText, quoted, type Report } from './problem.ts';

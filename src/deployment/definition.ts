@@ -1,7 +1,7 @@
 /** Validates the definitions of `services.ts` and adds defaults. Pure. */
 import { z } from 'zod';
-import { durationMs } from '../events/duration.ts';
-import { address, duration, port, network as subnet } from '../events/scalars.ts';
+import { durationMs } from '../events/values/duration.ts';
+import { address, duration, port, network as subnet } from '../events/values/scalars.ts';
 import { DeploymentError } from './deployment-error.ts';
 
 const name = z.string().regex(/^[a-zA-Z0-9][a-zA-Z0-9_-]{0,62}$/, 'expected up to 63 letters, digits, dashes or underscores');

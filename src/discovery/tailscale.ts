@@ -5,7 +5,7 @@
 import { once } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';
 import { z } from 'zod';
-import { canonicalAddress } from '../events/scalars.ts';
+import { canonicalAddress } from '../events/values/scalars.ts';
 import { connectionErrorCode } from '../platform/error-code.ts';
 import { readLimited } from '../platform/read-limited.ts';
 import { truncateWithEllipsis } from '../platform/truncate-text.ts';

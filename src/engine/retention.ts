@@ -9,8 +9,8 @@
  */
 import { AssertionError } from 'node:assert';
 import { type CommandEnvelope, isRejection } from '../commands/command.ts';
-import { bytesOf } from '../events/byte-size.ts';
-import { durationMs } from '../events/duration.ts';
+import { bytesOf } from '../events/values/byte-size.ts';
+import { durationMs } from '../events/values/duration.ts';
 import type { EventLog, LogStart } from '../log/log.ts';
 import type { Clock } from '../platform/clock.ts';
 import type { Warn } from '../platform/logger.ts';

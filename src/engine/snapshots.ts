@@ -13,8 +13,8 @@ import { mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promis
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { z } from 'zod';
-import { bytesOf } from '../events/byte-size.ts';
-import { sha256, timestamp } from '../events/scalars.ts';
+import { bytesOf } from '../events/values/byte-size.ts';
+import { sha256, timestamp } from '../events/values/scalars.ts';
 import type { EventLog, LogEnd } from '../log/log.ts';
 import type { Warn } from '../platform/logger.ts';
 import { foldVersion } from '../projections/fold-version.ts';

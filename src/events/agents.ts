@@ -4,10 +4,7 @@
  */
 import { z } from 'zod';
 import { defineEvent } from './define-event.ts';
-import { serviceName, sha256 } from './scalars.ts';
-
-/** The name of an agent; unique among the agents of an overwatch. */
-export const agentName = z.string().min(1).max(128);
+import { agentName, serviceName, sha256 } from './values/scalars.ts';
 
 /** Number of starts of an agent, and of its messages since the last start. The pair only increases. */
 export const mark = { boot: z.int().nonnegative(), sequence: z.int().nonnegative() };

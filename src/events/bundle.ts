@@ -8,7 +8,7 @@
  */
 import { z } from 'zod';
 import { geoDatabaseFields } from './geo.ts';
-import { sha256, timestamp } from './scalars.ts';
+import { sha256, timestamp } from './values/scalars.ts';
 
 const count = z.int().nonnegative();
 

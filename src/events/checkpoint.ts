@@ -8,8 +8,7 @@
  * section is optional and requires a new version of this event, because older checkpoints do not contain it.
  */
 import { z } from 'zod';
-import { agentName, agentPinned, mark } from './agents.ts';
-import { configuration } from './configuration.ts';
+import { agentPinned, mark } from './agents.ts';
 import { defineEvent } from './define-event.ts';
 import { dnsNameFields } from './dns-names.ts';
 import { actor } from './envelope-parts.ts';
@@ -21,8 +20,9 @@ import { keyParts, keyStages } from './keys.ts';
 import { leaseGained, monitorChecked, monitorDefined } from './monitors.ts';
 import { overrideSet } from './overrides.ts';
 import { domainChanged, regionChanged } from './runtime-changes.ts';
-import { address, network, serviceName, sha256, timestamp } from './scalars.ts';
 import { serverRegistered } from './servers.ts';
+import { configuration } from './settings/configuration.ts';
+import { address, agentName, network, serviceName, sha256, timestamp } from './values/scalars.ts';
 
 const position = z.int().positive();
 const eventPosition = z.strictObject({ position, at: timestamp });

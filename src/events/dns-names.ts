@@ -1,7 +1,7 @@
 /** Events about the DNS names that the configuration lists as servers. The servers themselves have their own events. */
 import { z } from 'zod';
 import { defineEvent } from './define-event.ts';
-import { address, domainName } from './scalars.ts';
+import { address, domainName } from './values/scalars.ts';
 
 export const dnsNameFields = {
   name: domainName,

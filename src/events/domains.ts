@@ -1,8 +1,7 @@
 /** Events about domains that are not in the configuration file. */
 import { z } from 'zod';
-import { agentName } from './agents.ts';
 import { defineEvent } from './define-event.ts';
-import { serviceName } from './scalars.ts';
+import { agentName, serviceName } from './values/scalars.ts';
 
 /** Maximum number of domains that agents add. */
 export const discoveredDomainsMax = 1_000;

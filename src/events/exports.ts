@@ -1,7 +1,7 @@
 /** Events about the export of the log to a database or another receiver. */
 import { z } from 'zod';
 import { defineEvent } from './define-event.ts';
-import { timestamp } from './scalars.ts';
+import { timestamp } from './values/scalars.ts';
 
 const position = z.int().positive();
 

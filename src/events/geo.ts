@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 import { defineEvent } from './define-event.ts';
-import { network, sha256, timestamp } from './scalars.ts';
+import { network, sha256, timestamp } from './values/scalars.ts';
 
 export const mappingFields = { cidr: network, region: z.string().min(1).max(100), comment: z.string().max(1000).nullable() };
 

@@ -1,7 +1,8 @@
 /** Events with the results of health checks, by this node and by its vantage points. The health status is derived from several of them. */
 import { z } from 'zod';
 import { defineEvent } from './define-event.ts';
-import { address, port, serviceName } from './scalars.ts';
+import { vantagePointsMax } from './settings/vantage-points.ts';
+import { address, port, serviceName } from './values/scalars.ts';
 
 /**
  * Duration of a phase in microseconds; null if the phase did not run. For a failed phase: the time until the failure.
@@ -40,9 +41,6 @@ export const stageWords = {
   firstByte: 'waiting for the answer',
   transfer: 'reading the body',
 } as const;
-
-/** Vantage points of one overwatch. */
-export const vantagePointsMax = 16;
 
 export function isWithoutRoute(error: string | null): boolean {
   return Object.values<string | null>(withoutRoute).includes(error);

@@ -3,10 +3,10 @@
  * conclusions: a claim is not a health status, and a missing heartbeat is not an event.
  */
 import { z } from 'zod';
-import { agentName, mark } from './agents.ts';
+import { mark } from './agents.ts';
 import { defineEvent } from './define-event.ts';
 import { firstHeartbeatReceived } from './first-release.ts';
-import { address, port, serviceName, timestamp } from './scalars.ts';
+import { address, agentName, port, serviceName, timestamp } from './values/scalars.ts';
 
 /** Maximum number of backends for one agent. */
 export const claimedBackendsMax = 1_000;

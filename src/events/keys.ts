@@ -5,7 +5,7 @@
  */
 import { z } from 'zod';
 import { defineEvent } from './define-event.ts';
-import { domainName, timestamp } from './scalars.ts';
+import { domainName, timestamp } from './values/scalars.ts';
 
 /** Algorithm numbers of RFC 6605: ECDSA P-256 with SHA-256, and P-384 with SHA-384. */
 export const keyAlgorithms = [13, 14] as const;

@@ -1,8 +1,7 @@
 /** Events about the latency between clients and the hosts of agents. They contain client networks, never addresses of clients. */
 import { z } from 'zod';
-import { agentName } from './agents.ts';
 import { defineEvent } from './define-event.ts';
-import { network } from './scalars.ts';
+import { agentName, network } from './values/scalars.ts';
 
 /** Networks in one report of an agent. */
 export const reportedNetworksMax = 1_000;

@@ -1,8 +1,8 @@
 /** Events of a monitor node: its monitors, the results of their checks, and the lease that allows one node at a time to run them. */
 import { z } from 'zod';
 import { defineEvent } from './define-event.ts';
-import { monitorSettings } from './monitor-settings.ts';
-import { address, timestamp } from './scalars.ts';
+import { monitorSettings } from './settings/monitor.ts';
+import { address, timestamp } from './values/scalars.ts';
 
 const id = monitorSettings.shape.id;
 

@@ -8,8 +8,8 @@ import { type BundleEnd, type BundleHeader, bundleEnd, bundleHeader } from './bu
 import { actor, catalogue, type Envelope, type Event, idempotencyKey } from './event.ts';
 import { type Cursor, type JsonReader, jsonReader } from './json-reader.ts';
 import { type QuickCheck, quickCheck } from './quick-check.ts';
-import { sha256, timestamp } from './scalars.ts';
 import { readAscii } from './text-cache.ts';
+import { sha256, timestamp } from './values/scalars.ts';
 import { type EventVersion, earlierLayoutOf, openCatalogue, type Versions } from './versions.ts';
 
 /** Maximum number of characters in one line: the configuration or state of a node with some hundred thousand names. */

@@ -1,7 +1,7 @@
 /** Events about the node itself: when it ran, and what it served. */
 import { z } from 'zod';
 import { defineEvent } from './define-event.ts';
-import { address, serviceName, sha256, timestamp } from './scalars.ts';
+import { address, serviceName, sha256, timestamp } from './values/scalars.ts';
 
 export const nodeStarted = defineEvent({
   type: 'node.started',

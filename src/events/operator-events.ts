@@ -5,8 +5,8 @@ import { actor, idempotencyKey } from './envelope-parts.ts';
 import { geoMappingRemoved, geoMappingSet } from './geo.ts';
 import { overrideCleared, overrideSet } from './overrides.ts';
 import { domainChanged, domainReset, regionChanged, regionReset } from './runtime-changes.ts';
-import { timestamp } from './scalars.ts';
 import { serverDeregistered, serverRegistered, serverUpdated } from './servers.ts';
+import { timestamp } from './values/scalars.ts';
 
 const definitions = [
   overrideSet,

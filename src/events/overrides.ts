@@ -1,7 +1,7 @@
 /** Events about overrides, which people and tools set independently of health checks. */
 import { z } from 'zod';
 import { defineEvent } from './define-event.ts';
-import { address, port, serviceName, timestamp } from './scalars.ts';
+import { address, port, serviceName, timestamp } from './values/scalars.ts';
 
 /** Target of an override. Without a port it applies to all ports of the address in that service. */
 const target = { service: serviceName, address, port: port.nullable() };

@@ -1,7 +1,7 @@
 /** Events about records in DNS zones of other providers, which publishers keep equal to the answers. */
 import { z } from 'zod';
 import { defineEvent } from './define-event.ts';
-import { serviceName } from './scalars.ts';
+import { serviceName } from './values/scalars.ts';
 
 const values = z.array(z.string().max(4_096)).max(1_000);
 

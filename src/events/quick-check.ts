@@ -4,7 +4,16 @@
  * canonical, and validating them with zod takes longer than applying them.
  */
 import type { z } from 'zod';
-import { address, canonicalAddress, domainName, isDomainName, isServiceName, serviceName, sha256, sha256Pattern } from './scalars.ts';
+import {
+  address,
+  canonicalAddress,
+  domainName,
+  isDomainName,
+  isServiceName,
+  serviceName,
+  sha256,
+  sha256Pattern,
+} from './values/scalars.ts';
 
 export type QuickCheck = (value: unknown) => boolean;
 

@@ -1,8 +1,9 @@
 /** Events about domains and regions that were changed at run time, in addition to the configuration file. */
 import { z } from 'zod';
-import { domain, region } from './configuration.ts';
 import { defineEvent } from './define-event.ts';
-import { serviceName } from './scalars.ts';
+import { domain } from './settings/domains.ts';
+import { region } from './settings/regions.ts';
+import { serviceName } from './values/scalars.ts';
 
 /** All settings of a domain except its name, as in the configuration file. */
 export const domainSettings = domain.omit({ name: true });

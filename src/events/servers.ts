@@ -1,9 +1,8 @@
 /** Events about the servers of a service. Their health status is derived elsewhere. */
 import { z } from 'zod';
-import { agentName } from './agents.ts';
-import { healthCheck } from './configuration.ts';
 import { defineEvent } from './define-event.ts';
-import { address, domainName, port, serviceName } from './scalars.ts';
+import { healthCheck } from './settings/health-check.ts';
+import { address, agentName, domainName, port, serviceName } from './values/scalars.ts';
 
 /** Identifies one backend. */
 const backend = { service: serviceName, address, port };

@@ -8,8 +8,8 @@
  * A stage that is entered again, as after a redirect, continues: the result contains the sum.
  */
 import type { Socket } from 'node:net';
-import { durationText } from '../events/duration.ts';
 import { noAnswer, stageWords } from '../events/health.ts';
+import { durationText } from '../events/values/duration.ts';
 import { type CheckTarget, checkLimits, type FullResult } from './check.ts';
 import { printable, reasonOf } from './failure-reasons.ts';
 

@@ -1,6 +1,6 @@
 /** Common types and limits of all health checks. A check never throws: every failure is a result. */
 import type { DataOf } from '../events/event.ts';
-import type { MonitorScheme } from '../events/monitor-url.ts';
+import type { MonitorScheme } from '../events/values/monitor-url.ts';
 import type { CheckSettings, ConnectionSettings } from '../projections/checks.ts';
 
 /** All settings of one check, with defaults applied. `monitorTarget` builds those of a monitor. */

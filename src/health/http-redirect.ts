@@ -11,7 +11,7 @@
  * as the same origin.
  */
 import type { IncomingMessage } from 'node:http';
-import { parseMonitorUrl } from '../events/monitor-url.ts';
+import { parseMonitorUrl } from '../events/values/monitor-url.ts';
 import { publicHeader } from '../projections/checks.ts';
 import type { CheckTarget } from './check.ts';
 import { hostHeader } from './connection.ts';

@@ -1,7 +1,8 @@
 /** The settings of a monitor as a target for the checks. */
-import { durationMs } from '../events/duration.ts';
-import type { MonitorSettings } from '../events/monitor-settings.ts';
-import { grpcServiceOf, parseMonitorUrl } from '../events/monitor-url.ts';
+
+import type { MonitorSettings } from '../events/settings/monitor.ts';
+import { durationMs } from '../events/values/duration.ts';
+import { grpcServiceOf, parseMonitorUrl } from '../events/values/monitor-url.ts';
 import { statusRange } from '../projections/checks.ts';
 import type { CheckTarget } from './check.ts';
 

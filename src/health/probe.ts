@@ -3,9 +3,9 @@
  * both nodes run the same check. Files of a node are no part of them: they have no meaning on the other one.
  */
 import { z } from 'zod';
-import { healthCheck } from '../events/configuration.ts';
 import { isWithoutRoute } from '../events/health.ts';
-import { address, port } from '../events/scalars.ts';
+import { healthCheck } from '../events/settings/health-check.ts';
+import { address, port } from '../events/values/scalars.ts';
 import { checkSettingsOf } from '../projections/checks.ts';
 import type { ActiveConfiguration } from '../projections/configuration.ts';
 import { type CheckTarget, checkLimits, type FullResult } from './check.ts';

@@ -1,6 +1,6 @@
 /** The region of a client address, and what assigns it: a network, a country or the default. */
 import { z } from 'zod';
-import { canonicalAddress, canonicalNetwork } from '../events/scalars.ts';
+import { canonicalAddress, canonicalNetwork } from '../events/values/scalars.ts';
 import type { Geography } from '../geography/geography.ts';
 import { clientLatencyOf } from '../projections/explain/client-latency.ts';
 import { clientRegionsOf, mappingFor, regionOfCountry } from '../projections/geo-mappings.ts';

@@ -3,8 +3,8 @@
  * a check that was repeated with the same result is no difference.
  */
 import { z } from 'zod';
-import type { Configuration } from '../events/configuration.ts';
 import { formatTime } from '../events/format-time.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
 import { agentStatuses, agentStatusOf } from '../projections/agent-status.ts';
 import { answerOf } from '../projections/answers.ts';
 import { servicesOf } from '../projections/configuration.ts';

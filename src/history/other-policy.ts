@@ -10,8 +10,11 @@
  *
  * A server that only the other configuration lists has no recorded checks, so it is left out; `what-if-limits.ts` reports it.
  */
-import type { Configuration, HealthCheck, Region } from '../events/configuration.ts';
+
 import type { DataOf, Event, EventOf } from '../events/event.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
+import type { HealthCheck } from '../events/settings/health-check.ts';
+import type { Region } from '../events/settings/regions.ts';
 import { isSame } from '../projections/configuration.ts';
 import { endpointText } from '../projections/endpoint.ts';
 import { serverOf } from '../projections/registry.ts';

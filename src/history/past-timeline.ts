@@ -3,9 +3,9 @@
  * of the node. The state at the beginning is that of the log, so the first change is compared with the answer that clients received before.
  */
 import { z } from 'zod';
-import { durationText } from '../events/duration.ts';
 import { type Event, serviceOf } from '../events/event.ts';
 import { formatTime } from '../events/format-time.ts';
+import { durationText } from '../events/values/duration.ts';
 import { advanceOnce, evolve } from '../projections/evolve.ts';
 import { describeEvent } from '../projections/explain/events.ts';
 import {

@@ -12,16 +12,12 @@
 import { z } from 'zod';
 import { configurationProblems } from '../commands/configuration-problems.ts';
 import { closestMatch } from '../events/closest-match.ts';
-import {
-  type Configuration,
-  configuration as configurationSchema,
-  domain,
-  type HealthCheck,
-  healthCheck,
-} from '../events/configuration.ts';
-import { knownKeys, type SettingPath, schemasAt } from '../events/known-keys.ts';
-import { messageFor } from '../events/schema-message.ts';
-import { settingType, typedArgument } from '../events/setting-type.ts';
+import { type Configuration, configuration as configurationSchema } from '../events/settings/configuration.ts';
+import { domain } from '../events/settings/domains.ts';
+import { type HealthCheck, healthCheck } from '../events/settings/health-check.ts';
+import { knownKeys, type SettingPath, schemasAt } from '../events/settings/known-keys.ts';
+import { settingType, typedArgument } from '../events/settings/setting-type.ts';
+import { messageFor } from '../events/values/schema-message.ts';
 import type { OtherPolicy } from './other-policy.ts';
 
 /** Setting paths with their values. */

@@ -1,5 +1,6 @@
 /** What recorded observations cannot tell about another policy, as sentences. The result is then an estimate in this respect. */
-import type { Configuration, HealthCheck } from '../events/configuration.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
+import type { HealthCheck } from '../events/settings/health-check.ts';
 import { type CheckSettings, checkSettingsOf } from '../projections/checks.ts';
 import { isSame } from '../projections/configuration.ts';
 import { endpointText } from '../projections/endpoint.ts';

@@ -3,7 +3,7 @@
  * decoded, then each field. Records are encoded by position, so the order of fields is the wire order; a new field is appended
  * in a new protocol version. Decoding never throws.
  */
-import { canonicalAddress, canonicalNetwork, isServiceName } from '../events/scalars.ts';
+import { canonicalAddress, canonicalNetwork, isServiceName } from '../events/values/scalars.ts';
 
 /** Result of decoding an invalid value. */
 export const invalid = Symbol('invalid');

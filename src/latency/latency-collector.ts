@@ -4,8 +4,8 @@
  * next polls are less frequent.
  */
 
-import type { Configuration } from '../events/configuration.ts';
-import { durationMs } from '../events/duration.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
+import { durationMs } from '../events/values/duration.ts';
 import { openTcpInfo } from '../native/select-tcp-info.ts';
 import type { TcpInfo, TcpInfoOptions, TcpInfoPoll, TcpInfoStatus } from '../native/tcp-info.ts';
 import type { Clock, RandomSource } from '../platform/clock.ts';

@@ -1,7 +1,7 @@
 /** Opens the store of leases that the configuration names. */
 import { join } from 'node:path';
-import type { Configuration } from '../events/configuration.ts';
-import { durationMs } from '../events/duration.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
+import { durationMs } from '../events/values/duration.ts';
 import type { Clock } from '../platform/clock.ts';
 import { openEtcdLeases } from './etcd-leases.ts';
 import type { LeaseStore, Term } from './lease-store.ts';

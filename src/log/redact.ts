@@ -17,13 +17,13 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import { isIP } from 'node:net';
 import { z } from 'zod';
-import { byteSizePattern } from '../events/byte-size.ts';
-import { redactedSecret } from '../events/configuration.ts';
-import { durationPattern } from '../events/duration.ts';
 import { catalogue, type Envelope } from '../events/event.ts';
 import { connectionRejected, noAnswer, stageWords, withoutRoute } from '../events/health.ts';
 import { upcast } from '../events/ndjson.ts';
 import { redactedAnswers } from '../events/node.ts';
+import { redactedSecret } from '../events/settings/secret-paths.ts';
+import { byteSizePattern } from '../events/values/byte-size.ts';
+import { durationPattern } from '../events/values/duration.ts';
 
 type Schema = z.core.$ZodType;
 

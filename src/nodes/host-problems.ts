@@ -27,7 +27,7 @@ import { configurationProblems } from '../commands/configuration-problems.ts';
 import { countryDatabaseProblems } from '../configuration/country-database-problems.ts';
 import { tlsFileProblems } from '../configuration/tls-file-problems.ts';
 import { zoneSet } from '../dns/zones/zones.ts';
-import type { Configuration } from '../events/configuration.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
 import { openStoredKeys } from '../gossip/host/gossip-keys.ts';
 import { detectedAddress } from '../gossip/host/start-gossip.ts';
 import { agentPaths, overwatchPaths } from '../identity/node-identity.ts';

@@ -12,7 +12,7 @@ import {
   revertRestore,
   type StagedRestore,
 } from '../backup/staged-restore.ts';
-import type { Configuration } from '../events/configuration.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
 import type { Logger } from '../platform/logger.ts';
 
 /** The reason of the stop. The service supervisor is not notified of it, because it would end the process. */

@@ -1,7 +1,8 @@
 /** The bodies of notifications: one function for each `template` of a webhook. */
-import type { Configuration } from '../events/configuration.ts';
-import { durationText } from '../events/duration.ts';
+
 import { formatTime } from '../events/format-time.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
+import { durationText } from '../events/values/duration.ts';
 import { truncateWithEllipsis } from '../platform/truncate-text.ts';
 import type { MonitorState } from '../projections/monitors.ts';
 import { type Change, digestOf, type NotifiedStatus } from './changes.ts';

@@ -3,7 +3,7 @@
  * with jitter; it is longer if the receiver requests it with `Retry-After`.
  */
 import { createHmac } from 'node:crypto';
-import type { Configuration } from '../events/configuration.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
 import type { Clock, RandomSource } from '../platform/clock.ts';
 import type { Logger } from '../platform/logger.ts';
 import { type Outcome, sendMessage } from './send-message.ts';

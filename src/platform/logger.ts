@@ -12,7 +12,7 @@
 import { closeSync, constants, fstatSync, openSync, write as writeLater, writeSync } from 'node:fs';
 import { isatty } from 'node:tty';
 import { type Logger, pino } from 'pino';
-import type { Configuration } from '../events/configuration.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
 
 export type { Logger };
 

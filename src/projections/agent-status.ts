@@ -24,7 +24,7 @@
  *     trusted  some        is stale      stale
  *     trusted  some        is not stale  healthy
  */
-import { durationMs } from '../events/duration.ts';
+import { durationMs } from '../events/values/duration.ts';
 import type { ActiveConfiguration } from './configuration.ts';
 import { type Deadlines, setDeadline } from './deadlines.ts';
 import type { Pin } from './trust.ts';

@@ -45,7 +45,7 @@
  *     unhealthy by checks              any other                       unknown: the family may be out of reach from here alone
  *     stale, draining, weight 0        any other                       as above
  */
-import type { Domain, RoutingAlgorithm } from '../events/configuration.ts';
+import type { Domain, RoutingAlgorithm } from '../events/settings/domains.ts';
 import { type AddedServers, addedServersOf, isAdmitted } from './added-servers.ts';
 import { type Family, families, familyOf, otherFamily } from './address-family.ts';
 import { assertNever } from './assert-never.ts';

@@ -11,8 +11,9 @@
  *     by DNS name              any other             -                      -
  *     of the API or an agent   any                   -                      sent
  */
-import type { Configuration, HealthCheck, healthCheckTypes } from '../events/configuration.ts';
-import { durationMs } from '../events/duration.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
+import type { HealthCheck, healthCheckTypes } from '../events/settings/health-check.ts';
+import { durationMs } from '../events/values/duration.ts';
 import type { ActiveConfiguration } from './configuration.ts';
 import type { Thresholds } from './hysteresis.ts';
 import type { Server } from './registry.ts';

@@ -11,7 +11,8 @@
  *
  * Clients without a region belong to the default region.
  */
-import type { Domain, Region } from '../events/configuration.ts';
+import type { Domain } from '../events/settings/domains.ts';
+import type { Region } from '../events/settings/regions.ts';
 import type { ActiveConfiguration } from './configuration.ts';
 
 export interface ClientView {

@@ -4,7 +4,9 @@
  * read, because the registry holds the current ones. They are stored as compressed bytes and decoded on access.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
-import type { Configuration, Domain, Region } from '../events/configuration.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
+import type { Domain } from '../events/settings/domains.ts';
+import type { Region } from '../events/settings/regions.ts';
 import type { Steps } from './steps.ts';
 
 type StaticServers = Region['servers'];

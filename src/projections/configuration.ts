@@ -1,7 +1,9 @@
 /** The active configuration, with lookup tables by name. */
 import { createHash, type Hash } from 'node:crypto';
-import type { Configuration, Domain, Region } from '../events/configuration.ts';
 import type { EventOf } from '../events/event.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
+import type { Domain } from '../events/settings/domains.ts';
+import type { Region } from '../events/settings/regions.ts';
 import { compactConfiguration, withoutServers } from './compact-configuration.ts';
 import { type Endpoint, endpointText, getOrCreate } from './endpoint.ts';
 import { type Neighbours, neighboursOf } from './routing/nearest.ts';

@@ -19,9 +19,10 @@
  *     7     registration    health checks are disabled, and no agent is assigned  healthy
  *     8     nothing         not checked yet, or not claimed by its agent          unknown
  */
-import { durationText } from '../events/duration.ts';
+
 import type { Vote } from '../events/event.ts';
 import { formatTime } from '../events/format-time.ts';
+import { durationText } from '../events/values/duration.ts';
 import { agentDrainOn } from './agent-drains.ts';
 import type { Liveness } from './agent-status.ts';
 import { isValidationEnabled, waitsForFirstCheck } from './checks.ts';

@@ -2,8 +2,8 @@
  * Updates the failover state: the addresses that were healthy last, the primary of a failover service, and the time of
  * the next change without an event. Services whose domain needs none of this have no failover state.
  */
-import type { Domain } from '../events/configuration.ts';
-import { durationMs } from '../events/duration.ts';
+import type { Domain } from '../events/settings/domains.ts';
+import { durationMs } from '../events/values/duration.ts';
 import { type Family, families } from './address-family.ts';
 import { answerOf, type Candidate, candidatesWithin, failoverMemoryOf, type ServiceAnswer } from './answers.ts';
 import { checkSettingsOf, thresholdsOf } from './checks.ts';

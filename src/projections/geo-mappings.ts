@@ -15,9 +15,10 @@
  *     no                           no                             the default region
  */
 import { createHash } from 'node:crypto';
-import type { Domain, Region, RoutingAlgorithm } from '../events/configuration.ts';
 import type { DataOf, EventOf } from '../events/event.ts';
-import { canonicalNetwork } from '../events/scalars.ts';
+import type { Domain, RoutingAlgorithm } from '../events/settings/domains.ts';
+import type { Region } from '../events/settings/regions.ts';
+import { canonicalNetwork } from '../events/values/scalars.ts';
 import { clientViewsOf } from './client-views.ts';
 import type { ActiveConfiguration } from './configuration.ts';
 import { latencyLearningOf } from './latencies.ts';

@@ -10,10 +10,11 @@
  *     active, trusted    both    both       successor     active          after the wait: activate
  *     retiring, active   both    both       active        active          after the wait: remove the old
  */
-import type { Configuration } from '../events/configuration.ts';
-import { durationMs } from '../events/duration.ts';
+
 import type { EventOf } from '../events/event.ts';
 import type { KeyAlgorithm, KeyStage } from '../events/keys.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
+import { durationMs } from '../events/values/duration.ts';
 import type { ActiveConfiguration } from './configuration.ts';
 import { type Deadlines, setDeadline } from './deadlines.ts';
 

@@ -22,8 +22,8 @@
  *     not set        several                2: none of them can attract clients alone
  */
 import type { z } from 'zod';
-import { latencyLearning } from '../events/configuration.ts';
 import type { EventOf } from '../events/event.ts';
+import { latencyLearning } from '../events/settings/overwatch.ts';
 import { termsOfService } from './agent-terms.ts';
 import type { ActiveConfiguration } from './configuration.ts';
 import { getOrCreate } from './endpoint.ts';

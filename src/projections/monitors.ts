@@ -25,10 +25,11 @@
  *
  * Maintenance is computed for a moment (`schedule.ts`) and never stored.
  */
-import { durationMs, durationText } from '../events/duration.ts';
+
 import type { DataOf, EventOf } from '../events/event.ts';
 import { formatTime } from '../events/format-time.ts';
-import { type MonitorSettings, type Phase, type PhaseLimits, phases } from '../events/monitor-settings.ts';
+import { type MonitorSettings, type Phase, type PhaseLimits, phases } from '../events/settings/monitor.ts';
+import { durationMs, durationText } from '../events/values/duration.ts';
 import { applyThresholds, type SteadyStatus } from './hysteresis.ts';
 import { scheduleOf } from './schedule.ts';
 

@@ -3,8 +3,8 @@
  * TTL, so each change of configuration stores the time until which they may be cached. Otherwise a key rotation after
  * a reload with lower TTLs would proceed too early.
  */
-import type { Configuration } from '../events/configuration.ts';
-import { durationMs } from '../events/duration.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
+import { durationMs } from '../events/values/duration.ts';
 import { type ActiveConfiguration, isInZone, namesOf, ttlSecondsOf } from './configuration.ts';
 
 /**

@@ -8,8 +8,9 @@
  *     few    [address, port, position, terms, address, port, position, terms, ...]
  *     many   endpoint -> server
  */
-import type { HealthCheck } from '../events/configuration.ts';
+
 import type { EventOf } from '../events/event.ts';
+import type { HealthCheck } from '../events/settings/health-check.ts';
 import { type Endpoint, endpointText } from './endpoint.ts';
 
 export interface Server extends Endpoint {

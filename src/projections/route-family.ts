@@ -2,7 +2,7 @@
  * Routes the clients of one address family with the algorithm of the domain. The primary of a failover service precedes all other
  * addresses, and servers that agents added get a limited share of the answers.
  */
-import type { Domain } from '../events/configuration.ts';
+import type { Domain } from '../events/settings/domains.ts';
 import { type AddedServers, withinShare } from './added-servers.ts';
 import { type ActiveConfiguration, neighboursIn } from './configuration.ts';
 import type { Server } from './registry.ts';

@@ -12,9 +12,12 @@
  * it: `commands/replaced-changes.ts`.
  * Servers belong to the file. Those whose domain was removed, or no longer uses their region, are not active either.
  */
-import type { Configuration, Domain, Region } from '../events/configuration.ts';
+
 import type { EventOf } from '../events/event.ts';
 import type { DomainSettings, RegionSettings } from '../events/runtime-changes.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
+import type { Domain } from '../events/settings/domains.ts';
+import type { Region } from '../events/settings/regions.ts';
 import { assertNever } from './assert-never.ts';
 import { withoutServers, withSettings } from './compact-configuration.ts';
 import { type ActiveConfiguration, evolveConfiguration, type LookupTables, namesIn } from './configuration.ts';

@@ -9,9 +9,9 @@
  */
 import { createHash } from 'node:crypto';
 import { Cron } from 'croner';
-import { durationMs } from '../events/duration.ts';
 import { formatTime } from '../events/format-time.ts';
-import type { MonitorSettings } from '../events/monitor-settings.ts';
+import type { MonitorSettings } from '../events/settings/monitor.ts';
+import { durationMs } from '../events/values/duration.ts';
 
 export interface Schedule {
   /** The first scheduled time after `time`; undefined: there is none. */

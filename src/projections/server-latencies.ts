@@ -6,8 +6,9 @@
  * length of the response do not count. Only `tcp` checks send no request; there, the time to connect counts, which is one round trip as
  * well.
  */
-import { latencyConfig } from '../events/configuration.ts';
+
 import type { EventOf } from '../events/event.ts';
+import { latencyConfig } from '../events/settings/domains.ts';
 import { isValidationEnabled } from './checks.ts';
 import { type ClientView, viewKey } from './client-views.ts';
 import type { ActiveConfiguration } from './configuration.ts';

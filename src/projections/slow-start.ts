@@ -4,8 +4,8 @@
  *     share of the time    0     1/10  2/10  3/10  ...  9/10  all
  *     share of the weight  1/10  1/10  2/10  3/10  ...  9/10  all
  */
-import type { Domain } from '../events/configuration.ts';
-import { durationMs } from '../events/duration.ts';
+import type { Domain } from '../events/settings/domains.ts';
+import { durationMs } from '../events/values/duration.ts';
 
 const steps = 10;
 

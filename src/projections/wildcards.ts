@@ -2,7 +2,7 @@
  * Services behind a wildcard: its servers are reverse proxies, which answer for all names below it. One agent token, that of the
  * wildcard, covers them all.
  */
-import type { Domain } from '../events/configuration.ts';
+import type { Domain } from '../events/settings/domains.ts';
 import type { ActiveConfiguration } from './configuration.ts';
 import type { Pin } from './trust.ts';
 

@@ -1,6 +1,6 @@
 /** An agent of a simulation. Its checks, claims, enrollment and heartbeats are those of a real one; files, gossip and servers are simulated. */
 import { restoreSecrets } from '../configuration/secrets.ts';
-import { type Configuration, configuration as configurationSchema } from '../events/configuration.ts';
+import { type Configuration, configuration as configurationSchema } from '../events/settings/configuration.ts';
 import { type AgentCore, createAgentCore } from '../nodes/agent/agent-core.ts';
 import { startAgentGossip } from '../nodes/agent/agent-gossip.ts';
 import type { AgentSettings } from '../nodes/agent/agent-settings.ts';

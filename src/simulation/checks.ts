@@ -1,6 +1,7 @@
 /** Health checks that ask the simulated servers. They end at the times at which real ones would. */
-import { durationText } from '../events/duration.ts';
+
 import { noAnswer, stageWords } from '../events/health.ts';
+import { durationText } from '../events/values/duration.ts';
 import type { Check, CheckTarget, FullResult } from '../health/check.ts';
 import type { Checks } from '../health/check-kinds.ts';
 import type { Clock } from '../platform/clock.ts';

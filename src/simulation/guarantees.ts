@@ -2,7 +2,7 @@
  * What opengslb guarantees, as checks of a simulation. `docs/guarantees.md` cites the ids and names the failures under which each holds. A
  * check compares the truth about the servers with the answers of one overwatch, once a second, and returns what is wrong.
  */
-import { durationText } from '../events/duration.ts';
+import { durationText } from '../events/values/duration.ts';
 import { endpointText } from '../projections/endpoint.ts';
 import { answeredAddresses, type ObservedOverride, type ObservedServer, type ObservedService, observedFamilies } from './observation.ts';
 

@@ -7,7 +7,7 @@ import { readDocument } from '../configuration/read-document.ts';
 import { folderOf, readArgumentFile } from '../configuration/source-file.ts';
 import { locationAt, type MapTree } from '../configuration/tree.ts';
 import { closestMatch } from '../events/closest-match.ts';
-import type { Configuration } from '../events/configuration.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
 import { publishingParties } from './published-zone.ts';
 import { anyServer, otherServers, overwatchNames, type Scenario, type Step, scenario as schema } from './scenario.ts';
 import { actionOf, endpointsOf, selectServers } from './steps.ts';

@@ -3,8 +3,8 @@
  * which lasts for `for`, or to the end.
  */
 import { z } from 'zod';
-import { canonicalDuration, durationMs } from '../events/duration.ts';
-import { address, domainName, duration, port, serviceName } from '../events/scalars.ts';
+import { canonicalDuration, durationMs } from '../events/values/duration.ts';
+import { address, domainName, duration, port, serviceName } from '../events/values/scalars.ts';
 
 const simulationLimits = {
   durationMsMax: 7 * 86_400_000,

@@ -6,8 +6,8 @@
  *                 └──────── truth ──> guarantees <──────┘
  */
 import { numberSecrets } from '../configuration/secrets.ts';
-import type { Configuration } from '../events/configuration.ts';
-import { publishers as publishersSchema } from '../events/publisher-settings.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
+import { publishers as publishersSchema } from '../events/settings/publishers.ts';
 import { stateAt } from '../history/past-state.ts';
 import type { EventLog } from '../log/log.ts';
 import { virtualClock } from '../platform/clock.ts';

@@ -1,9 +1,9 @@
 /** Carries out the steps of a scenario: each begins something in the simulated world, and can end it. */
 import type { Command, SetOverride } from '../commands/command.ts';
 import { isRejection } from '../commands/command.ts';
-import type { Configuration } from '../events/configuration.ts';
-import { durationText } from '../events/duration.ts';
 import type { Actor } from '../events/event.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
+import { durationText } from '../events/values/duration.ts';
 import type { Clock, RandomSource } from '../platform/clock.ts';
 import { assertNever } from '../projections/assert-never.ts';
 import { endpointText } from '../projections/endpoint.ts';

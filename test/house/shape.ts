@@ -6,9 +6,7 @@ import { type Complaint, lineOf, type Rule, walk } from './source.ts';
 const mostLines = 400;
 
 /** Files that may be longer, each with the reason. */
-const longFiles: Readonly<Record<string, string>> = {
-  'src/events/configuration.ts': 'the schema of one file that people write, read from top to bottom with it',
-};
+const longFiles: Readonly<Record<string, string>> = {};
 
 /** Names that say nothing about what is inside. */
 const emptyWords = /^(managers?|helpers?|utils?|utilities|utility|commons?|misc|index)$/;

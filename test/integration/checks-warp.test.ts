@@ -1,7 +1,8 @@
 /** WARP checks with a real container engine. The trace page is served in the gateway container, so that nothing leaves the machine. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { configuration, healthCheck } from '../../src/events/configuration.ts';
+import { configuration } from '../../src/events/settings/configuration.ts';
+import { healthCheck } from '../../src/events/settings/health-check.ts';
 import { createChecks } from '../../src/health/check-kinds.ts';
 import { watchBackends } from '../../src/nodes/agent/watched-backends.ts';
 import { systemClock } from '../../src/platform/clock.ts';

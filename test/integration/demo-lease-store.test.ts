@@ -7,7 +7,7 @@ import { describe, test } from 'node:test';
 import { findLeaseStore } from '../../src/demo/constellation/lease-store.ts';
 import { findProgram } from '../../src/demo/constellation/other-program.ts';
 import { createProcessGroup } from '../../src/demo/environment.ts';
-import { configuration } from '../../src/events/configuration.ts';
+import { configuration } from '../../src/events/settings/configuration.ts';
 import { openLeaseStore } from '../../src/leases/open-lease-store.ts';
 import { systemClock } from '../../src/platform/clock.ts';
 import { etcdMissing } from '../support/etcd-server.ts';

@@ -1,7 +1,7 @@
 /** Runs the check of a monitor on real sockets, and validates its result with the event schema and by its phases. */
 import assert from 'node:assert/strict';
-import { monitorSettings } from '../../src/events/monitor-settings.ts';
 import { monitorChecked } from '../../src/events/monitors.ts';
+import { monitorSettings } from '../../src/events/settings/monitor.ts';
 import type { FullResult } from '../../src/health/check.ts';
 import { createChecks } from '../../src/health/check-kinds.ts';
 import { monitorTarget } from '../../src/health/monitor-target.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { agentRejectionReasons } from '../../src/events/agents.ts';
-import { canonicalAddress } from '../../src/events/scalars.ts';
+import { canonicalAddress } from '../../src/events/values/scalars.ts';
 import {
   type AgentMessage,
   decode,

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import ipaddr from 'ipaddr.js';
-import { canonicalNetwork } from '../../src/events/scalars.ts';
+import { canonicalNetwork } from '../../src/events/values/scalars.ts';
 import { locate } from '../../src/geography/client-map.ts';
 import { mappingFor } from '../../src/projections/geo-mappings.ts';
 import { addressBits, bitsOf } from '../../src/projections/network-bits.ts';

@@ -10,7 +10,7 @@ import { expand } from '../../src/configuration/environment.ts';
 import { ConfigurationError } from '../../src/configuration/problem.ts';
 import { readConfiguration } from '../../src/configuration/read.ts';
 import { closestMatch } from '../../src/events/closest-match.ts';
-import { configuration as configurationSchema } from '../../src/events/configuration.ts';
+import { configuration as configurationSchema } from '../../src/events/settings/configuration.ts';
 import { tries } from '../support/tries.ts';
 import { newFolder } from '../unit/configuration/folder.ts';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import fc from 'fast-check';
-import { durationText } from '../../src/events/duration.ts';
+import { durationText } from '../../src/events/values/duration.ts';
 import { type Schedule, scheduleOf } from '../../src/projections/schedule.ts';
 import { tries } from '../support/tries.ts';
 

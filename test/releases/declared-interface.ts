@@ -44,11 +44,9 @@ type Schemas = Record<'configuration' | 'healthCheck' | 'backendCheck', z.ZodTyp
 type Aliases = { readonly oldSettings: Readonly<Record<string, Readonly<Record<string, string>>>> };
 
 async function settingLines(program: Program): Promise<readonly string[]> {
-  const { configuration, healthCheck, backendCheck } = await load<Schemas>(
-    program,
-    'events/configuration',
-    'events/catalogue/configuration',
-  );
+  const earlier = ['events/configuration', 'events/catalogue/configuration'];
+  const { configuration } = await load<Schemas>(program, 'events/settings/configuration', ...earlier);
+  const { healthCheck, backendCheck } = await load<Schemas>(program, 'events/settings/health-check', ...earlier);
   const { oldSettings = {} } = await load<Aliases>(program, 'compatibility/old-inputs');
   const linesOf = (schema: z.ZodType | undefined, prefix: string) =>
     (schema === undefined ? [] : settingsOf(schema, new Map())).flatMap(({ path, type }) => {

@@ -1,7 +1,6 @@
 /** Facts and events of every type in the catalogue, made up: the arbitraries that property tests draw from. */
 import fc from 'fast-check';
 import { agentRejectionReasons } from '../../src/events/agents.ts';
-import { configuration } from '../../src/events/configuration.ts';
 import {
   type Actor,
   catalogue,
@@ -12,8 +11,9 @@ import {
   type NewEventOf,
 } from '../../src/events/event.ts';
 import { keyStages } from '../../src/events/keys.ts';
-import { monitorSettings } from '../../src/events/monitor-settings.ts';
 import { domainSettings, regionSettings } from '../../src/events/runtime-changes.ts';
+import { configuration } from '../../src/events/settings/configuration.ts';
+import { monitorSettings } from '../../src/events/settings/monitor.ts';
 
 const label = fc.stringMatching(/^[a-z0-9](?:[a-z0-9-]{0,8}[a-z0-9])?$/);
 const domainName = fc.array(label, { minLength: 1, maxLength: 4 }).map((labels) => labels.join('.'));

@@ -1,7 +1,7 @@
 /** The words in which tests tell what was given about monitors: their settings, and events about them. */
 import type { z } from 'zod';
 import type { DataOf, NewEventOf } from '../../src/events/event.ts';
-import { type MonitorSettings, monitorSettings } from '../../src/events/monitor-settings.ts';
+import { type MonitorSettings, monitorSettings } from '../../src/events/settings/monitor.ts';
 
 /** The monitor that tests speak of where they name none. */
 export const shop = 'shop';

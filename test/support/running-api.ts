@@ -16,7 +16,7 @@ import type { Readiness } from '../../src/api/routes/route-context.ts';
 import { isRejection } from '../../src/commands/command.ts';
 import { openKeys } from '../../src/dns/dnssec/keys/zone-keys.ts';
 import { createEngine, type Engine, type Listener } from '../../src/engine/engine.ts';
-import type { Configuration } from '../../src/events/configuration.ts';
+import type { Configuration } from '../../src/events/settings/configuration.ts';
 import type { EventLog } from '../../src/log/log.ts';
 import { openMemoryLog } from '../../src/log/memory-log.ts';
 import { type VirtualClock, virtualClock } from '../../src/platform/clock.ts';

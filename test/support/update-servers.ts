@@ -8,7 +8,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { publishers } from '../../src/events/publisher-settings.ts';
+import { publishers } from '../../src/events/settings/publishers.ts';
 import { freePort, until } from '../e2e/overwatch-process.ts';
 
 // Debian installs them in a folder that is only in root's path.

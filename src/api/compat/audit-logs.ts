@@ -3,9 +3,9 @@
  * exported.
  */
 import { z } from 'zod';
-import { durationMs } from '../../events/duration.ts';
 import type { Event } from '../../events/event.ts';
 import { formatTime } from '../../events/format-time.ts';
+import { durationMs } from '../../events/values/duration.ts';
 import { timestamp } from '../../history/answer-shapes.ts';
 import { firstPositionAt, lastPositionAt } from '../../history/find-position.ts';
 import type { Moment } from '../../history/moment.ts';

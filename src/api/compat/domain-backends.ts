@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { unknownService } from '../../commands/unknown-service.ts';
 import { formatTime } from '../../events/format-time.ts';
-import { address, port, serviceName } from '../../events/scalars.ts';
+import { address, port, serviceName } from '../../events/values/scalars.ts';
 import { timestamp } from '../../history/answer-shapes.ts';
 import { endpointText } from '../../projections/endpoint.ts';
 import { healthOf } from '../../projections/health.ts';

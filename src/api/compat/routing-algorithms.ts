@@ -1,6 +1,6 @@
 /** The routing algorithms, in the format of the original, and how many domains use each. */
 import { z } from 'zod';
-import type { RoutingAlgorithm } from '../../events/configuration.ts';
+import type { RoutingAlgorithm } from '../../events/settings/domains.ts';
 import { timestamp } from '../../history/answer-shapes.ts';
 import type { Api } from '../http/server.ts';
 import { noQuery, responses, viewerAccess } from '../http/shapes.ts';

@@ -1,6 +1,6 @@
 /** Changed answers as routing decisions, in the format of the original. */
 import { z } from 'zod';
-import { serviceName } from '../../events/scalars.ts';
+import { serviceName } from '../../events/values/scalars.ts';
 import { timestamp } from '../../history/answer-shapes.ts';
 import type { PastTimeline } from '../../history/past-timeline.ts';
 import { identityOf } from '../http/authentication.ts';

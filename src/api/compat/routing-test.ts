@@ -3,7 +3,7 @@
  * nothing is decided here.
  */
 import { z } from 'zod';
-import { address, serviceName } from '../../events/scalars.ts';
+import { address, serviceName } from '../../events/values/scalars.ts';
 import { timestamp } from '../../history/answer-shapes.ts';
 import { type ClientExplanation, explainForClient } from '../../history/explanation.ts';
 import { answerOf, type Candidate, type ServiceAnswer } from '../../projections/answers.ts';

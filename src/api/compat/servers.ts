@@ -4,9 +4,9 @@
  * null.
  */
 import { z } from 'zod';
-import { healthCheckTypes } from '../../events/configuration.ts';
 import { formatTime } from '../../events/format-time.ts';
-import { address, port, serviceName } from '../../events/scalars.ts';
+import { healthCheckTypes } from '../../events/settings/health-check.ts';
+import { address, port, serviceName } from '../../events/values/scalars.ts';
 import { timestamp } from '../../history/answer-shapes.ts';
 import { checkSettingsOf, isValidationEnabled, thresholdsOf } from '../../projections/checks.ts';
 import { claimOn } from '../../projections/claims.ts';

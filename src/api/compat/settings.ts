@@ -1,6 +1,6 @@
 /** The active settings by subject, in the format of the original. The configuration file changes them. */
 import { z } from 'zod';
-import type { Configuration } from '../../events/configuration.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
 import { thresholdsOf } from '../../projections/checks.ts';
 import type { ActiveConfiguration } from '../../projections/configuration.ts';
 import { ApiError } from '../http/errors.ts';

@@ -16,8 +16,8 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import type { FastifyRequest } from 'fastify';
-import type { Configuration } from '../../events/configuration.ts';
 import type { Actor } from '../../events/event.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Authority } from '../../projections/overrides.ts';

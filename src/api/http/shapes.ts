@@ -1,7 +1,7 @@
 /** Schemas shared by requests and responses, and the roles that routes require. Those of answers are in `history/answer-shapes.ts`. */
 import { z } from 'zod';
 import { formatTime } from '../../events/format-time.ts';
-import { canonicalAddress, serviceName } from '../../events/scalars.ts';
+import { canonicalAddress, serviceName } from '../../events/values/scalars.ts';
 import { type Clock, clockOffsetSeconds } from '../../platform/clock.ts';
 import { type EffectiveStatus, effectiveStatusOf } from '../../projections/effective-status.ts';
 import type { Endpoint } from '../../projections/endpoint.ts';

@@ -11,8 +11,8 @@
  * A token with `drains` and without `overrides` replaces and ends only overrides that are drains.
  */
 import type { Command } from '../../commands/command.ts';
-import type { Configuration } from '../../events/configuration.ts';
 import type { Actor } from '../../events/event.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
 import { isBelow } from '../../projections/wildcards.ts';
 import { ApiError } from './errors.ts';
 

@@ -1,7 +1,7 @@
 /** The events of this node, in pages, in log order. */
 import { z } from 'zod';
 import { actor, catalogue, type Event, type EventType, idempotencyKey, serviceOf } from '../../events/event.ts';
-import { serviceName } from '../../events/scalars.ts';
+import { serviceName } from '../../events/values/scalars.ts';
 import { firstPositionAt, lastPositionAt } from '../../history/find-position.ts';
 import type { EventLog } from '../../log/log.ts';
 import { identityOf } from '../http/authentication.ts';

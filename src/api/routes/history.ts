@@ -1,6 +1,6 @@
 /** The node at any moment: its whole state, what differs between two moments, and what happened between them. */
 import { z } from 'zod';
-import { serviceName } from '../../events/scalars.ts';
+import { serviceName } from '../../events/values/scalars.ts';
 import { timestamp } from '../../history/answer-shapes.ts';
 import { differencesSchema } from '../../history/differences.ts';
 import { overviewOf, overviewSchema } from '../../history/overview.ts';

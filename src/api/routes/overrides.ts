@@ -3,10 +3,10 @@
  * decision and appends no events.
  */
 import { z } from 'zod';
-import { durationMs } from '../../events/duration.ts';
 import { actor } from '../../events/event.ts';
 import { formatTime } from '../../events/format-time.ts';
-import { duration } from '../../events/scalars.ts';
+import { durationMs } from '../../events/values/duration.ts';
+import { duration } from '../../events/values/scalars.ts';
 import { timestamp } from '../../history/answer-shapes.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { targetText } from '../../projections/endpoint.ts';

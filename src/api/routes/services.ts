@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { unknownService } from '../../commands/unknown-service.ts';
 import { formatTime } from '../../events/format-time.ts';
-import { serviceName } from '../../events/scalars.ts';
+import { serviceName } from '../../events/values/scalars.ts';
 import { nodata, tier, timestamp } from '../../history/answer-shapes.ts';
 import { networkOfClient } from '../../history/client-location.ts';
 import { describeService, explainService, explanationSchema, serviceDescription } from '../../history/explanation.ts';

@@ -13,7 +13,7 @@ import { z } from 'zod';
 import { type Translation, translateText } from '../../compatibility/translation.ts';
 import { catalogue, type Event, type EventType, serviceOf } from '../../events/event.ts';
 import { eventToLine } from '../../events/ndjson.ts';
-import { serviceName } from '../../events/scalars.ts';
+import { serviceName } from '../../events/values/scalars.ts';
 import { type EventLog, LogError } from '../../log/log.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { schemaError } from '../http/errors.ts';

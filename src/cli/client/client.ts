@@ -9,7 +9,7 @@ import { setTimeout } from 'node:timers/promises';
 import { z } from 'zod';
 import { compatibilityHeader, noCompatibility } from '../../compatibility/mode.ts';
 import { printable, printableLines } from '../../configuration/problem.ts';
-import { durationText } from '../../events/duration.ts';
+import { durationText } from '../../events/values/duration.ts';
 import { readLimited } from '../../platform/read-limited.ts';
 import { clientLimits } from './limits.ts';
 import { isClosedByNode, NodeError, tlsRequired, unreachable } from './node-error.ts';

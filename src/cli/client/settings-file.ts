@@ -11,7 +11,7 @@ import { type Problem, problemList, type Report } from '../../configuration/prob
 import { readDocument } from '../../configuration/read-document.ts';
 import { readSourceFile, type SourceFile } from '../../configuration/source-file.ts';
 import { locationAt, type MapTree, treeAt } from '../../configuration/tree.ts';
-import { duration } from '../../events/scalars.ts';
+import { duration } from '../../events/values/scalars.ts';
 import { modeRemedy } from '../../platform/file-modes.ts';
 import { endpointExpected, parseEndpoint } from './endpoint.ts';
 import { clientLimits } from './limits.ts';

@@ -12,7 +12,7 @@
 import { existsSync } from 'node:fs';
 import type { Environment } from '../../configuration/environment.ts';
 import { closestMatch } from '../../events/closest-match.ts';
-import { canonicalDuration, durationMs, durationPattern, durationText } from '../../events/duration.ts';
+import { canonicalDuration, durationMs, durationPattern, durationText } from '../../events/values/duration.ts';
 import { truncateText } from '../../platform/truncate-text.ts';
 import { endpointExpected, parseEndpoint } from './endpoint.ts';
 import { clientLimits } from './limits.ts';

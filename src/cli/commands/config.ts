@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { ConfigurationError, type Problem } from '../../configuration/problem.ts';
 import { type ReadConfiguration, type ReadConfigurationOptions, readConfiguration } from '../../configuration/read.ts';
-import type { Configuration } from '../../events/configuration.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
 import { exitCodes } from '../terminal/failure.ts';
 import { commandWith, printJson, warn } from '../terminal/node-flags.ts';
 import { style } from '../terminal/table.ts';

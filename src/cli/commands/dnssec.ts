@@ -4,7 +4,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { type Command, InvalidArgumentError } from 'commander';
-import { durationMs, durationText } from '../../events/duration.ts';
+import { durationMs, durationText } from '../../events/values/duration.ts';
 import {
   abortRotation,
   type ChangedZone,

@@ -4,7 +4,7 @@
  */
 import type { Command } from 'commander';
 import { domainSettings, regionSettings } from '../../events/runtime-changes.ts';
-import { settingType, typedArgument } from '../../events/setting-type.ts';
+import { settingType, typedArgument } from '../../events/settings/setting-type.ts';
 import { changeItem, type ItemChange, itemOf, itemsOf, type ShownItem, type Subject, tryChangeItem } from '../client/domains.ts';
 import { applyToNodes, type ChangeFlags, requireReason, serviceName, withChangeFlags } from '../terminal/change.ts';
 import { CommandFailure, exitCodes } from '../terminal/failure.ts';

@@ -3,7 +3,7 @@
  * events of each server's effective status.
  */
 import { type Command, InvalidArgumentError } from 'commander';
-import { canonicalAddress, canonicalNetwork } from '../../events/scalars.ts';
+import { canonicalAddress, canonicalNetwork } from '../../events/values/scalars.ts';
 import { networkOfClient } from '../../history/client-location.ts';
 import { endpointText } from '../../projections/endpoint.ts';
 import { answerText, familiesText, textsByRegion } from '../client/answer-text.ts';

@@ -2,7 +2,7 @@
  * `opengslb geo`: shows the region of a client network, and sets or removes the mapping on every node of the context.
  */
 import { type Command, InvalidArgumentError } from 'commander';
-import { canonicalAddress, canonicalNetwork } from '../../events/scalars.ts';
+import { canonicalAddress, canonicalNetwork } from '../../events/values/scalars.ts';
 import { latencyText } from '../../projections/explain/client-latency.ts';
 import {
   geoMappingsOf,

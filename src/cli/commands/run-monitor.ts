@@ -1,6 +1,6 @@
 /** Runs a monitor node until it is stopped. */
 import { type ReadConfiguration, readConfiguration } from '../../configuration/read.ts';
-import type { Configuration } from '../../events/configuration.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
 import { version } from '../../platform/version.ts';
 import { runUntilStopped, type StartedNode, startNode } from './run-until-stopped.ts';
 

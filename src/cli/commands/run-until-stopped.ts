@@ -1,6 +1,6 @@
 /** Runs a started overwatch or monitor node until SIGINT or SIGTERM. A second signal stops it immediately. A restore restarts it. */
 import type { Reload } from '../../configuration/reload.ts';
-import type { Configuration } from '../../events/configuration.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
 import { completeInterruptedRestore, dataFolderOf, nextRestore, type Restart, restartWith } from '../../nodes/restores.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { exitCodes } from '../terminal/failure.ts';

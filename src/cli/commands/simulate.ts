@@ -1,8 +1,8 @@
 /** `opengslb simulate`: runs a scenario on virtual time, shows what happened, and checks the guarantees. */
 import { type Command, InvalidArgumentError } from 'commander';
 import { readConfiguration } from '../../configuration/read.ts';
-import type { Configuration } from '../../events/configuration.ts';
-import { durationText } from '../../events/duration.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import { durationText } from '../../events/values/duration.ts';
 import { exportLines } from '../../log/export.ts';
 import type { EventLog } from '../../log/log.ts';
 import { writeChecked } from '../../log/read-back.ts';

@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { ConfigurationError } from '../../configuration/problem.ts';
 import { readConfiguration } from '../../configuration/read.ts';
-import type { Configuration } from '../../events/configuration.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
 import { type OtherPolicy, policyOfConfiguration } from '../../history/other-policy.ts';
 import { policyOf, type Settings } from '../../history/policy-settings.ts';
 import type { PolicyOutcome, ServiceOutcome, WhatIfReport } from '../../history/what-if.ts';

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { type Command, InvalidArgumentError } from 'commander';
 import { parseTarget } from '../../api/http/shapes.ts';
-import { serviceName as serviceNameSchema } from '../../events/scalars.ts';
+import { serviceName as serviceNameSchema } from '../../events/values/scalars.ts';
 import { targetText } from '../../projections/endpoint.ts';
 import { answerText } from '../client/answer-text.ts';
 import type { NodeClient } from '../client/client.ts';

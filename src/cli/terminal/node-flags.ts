@@ -1,7 +1,7 @@
 /** Shared parts of command definitions: examples, and the flags of all commands that connect to nodes. */
 
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { canonicalDuration, durationPattern } from '../../events/duration.ts';
+import { canonicalDuration, durationPattern } from '../../events/values/duration.ts';
 import type { ClientFlags } from '../client/settings.ts';
 import { jsonOutput } from './compatibility.ts';
 import { plain, stderrStyle } from './table.ts';

@@ -1,6 +1,6 @@
 /** Rules for configurations of the original that apply to overwatches and agents. */
-import { configuration } from '../../events/configuration.ts';
-import { knownKeys } from '../../events/known-keys.ts';
+import { configuration } from '../../events/settings/configuration.ts';
+import { knownKeys } from '../../events/settings/known-keys.ts';
 import type { Path } from '../problem.ts';
 import { type Edit, type MigrationRule, mapAt, type Settings, valueAt } from './edit.ts';
 

@@ -3,7 +3,7 @@
  * here each server names its domain.
  */
 import { unsignedAcknowledgment } from '../../commands/configuration-problems.ts';
-import { routingAlgorithm } from '../../events/configuration.ts';
+import { routingAlgorithm } from '../../events/settings/domains.ts';
 import { type Edit, type MigrationRule, mapAt, mapsIn, type Settings } from './edit.ts';
 
 export const overwatchRules: readonly MigrationRule[] = [

@@ -29,9 +29,9 @@
  */
 import type { z } from 'zod';
 import { closestMatch } from '../../events/closest-match.ts';
-import { healthCheck } from '../../events/configuration.ts';
-import type { DockerSettings } from '../../events/discovery-settings.ts';
-import { address as addressSchema, port as portSchema, serviceName } from '../../events/scalars.ts';
+import type { DockerSettings } from '../../events/settings/discovery.ts';
+import { healthCheck } from '../../events/settings/health-check.ts';
+import { address as addressSchema, port as portSchema, serviceName } from '../../events/values/scalars.ts';
 import type { Container } from './container.ts';
 import { isForTraefik, routerMiddlewaresIn, routerNamesOf, servicePortFor, servicePortsOf } from './traefik-labels.ts';
 

@@ -1,6 +1,6 @@
 /** Encodes the rdata of SVCB and HTTPS records (RFC 9460 section 2.2): priority, target, and the parameters by their keys. */
 import ipaddr from 'ipaddr.js';
-import type { ServiceParameters } from '../../events/configuration.ts';
+import type { ServiceParameters } from '../../events/settings/zones.ts';
 import type { Name } from '../protocol/names.ts';
 
 type Key = keyof ServiceParameters;

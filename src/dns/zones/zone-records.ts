@@ -3,8 +3,8 @@
  * dot; targets are absolute names, and `@` is the zone itself. Errors describe the problem and the remedy.
  */
 import { wrongDigestLength } from '../../commands/ds-digest.ts';
-import type { StaticRecord } from '../../events/configuration.ts';
-import { genericBytes, genericTypeNumber } from '../../events/record-data.ts';
+import type { StaticRecord } from '../../events/settings/zones.ts';
+import { genericBytes, genericTypeNumber } from '../../events/values/record-data.ts';
 import { assertNever } from '../../projections/assert-never.ts';
 import { types } from '../protocol/codes.ts';
 import { isAtOrBelow, type Name, nameOf, rootName, textOf } from '../protocol/names.ts';

@@ -3,8 +3,9 @@
  * problems are returned, and the caller rejects a configuration that has any.
  */
 import ipaddr from 'ipaddr.js';
-import type { Configuration, Zone as ZoneConfiguration } from '../../events/configuration.ts';
-import { canonicalAddress } from '../../events/scalars.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import type { Zone as ZoneConfiguration } from '../../events/settings/zones.ts';
+import { canonicalAddress } from '../../events/values/scalars.ts';
 import { type ListenSetting, listenSettings, parseListenAddress } from '../../platform/listen.ts';
 import { namesOf, zoneOfDomain } from '../../projections/configuration.ts';
 import { types } from '../protocol/codes.ts';

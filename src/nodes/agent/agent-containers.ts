@@ -7,8 +7,8 @@ import { type ContainerProblem, isSelected } from '../../discovery/docker/contai
 import { type ContainerWatch, watchContainers } from '../../discovery/docker/container-watch.ts';
 import { createEngineClient } from '../../discovery/docker/engine-client.ts';
 import { createRestarter, mayRestart, type Restarter } from '../../discovery/docker/restart-unhealthy.ts';
-import { durationMs } from '../../events/duration.ts';
 import type { ContainerRestart } from '../../events/heartbeats.ts';
+import { durationMs } from '../../events/values/duration.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { AgentSettings } from './agent-settings.ts';

@@ -3,8 +3,8 @@
  * `agent.ts` opens the files and sockets, and a simulation replaces them.
  */
 import { randomBytes } from 'node:crypto';
-import type { Configuration } from '../../events/configuration.ts';
-import { durationMs } from '../../events/duration.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import { durationMs } from '../../events/values/duration.ts';
 import type { Gossip } from '../../gossip/host/gossip.ts';
 import { type Checks, createChecks } from '../../health/check-kinds.ts';
 import { countDiscardedResults } from '../../health/discarded-results.ts';

@@ -3,9 +3,9 @@
  * changed configuration applies after each of its backends has been checked once.
  */
 import { claimOf } from '../../discovery/docker/container-claim.ts';
-import type { Configuration } from '../../events/configuration.ts';
-import { durationMs } from '../../events/duration.ts';
 import type { ContainerRestart } from '../../events/heartbeats.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import { durationMs } from '../../events/values/duration.ts';
 import type { Checks } from '../../health/check-kinds.ts';
 import type { DiscardCause } from '../../health/discarded-results.ts';
 import type { Claims, Signals } from '../../identity/agent-messages.ts';

@@ -3,7 +3,7 @@
  * because the command line and the agent may have different versions.
  */
 import { z } from 'zod';
-import { serviceName } from '../../events/scalars.ts';
+import { serviceName } from '../../events/values/scalars.ts';
 import { drainSources, reasonText } from './drains.ts';
 
 /** Limits of the control socket (I9). */

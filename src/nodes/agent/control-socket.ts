@@ -12,7 +12,7 @@ import type { Environment } from '../../configuration/environment.ts';
 import { ConfigurationError, type Problem } from '../../configuration/problem.ts';
 import { readSources } from '../../configuration/read-sources.ts';
 import { typedValue } from '../../configuration/typed-values.ts';
-import { configuration } from '../../events/configuration.ts';
+import { configuration } from '../../events/settings/configuration.ts';
 import { hostPath, withHostPaths } from '../../platform/host-path.ts';
 import { parseJson } from '../../platform/parse-json.ts';
 import {

@@ -11,7 +11,7 @@ import { lstat, open } from 'node:fs/promises';
 import { basename, dirname, resolve } from 'node:path';
 import { z } from 'zod';
 import { printable } from '../../configuration/problem.ts';
-import { serviceName } from '../../events/scalars.ts';
+import { serviceName } from '../../events/values/scalars.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { truncateText } from '../../platform/truncate-text.ts';
 import type { StateFolder } from './state-folder.ts';

@@ -12,8 +12,9 @@
  *     missing            unknown              some                the first public address
  *     missing            unknown              none                null: unknown
  */
-import { host as hostSettings } from '../../events/discovery-settings.ts';
+
 import type { ContainerRestart, HostDescription } from '../../events/heartbeats.ts';
+import { host as hostSettings } from '../../events/settings/discovery.ts';
 import { identityLimits } from '../../identity/limits.ts';
 import { truncateTextToBytes } from '../../platform/truncate-text.ts';
 import type { AgentSettings } from './agent-settings.ts';

@@ -1,6 +1,6 @@
 /** Measures the latency of clients, and sends the networks with another latency to every overwatch at an interval. */
 import { isDeepStrictEqual } from 'node:util';
-import { durationMs } from '../../events/duration.ts';
+import { durationMs } from '../../events/values/duration.ts';
 import { startLatencyCollector } from '../../latency/latency-collector.ts';
 import type { Clock, RandomSource } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';

@@ -1,6 +1,6 @@
 /** Gossip addresses of the overwatches of an agent: those in the configuration, else the hosts that `tailscale` selects. */
 import { hostsMax, type TailscaleHosts, watchTailscaleHosts } from '../../discovery/tailscale-hosts.ts';
-import type { Configuration } from '../../events/configuration.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { parseListenAddress } from '../../platform/listen.ts';
 import type { Logger } from '../../platform/logger.ts';

@@ -6,7 +6,7 @@
 import { existsSync, lstatSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { z } from 'zod';
-import { sha256 } from '../../events/scalars.ts';
+import { sha256 } from '../../events/values/scalars.ts';
 import { toIdentityError } from '../../identity/own-certificate.ts';
 import { checkedMode, modeRemedy } from '../../platform/file-modes.ts';
 import { parseJson } from '../../platform/parse-json.ts';

@@ -3,10 +3,10 @@
  * the results, in memory only. A backend that was not checked yet is not healthy.
  */
 import assert from 'node:assert/strict';
-import type { Configuration } from '../../events/configuration.ts';
-import { docker } from '../../events/discovery-settings.ts';
-import { durationMs } from '../../events/duration.ts';
 import type { EventOf } from '../../events/event.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import { docker } from '../../events/settings/discovery.ts';
+import { durationMs } from '../../events/values/duration.ts';
 import type { CheckTarget } from '../../health/check.ts';
 import type { Checks } from '../../health/check-kinds.ts';
 import type { DiscardCause } from '../../health/discarded-results.ts';

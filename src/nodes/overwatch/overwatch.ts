@@ -18,7 +18,7 @@ import { createTableReaders, type TableReaders } from '../../dns/server/table-re
 import { threadsFor } from '../../dns/server/table-server.ts';
 import { zoneSet } from '../../dns/zones/zones.ts';
 import type { Engine } from '../../engine/engine.ts';
-import type { Configuration } from '../../events/configuration.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
 import { createGeography, type Geography } from '../../geography/geography.ts';
 import { systemClock } from '../../platform/clock.ts';
 import { type Closer, closeAll } from '../../platform/close-all.ts';

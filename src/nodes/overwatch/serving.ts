@@ -8,7 +8,7 @@ import { oldQueryLine } from '../../compatibility/old-outputs.ts';
 import { translate } from '../../compatibility/translation.ts';
 import type { TableReaders } from '../../dns/server/table-readers.ts';
 import { startTableServer } from '../../dns/server/table-server.ts';
-import type { Configuration } from '../../events/configuration.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
 import type { EventLog } from '../../log/log.ts';
 import { listenMetrics } from '../../metrics/listen.ts';
 import { createMetrics, type Metrics, type MetricsOptions } from '../../metrics/metrics.ts';

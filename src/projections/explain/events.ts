@@ -1,9 +1,9 @@
 /** Describes events and deadlines as sentences, for timelines and explanations. */
 
-import { durationText } from '../../events/duration.ts';
 import type { Event } from '../../events/event.ts';
 import { formatTime } from '../../events/format-time.ts';
 import type { Heartbeat } from '../../events/heartbeats.ts';
+import { durationText } from '../../events/values/duration.ts';
 import { assertNever } from '../assert-never.ts';
 import type { Deadline } from '../deadlines.ts';
 import { endpointText, targetText } from '../endpoint.ts';

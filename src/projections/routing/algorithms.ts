@@ -1,5 +1,5 @@
 /** The table of routing algorithms. Each routes the ordered candidates of one tier. */
-import type { RoutingAlgorithm } from '../../events/configuration.ts';
+import type { RoutingAlgorithm } from '../../events/settings/domains.ts';
 import type { RouteCandidates } from './answer-variants.ts';
 import { failover } from './failover.ts';
 import { geolocation } from './geolocation.ts';

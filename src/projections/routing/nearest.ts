@@ -7,7 +7,7 @@
  *     missing                            known for both     the closest available region
  *     missing                            otherwise          the default region
  */
-import type { Region } from '../../events/configuration.ts';
+import type { Region } from '../../events/settings/regions.ts';
 
 /** Client region -> the other regions in the order in which they answer for it. Regions without such an order are missing. */
 export type Neighbours = ReadonlyMap<string, readonly string[]>;

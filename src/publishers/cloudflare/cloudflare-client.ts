@@ -1,6 +1,6 @@
 /** Requests to version 4 of Cloudflare's API for one zone. They are limited in rate, time and size, and their answers are validated. */
 import { z } from 'zod';
-import type { CloudflareSettings } from '../../events/publisher-settings.ts';
+import type { CloudflareSettings } from '../../events/settings/publishers.ts';
 import type { LeasePermission } from '../../leases/lease-keeper.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { connectionErrorCode } from '../../platform/error-code.ts';

@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { types } from '../../dns/protocol/codes.ts';
 import { nameOf } from '../../dns/protocol/names.ts';
-import type { DnsUpdateSettings } from '../../events/publisher-settings.ts';
+import type { DnsUpdateSettings } from '../../events/settings/publishers.ts';
 import type { LeasePermission } from '../../leases/lease-keeper.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { RecordTarget } from '../records/record-target.ts';

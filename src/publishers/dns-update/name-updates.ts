@@ -12,7 +12,7 @@
 import { classIn, types } from '../../dns/protocol/codes.ts';
 import { type Name, nameOf } from '../../dns/protocol/names.ts';
 import { addressRdata, encodeRdata } from '../../dns/protocol/rdata.ts';
-import type { DnsUpdateSettings } from '../../events/publisher-settings.ts';
+import type { DnsUpdateSettings } from '../../events/settings/publishers.ts';
 import { ownershipName, ownershipText } from '../records/ownership.ts';
 import type { RecordChange } from '../records/record-target.ts';
 import { DnsUpdateError } from './dns-update-error.ts';

@@ -4,7 +4,7 @@
  */
 import { types } from '../../dns/protocol/codes.ts';
 import { type Name, nameOf, textOf } from '../../dns/protocol/names.ts';
-import { canonicalAddress } from '../../events/scalars.ts';
+import { canonicalAddress } from '../../events/values/scalars.ts';
 import { ownedRecordSet, ownerIn, ownershipName } from '../records/ownership.ts';
 import type { FoundRecords, RecordSet } from '../records/record-target.ts';
 import { DnsUpdateError, invalidResponse } from './dns-update-error.ts';

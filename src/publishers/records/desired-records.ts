@@ -8,8 +8,8 @@
  *     `*.HOST.ZONE`, with `host_names`                the public addresses of the host that the agent describes
  *     not in `names`, if these are configured         no records, unless it is the name of a host
  */
-import type { RecordSettings } from '../../events/publisher-settings.ts';
-import { isServiceName } from '../../events/scalars.ts';
+import type { RecordSettings } from '../../events/settings/publishers.ts';
+import { isServiceName } from '../../events/values/scalars.ts';
 import { type Family, families, familyOf } from '../../projections/address-family.ts';
 import type { FamilyAnswer, ServiceAnswer } from '../../projections/answers.ts';
 import { isInZone, namesOf, ttlSecondsOf } from '../../projections/configuration.ts';

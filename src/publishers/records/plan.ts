@@ -17,7 +17,7 @@
  * The order of addresses makes no difference. So a name loses its last address only after its domain was removed from the configuration.
  * All deletions follow the other changes, so that a name that moves to another type or to a wildcard has an address at all times.
  */
-import type { RecordSettings } from '../../events/publisher-settings.ts';
+import type { RecordSettings } from '../../events/settings/publishers.ts';
 import type { PublisherProblem } from '../publisher-status.ts';
 import type { DesiredRecords } from './desired-records.ts';
 import { ownershipName, ownershipText } from './ownership.ts';

@@ -13,7 +13,7 @@
  *     a request failed                          after 1 s to 1 min, twice as long each time, or when the provider permits it
  */
 import type { DataOf } from '../../events/event.ts';
-import type { RecordSettings } from '../../events/publisher-settings.ts';
+import type { RecordSettings } from '../../events/settings/publishers.ts';
 import type { LeasePermission } from '../../leases/lease-keeper.ts';
 import type { Clock, RandomSource } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';

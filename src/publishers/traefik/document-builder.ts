@@ -4,8 +4,9 @@
  */
 
 import type { Listener } from '../../engine/engine.ts';
-import type { Configuration, Domain } from '../../events/configuration.ts';
-import type { TraefikSettings } from '../../events/traefik-settings.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import type { Domain } from '../../events/settings/domains.ts';
+import type { TraefikSettings } from '../../events/settings/traefik.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
 import { mayChangeHosts } from '../../projections/agent-host.ts';
 import { changesConfiguration } from '../../projections/runtime-changes.ts';

@@ -8,8 +8,8 @@
  *     listed in `publishers.traefik.services`               yes
  *     any other                                             no: DNS answers with its servers
  */
-import type { Domain } from '../../events/configuration.ts';
-import type { TraefikSettings } from '../../events/traefik-settings.ts';
+import type { Domain } from '../../events/settings/domains.ts';
+import type { TraefikSettings } from '../../events/settings/traefik.ts';
 import type { ActiveConfiguration } from '../../projections/configuration.ts';
 import type { State } from '../../projections/state.ts';
 import { proxyDomains } from '../../projections/wildcards.ts';

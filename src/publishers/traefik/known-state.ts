@@ -12,7 +12,7 @@
  * A log that continues has the previous results. A new one, such as after a damaged disk, has no discovered services before the agents
  * report them.
  */
-import type { TraefikSettings } from '../../events/traefik-settings.ts';
+import type { TraefikSettings } from '../../events/settings/traefik.ts';
 import { answerOf } from '../../projections/answers.ts';
 import type { EffectiveStatus } from '../../projections/effective-status.ts';
 import type { State } from '../../projections/state.ts';

@@ -8,9 +8,9 @@
  *     tcp                  none: the entry point is its   addresses
  *     udp                  none: the entry point is its   addresses
  */
-import type { Domain } from '../../events/configuration.ts';
-import { isDomainName } from '../../events/scalars.ts';
-import { defaultTraefikService, type TraefikService, type TraefikSettings } from '../../events/traefik-settings.ts';
+import type { Domain } from '../../events/settings/domains.ts';
+import { defaultTraefikService, type TraefikService, type TraefikSettings } from '../../events/settings/traefik.ts';
+import { isDomainName } from '../../events/values/scalars.ts';
 import { answerOf, type Candidate } from '../../projections/answers.ts';
 import { endpointText, getOrCreate } from '../../projections/endpoint.ts';
 import type { Server } from '../../projections/registry.ts';

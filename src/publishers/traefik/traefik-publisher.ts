@@ -3,7 +3,7 @@
  * the state is recovered.
  */
 import type { Listener } from '../../engine/engine.ts';
-import type { TraefikSettings } from '../../events/traefik-settings.ts';
+import type { TraefikSettings } from '../../events/settings/traefik.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { State } from '../../projections/state.ts';

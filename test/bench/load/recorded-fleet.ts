@@ -4,9 +4,10 @@
  * every other event is a batch of its own, because the log writes a result when it arrives. One server in a hundred fails for five
  * minutes, and one agent in a thousand is silent for as long. The same number of agents always gives the same events.
  */
-import { configuration } from '../../../src/events/configuration.ts';
+
 import type { NewEvent } from '../../../src/events/event.ts';
 import type { Heartbeat } from '../../../src/events/heartbeats.ts';
+import { configuration } from '../../../src/events/settings/configuration.ts';
 import { configurationDigest } from '../../../src/projections/configuration.ts';
 
 const intervalMs = 10_000;

@@ -12,7 +12,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { connect as connectTls } from 'node:tls';
 import { rotationText, tlsIdentity } from '../../../src/dns/dnssec/key-sync/peer-identity.ts';
 import { signingKey } from '../../../src/dns/dnssec/signing-key.ts';
-import type { KeyPeer } from '../../../src/events/configuration.ts';
+import type { KeyPeer } from '../../../src/events/settings/overwatch.ts';
 import { type OwnIdentity, rotateIdentity } from '../../../src/identity/own-certificate.ts';
 import { signRotation } from '../../../src/identity/proofs.ts';
 import { keysOf } from '../../../src/projections/key-rotation.ts';

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { isRejection } from '../../../src/commands/command.ts';
-import type { KeyPeer } from '../../../src/events/configuration.ts';
+import type { KeyPeer } from '../../../src/events/settings/overwatch.ts';
 import { keysOf } from '../../../src/projections/key-rotation.ts';
 import { app, someone } from '../../support/given.ts';
 import { day, hour, newFolder, until } from './node.ts';

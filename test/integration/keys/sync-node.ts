@@ -2,7 +2,7 @@
 import type { TestContext } from 'node:test';
 import { pino } from 'pino';
 import { type KeySync, openKeySync } from '../../../src/dns/dnssec/key-sync/key-sync.ts';
-import type { KeyPeer } from '../../../src/events/configuration.ts';
+import type { KeyPeer } from '../../../src/events/settings/overwatch.ts';
 import { type OwnIdentity, openIdentity } from '../../../src/identity/own-certificate.ts';
 import { applying } from '../../support/given.ts';
 import { type KeyNode, newFolder, runNode, start, withDnssec } from './node.ts';

@@ -4,7 +4,7 @@
  */
 import { appendFileSync } from 'node:fs';
 import { pino } from 'pino';
-import { configuration } from '../../../src/events/configuration.ts';
+import { configuration } from '../../../src/events/settings/configuration.ts';
 import { holdOverwatchLeases } from '../../../src/nodes/features/leases/setup.ts';
 import { systemClock } from '../../../src/platform/clock.ts';
 import type { ActiveConfiguration } from '../../../src/projections/configuration.ts';

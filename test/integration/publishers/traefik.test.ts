@@ -11,7 +11,7 @@ import { after, afterEach, before, beforeEach, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import { pino } from 'pino';
 import { parse } from 'yaml';
-import type { Configuration } from '../../../src/events/configuration.ts';
+import type { Configuration } from '../../../src/events/settings/configuration.ts';
 import { type Overwatch, startOverwatch } from '../../../src/nodes/overwatch/overwatch.ts';
 import { freePort, until } from '../../e2e/overwatch-process.ts';
 import { app, configurationOf, order, settingOverride } from '../../support/given.ts';

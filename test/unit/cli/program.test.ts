@@ -123,7 +123,7 @@ test('does not load node modules for version and status', () => {
     'dns-packet',
     'yaml',
     'ipaddr.js',
-    'src/events/configuration.ts',
+    'src/events/settings/configuration.ts',
     'src/projections/state.ts',
   ];
   for (const heavy of heavies) assert(!status.has(heavy), `status loads ${heavy}`);

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { decide } from '../../../src/commands/decide.ts';
-import type { Configuration, configuration as schema } from '../../../src/events/configuration.ts';
 import { discoveredDomainsMax } from '../../../src/events/domains.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
+import type { Configuration, configuration as schema } from '../../../src/events/settings/configuration.ts';
 import { digest } from '../../../src/projections/digest.ts';
 import { decodeState, encodeState } from '../../../src/projections/snapshot.ts';
 import type { State } from '../../../src/projections/state.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { dnsNameProblems } from '../../../src/commands/dns-name-problems.ts';
-import type { HealthCheck } from '../../../src/events/configuration.ts';
+import type { HealthCheck } from '../../../src/events/settings/health-check.ts';
 import { app, configurationOf } from '../../support/given.ts';
 
 const dns = {

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import type { CommandEnvelope } from '../../../src/commands/command.ts';
 import { decide } from '../../../src/commands/decide.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
-import type { MonitorSettings } from '../../../src/events/monitor-settings.ts';
+import type { MonitorSettings } from '../../../src/events/settings/monitor.ts';
 import { a, applying, at, configurationOf, oneDomain, order, stateOf } from '../../support/given.ts';
 import { monitor, monitorDefined, monitorRemoved } from '../../support/given-monitors.ts';
 

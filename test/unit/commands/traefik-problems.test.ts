@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { traefikProblems } from '../../../src/commands/traefik-problems.ts';
-import { configuration } from '../../../src/events/configuration.ts';
+import { configuration } from '../../../src/events/settings/configuration.ts';
 import { app, type configurationOf, oneDomain } from '../../support/given.ts';
 
 type Settings = NonNullable<NonNullable<Parameters<typeof configurationOf>[0]['publishers']>['traefik']>;

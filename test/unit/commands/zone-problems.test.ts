@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { z } from 'zod';
 import { zoneProblems } from '../../../src/commands/zone-problems.ts';
 import { zoneSet } from '../../../src/dns/zones/zones.ts';
-import { configuration } from '../../../src/events/configuration.ts';
+import { configuration } from '../../../src/events/settings/configuration.ts';
 
 type Written = z.input<typeof configuration>;
 type Zones = NonNullable<NonNullable<Written['dns']>['zones']>;

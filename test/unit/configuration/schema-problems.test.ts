@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { z } from 'zod';
 import { issuesOf } from '../../../src/configuration/schema-problems.ts';
-import { configuration } from '../../../src/events/configuration.ts';
-import { messageFor } from '../../../src/events/schema-message.ts';
+import { configuration } from '../../../src/events/settings/configuration.ts';
+import { messageFor } from '../../../src/events/values/schema-message.ts';
 import { scenario } from '../../../src/simulation/scenario.ts';
 
 /** Every schema that a user's value can meet by itself: not the forms of a union, whose message is that of the union. */

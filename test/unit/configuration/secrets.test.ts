@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
 import { describe, it, test } from 'node:test';
 import { hasPathSecret, isPrivateUrl, redactSecrets, replacePathSecrets, restoreSecrets } from '../../../src/configuration/secrets.ts';
-import { configuration, redactedSecret } from '../../../src/events/configuration.ts';
+import { configuration } from '../../../src/events/settings/configuration.ts';
+import { redactedSecret } from '../../../src/events/settings/secret-paths.ts';
 
 const key = new Uint8Array(32).fill(7);
 const gossipKey = Buffer.alloc(32, 1).toString('base64');

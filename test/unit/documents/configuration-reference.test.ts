@@ -7,7 +7,7 @@ import { laterSettings, ownSettings, tuningNotes } from '../../../scripts/config
 import { checkSettings, configurationReference, noteKeyOf, settingsOf, sources, target } from '../../../scripts/configuration-reference.ts';
 import { schemaComments } from '../../../scripts/schema-comments.ts';
 import { restartRequired } from '../../../src/configuration/restart-required.ts';
-import { configuration } from '../../../src/events/configuration.ts';
+import { configuration } from '../../../src/events/settings/configuration.ts';
 
 const comments = schemaComments(sources);
 const settings = [...settingsOf(configuration, comments), ...checkSettings(comments)];

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { monitorSchemes, parseMonitorUrl } from '../../../src/events/monitor-url.ts';
+import { monitorSchemes, parseMonitorUrl } from '../../../src/events/values/monitor-url.ts';
 import { configurationOf } from '../../support/given.ts';
 
 const text = readFileSync(new URL('../../../docs/monitor-checks.md', import.meta.url), 'utf8');

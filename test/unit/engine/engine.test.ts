@@ -15,8 +15,8 @@ import {
   type Outcome,
   syncWithinMs,
 } from '../../../src/engine/engine.ts';
-import type { Domain } from '../../../src/events/configuration.ts';
 import type { Event, NewEvent } from '../../../src/events/event.ts';
+import type { Domain } from '../../../src/events/settings/domains.ts';
 import { type EventLog, LogError } from '../../../src/log/log.ts';
 import { openMemoryLog } from '../../../src/log/memory-log.ts';
 import { type Clock, virtualClock } from '../../../src/platform/clock.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { monitorSettings } from '../../../src/events/monitor-settings.ts';
+import { monitorSettings } from '../../../src/events/settings/monitor.ts';
 import type { CheckTarget } from '../../../src/health/check.ts';
 import { redirectOf } from '../../../src/health/http-redirect.ts';
 import { monitorTarget } from '../../../src/health/monitor-target.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import type { Configuration } from '../../../src/events/configuration.ts';
+import type { Configuration } from '../../../src/events/settings/configuration.ts';
 import { policyOfConfiguration } from '../../../src/history/other-policy.ts';
 import { policyOf, SettingError, type Settings } from '../../../src/history/policy-settings.ts';
 import { type WhatIfOptions, whatIf } from '../../../src/history/what-if.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { inspect } from 'node:util';
-import { configuration } from '../../../src/events/configuration.ts';
+import { configuration } from '../../../src/events/settings/configuration.ts';
 import { startLatencyCollector } from '../../../src/latency/latency-collector.ts';
 import type { TcpInfoOptions, TcpInfoStatus } from '../../../src/native/tcp-info.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';

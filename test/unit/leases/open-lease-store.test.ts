@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { tmpdir } from 'node:os';
 import { describe, test } from 'node:test';
-import { configuration } from '../../../src/events/configuration.ts';
+import { configuration } from '../../../src/events/settings/configuration.ts';
 import { openLeaseStore } from '../../../src/leases/open-lease-store.ts';
 import { systemClock } from '../../../src/platform/clock.ts';
 import { freePort } from '../../e2e/overwatch-process.ts';

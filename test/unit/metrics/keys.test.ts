@@ -8,7 +8,7 @@ import { pino } from 'pino';
 import type { KeySync } from '../../../src/dns/dnssec/key-sync/key-sync.ts';
 import { openKeys } from '../../../src/dns/dnssec/keys/zone-keys.ts';
 import { createEngine, type Listener } from '../../../src/engine/engine.ts';
-import type { Configuration } from '../../../src/events/configuration.ts';
+import type { Configuration } from '../../../src/events/settings/configuration.ts';
 import { openMemoryLog } from '../../../src/log/memory-log.ts';
 import { createExposition } from '../../../src/metrics/exposition.ts';
 import { createMetrics } from '../../../src/metrics/metrics.ts';

@@ -4,7 +4,7 @@ import { describe, test } from 'node:test';
 import { createDnsCounter } from '../../../src/dns/protocol/statistics.ts';
 import { createTableReaders } from '../../../src/dns/server/table-readers.ts';
 import { createEngine, type Listener } from '../../../src/engine/engine.ts';
-import type { Configuration } from '../../../src/events/configuration.ts';
+import type { Configuration } from '../../../src/events/settings/configuration.ts';
 import { openMemoryLog } from '../../../src/log/memory-log.ts';
 import { createMetrics } from '../../../src/metrics/metrics.ts';
 import { answerPublisher, answersOf } from '../../../src/nodes/features/dns/published-answers.ts';

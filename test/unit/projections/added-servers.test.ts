@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { z } from 'zod';
-import type { configuration } from '../../../src/events/configuration.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
 import { withoutRoute } from '../../../src/events/health.ts';
+import type { configuration } from '../../../src/events/settings/configuration.ts';
 import { withinShare } from '../../../src/projections/added-servers.ts';
 import { answerOf } from '../../../src/projections/answers.ts';
 import type { AnswerVariant } from '../../../src/projections/routing/answer-variants.ts';

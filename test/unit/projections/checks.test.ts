@@ -1,7 +1,8 @@
 /** Health check settings, and the precedence of their sources. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Configuration, HealthCheck } from '../../../src/events/configuration.ts';
+import type { Configuration } from '../../../src/events/settings/configuration.ts';
+import type { HealthCheck } from '../../../src/events/settings/health-check.ts';
 import { checkSettingsOf, isValidationEnabled, thresholdsOf } from '../../../src/projections/checks.ts';
 import type { ActiveConfiguration } from '../../../src/projections/configuration.ts';
 import { type Server, serverOf } from '../../../src/projections/registry.ts';

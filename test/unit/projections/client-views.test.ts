@@ -5,8 +5,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { z } from 'zod';
-import type { configuration, RoutingAlgorithm } from '../../../src/events/configuration.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
+import type { configuration } from '../../../src/events/settings/configuration.ts';
+import type { RoutingAlgorithm } from '../../../src/events/settings/domains.ts';
 import { answerOf, type ServiceAnswer } from '../../../src/projections/answers.ts';
 import { answerForRegion, inactiveRegionsOf, unavailableRegionsOf } from '../../../src/projections/client-answers.ts';
 import { explainCandidate } from '../../../src/projections/explain/candidates.ts';

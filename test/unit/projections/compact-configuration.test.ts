@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
-import { configuration } from '../../../src/events/configuration.ts';
+import { configuration } from '../../../src/events/settings/configuration.ts';
 import { compactConfiguration } from '../../../src/projections/compact-configuration.ts';
 import { configurationDigest } from '../../../src/projections/configuration.ts';
 import { runSteps } from '../../../src/projections/steps.ts';

@@ -1,7 +1,7 @@
 /** The active configuration: lookups by name, and its digest. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Domain } from '../../../src/events/configuration.ts';
+import type { Domain } from '../../../src/events/settings/domains.ts';
 import { configurationDigest, fallbackPolicyOf, servicesOf, ttlSecondsOf } from '../../../src/projections/configuration.ts';
 import { a, app, at, configurationOf, configured, oneDomain, stateOf } from '../../support/given.ts';
 

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { setFlagsFromString } from 'node:v8';
 import { runInThisContext } from 'node:vm';
-import { monitorSettings } from '../../../src/events/monitor-settings.ts';
+import { monitorSettings } from '../../../src/events/settings/monitor.ts';
 import { decodeState, encodeState } from '../../../src/projections/snapshot.ts';
 import {
   at,

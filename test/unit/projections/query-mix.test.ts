@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { shiftIn } from '../../../src/commands/guard.ts';
-import type { Configuration } from '../../../src/events/configuration.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
+import type { Configuration } from '../../../src/events/settings/configuration.ts';
 import { preview } from '../../../src/projections/preview.ts';
 import type { AnsweredQueries } from '../../../src/projections/query-mix.ts';
 import {

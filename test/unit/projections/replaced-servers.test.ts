@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Command } from '../../../src/commands/command.ts';
 import { decide } from '../../../src/commands/decide.ts';
-import type { Configuration } from '../../../src/events/configuration.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
+import type { Configuration } from '../../../src/events/settings/configuration.ts';
 import { advance, evolve } from '../../../src/projections/evolve.ts';
 import { initialState, type State } from '../../../src/projections/state.ts';
 import {

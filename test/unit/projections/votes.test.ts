@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import type { Configuration } from '../../../src/events/configuration.ts';
 import type { NewEventOf, Vote } from '../../../src/events/event.ts';
+import type { Configuration } from '../../../src/events/settings/configuration.ts';
 import { answerOf } from '../../../src/projections/answers.ts';
 import { effectiveStatusOf } from '../../../src/projections/effective-status.ts';
 import { healthOf } from '../../../src/projections/health.ts';

@@ -5,7 +5,7 @@
 import type { IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
 import type { TLSSocket } from 'node:tls';
-import type { KeyPeer } from '../../../events/configuration.ts';
+import type { KeyPeer } from '../../../events/settings/overwatch.ts';
 import type { OwnIdentity } from '../../../identity/own-certificate.ts';
 import { readLimited } from '../../../platform/read-limited.ts';
 import { type RecognizedPeer, recognizePeer, rotationText, tlsIdentity } from './peer-identity.ts';

@@ -6,8 +6,8 @@
 import { setTimeout } from 'node:timers/promises';
 import type { Engine } from '../../../engine/engine.ts';
 import { readOperatorCommands } from '../../../engine/operator-commands.ts';
-import type { KeyPeer } from '../../../events/configuration.ts';
-import { durationMs } from '../../../events/duration.ts';
+import type { KeyPeer } from '../../../events/settings/overwatch.ts';
+import { durationMs } from '../../../events/values/duration.ts';
 import { openOverwatchIdentity } from '../../../identity/node-identity.ts';
 import { IdentityError, type OwnIdentity } from '../../../identity/own-certificate.ts';
 import type { EventLog } from '../../../log/log.ts';

@@ -8,7 +8,7 @@
  *     other                     valid, by a pinned certificate         that peer, with a new certificate
  *     other                     anything else, or none                 unknown
  */
-import type { KeyPeer } from '../../../events/configuration.ts';
+import type { KeyPeer } from '../../../events/settings/overwatch.ts';
 import type { Rotation } from '../../../identity/agent-messages.ts';
 import { readCertificate } from '../../../identity/certificate.ts';
 import type { OwnIdentity } from '../../../identity/own-certificate.ts';

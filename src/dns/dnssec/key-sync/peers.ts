@@ -5,8 +5,8 @@
  */
 import type { Rejection } from '../../../commands/command.ts';
 import type { Engine } from '../../../engine/engine.ts';
-import type { KeyPeer } from '../../../events/configuration.ts';
-import { durationText } from '../../../events/duration.ts';
+import type { KeyPeer } from '../../../events/settings/overwatch.ts';
+import { durationText } from '../../../events/values/duration.ts';
 import { readCertificate } from '../../../identity/certificate.ts';
 import type { OwnIdentity } from '../../../identity/own-certificate.ts';
 import type { Logger } from '../../../platform/logger.ts';

@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import { keyAlgorithms, keyStages } from '../../../events/keys.ts';
 import { operatorCommand } from '../../../events/operator-events.ts';
-import { domainName, timestamp } from '../../../events/scalars.ts';
+import { domainName, timestamp } from '../../../events/values/scalars.ts';
 
 /* Limits and intervals of key sync (I9). */
 

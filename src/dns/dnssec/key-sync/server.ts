@@ -12,7 +12,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
 import type { TLSSocket } from 'node:tls';
-import type { KeyPeer } from '../../../events/configuration.ts';
+import type { KeyPeer } from '../../../events/settings/overwatch.ts';
 import type { OwnIdentity } from '../../../identity/own-certificate.ts';
 import { limitConnections } from '../../../platform/connection-limit.ts';
 import { openHttpListener, plainAddress } from '../../../platform/listen.ts';

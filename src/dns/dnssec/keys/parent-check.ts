@@ -4,7 +4,7 @@
  */
 import { Resolver } from 'node:dns/promises';
 import { isIP } from 'node:net';
-import type { Configuration } from '../../../events/configuration.ts';
+import type { Configuration } from '../../../events/settings/configuration.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import { endpointText } from '../../../projections/endpoint.ts';
 import type { ZoneKey } from '../../../projections/key-rotation.ts';

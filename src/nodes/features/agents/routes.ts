@@ -27,8 +27,9 @@ import {
 } from '../../../api/routes/execute-command.ts';
 import type { RouteContext } from '../../../api/routes/route-context.ts';
 import { claimRejectionOf, hasToken } from '../../../commands/claims.ts';
-import { type AgentRejectionReason, agentName, agentRejectionReasons } from '../../../events/agents.ts';
+import { type AgentRejectionReason, agentRejectionReasons } from '../../../events/agents.ts';
 import { formatTime } from '../../../events/format-time.ts';
+import { agentName } from '../../../events/values/scalars.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
 import { readCertificate } from '../../../identity/certificate.ts';
 import { type RejectedBackend, rejectionText } from '../../../identity/rejections.ts';

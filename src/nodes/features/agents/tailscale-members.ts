@@ -3,7 +3,7 @@
  * tried again at an interval, and no longer when it has left the tailnet.
  */
 import { type TailscaleHosts, watchTailscaleHosts } from '../../../discovery/tailscale-hosts.ts';
-import type { Configuration } from '../../../events/configuration.ts';
+import type { Configuration } from '../../../events/settings/configuration.ts';
 import type { Gossip } from '../../../gossip/host/gossip.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import { parseListenAddress } from '../../../platform/listen.ts';

@@ -29,7 +29,7 @@ import {
 import type { RouteContext } from '../../../api/routes/route-context.ts';
 import { isRejection } from '../../../commands/command.ts';
 import { formatTime } from '../../../events/format-time.ts';
-import { address, port, serviceName } from '../../../events/scalars.ts';
+import { address, port, serviceName } from '../../../events/values/scalars.ts';
 import type { ScheduledCheck, ServerCheckResult } from '../../../health/health-checker.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
 import { agentStatusOf } from '../../../projections/agent-status.ts';

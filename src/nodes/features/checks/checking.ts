@@ -2,8 +2,8 @@
 
 import type { ActiveSecrets } from '../../../configuration/reload.ts';
 import type { Engine, Listener } from '../../../engine/engine.ts';
-import type { VantagePointSettings } from '../../../events/configuration.ts';
 import type { NewEventOf } from '../../../events/event.ts';
+import type { VantagePointSettings } from '../../../events/settings/vantage-points.ts';
 import { type Checks, createChecks } from '../../../health/check-kinds.ts';
 import { countDiscardedResults } from '../../../health/discarded-results.ts';
 import { createHealthChecker, type HealthChecker, type ScheduledCheck, type ServerCheckResult } from '../../../health/health-checker.ts';

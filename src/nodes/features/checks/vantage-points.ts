@@ -8,8 +8,8 @@
  * unreachable vantage point delays one round only: then it has no vote until an empty request succeeds.
  */
 import { hasPathSecret } from '../../../configuration/secrets.ts';
-import type { VantagePointSettings } from '../../../events/configuration.ts';
 import type { NewEventOf, Vote } from '../../../events/event.ts';
+import type { VantagePointSettings } from '../../../events/settings/vantage-points.ts';
 import type { CheckTarget } from '../../../health/check.ts';
 import { type Probe, type ProbeResult, probeLimits, probeOf } from '../../../health/probe.ts';
 import type { Clock } from '../../../platform/clock.ts';

@@ -12,7 +12,7 @@ import {
 } from '../../../dns/resolution/name-resolver.ts';
 import type { Engine } from '../../../engine/engine.ts';
 import type { World } from '../../../engine/world.ts';
-import type { Configuration } from '../../../events/configuration.ts';
+import type { Configuration } from '../../../events/settings/configuration.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import { dnsNamesIn } from '../../../projections/dns-names.ts';
 

@@ -19,7 +19,7 @@ import type { Keys } from '../../../dns/dnssec/keys/keys.ts';
 import { keyLimits } from '../../../dns/dnssec/keys/limits.ts';
 import { formatTime } from '../../../events/format-time.ts';
 import { keyStages } from '../../../events/keys.ts';
-import { domainName } from '../../../events/scalars.ts';
+import { domainName } from '../../../events/values/scalars.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
 import { truncateText } from '../../../platform/truncate-text.ts';
 import { keyFlags, keysOf, stepOfZone, successorOf, type ZoneKey } from '../../../projections/key-rotation.ts';

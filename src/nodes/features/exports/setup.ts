@@ -5,8 +5,8 @@
  *     heartbeats   monitor nodes             postgres.heartbeats   on
  *     events       all                       postgres.events       off
  */
-import type { Configuration } from '../../../events/configuration.ts';
-import { durationMs } from '../../../events/duration.ts';
+import type { Configuration } from '../../../events/settings/configuration.ts';
+import { durationMs } from '../../../events/values/duration.ts';
 import { type ExportStatistics, followLog, type LogFollower } from '../../../exporters/log-follower.ts';
 import { openLogId } from '../../../exporters/log-id.ts';
 import { createPartitions } from '../../../exporters/partitions.ts';

@@ -8,7 +8,7 @@ import type { Api } from '../../../api/http/server.ts';
 import { errorResponses, flag, noQuery, operatorAccess, responses, textLine, viewerAccess } from '../../../api/http/shapes.ts';
 import { commandEnvelope, commandHeaders, dryRunSchema, executeCommand, executeDryRun } from '../../../api/routes/execute-command.ts';
 import type { RouteContext } from '../../../api/routes/route-context.ts';
-import { address, network } from '../../../events/scalars.ts';
+import { address, network } from '../../../events/values/scalars.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
 import { clientLocationSchema, locateClient } from '../../../history/client-location.ts';
 import { activeMappings, type Mapping } from '../../../projections/geo-mappings.ts';

@@ -1,7 +1,7 @@
 /** The leases of a node: one store for all, and an event for each term that begins or ends. */
 import { createHash } from 'node:crypto';
 import type { Engine } from '../../../engine/engine.ts';
-import { durationMs } from '../../../events/duration.ts';
+import { durationMs } from '../../../events/values/duration.ts';
 import { type LeaseKeeper, type LeaseKeeperOptions, startLeaseKeeper } from '../../../leases/lease-keeper.ts';
 import type { LeaseStore, Term } from '../../../leases/lease-store.ts';
 import { type LeaseSettings, openLeaseStore } from '../../../leases/open-lease-store.ts';

@@ -2,7 +2,7 @@
  * The leases of an overwatch: `dns-writer` while it publishes records, and that of the leader if it takes part in the election. DNS does not
  * wait for their store.
  */
-import type { Configuration } from '../../../events/configuration.ts';
+import type { Configuration } from '../../../events/settings/configuration.ts';
 import { type Candidate, joinElection } from '../../../leases/election.ts';
 import { createLeaderHooks } from '../../../leases/leader-hooks.ts';
 import type { LeaseKeeper, LeasePermission, LeaseStatus } from '../../../leases/lease-keeper.ts';

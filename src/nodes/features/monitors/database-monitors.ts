@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { isRejection } from '../../../commands/command.ts';
 import { redactMonitors } from '../../../configuration/secrets.ts';
-import { redactedSecret } from '../../../events/configuration.ts';
+import { redactedSecret } from '../../../events/settings/secret-paths.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import { openPostgres } from '../../../platform/postgres.ts';
 import { readPrivateFile } from '../../../platform/secrets-folder.ts';

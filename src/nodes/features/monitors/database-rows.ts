@@ -11,7 +11,7 @@
  *     schedules.include_response_body  include_response, for http and https: other monitors can share the schedule
  */
 import { settingsProblems } from '../../../commands/monitor-problems.ts';
-import { type MonitorSettings, monitorSettings } from '../../../events/monitor-settings.ts';
+import { type MonitorSettings, monitorSettings } from '../../../events/settings/monitor.ts';
 
 export interface MonitorRow {
   readonly id: number;

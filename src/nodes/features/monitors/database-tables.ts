@@ -3,7 +3,7 @@
  * tables are never changed.
  */
 
-import { monitorsMax } from '../../../events/monitor-settings.ts';
+import { monitorsMax } from '../../../events/settings/monitor.ts';
 import type { Postgres, Query } from '../../../platform/postgres.ts';
 import { PostgresError } from '../../../platform/postgres-error.ts';
 import type { MonitorRow } from './database-rows.ts';

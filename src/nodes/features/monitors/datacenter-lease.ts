@@ -1,6 +1,6 @@
 /** The lease that allows one node of a datacenter at a time to run the monitors. */
 import { resolve } from 'node:path';
-import type { Configuration } from '../../../events/configuration.ts';
+import type { Configuration } from '../../../events/settings/configuration.ts';
 import type { LeaseKeeper } from '../../../leases/lease-keeper.ts';
 import { datacenterLease } from '../../../leases/lease-store.ts';
 import { type NodeLeaseOptions, openNodeLeases } from '../leases/node-leases.ts';

@@ -1,5 +1,5 @@
 /** Whether a monitor is in a maintenance window now. The answer is kept until a window begins or ends, because it takes long to compute. */
-import type { MonitorSettings } from '../../../events/monitor-settings.ts';
+import type { MonitorSettings } from '../../../events/settings/monitor.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import type { MonitorState } from '../../../projections/monitors.ts';
 import { type Maintenance, maintenanceAt } from '../../../projections/schedule.ts';

@@ -1,7 +1,7 @@
 /** The notifications of a monitor node: connects the notifier with state, secrets and lease. */
 import { restoreSecrets } from '../../../configuration/secrets.ts';
 import type { Engine } from '../../../engine/engine.ts';
-import type { Configuration } from '../../../events/configuration.ts';
+import type { Configuration } from '../../../events/settings/configuration.ts';
 import { type Notifier, type NotifierOptions, startNotifier } from '../../../notifications/notifier.ts';
 import type { WebhookSettings } from '../../../notifications/webhook.ts';
 import type { Closer } from '../../../platform/close-all.ts';

@@ -7,10 +7,10 @@ import { noQuery, operatorAccess, responses, viewerAccess } from '../../../api/h
 import { pageLimit, readEventPage } from '../../../api/routes/events.ts';
 import { momentText, readTime } from '../../../api/routes/moment-parameter.ts';
 import type { RouteContext } from '../../../api/routes/route-context.ts';
-import { configuration } from '../../../events/configuration.ts';
 import type { Event, EventOf } from '../../../events/event.ts';
 import { formatTime } from '../../../events/format-time.ts';
-import { monitorSettings } from '../../../events/monitor-settings.ts';
+import { configuration } from '../../../events/settings/configuration.ts';
+import { monitorSettings } from '../../../events/settings/monitor.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
 import { firstPositionSince } from '../../../history/find-position.ts';
 import type { LeaseStatus } from '../../../leases/lease-keeper.ts';

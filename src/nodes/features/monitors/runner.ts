@@ -13,7 +13,7 @@
  * The last time with an event is part of the state, so a restarted node continues behind it: nothing runs twice.
  */
 import type { NewEventOf } from '../../../events/event.ts';
-import type { MonitorSettings } from '../../../events/monitor-settings.ts';
+import type { MonitorSettings } from '../../../events/settings/monitor.ts';
 import type { CheckTarget, FullResult } from '../../../health/check.ts';
 import type { Checks } from '../../../health/check-kinds.ts';
 import { createSlots, type Lane, otherShare } from '../../../health/concurrency.ts';

@@ -1,6 +1,6 @@
 /** Converts the monitors of the state to scheduled checks: with their secrets, which the state does not contain. */
 import { restoreSecrets } from '../../../configuration/secrets.ts';
-import type { MonitorSettings } from '../../../events/monitor-settings.ts';
+import type { MonitorSettings } from '../../../events/settings/monitor.ts';
 import type { CheckTarget } from '../../../health/check.ts';
 import { monitorTarget } from '../../../health/monitor-target.ts';
 import type { Monitors } from '../../../projections/monitors.ts';

@@ -2,7 +2,7 @@
 import type { ActiveSecrets } from '../../../configuration/reload.ts';
 import { restoreSecrets } from '../../../configuration/secrets.ts';
 import type { Listener } from '../../../engine/engine.ts';
-import type { RecordSettings } from '../../../events/publisher-settings.ts';
+import type { RecordSettings } from '../../../events/settings/publishers.ts';
 import type { LeasePermission } from '../../../leases/lease-keeper.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import { mayChangeHosts } from '../../../projections/agent-host.ts';

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { settingArguments } from '../../../../src/cli/terminal/setting-arguments.ts';
-import { region } from '../../../../src/events/configuration.ts';
-import { settingType, typedArgument } from '../../../../src/events/setting-type.ts';
+import { region } from '../../../../src/events/settings/regions.ts';
+import { settingType, typedArgument } from '../../../../src/events/settings/setting-type.ts';
 
 const rows: readonly (readonly [text: string, value: unknown])[] = [
   ['countries=NO, SE', ['NO', 'SE']],

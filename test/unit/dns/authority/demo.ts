@@ -4,7 +4,7 @@ import type { ZoneSigningSource } from '../../../../src/dns/authority/records-at
 import { createResponder, type Outcome } from '../../../../src/dns/authority/responder.ts';
 import { type AnswerTable, createAnswerTable } from '../../../../src/dns/compiled/answer-table.ts';
 import { zoneSet } from '../../../../src/dns/zones/zones.ts';
-import { type Configuration, configuration } from '../../../../src/events/configuration.ts';
+import { type Configuration, configuration } from '../../../../src/events/settings/configuration.ts';
 import { type ClientMap, clientMapOf } from '../../../../src/geography/client-map.ts';
 import { nodataAnswer, type ServiceAnswer } from '../../../../src/projections/answers.ts';
 import type { ClientRegions, Mapping } from '../../../../src/projections/geo-mappings.ts';

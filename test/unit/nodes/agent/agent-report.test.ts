@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { configuration } from '../../../../src/events/configuration.ts';
+import { configuration } from '../../../../src/events/settings/configuration.ts';
 import { claimsOf } from '../../../../src/nodes/agent/agent-report.ts';
 import type { AgentSettings } from '../../../../src/nodes/agent/agent-settings.ts';
 import { tokensOf } from '../../../../src/nodes/agent/service-tokens.ts';

@@ -1,8 +1,8 @@
 /** One row for each row of the truth table of `host-description.ts`, and texts that no message can contain. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { docker, host } from '../../../../src/events/discovery-settings.ts';
 import { hostDescription } from '../../../../src/events/heartbeats.ts';
+import { docker, host } from '../../../../src/events/settings/discovery.ts';
 import { decode, encodeAuthenticated } from '../../../../src/identity/agent-messages.ts';
 import { hostDescriptionOf } from '../../../../src/nodes/agent/host-description.ts';
 

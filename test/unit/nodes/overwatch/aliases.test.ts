@@ -6,7 +6,7 @@ import { isRejection } from '../../../../src/commands/command.ts';
 import { configurationProblems } from '../../../../src/commands/configuration-problems.ts';
 import { createTableWriter } from '../../../../src/dns/compiled/table-writer.ts';
 import { createEngine, type Listener } from '../../../../src/engine/engine.ts';
-import type { Configuration } from '../../../../src/events/configuration.ts';
+import type { Configuration } from '../../../../src/events/settings/configuration.ts';
 import { openMemoryLog } from '../../../../src/log/memory-log.ts';
 import { answerPublisher, answersOf } from '../../../../src/nodes/features/dns/published-answers.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';

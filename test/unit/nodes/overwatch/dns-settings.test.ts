@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { redactSecrets } from '../../../../src/configuration/secrets.ts';
-import type { Configuration } from '../../../../src/events/configuration.ts';
+import type { Configuration } from '../../../../src/events/settings/configuration.ts';
 import { cookieSecretsOf } from '../../../../src/nodes/features/dns/dns-settings.ts';
 import type { State } from '../../../../src/projections/state.ts';
 import { configurationOf } from '../../../support/given.ts';

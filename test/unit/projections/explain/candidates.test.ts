@@ -1,8 +1,8 @@
 /** Why a candidate answers or not: one sentence for each case. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Configuration } from '../../../../src/events/configuration.ts';
 import type { NewEvent } from '../../../../src/events/event.ts';
+import type { Configuration } from '../../../../src/events/settings/configuration.ts';
 import { answerOf, type ServiceAnswer } from '../../../../src/projections/answers.ts';
 import { explainCandidate } from '../../../../src/projections/explain/candidates.ts';
 import {

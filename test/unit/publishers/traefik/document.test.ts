@@ -1,9 +1,9 @@
 /** Which domains and servers are in the document for Traefik. The property tests cover arbitrary states. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { Configuration } from '../../../../src/events/configuration.ts';
 import type { NewEvent } from '../../../../src/events/event.ts';
-import type { TraefikSettings } from '../../../../src/events/traefik-settings.ts';
+import type { Configuration } from '../../../../src/events/settings/configuration.ts';
+import type { TraefikSettings } from '../../../../src/events/settings/traefik.ts';
 import { type TraefikDocument, traefikDocument } from '../../../../src/publishers/traefik/document.ts';
 import {
   a,

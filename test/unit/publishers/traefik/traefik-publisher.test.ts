@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, type TestContext, test } from 'node:test';
 import { pino } from 'pino';
-import type { TraefikSettings } from '../../../../src/events/traefik-settings.ts';
+import type { TraefikSettings } from '../../../../src/events/settings/traefik.ts';
 import { evolve } from '../../../../src/projections/evolve.ts';
 import { initialState } from '../../../../src/projections/state.ts';
 import { openTraefikPublisher, type TraefikPublisher } from '../../../../src/publishers/traefik/traefik-publisher.ts';

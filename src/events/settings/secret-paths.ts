@@ -35,3 +35,6 @@ export const urlPaths = [
   ['etcd', 'endpoints', '*'],
   ['webhooks', '*', 'url'],
 ] as const;
+
+/** Keyed digest in place of a secret. It shows a change without the value. */
+export const redactedSecret = /^hmac-sha256:[0-9a-f]{64}$/;

@@ -2,8 +2,8 @@
  * Settings of the publishers, which copy the answers of an overwatch to other systems: to Traefik, and to DNS zones of other providers.
  */
 import { z } from 'zod';
-import { canonicalAddress, domainName, port, serviceName } from './scalars.ts';
-import { traefik } from './traefik-settings.ts';
+import { canonicalAddress, domainName, port, serviceName } from '../values/scalars.ts';
+import { traefik } from './traefik.ts';
 
 /** Policies for records that opengslb created and that are no longer needed. */
 const recordPolicies = ['sync', 'upsert-only'] as const;

@@ -3,8 +3,8 @@
  * and the event `monitor.defined` share this schema.
  */
 import { z } from 'zod';
-import { parseMonitorUrl } from './monitor-url.ts';
-import { duration, httpHeaders, statusRange } from './scalars.ts';
+import { parseMonitorUrl } from '../values/monitor-url.ts';
+import { duration, httpHeaders, statusRange } from '../values/scalars.ts';
 
 /** Phases of a check in order; they follow each other without a gap, so `total` is their sum. */
 export const phases = ['dns', 'connect', 'tls', 'first_byte', 'transfer', 'total'] as const;

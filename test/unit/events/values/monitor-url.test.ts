@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { dnsQuestionOf, grpcServiceOf, type MonitorUrl, parseMonitorUrl } from '../../../src/events/monitor-url.ts';
+import { dnsQuestionOf, grpcServiceOf, type MonitorUrl, parseMonitorUrl } from '../../../../src/events/values/monitor-url.ts';
 
 const text = (url: MonitorUrl | string) => (typeof url === 'string' ? url : `${url.scheme} ${url.host} ${url.port} ${url.path}`);
 

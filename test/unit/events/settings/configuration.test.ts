@@ -1,7 +1,7 @@
 /** Values that the configuration schema completes or rejects with one message. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { configuration } from '../../../src/events/configuration.ts';
+import { configuration } from '../../../../src/events/settings/configuration.ts';
 
 const resolverOf = (written: string) => {
   const { data, error } = configuration.safeParse({ overwatch: { resolvers: [written] } });

@@ -1,7 +1,7 @@
 /** Byte sizes with units. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { bytesOf } from '../../../src/events/byte-size.ts';
+import { bytesOf } from '../../../../src/events/values/byte-size.ts';
 
 const rows: readonly (readonly [size: number | string, bytes: number])[] = [
   [1_048_576, 1_048_576],

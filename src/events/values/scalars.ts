@@ -59,6 +59,9 @@ export const network = z.string().transform((text, context) => {
 
 export const port = z.int().min(1).max(65_535);
 
+/** The name of an agent; unique among the agents of an overwatch. */
+export const agentName = z.string().min(1).max(128);
+
 /** Ordinary labels of at most 63 characters, joined by dots. */
 const ordinaryName = /^[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?(?:\.[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?)*$/;
 

@@ -1,6 +1,6 @@
 /** Settings of discovery: the containers and hosts that a node finds. */
 import { z } from 'zod';
-import { address, domainName, duration, port } from './scalars.ts';
+import { address, domainName, duration, port } from '../values/scalars.ts';
 
 const path = z.string().min(1);
 

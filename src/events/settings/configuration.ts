@@ -1,0 +1,104 @@
+/**
+ * The schema of a configuration. The keys are those of the original OpenGSLB and additions of this project. Durations stay text
+ * (`30s`), so that an event reads like the file. Rules that involve several fields are in `commands/configuration-problems.ts`.
+ */
+import { z } from 'zod';
+import { byteSizePattern, bytesOf, canonicalByteSize } from '../values/byte-size.ts';
+import { duration } from '../values/scalars.ts';
+import { agent } from './agent.ts';
+import { api } from './api.ts';
+import { tailscale } from './discovery.ts';
+import { dns } from './dns.ts';
+import { domain } from './domains.ts';
+import { listenAddress } from './fields.ts';
+import { monitor, webhook } from './monitor-node.ts';
+import { overwatch } from './overwatch.ts';
+import { publishers } from './publishers.ts';
+import { region } from './regions.ts';
+import { etcd, postgres } from './stores.ts';
+
+const bytesExpected = 'expected bytes, such as 1048576, 512MiB (powers of 1024) or 512MB (powers of 1000)';
+
+/** Number of bytes, or text such as `512MiB`. Text of another form aborts the validation, because later rules compute with bytes. */
+const byteSize = z.union(
+  [z.int().positive(), z.string().overwrite(canonicalByteSize).regex(byteSizePattern, { abort: true })],
+  bytesExpected,
+);
+
+export const configuration = z.strictObject({
+  /** `overwatch`: answers DNS. `agent`: checks applications. `monitor`: checks URLs at scheduled times. */
+  mode: z.enum(['agent', 'overwatch', 'monitor']).default('overwatch'),
+  /** Release whose field names, values, metrics and defaults an overwatch or agent uses. Default: the current one. */
+  compatibility: z.literal('2026-12-17', 'expected 2026-12-17, the only release with other words').optional(),
+  /** Settings of a monitor node. For monitor mode only. */
+  monitor: monitor.optional(),
+  /** PostgreSQL, for results of monitors, leases and the history of events. */
+  postgres: postgres.optional(),
+  /** etcd, for leases. */
+  etcd: etcd.optional(),
+  /** Tailscale, by which nodes find each other. Left out: not used. */
+  tailscale: tailscale.optional(),
+  /** Copies of the answers in other systems. For overwatch mode only. */
+  publishers: publishers.prefault({}),
+  /** Notifications about changed statuses of monitors. For monitor mode only. */
+  webhooks: z.array(webhook).default([]),
+  /** Agent settings. For agent mode only, and required there. */
+  agent: agent.optional(),
+  /** Overwatch settings. */
+  overwatch: overwatch.prefault({}),
+  /** DNS server and zones. */
+  dns: dns.prefault({}),
+  /** Regions and their servers. */
+  regions: z.array(region).default([]),
+  /** Load-balanced names. */
+  domains: z.array(domain).default([]),
+  /** REST API, event stream and dashboard. */
+  api: api.prefault({}),
+  /** Log messages on standard output. */
+  logging: z
+    .strictObject({
+      /** Minimum level. */
+      level: z
+        .string()
+        .toLowerCase()
+        .pipe(z.enum(['debug', 'info', 'warn', 'error']))
+        .default('info'),
+      /** `json` for programs, `text` for people. */
+      format: z.enum(['json', 'text']).default('json'),
+    })
+    .prefault({}),
+  /** Prometheus metrics. */
+  metrics: z
+    .strictObject({
+      /** Whether metrics are served. */
+      enabled: z.boolean().default(false),
+      /** TCP listen address. Set it if Prometheus runs on another host or in another container. */
+      address: listenAddress.default('127.0.0.1:9090'),
+    })
+    .prefault({}),
+  /** Event log on disk. */
+  log: z
+    .strictObject({
+      /** Minimum age of events that are deleted, unless `max_bytes` is reached. At least 1m. */
+      retention: duration(60_000).default('720h'),
+      /**
+       * Maximum size of the log. The oldest events are deleted first. The log can be about 16 MiB larger for a short time. At
+       * least 64MiB.
+       */
+      max_bytes: byteSize.refine((size) => bytesOf(size) >= 64 * 2 ** 20, 'expected at least 64MiB').default('8GiB'),
+    })
+    .prefault({}),
+  /** Limits for commands without `force`. */
+  guards: z
+    .strictObject({
+      /** Commands that would leave a name with fewer healthy servers are rejected. 0: disabled. */
+      min_healthy_servers: z.int().min(0).default(1),
+      /**
+       * Commands that would move a larger share of the DNS queries of the last five minutes to other servers are rejected. 1: disabled.
+       * It requires at least 100 queries, and does not apply to client networks.
+       */
+      max_shift: z.number().min(0).max(1).default(1),
+    })
+    .prefault({}),
+});
+export type Configuration = z.output<typeof configuration>;

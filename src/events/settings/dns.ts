@@ -1,0 +1,66 @@
+/** The section `dns`: the DNS server. */
+import { z } from 'zod';
+import { listenAddresses, path, ttlSeconds } from './fields.ts';
+import { zone } from './zones.ts';
+
+/** The format is not validated here: events contain a digest in its place. */
+const cookieSecret = z.string({ error: 'expected 16 bytes as 32 hexadecimal digits; make them with: openssl rand -hex 16' });
+
+export const dns = z.strictObject({
+  /**
+   * Address on which DNS is served over UDP and TCP, or a list of them. An address that the machine does not have yet is served when it
+   * appears.
+   */
+  listen_address: listenAddresses.default(':53'),
+  /** Default TTL in seconds. */
+  default_ttl: ttlSeconds.default(60),
+  /** TTL in seconds of SOA, NS and nameserver address records. */
+  apex_ttl: ttlSeconds.default(3600),
+  /** The original's equivalent of `when_all_unhealthy: last_healthy` for every domain. */
+  return_last_healthy: z.boolean().default(false),
+  /** Zones that this node is authoritative for. Default: each domain is its own zone. */
+  zones: z.array(zone).default([]),
+  /** Number of DNS worker threads. `0`: cores - 1, from 1 to 8. CPU quotas of containers count. */
+  workers: z.int().min(0).max(256).default(0),
+  /** DNS cookies (RFC 7873), by which a client proves its address. */
+  cookies: z
+    .strictObject({
+      /**
+       * Secret of the server cookies: 16 bytes as 32 hexadecimal digits. Overwatches that answer at one address, such as anycast, need the
+       * same. Default: a random one in `secrets/dns-cookies.key`.
+       */
+      secret: cookieSecret.optional(),
+      /** The secret before it was replaced. Its cookies are accepted too. */
+      previous_secret: cookieSecret.optional(),
+    })
+    .prefault({}),
+  /** Limits for responses over UDP, against attacks with forged client addresses. See `docs/dns.md`. */
+  rate_limit: z
+    .strictObject({
+      /** What happens beyond the limits. `report`: metrics and log. `enforce`: clients get truncated responses, and repeat the query over TCP. */
+      mode: z.enum(['off', 'report', 'enforce']).default('report'),
+      /** Identical responses a second to one client network (IPv4 /24, IPv6 /56), for each DNS worker. */
+      responses_per_second: z.int().min(1).max(1_000_000_000).default(200),
+      /** All responses a second to one client network, for each DNS worker. */
+      network_responses_per_second: z.int().min(1).max(1_000_000_000).default(10_000),
+    })
+    .prefault({}),
+  /** Sampled query log. Each line contains what is needed to explain the answer; see `docs/dns.md`. */
+  query_log: z
+    .strictObject({
+      /** Whether the query log is written. */
+      enabled: z.boolean().default(false),
+      /** Share of the queries that are logged. */
+      sample: z.number().gt(0).max(1).default(0.01),
+    })
+    .prefault({}),
+  /** Sends responses to a dnstap receiver on this host. Left out: none are sent. */
+  dnstap: z
+    .strictObject({
+      /** Unix socket of the receiver, such as `fstrm_capture`. */
+      socket: path,
+      /** Share of the responses that are sent. */
+      sample: z.number().gt(0).max(1).default(1),
+    })
+    .optional(),
+});

@@ -1,0 +1,57 @@
+/** Schemas of the values that settings of several subjects have: paths, tokens, addresses with a port. */
+import { z } from 'zod';
+import { canonicalAddress } from '../values/scalars.ts';
+
+/** Path to a file or folder. */
+export const path = z
+  .string()
+  .min(1)
+  .refine((text) => !text.includes('\0'), 'expected a path without NUL characters');
+
+/** Bearer token of at least 16 characters. */
+export const token = z.string().min(16, 'expected a token of at least 16 characters');
+
+const listenPattern = /^(?:\[[0-9a-fA-F:.]+\]|[^:\s]*):\d{1,5}$/;
+
+/** `host:port`, `:port` or `[v6]:port`. */
+export const listenAddress = z
+  .string()
+  .regex(listenPattern, 'expected host:port, :port or [v6]:port')
+  .refine((text) => !listenPattern.test(text) || Number(text.slice(text.lastIndexOf(':') + 1)) <= 65_535, 'expected a port up to 65535');
+
+/** One `host:port`, or several. */
+export const listenAddresses = z.union(
+  [listenAddress, z.array(listenAddress).min(1)],
+  'expected host:port, :port or [v6]:port, or a list of these',
+);
+
+/** `host:port` that others can reach: no wildcard, no port 0. */
+export const reachableAddress = listenAddress.refine(
+  (text) => !listenPattern.test(text) || !/^(?::|0\.0\.0\.0:|\[::\]:)|:0+$/.test(text),
+  'expected host:port that others can reach, such as 192.0.2.7:7946',
+);
+
+/** Adds port 53 to an IP address without a port. */
+export const dnsServer = z.string().transform((text) => {
+  const alone = canonicalAddress(text.replace(/^\[(.*)\]$/, '$1'));
+  return alone === undefined ? text : `${alone.includes(':') ? `[${alone}]` : alone}:53`;
+});
+
+export const resolverAddress = dnsServer.refine(
+  (text) =>
+    reachableAddress.safeParse(text).success &&
+    canonicalAddress(text.slice(0, text.lastIndexOf(':')).replace(/^\[|\]$/g, '')) !== undefined,
+  'expected an IP address such as 10.0.0.2, with its port if that is not 53: 10.0.0.2:5353 or [2001:db8::2]:5353',
+);
+
+export const cidr = z.union([z.cidrv4(), z.cidrv6()], 'expected a network such as 10.0.0.0/8 or 2001:db8::/32');
+
+export const ttlSeconds = z.int('expected whole seconds from 0 to 604800, such as 60').min(0).max(604_800);
+
+/** The format of the key is not validated here: events contain a digest in its place. */
+export const gossipKey = z.string({ error: 'expected 32 bytes in base64; make one with: opengslb gossip-key generate' });
+
+/** Preset of the memberlist protocol's timing for one kind of network. All members need the same. */
+export const gossipPreset = z.enum(['lan', 'wan', 'local']);
+
+export const httpUrl = z.url({ protocol: /^https?$/, error: 'expected a URL such as https://example.com/path' });

@@ -1,0 +1,99 @@
+/** Settings of the health checks of servers, and of the backends of agents. */
+import { z } from 'zod';
+import { address, domainName, duration, httpHeaders, statusRange } from '../values/scalars.ts';
+import { path } from './fields.ts';
+
+/** Types of health checks. `health/check-kinds.ts` has the check of each. */
+export const healthCheckTypes = ['http', 'https', 'tcp', 'mysql', 'grpc', 'grpcs'] as const;
+
+/** Number of check results that change a health status. */
+export const threshold = z.int().min(1).max(100);
+
+/**
+ * Health check settings of a server. Missing ones are taken from `overwatch.validation`, then from the defaults named here
+ * (see `projections/checks.ts`).
+ */
+export const healthCheck = z.strictObject({
+  /**
+   * Type of the check: an HTTP request (`http`, `https` with TLS), a TCP connection, a MySQL login, or a gRPC health request (`grpc`,
+   * `grpcs` with TLS). Default `http`.
+   */
+  type: z.enum(healthCheckTypes).optional(),
+  /** Address that is checked, if it is not the one in DNS answers. Default: the server's address. */
+  address: address.optional(),
+  /** Interval between checks. Default `overwatch.validation.check_interval`, on an agent `5s`. At least 100ms. */
+  interval: duration(100).optional(),
+  /**
+   * Timeout of a check. Default `overwatch.validation.check_timeout`, on an agent `2s`, or `interval` if that is shorter. At least 10ms, at
+   * most `interval`.
+   */
+  timeout: duration(10).optional(),
+  /** http and https: requested path. Default `/health`. */
+  path: z
+    .string()
+    .overwrite((text) => text.replace(/(?![ -~])[\p{L}\p{M}\p{N}]/gu, encodeURIComponent))
+    .regex(/^\/[\x21-\x7e]*$/, 'expected a path that starts with /; percent-encode spaces and symbols outside ASCII, as in %20')
+    .optional(),
+  /** http, https and gRPC: Host header and TLS server name. Default: the server's `host`, else its address. */
+  host: z.string().min(1).optional(),
+  /**
+   * Failures until a healthy server is unhealthy; they accumulate until `success_threshold` successes in a row. Default
+   * `overwatch.validation.failure_threshold`, on an agent `3`.
+   */
+  failure_threshold: threshold.optional(),
+  /** Successes in a row until an unhealthy server is healthy. Default `overwatch.validation.success_threshold`, on an agent `2`. */
+  success_threshold: threshold.optional(),
+  /** http and https: status codes that count as success, `204` or `200-299`. Default `["200-299"]`. */
+  expected_status: z.array(statusRange).min(1).optional(),
+  /** http and https: text that the first 64 KiB of the body must contain. Default: the body is not read. */
+  expected_body: z.string().min(1).max(1000).optional(),
+  /** http and https: request method. Default `GET`. */
+  method: z.enum(['GET', 'HEAD', 'POST', 'OPTIONS']).optional(),
+  /** http, https and gRPC: request headers. Every value is treated as a secret. */
+  headers: httpHeaders.optional(),
+  /** https and grpcs: whether the certificate must be valid for the host. Default true. */
+  verify_tls: z.boolean().optional(),
+  /** https and grpcs: TLS server name (SNI), which the certificate must contain. Default: `host`. */
+  server_name: domainName.optional(),
+  /** https and grpcs: lowest TLS version that is accepted. Default `TLSv1.2`. */
+  min_tls_version: z.enum(['TLSv1', 'TLSv1.1', 'TLSv1.2', 'TLSv1.3']).optional(),
+  /** https and grpcs: PEM file with the certificate authorities of the server, instead of those of the system. */
+  ca_path: path.optional(),
+  /** https and grpcs: PEM file with the client certificate, for servers that require one. Needs `client_key_path`. */
+  client_cert_path: path.optional(),
+  /** https and grpcs: PEM file with the private key of the client certificate, without a passphrase. */
+  client_key_path: path.optional(),
+  /** Version of the PROXY protocol header that is sent first, for servers that require one. Default: none is sent. */
+  proxy_protocol: z.enum(['v1', 'v2']).optional(),
+  /** gRPC: service name in the health request. Default: the server as a whole. */
+  grpc_service: z
+    .string()
+    .regex(/^[\x21-\x7e]{1,127}$/, 'expected a gRPC service name such as shop.v1.Orders')
+    .optional(),
+  /** mysql: user of the login, without a password. It does not need to exist: a rejected login is a success too. Default `opengslb`. */
+  mysql_user: z
+    .string()
+    .regex(/^[\x21-\x7e]{1,80}$/, 'expected a user name without spaces')
+    .optional(),
+});
+export type HealthCheck = z.output<typeof healthCheck>;
+
+/**
+ * Local checks cost little, and an agent is there to report a failure first. `warp` runs a request in a container of the host, so it is not
+ * available to overwatches, whose API and agents can add servers.
+ */
+export const backendCheck = healthCheck.extend({
+  /** Type of the check, as for servers; or `warp`: a gateway container sends its traffic through Cloudflare WARP. Default `http`. */
+  type: z.enum([...healthCheckTypes, 'warp']).optional(),
+  interval: duration(100).default('5s'),
+  /** warp: name of the gateway container, in the engine of `agent.docker.socket`. It needs `curl` or `wget`. Default `warp-nat-gateway`. */
+  warp_container: z
+    .string()
+    .regex(/^[a-zA-Z0-9][a-zA-Z0-9_.-]{0,127}$/, 'expected the name of a container')
+    .optional(),
+  /** warp: page that returns how the request arrived. Default `https://www.cloudflare.com/cdn-cgi/trace`. */
+  trace_url: z
+    .url({ protocol: /^https?$/, error: 'expected a URL such as https://www.cloudflare.com/cdn-cgi/trace' })
+    .max(300)
+    .optional(),
+});

@@ -1,0 +1,56 @@
+/** The section `regions`: static servers, and the clients that belong to a region. */
+import { z } from 'zod';
+import { addressBesideName, domainName, port, serviceName } from '../values/scalars.ts';
+import { healthCheck } from './health-check.ts';
+
+const staticServer = z.strictObject({
+  /** Address in DNS answers: an IP address. Each server has either `address` or `dns_name`. */
+  address: addressBesideName.optional(),
+  /**
+   * DNS name whose addresses are the servers, such as that of a cloud load balancer. The node resolves it regularly and checks each
+   * address by itself.
+   */
+  dns_name: domainName.optional(),
+  /** Port of the health checks. DNS answers contain only the address. */
+  port: port.default(80),
+  /** Share of the answers under `weighted`; 0 drains the server. The addresses of a `dns_name` share it. */
+  weight: z.int().nonnegative().default(100),
+  /** Domain that this server serves. */
+  service: serviceName,
+  /** Host header and TLS server name of its health checks. Default: `dns_name`, else the address. */
+  host: z.string().min(1).optional(),
+  /** Health check settings that take precedence over the region's. */
+  health_check: healthCheck.optional(),
+});
+
+export const region = z.strictObject({
+  /** Name by which domains refer to the region. Unique. */
+  name: z.string().min(1).max(100),
+  /** Static servers. Agents and the API may add others. */
+  servers: z.array(staticServer).default([]),
+  /** Default health check settings of the servers in this region. */
+  health_check: healthCheck.default({}),
+  /** Countries whose clients belong to this region, in ISO 3166 alpha-2. Requires `overwatch.geolocation.database_path`. */
+  countries: z.array(z.string().length(2, 'expected a country code of two letters, such as DE').toUpperCase()).default([]),
+  /** Continents whose clients belong to this region, except for countries that another region lists. */
+  continents: z
+    .array(
+      z
+        .string()
+        .toUpperCase()
+        .pipe(z.enum(['AF', 'AN', 'AS', 'EU', 'NA', 'OC', 'SA'])),
+    )
+    .default([]),
+  /** Regions whose servers the clients of this region may receive, with every routing algorithm. Default: all. */
+  allowed_regions: z.array(z.string()).min(1).optional(),
+  /**
+   * `geolocation` and `learned_latency`: regions that answer for the clients of this region while it has no available server, in this
+   * order. Default: by distance, if `coordinates` are known, else `overwatch.geolocation.default_region`.
+   */
+  nearest: z.array(z.string()).min(1).optional(),
+  /** Latitude and longitude in degrees, such as `[52.5, 13.4]`. */
+  coordinates: z
+    .tuple([z.number().min(-90).max(90), z.number().min(-180).max(180)], 'expected latitude and longitude, such as [52.5, 13.4]')
+    .optional(),
+});
+export type Region = z.output<typeof region>;
