@@ -20,7 +20,7 @@
  */
 import { claimRejectionOf, hasToken, heartbeatNeedsCommand, receiveClaims } from '../commands/claims.ts';
 import { type Command, isRejection } from '../commands/command.ts';
-import { unusableAddressProblem } from '../commands/server-networks.ts';
+import { unusableAddressProblem } from '../commands/configuration/unusable-addresses.ts';
 import type { Outcome } from '../engine/engine.ts';
 import type { AgentRejectionReason } from '../events/agents.ts';
 import type { Actor, NewEvent, NewEventOf } from '../events/event.ts';

@@ -23,7 +23,7 @@ import type { State } from '../projections/state.ts';
 import type { Steps } from '../projections/steps.ts';
 import { agentRejectionOf, oncePerReason, rejected, removedByRule } from './claims.ts';
 import { type ApplyConfiguration, type Decision, isRejection } from './command.ts';
-import { configurationProblems } from './configuration-problems.ts';
+import { configurationProblems } from './configuration/validate.ts';
 import { type DiscoveredUnder, discoveredUnder, domainsRemoved } from './discovered-domains.ts';
 import { monitorDifferences, monitorsOf } from './monitors.ts';
 import { replacedChanges } from './replaced-changes.ts';

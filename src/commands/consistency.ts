@@ -12,8 +12,8 @@ import { withoutServers } from '../projections/compact-configuration.ts';
 import type { ActiveConfiguration } from '../projections/configuration.ts';
 import type { Steps } from '../projections/steps.ts';
 import type { ChangeAtRunTime } from './command.ts';
-import type { ConfigurationProblem } from './configuration-problem.ts';
-import { configurationErrors } from './configuration-problems.ts';
+import type { ConfigurationProblem } from './configuration/problem.ts';
+import { configurationErrors } from './configuration/validate.ts';
 
 type Changed = Pick<ChangeAtRunTime, 'subject' | 'name'>;
 

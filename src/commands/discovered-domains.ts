@@ -31,7 +31,7 @@ import { serversOf } from '../projections/registry.ts';
 import type { State } from '../projections/state.ts';
 import { discovererOf } from '../projections/wildcards.ts';
 import type { Decision } from './command.ts';
-import { hidingName } from './hidden-names.ts';
+import { hidingName } from './configuration/hidden-names.ts';
 
 /** Without a wildcard and underscores, which `serviceName` allows. */
 const ordinaryName = /^(?:[a-z0-9](?:[a-z0-9-]*[a-z0-9])?\.)+[a-z0-9-]+$/;

@@ -18,7 +18,8 @@ import type { Configuration } from '../events/settings/configuration.ts';
 import { type ActiveConfiguration, listsAddress } from '../projections/configuration.ts';
 import { addressBits, isWithin, networkBits, unmappedAddress, unmappedNetwork } from '../projections/network-bits.ts';
 import type { Rejection } from './command.ts';
-import { hostOf, isLoopback } from './listen-host.ts';
+import { hostOf, isLoopback } from './configuration/listen-host.ts';
+import { unusableAddressProblem } from './configuration/unusable-addresses.ts';
 
 export interface ServerNetworkProblem extends Rejection {
   readonly rejected: 'server-network';
@@ -44,19 +45,6 @@ const specialRanges = [
     kind: 'an address that is translated to IPv4',
   })),
 ].map(({ cidr, kind }) => ({ kind, network: networkBits(cidr) }));
-
-/** Canonical addresses that no server can have. */
-const unusableAddresses: readonly (readonly [pattern: RegExp, kind: string])[] = [
-  [/^(?:0\.|::$)/, 'an unspecified address'],
-  [/^(?:22[4-9]\.|23\d\.|ff..:)/, 'a multicast address'],
-  [/^255\.255\.255\.255$/, 'the broadcast address'],
-];
-
-/** Why no server can have the address; undefined: one can. */
-export function unusableAddressProblem(address: string): Pick<Rejection, 'error' | 'remedy'> | undefined {
-  const kind = unusableAddresses.find(([pattern]) => pattern.test(address))?.[1];
-  return kind === undefined ? undefined : { error: `${address} is ${kind}`, remedy: 'use the address at which clients reach the server' };
-}
 
 /**
  * Why the address may not become a server; undefined if it may. `address` is canonical; `networks` replaces

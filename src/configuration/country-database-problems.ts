@@ -2,7 +2,7 @@
  * Opens the configured country database, so that `config validate` reports a missing or damaged file with its location. Starts and reloads
  * do not: a damaged file of another party must not stop DNS, so they continue without it and log an error.
  */
-import type { ConfigurationProblem } from '../commands/configuration-problem.ts';
+import type { ConfigurationProblem } from '../commands/configuration/problem.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import { CountryDatabaseError, type CountryDatabaseErrorCode, checkCountryDatabase } from '../geography/country-database.ts';
 import { builtinPackage, databaseFile } from '../geography/load-database.ts';

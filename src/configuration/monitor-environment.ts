@@ -5,7 +5,7 @@
 import { accessSync, constants } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { configurationProblems } from '../commands/configuration-problems.ts';
+import { configurationProblems } from '../commands/configuration/validate.ts';
 import { type Configuration, configuration } from '../events/settings/configuration.ts';
 import type { Environment } from './environment.ts';
 

@@ -5,8 +5,8 @@
  * be a consequence of earlier ones are omitted.
  */
 
-import type { ConfigurationProblem } from '../commands/configuration-problem.ts';
-import { configurationProblems, problemsOfValidPart } from '../commands/configuration-problems.ts';
+import type { ConfigurationProblem } from '../commands/configuration/problem.ts';
+import { configurationProblems, problemsOfValidPart } from '../commands/configuration/validate.ts';
 import { type Configuration, configuration as configurationSchema } from '../events/settings/configuration.ts';
 import { withCompatibility, withCurrentNames } from './compatibility.ts';
 import type { Environment } from './environment.ts';

@@ -2,8 +2,9 @@
  * Reads the TLS files of all health checks, so that a missing or wrong file is a problem of the configuration, with its location, and not
  * a failed check of a healthy server.
  */
-import type { ConfigurationProblem } from '../commands/configuration-problem.ts';
-import { configuredChecks } from '../commands/health-check-problems.ts';
+
+import { configuredChecks } from '../commands/configuration/health-checks.ts';
+import type { ConfigurationProblem } from '../commands/configuration/problem.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import { createClientContext, TlsFileError, type TlsFilePaths } from '../platform/tls-files.ts';
 

@@ -1,4 +1,4 @@
-/** The event that records a configuration. Secrets are replaced by keyed digests before. */
+/** The event that records a configuration, with keyed digests in place of its secrets. */
 
 import { z } from 'zod';
 import { defineEvent } from './define-event.ts';

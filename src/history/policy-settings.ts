@@ -10,7 +10,7 @@
  * Text becomes a number, true, false or a list where the setting requires it; an empty text or null removes the setting.
  */
 import { z } from 'zod';
-import { configurationProblems } from '../commands/configuration-problems.ts';
+import { configurationProblems } from '../commands/configuration/validate.ts';
 import { closestMatch } from '../events/closest-match.ts';
 import { type Configuration, configuration as configurationSchema } from '../events/settings/configuration.ts';
 import { domain } from '../events/settings/domains.ts';

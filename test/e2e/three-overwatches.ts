@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { unsignedAcknowledgment } from '../../src/commands/configuration-problems.ts';
+import { unsignedAcknowledgment } from '../../src/commands/configuration/validate.ts';
 import { freePort, type RunningOverwatch, startOverwatchProcess } from './overwatch-process.ts';
 
 export interface Member {

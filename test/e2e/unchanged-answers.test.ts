@@ -8,7 +8,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { unsignedAcknowledgment } from '../../src/commands/configuration-problems.ts';
+import { unsignedAcknowledgment } from '../../src/commands/configuration/validate.ts';
 import { algorithms } from '../../src/projections/routing/algorithms.ts';
 import { type DnsClient, type DnsSnapshot, dnsClientOf, type Question, questionText } from './dns-snapshot.ts';
 import { api, freePort, type RunningOverwatch, startOverwatchProcess, startWebServer, until, type WebServer } from './overwatch-process.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import fc from 'fast-check';
 import { isMap, isScalar, LineCounter, parseDocument, visit } from 'yaml';
-import { configurationProblems } from '../../src/commands/configuration-problems.ts';
+import { configurationProblems } from '../../src/commands/configuration/validate.ts';
 import { expand } from '../../src/configuration/environment.ts';
 import { ConfigurationError } from '../../src/configuration/problem.ts';
 import { readConfiguration } from '../../src/configuration/read.ts';

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import type { Command } from '../../src/commands/command.ts';
-import { configurationProblems } from '../../src/commands/configuration-problems.ts';
+import { configurationProblems } from '../../src/commands/configuration/validate.ts';
 import { decide } from '../../src/commands/decide.ts';
 import { zoneSet } from '../../src/dns/zones/zones.ts';
 import type { Event } from '../../src/events/event.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { traefikProblems } from '../../src/commands/traefik-problems.ts';
+import { traefikProblems } from '../../src/commands/configuration/traefik.ts';
 import type { Event } from '../../src/events/event.ts';
 import { type Configuration, configuration as configurationSchema } from '../../src/events/settings/configuration.ts';
 import type { TraefikSettings } from '../../src/events/settings/traefik.ts';

@@ -2,7 +2,7 @@
  * Rules for the configuration of an overwatch of the original. A server without `service` belongs to every domain of its region there;
  * here each server names its domain.
  */
-import { unsignedAcknowledgment } from '../../commands/configuration-problems.ts';
+import { unsignedAcknowledgment } from '../../commands/configuration/validate.ts';
 import { routingAlgorithm } from '../../events/settings/domains.ts';
 import { type Edit, type MigrationRule, mapAt, mapsIn, type Settings } from './edit.ts';
 

@@ -1,6 +1,6 @@
 /**
  * The schema of a configuration. The keys are those of the original OpenGSLB and additions of this project. Durations stay text
- * (`30s`), so that an event reads like the file. Rules that involve several fields are in `commands/configuration-problems.ts`.
+ * (`30s`), so that an event reads like the file. Rules that involve several fields are in `commands/configuration/`.
  */
 import { z } from 'zod';
 import { byteSizePattern, bytesOf, canonicalByteSize } from '../values/byte-size.ts';

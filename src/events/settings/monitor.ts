@@ -27,7 +27,7 @@ const phaseLimits = z.strictObject({
 });
 export type PhaseLimits = z.output<typeof phaseLimits>;
 
-/** Only the form: whether it names any time depends on time zone data, so `commands/monitor-problems.ts` checks it. */
+/** Only the form: whether it names any time depends on time zone data, so `commands/configuration/monitors.ts` checks it. */
 const cron = z.string().regex(/^\S+(?: \S+){4,5}$/, 'expected a cron expression of five fields, such as "*/5 * * * *"');
 
 /** Name of an IANA time zone. Whether this machine has it is checked where the schedule is computed, because old logs must stay readable. */

@@ -1,5 +1,5 @@
 /**
- * The generic form of static records (RFC 3597 section 5): `TYPE65` and `\# 4 0a000001`. `commands/generic-types.ts` has the allowed
+ * The generic form of static records (RFC 3597 section 5): `TYPE65` and `\# 4 0a000001`. `commands/configuration/generic-types.ts` has the allowed
  * types.
  */
 import { z } from 'zod';

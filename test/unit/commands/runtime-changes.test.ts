@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Command } from '../../../src/commands/command.ts';
 import { isRejection } from '../../../src/commands/command.ts';
-import { configurationProblems } from '../../../src/commands/configuration-problems.ts';
+import { configurationProblems } from '../../../src/commands/configuration/validate.ts';
 import { decide } from '../../../src/commands/decide.ts';
 import { unknownService } from '../../../src/commands/unknown-service.ts';
 import type { Event, NewEvent } from '../../../src/events/event.ts';

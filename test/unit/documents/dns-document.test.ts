@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import { parse as parseYaml } from 'yaml';
-import { configurationProblems } from '../../../src/commands/configuration-problems.ts';
+import { configurationProblems } from '../../../src/commands/configuration/validate.ts';
 import { configurationOf } from '../../support/given.ts';
 import { citationsIn, createCitationCheck, filesNamedIn } from './cited-tests.ts';
 

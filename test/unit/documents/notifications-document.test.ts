@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { configurationProblems } from '../../../src/commands/configuration-problems.ts';
+import { configurationProblems } from '../../../src/commands/configuration/validate.ts';
 import { templates } from '../../../src/notifications/templates.ts';
 import { at, configurationOf, stateOf } from '../../support/given.ts';
 import { monitor, monitorChecked, monitorDefined, shop } from '../../support/given-monitors.ts';

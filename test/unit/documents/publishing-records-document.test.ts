@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { configurationProblems } from '../../../src/commands/configuration-problems.ts';
+import { configurationProblems } from '../../../src/commands/configuration/validate.ts';
 import { ownershipName, ownershipText } from '../../../src/publishers/records/ownership.ts';
 import { a, app, oneDomain } from '../../support/given.ts';
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { configurationProblems } from '../../../src/commands/configuration-problems.ts';
+import { configurationProblems } from '../../../src/commands/configuration/validate.ts';
 import { traefikDocument } from '../../../src/publishers/traefik/document.ts';
 import { at, configurationOf, configured, stateOf } from '../../support/given.ts';
 

@@ -10,7 +10,7 @@
  *     schedules.thresholds_critical  critical.total; the timeout is at least as long
  *     schedules.include_response_body  include_response, for http and https: other monitors can share the schedule
  */
-import { settingsProblems } from '../../../commands/monitor-problems.ts';
+import { settingsProblems } from '../../../commands/configuration/monitors.ts';
 import { type MonitorSettings, monitorSettings } from '../../../events/settings/monitor.ts';
 
 export interface MonitorRow {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isRejection } from '../../../../src/commands/command.ts';
-import { configurationProblems } from '../../../../src/commands/configuration-problems.ts';
+import { configurationProblems } from '../../../../src/commands/configuration/validate.ts';
 import { createTableWriter } from '../../../../src/dns/compiled/table-writer.ts';
 import { createEngine, type Listener } from '../../../../src/engine/engine.ts';
 import type { Configuration } from '../../../../src/events/settings/configuration.ts';

@@ -1,8 +1,8 @@
 /** Settings of leases that contradict others. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { leaseProblems } from '../../../src/commands/lease-problems.ts';
-import { configurationOf } from '../../support/given.ts';
+import { leaseProblems } from '../../../../src/commands/configuration/leases.ts';
+import { configurationOf } from '../../../support/given.ts';
 
 describe('leases of an overwatch', () => {
   for (const [name, input, expected] of [

@@ -1,11 +1,11 @@
 /**
  * Settings that have no effect with the routing algorithms in use. They are probably mistakes, but cannot change answers: a warning each.
- * Client regions have a file of their own: `client-region-problems.ts`.
+ * Client regions have a file of their own: `client-regions.ts`.
  */
-import type { Configuration } from '../events/settings/configuration.ts';
-import type { Domain } from '../events/settings/domains.ts';
-import { durationMs } from '../events/values/duration.ts';
-import { type ConfigurationProblem, warning } from './configuration-problem.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import type { Domain } from '../../events/settings/domains.ts';
+import { durationMs } from '../../events/values/duration.ts';
+import { type ConfigurationProblem, warning } from './problem.ts';
 
 export function* ignoredSettings(configuration: Configuration): Iterable<ConfigurationProblem> {
   yield* ignoredDomainSettings(configuration);

@@ -10,10 +10,10 @@
  *     has servers that are proxies for others               warning: it is not published
  *     none at all is published                              warning
  */
-import type { Configuration } from '../events/settings/configuration.ts';
-import type { TraefikService, TraefikSettings } from '../events/settings/traefik.ts';
-import { isBelow, proxyDomains } from '../projections/wildcards.ts';
-import { type ConfigurationPath, type ConfigurationProblem, error, warning } from './configuration-problem.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import type { TraefikService, TraefikSettings } from '../../events/settings/traefik.ts';
+import { isBelow, proxyDomains } from '../../projections/wildcards.ts';
+import { type ConfigurationPath, type ConfigurationProblem, error, warning } from './problem.ts';
 
 const section = ['publishers', 'traefik'] as const;
 

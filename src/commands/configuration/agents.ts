@@ -2,13 +2,13 @@
  * Validates the agent settings of a configuration against each other and against the overwatch settings: tokens,
  * gossip addresses, timeouts and signal thresholds. Both sides are validated here, because one file may contain both.
  */
-import type { Configuration } from '../events/settings/configuration.ts';
-import { durationMs } from '../events/values/duration.ts';
-import { secretSettings } from '../projections/checks.ts';
-import { endpointText } from '../projections/endpoint.ts';
-import { isBelow } from '../projections/wildcards.ts';
-import { type ConfigurationProblem, type ConfigurationRule, error, repeated, unknownDomain, warning } from './configuration-problem.ts';
-import { unusableAddressProblem } from './server-networks.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import { durationMs } from '../../events/values/duration.ts';
+import { secretSettings } from '../../projections/checks.ts';
+import { endpointText } from '../../projections/endpoint.ts';
+import { isBelow } from '../../projections/wildcards.ts';
+import { type ConfigurationProblem, type ConfigurationRule, error, repeated, unknownDomain, warning } from './problem.ts';
+import { unusableAddressProblem } from './unusable-addresses.ts';
 
 /** All problems with agent settings, in the order of the rules. */
 export function* agentProblems(configuration: Configuration): Iterable<ConfigurationProblem> {

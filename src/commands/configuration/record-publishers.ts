@@ -1,17 +1,9 @@
 /** Problems of publishers of records: of their settings with each other, and with the domains. */
-import type { Configuration } from '../events/settings/configuration.ts';
-import type { RecordSettings } from '../events/settings/publishers.ts';
-import { redactedSecret } from '../events/settings/secret-paths.ts';
-import { isInZone } from '../projections/configuration.ts';
-import {
-  type ConfigurationPath,
-  type ConfigurationProblem,
-  domainNames,
-  error,
-  repeated,
-  unknownDomain,
-  warning,
-} from './configuration-problem.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import type { RecordSettings } from '../../events/settings/publishers.ts';
+import { redactedSecret } from '../../events/settings/secret-paths.ts';
+import { isInZone } from '../../projections/configuration.ts';
+import { type ConfigurationPath, type ConfigurationProblem, domainNames, error, repeated, unknownDomain, warning } from './problem.ts';
 
 export function* recordProblems({ mode, domains, publishers }: Configuration): Iterable<ConfigurationProblem> {
   const { cloudflare, dns_update: updates } = publishers;

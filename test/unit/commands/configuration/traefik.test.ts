@@ -1,9 +1,9 @@
 /** Each row of the table of problems with settings for Traefik, and definitions that Traefik would reject. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { traefikProblems } from '../../../src/commands/traefik-problems.ts';
-import { configuration } from '../../../src/events/settings/configuration.ts';
-import { app, type configurationOf, oneDomain } from '../../support/given.ts';
+import { traefikProblems } from '../../../../src/commands/configuration/traefik.ts';
+import { configuration } from '../../../../src/events/settings/configuration.ts';
+import { app, type configurationOf, oneDomain } from '../../../support/given.ts';
 
 type Settings = NonNullable<NonNullable<Parameters<typeof configurationOf>[0]['publishers']>['traefik']>;
 const other = 'other.example.com';

@@ -1,8 +1,8 @@
 /** Problems of publishers of records in a configuration. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { configurationProblems } from '../../../src/commands/configuration-problems.ts';
-import { a, app, oneDomain } from '../../support/given.ts';
+import { configurationProblems } from '../../../../src/commands/configuration/validate.ts';
+import { a, app, oneDomain } from '../../../support/given.ts';
 
 const zone = { zone: 'example.com', policy: 'sync', token: 'secret' } as const;
 /** No other node writes. */

@@ -11,8 +11,8 @@
  *     has no region of a domain                        warning: its clients never receive an address of the domain
  *     is set, and no client belongs to the region      warning: it has no effect
  */
-import type { Configuration } from '../events/settings/configuration.ts';
-import { addOrUse, type ConfigurationProblem, error, repeated, warning } from './configuration-problem.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import { addOrUse, type ConfigurationProblem, error, repeated, warning } from './problem.ts';
 
 export function* neighbourRegions({ regions, domains, overwatch: { geolocation } }: Configuration): Iterable<ConfigurationProblem> {
   const known = new Set(regions.map(({ name }) => name));

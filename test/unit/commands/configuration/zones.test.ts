@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { z } from 'zod';
-import { zoneProblems } from '../../../src/commands/zone-problems.ts';
-import { zoneSet } from '../../../src/dns/zones/zones.ts';
-import { configuration } from '../../../src/events/settings/configuration.ts';
+import { zoneProblems } from '../../../../src/commands/configuration/zones.ts';
+import { zoneSet } from '../../../../src/dns/zones/zones.ts';
+import { configuration } from '../../../../src/events/settings/configuration.ts';
 
 type Written = z.input<typeof configuration>;
 type Zones = NonNullable<NonNullable<Written['dns']>['zones']>;

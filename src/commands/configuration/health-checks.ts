@@ -2,9 +2,9 @@
  * Validates the health check settings of regions, servers and backends. A server inherits missing settings from its region, so its rules
  * apply to both together. A problem is reported once: where the setting is written.
  */
-import type { Configuration } from '../events/settings/configuration.ts';
-import type { HealthCheck } from '../events/settings/health-check.ts';
-import { type ConfigurationPath, type ConfigurationProblem, error, warning } from './configuration-problem.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import type { HealthCheck } from '../../events/settings/health-check.ts';
+import { type ConfigurationPath, type ConfigurationProblem, error, warning } from './problem.ts';
 
 /** Backends of agents have more types than servers. */
 type Settings = Omit<HealthCheck, 'type'>;

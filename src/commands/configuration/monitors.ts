@@ -1,9 +1,9 @@
 /** Problems of monitors: of their settings with each other, and of the node that runs them. */
-import type { Configuration } from '../events/settings/configuration.ts';
-import type { MonitorSettings } from '../events/settings/monitor.ts';
-import { getOrCreate } from '../projections/endpoint.ts';
-import { cronProblem } from '../projections/schedule.ts';
-import { type ConfigurationPath, type ConfigurationProblem, error, repeated, warning } from './configuration-problem.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import type { MonitorSettings } from '../../events/settings/monitor.ts';
+import { getOrCreate } from '../../projections/endpoint.ts';
+import { cronProblem } from '../../projections/schedule.ts';
+import { type ConfigurationPath, type ConfigurationProblem, error, repeated, warning } from './problem.ts';
 
 export function* monitorNodeProblems(configuration: Configuration): Iterable<ConfigurationProblem> {
   const { mode, monitor, postgres } = configuration;

@@ -1,9 +1,9 @@
-/** How servers are named: one row for each row of the table in `dns-name-problems.ts`. */
+/** How servers are named: one row for each row of the table in `dns-names.ts`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { dnsNameProblems } from '../../../src/commands/dns-name-problems.ts';
-import type { HealthCheck } from '../../../src/events/settings/health-check.ts';
-import { app, configurationOf } from '../../support/given.ts';
+import { dnsNameProblems } from '../../../../src/commands/configuration/dns-names.ts';
+import type { HealthCheck } from '../../../../src/events/settings/health-check.ts';
+import { app, configurationOf } from '../../../support/given.ts';
 
 const dns = {
   zones: [

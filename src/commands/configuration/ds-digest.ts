@@ -2,7 +2,7 @@
  * Validates the length of a DS record's digest (RFC 4034 section 5.1.4, RFC 4509, RFC 6605). A digest that was copied
  * incompletely matches no key and makes the zone bogus.
  */
-import type { StaticRecord } from '../events/settings/zones.ts';
+import type { StaticRecord } from '../../events/settings/zones.ts';
 
 type DsRecord = Extract<StaticRecord, { readonly type: 'DS' }>;
 

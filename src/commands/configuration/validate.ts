@@ -3,15 +3,22 @@
  * pure, so a file, a dry run and a command are rejected by the same rules. Settings that are not implemented are
  * rejected and not ignored.
  */
-import type { Configuration } from '../events/settings/configuration.ts';
-import type { HealthCheck } from '../events/settings/health-check.ts';
-import { redactedSecret } from '../events/settings/secret-paths.ts';
-import { durationMs } from '../events/values/duration.ts';
-import { canonicalAddress } from '../events/values/scalars.ts';
-import { endpointText } from '../projections/endpoint.ts';
-import type { Steps } from '../projections/steps.ts';
-import { agentProblems, agentProblemsOfValidPart } from './agent-problems.ts';
-import { clientRegionProblems } from './client-region-problems.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import type { HealthCheck } from '../../events/settings/health-check.ts';
+import { redactedSecret } from '../../events/settings/secret-paths.ts';
+import { durationMs } from '../../events/values/duration.ts';
+import { canonicalAddress } from '../../events/values/scalars.ts';
+import { endpointText } from '../../projections/endpoint.ts';
+import type { Steps } from '../../projections/steps.ts';
+import { agentProblems, agentProblemsOfValidPart } from './agents.ts';
+import { clientRegionProblems } from './client-regions.ts';
+import { dnsNameProblems } from './dns-names.ts';
+import { healthCheckProblems } from './health-checks.ts';
+import { ignoredSettings } from './ignored-settings.ts';
+import { leaseProblems } from './leases.ts';
+import { hostOf, isLoopback, isLoopbackNetwork } from './listen-host.ts';
+import { monitorNodeProblems, monitorProblems } from './monitors.ts';
+import { neighbourRegions } from './neighbour-regions.ts';
 import {
   addOrUse,
   type ConfigurationPath,
@@ -22,19 +29,12 @@ import {
   repeated,
   unknownDomain,
   warning,
-} from './configuration-problem.ts';
-import { dnsNameProblems } from './dns-name-problems.ts';
-import { healthCheckProblems } from './health-check-problems.ts';
-import { ignoredSettings } from './ignored-settings.ts';
-import { leaseProblems } from './lease-problems.ts';
-import { hostOf, isLoopback, isLoopbackNetwork } from './listen-host.ts';
-import { monitorNodeProblems, monitorProblems } from './monitor-problems.ts';
-import { neighbourRegions } from './neighbour-regions.ts';
-import { recordProblems } from './record-problems.ts';
-import { unusableAddressProblem } from './server-networks.ts';
-import { traefikProblems } from './traefik-problems.ts';
-import { wildcardProblems } from './wildcard-problems.ts';
-import { zoneProblems } from './zone-problems.ts';
+} from './problem.ts';
+import { recordProblems } from './record-publishers.ts';
+import { traefikProblems } from './traefik.ts';
+import { unusableAddressProblem } from './unusable-addresses.ts';
+import { wildcardProblems } from './wildcards.ts';
+import { zoneProblems } from './zones.ts';
 
 /** All problems of the configuration, in the order of the rules. */
 export function configurationProblems(configuration: Configuration): readonly ConfigurationProblem[] {

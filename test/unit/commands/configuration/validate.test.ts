@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { z } from 'zod';
-import { configurationProblems, unsignedAcknowledgment } from '../../../src/commands/configuration-problems.ts';
-import { configuration } from '../../../src/events/settings/configuration.ts';
+import { configurationProblems, unsignedAcknowledgment } from '../../../../src/commands/configuration/validate.ts';
+import { configuration } from '../../../../src/events/settings/configuration.ts';
 
 type Written = z.input<typeof configuration>;
 

@@ -1,6 +1,6 @@
 /** Problems of the leases of monitor nodes and overwatches. */
-import type { Configuration } from '../events/settings/configuration.ts';
-import { type ConfigurationProblem, error, warning } from './configuration-problem.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import { type ConfigurationProblem, error, warning } from './problem.ts';
 
 export function* leaseProblems({ mode, monitor, overwatch, postgres, etcd, publishers }: Configuration): Iterable<ConfigurationProblem> {
   const section = mode === 'monitor' ? monitor : mode === 'overwatch' ? overwatch : undefined;

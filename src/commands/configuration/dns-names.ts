@@ -11,12 +11,12 @@
  *
  * Warns once for each region whose health checks do not send their secrets to the addresses of a name.
  */
-import type { Configuration } from '../events/settings/configuration.ts';
-import { mayNamesGetSecrets, secretSettings } from '../projections/checks.ts';
-import { namesOf } from '../projections/configuration.ts';
-import { wildcardsAbove } from '../projections/wildcards.ts';
-import { type ConfigurationProblem, error, warning } from './configuration-problem.ts';
-import { ownerOf } from './zone-problems.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import { mayNamesGetSecrets, secretSettings } from '../../projections/checks.ts';
+import { namesOf } from '../../projections/configuration.ts';
+import { wildcardsAbove } from '../../projections/wildcards.ts';
+import { type ConfigurationProblem, error, warning } from './problem.ts';
+import { ownerOf } from './zones.ts';
 
 export function* dnsNameProblems(configuration: Configuration): Iterable<ConfigurationProblem> {
   const domainOf = domainBehind(configuration);

@@ -2,9 +2,9 @@
  * Validates SVCB and HTTPS records (RFC 9460), also in the generic form. Address hints are rejected for load-balanced names: clients
  * connect to them without a query for addresses, so they would reach unhealthy servers.
  */
-import type { StaticRecord } from '../events/settings/zones.ts';
-import { genericBytes } from '../events/values/record-data.ts';
-import { type ConfigurationPath, type ConfigurationProblem, error } from './configuration-problem.ts';
+import type { StaticRecord } from '../../events/settings/zones.ts';
+import { genericBytes } from '../../events/values/record-data.ts';
+import { type ConfigurationPath, type ConfigurationProblem, error } from './problem.ts';
 
 /** `isLoadBalanced`: whether a name is a domain. `owner`: the full name of the record. */
 export function* serviceBindingProblems(

@@ -1,9 +1,9 @@
 /** Inconsistent settings of monitors: each problem names its place. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { configurationProblems } from '../../../src/commands/configuration-problems.ts';
-import { configurationOf } from '../../support/given.ts';
-import { monitor } from '../../support/given-monitors.ts';
+import { configurationProblems } from '../../../../src/commands/configuration/validate.ts';
+import { configurationOf } from '../../../support/given.ts';
+import { monitor } from '../../../support/given-monitors.ts';
 
 type Input = Parameters<typeof configurationOf>[0];
 

@@ -1,6 +1,6 @@
 /** A problem in a configuration: its location, the cause and the remedy. */
-import { closestMatch } from '../events/closest-match.ts';
-import type { Configuration } from '../events/settings/configuration.ts';
+import { closestMatch } from '../../events/closest-match.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
 
 export type ConfigurationPath = readonly (string | number)[];
 

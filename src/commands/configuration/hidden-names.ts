@@ -2,9 +2,9 @@
  * Names that hide a wildcard. It answers only for names whose closest existing ancestor is its parent (RFC 4592 section 2.2.1). So any
  * name with records at or below `app.example.com` hides `*.example.com` from `app.example.com`, and from everything below it.
  */
-import type { Configuration } from '../events/settings/configuration.ts';
-import { namesOf, zoneOfDomain } from '../projections/configuration.ts';
-import { ownerOf } from './zone-problems.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import { namesOf, zoneOfDomain } from '../../projections/configuration.ts';
+import { ownerOf } from './zones.ts';
 
 type Names = Pick<Configuration, 'domains' | 'dns'>;
 

@@ -10,10 +10,10 @@
  * `allowed_regions` uses client regions with every algorithm.
  */
 
-import { continentOf } from '../events/continents.ts';
-import type { Configuration } from '../events/settings/configuration.ts';
-import type { Domain } from '../events/settings/domains.ts';
-import { addOrUse, type ConfigurationPath, type ConfigurationProblem, error, repeated, warning } from './configuration-problem.ts';
+import { continentOf } from '../../events/continents.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import type { Domain } from '../../events/settings/domains.ts';
+import { addOrUse, type ConfigurationPath, type ConfigurationProblem, error, repeated, warning } from './problem.ts';
 
 export function* clientRegionProblems(configuration: Configuration): Iterable<ConfigurationProblem> {
   yield* mappedRegions(configuration);

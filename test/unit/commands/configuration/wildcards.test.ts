@@ -1,8 +1,8 @@
-/** One row for each row of the truth table of `wildcard-problems.ts`. */
+/** One row for each row of the truth table of `wildcards.ts`. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { configurationProblems } from '../../../src/commands/configuration-problems.ts';
-import { a, app, b, configurationOf } from '../../support/given.ts';
+import { configurationProblems } from '../../../../src/commands/configuration/validate.ts';
+import { a, app, b, configurationOf } from '../../../support/given.ts';
 
 type Input = Parameters<typeof configurationOf>[0];
 type Domain = NonNullable<Input['domains']>[number];

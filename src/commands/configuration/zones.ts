@@ -3,16 +3,16 @@
  * 2181 sections 5.2 and 10). Names are compared as text here. The server builds its zones by the same rules and
  * rejects any remaining problem.
  */
-import type { Configuration } from '../events/settings/configuration.ts';
-import type { StaticRecord, Zone } from '../events/settings/zones.ts';
-import { genericTypeNumber } from '../events/values/record-data.ts';
-import { isServiceName } from '../events/values/scalars.ts';
-import { isInZone, namesOf, zoneOfDomain } from '../projections/configuration.ts';
-import { getOrCreate } from '../projections/endpoint.ts';
-import { type ConfigurationPath, type ConfigurationProblem, domainNames, error, warning } from './configuration-problem.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import type { StaticRecord, Zone } from '../../events/settings/zones.ts';
+import { genericTypeNumber } from '../../events/values/record-data.ts';
+import { isServiceName } from '../../events/values/scalars.ts';
+import { isInZone, namesOf, zoneOfDomain } from '../../projections/configuration.ts';
+import { getOrCreate } from '../../projections/endpoint.ts';
 import { wrongDigestLength } from './ds-digest.ts';
 import { genericTypeProblem } from './generic-types.ts';
-import { serviceBindingProblems } from './service-binding-problems.ts';
+import { type ConfigurationPath, type ConfigurationProblem, domainNames, error, warning } from './problem.ts';
+import { serviceBindingProblems } from './service-bindings.ts';
 
 export function* zoneProblems({ dns, domains }: Configuration): Iterable<ConfigurationProblem> {
   // A domain behind a wildcard has no records.

@@ -11,10 +11,10 @@
  *     a wildcard                                 has a TTL                            warning: ignored
  *     a wildcard                                 any other                            -
  */
-import type { Configuration } from '../events/settings/configuration.ts';
-import { isBelow } from '../projections/wildcards.ts';
-import { type ConfigurationPath, type ConfigurationProblem, domainNames, error, unknownDomain, warning } from './configuration-problem.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import { isBelow } from '../../projections/wildcards.ts';
 import { hidingName } from './hidden-names.ts';
+import { type ConfigurationPath, type ConfigurationProblem, domainNames, error, unknownDomain, warning } from './problem.ts';
 
 export function* wildcardProblems(configuration: Configuration): Iterable<ConfigurationProblem> {
   for (const [index, domain] of configuration.domains.entries()) {
