@@ -12,10 +12,10 @@
  */
 import type { AgentRejectionReason } from '../events/agents.ts';
 import type { EventOf } from '../events/event.ts';
+import { hostOf } from '../events/values/host-port.ts';
 import { rejectionText } from '../identity/rejections.ts';
 import type { Clock } from '../platform/clock.ts';
 import type { Logger } from '../platform/logger.ts';
-import { hostOf } from '../projections/agent-terms.ts';
 import { type Sender, sourceText } from './agent-messenger.ts';
 import { agentLimits } from './limits.ts';
 

@@ -4,12 +4,14 @@
  *
  * Agents of release 5d6005b read no answers on their own TCP connections. They get them on a new connection to the same host.
  */
+
+import { hostOf, joinHostPort } from '../events/values/host-port.ts';
 import type { Gossip, MemberUpdate, UserMessage } from '../gossip/host/gossip.ts';
 import type { Address } from '../gossip/swim/address.ts';
 import type { Member } from '../gossip/swim/swim-interface.ts';
 import { encodePlain, type MessageOf } from '../identity/agent-messages.ts';
 import { isOfFirstRelease, memberNameOf } from '../identity/member-metadata.ts';
-import { hostOf, isReachable } from '../projections/agent-terms.ts';
+import { isReachable } from '../projections/agent-terms.ts';
 
 /** The source of a message. */
 export type Sender = UserMessage['from'];
@@ -44,7 +46,7 @@ export interface AgentMessenger {
 export type SentKind = 'challenge' | 'accept' | 'reject' | 'ack' | 'latency-ack';
 
 export function addressText({ address, port }: Address): string {
-  return address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
+  return joinHostPort(address, port);
 }
 
 /** The source of a message. The port of a TCP connection is left out, because the agent does not listen on it. */

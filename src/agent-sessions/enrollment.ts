@@ -26,11 +26,12 @@
 import { type Command, isRejection, type Rejection } from '../commands/command.ts';
 import type { RejectionReason } from '../commands/rejection-reasons.ts';
 import type { AgentRejectionReason } from '../events/agents.ts';
+import { hostOf } from '../events/values/host-port.ts';
 import type { MessageMac, MessageOf } from '../identity/agent-messages.ts';
 import { createChallenge, isOwnNonce, type OverwatchIdentity, type VerifiedEnrollment, verifyEnrollment } from '../identity/handshake.ts';
 import { nonceKeyFor } from '../identity/proofs.ts';
 import type { Clock } from '../platform/clock.ts';
-import { hostOf, isReachable } from '../projections/agent-terms.ts';
+import { isReachable } from '../projections/agent-terms.ts';
 import { type AgentMessenger, type Sender, sourceText } from './agent-messenger.ts';
 import type { CommandQueue } from './command-queue.ts';
 import { agentLimits, createTokenBucket, type LogBudget } from './limits.ts';

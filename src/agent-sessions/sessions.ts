@@ -5,12 +5,12 @@
  */
 import { type KeyObject, X509Certificate } from 'node:crypto';
 import { isReplaceable } from '../commands/server-owner.ts';
+import { hostOf } from '../events/values/host-port.ts';
 import { highestMark, type Mark } from '../identity/agent-messages.ts';
 import { isP256 } from '../identity/certificate.ts';
 import type { KnownAgent, Trust } from '../identity/handshake.ts';
 import { deriveSharedKey } from '../identity/proofs.ts';
 import { agentStatusOf } from '../projections/agent-status.ts';
-import { hostOf } from '../projections/agent-terms.ts';
 import type { State } from '../projections/state.ts';
 import { type Pin, trusted } from '../projections/trust.ts';
 

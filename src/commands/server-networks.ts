@@ -15,10 +15,11 @@
  * loopback only. Otherwise a loopback address is useless to clients, and the API of the node listens there.
  */
 import type { Configuration } from '../events/settings/configuration.ts';
+import { hostOf } from '../events/values/host-port.ts';
 import { type ActiveConfiguration, listsAddress } from '../projections/configuration.ts';
 import { addressBits, isWithin, networkBits, unmappedAddress, unmappedNetwork } from '../projections/network-bits.ts';
 import type { Rejection } from './command.ts';
-import { hostOf, isLoopback } from './configuration/listen-host.ts';
+import { isLoopback } from './configuration/listen-host.ts';
 import { unusableAddressProblem } from './configuration/unusable-addresses.ts';
 
 export interface ServerNetworkProblem extends Rejection {

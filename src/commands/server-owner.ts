@@ -17,9 +17,11 @@
  *
  * An agent is gone if it is not trusted, left in order, or was stale for `overwatch.stale.remove_after`.
  */
+
 import { durationMs } from '../events/values/duration.ts';
+import { hostOf } from '../events/values/host-port.ts';
 import { staleSinceOf } from '../projections/agent-status.ts';
-import { hostOf, isReachable, isReachedAt, listedAgents, termsOfService } from '../projections/agent-terms.ts';
+import { isReachable, isReachedAt, listedAgents, termsOfService } from '../projections/agent-terms.ts';
 import type { Server } from '../projections/registry.ts';
 import type { State } from '../projections/state.ts';
 import { type Pin, trusted } from '../projections/trust.ts';

@@ -7,6 +7,7 @@ import type { Server as HttpServer } from 'node:http';
 import { isIP, type Server } from 'node:net';
 import { type NetworkInterfaceInfo, networkInterfaces } from 'node:os';
 import ipaddr from 'ipaddr.js';
+import { joinHostPort, splitHostPort } from '../events/values/host-port.ts';
 import { errorCode } from './error-code.ts';
 
 export interface ListenAddress {
@@ -17,10 +18,9 @@ export interface ListenAddress {
 
 /** `127.0.0.1:53`, `[::1]:53` or `:53`. Undefined if the host is neither an IP address nor empty. */
 export function parseListenAddress(text: string): ListenAddress | undefined {
-  const colon = text.lastIndexOf(':');
-  const host = text.slice(0, Math.max(colon, 0)).replace(/^\[(.*)\]$/, '$1');
-  const port = Number(text.slice(colon + 1));
-  if (colon < 0 || !/^\d{1,5}$/.test(text.slice(colon + 1)) || port > 65_535) return undefined;
+  // `publishers.traefik.address` accepts IPv6 without brackets as well, such as `::1:8081`.
+  const { host, port } = splitHostPort(text.replace(/^([^[]*:.*)(:\d+)$/, '[$1]$2'));
+  if (port === undefined || port > 65_535) return undefined;
   if (host !== '' && isIP(host) === 0) return undefined;
   return { host: plainAddress(host), port };
 }
@@ -80,7 +80,7 @@ export function reachableListenAddresses(setting: ListenSetting, interfaces: Int
     const local = reachability.map(ofRange);
     const candidates = local[0]!.length + local[1]!.length > 0 ? [...local[0]!, ...local[1]!] : local[2]!;
     const chosen = [4, 6].flatMap((family) => candidates.find((address) => isIP(address) === family) ?? []);
-    return chosen.map((address) => `${address.includes(':') ? `[${address}]` : address}:${port}`);
+    return chosen.map((address) => joinHostPort(address, port));
   });
 }
 
@@ -252,8 +252,13 @@ const causes: Readonly<Record<string, readonly [reason: Cause, sentence: string,
 export function listenError(listener: ListenerName, { host, port }: ListenAddress, error: unknown): ListenError {
   const server = servers[listener];
   const [reason, sentence, remedy] = causes[errorCode(error) ?? ''] ?? ['listen-failed', String(error), () => `check ${server.setting}`];
-  const endpoint = `${host.includes(':') ? `[${host}]` : host}:${port}`;
-  return new ListenError(listener, reason, `${server.name} cannot listen on ${endpoint}: ${sentence}`, remedy(server), error);
+  return new ListenError(
+    listener,
+    reason,
+    `${server.name} cannot listen on ${joinHostPort(host, port)}: ${sentence}`,
+    remedy(server),
+    error,
+  );
 }
 
 /** The setting is not a valid address and port. */

@@ -3,6 +3,7 @@
  * servers are one database with its replicas.
  */
 import type { ConnectionOptions } from 'node:tls';
+import { splitHostPort } from '../events/values/host-port.ts';
 import { PostgresError } from './postgres-error.ts';
 import { createClientContext, TlsFileError } from './tls-files.ts';
 
@@ -88,9 +89,9 @@ function decode(part: string | undefined): string {
 
 /** `name:5433`, `192.0.2.1`, `[2001:db8::1]:5432`, or the folder of a Unix socket. */
 function parseServer(text: string, tls: ConnectionOptions | false): PostgresServer {
-  const [, host, port = '5432'] = /^(\[.*\]|[^:]*)(?::(\d{1,5}))?$/.exec(text) ?? [];
-  if (host === undefined || Number(port) > 65_535) throw invalid('a server without the form host:port');
-  return { host: host.replace(/^\[(.*)\]$/, '$1') || 'localhost', port: Number(port), tls: host.startsWith('/') ? false : tls };
+  const { host, port = 5432 } = splitHostPort(text);
+  if ((host === text && host.includes(':')) || port > 65_535) throw invalid('a server without the form host:port');
+  return { host: host || 'localhost', port, tls: text.startsWith('/') ? false : tls };
 }
 
 function tlsOptions({ sslmode = 'prefer', sslrootcert, sslcert, sslkey }: Readonly<Record<string, string>>): ConnectionOptions | false {

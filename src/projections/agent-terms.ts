@@ -5,6 +5,7 @@
 
 import type { Configuration } from '../events/settings/configuration.ts';
 import type { AgentToken } from '../events/settings/overwatch.ts';
+import { hostOf, splitHostPort } from '../events/values/host-port.ts';
 import type { ActiveConfiguration } from './configuration.ts';
 import { getOrCreate } from './endpoint.ts';
 import type { Pin } from './trust.ts';
@@ -46,18 +47,10 @@ export function isReachedAt({ address: pinnedAddress, legacy }: Pick<Pin, 'addre
   return !legacy && isReachable(pinnedAddress) && hostOf(pinnedAddress) === address;
 }
 
-const endpoint = /^(?:\[([^\]]+)\]|([^:]+)):\d+$/;
-
 /**
  * Whether the address is one where the overwatch reached the agent. An address without a port is only the source of its
  * connections, which all hosts behind a NAT share.
  */
 export function isReachable(pinnedAddress: string): boolean {
-  return endpoint.test(pinnedAddress);
-}
-
-/** `192.0.2.7` of `192.0.2.7:7946` and `192.0.2.7`, `2001:db8::7` of `[2001:db8::7]:7946`. */
-export function hostOf(pinnedAddress: string): string {
-  const [, ipv6, other] = endpoint.exec(pinnedAddress) ?? [];
-  return ipv6 ?? other ?? pinnedAddress;
+  return splitHostPort(pinnedAddress).port !== undefined;
 }

@@ -1,5 +1,7 @@
 /** Identifies a server of a service: `192.0.2.7:80`, `[2001:db8::7]:80`. */
+
 import { interned } from '../events/text-cache.ts';
+import { joinHostPort } from '../events/values/host-port.ts';
 
 export interface Endpoint {
   readonly address: string;
@@ -8,7 +10,7 @@ export interface Endpoint {
 
 /** The key of a server within its service, also for display. */
 export function endpointText(address: string, port: number): string {
-  return address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
+  return joinHostPort(address, port);
 }
 
 /** port -> address -> text. */

@@ -2,6 +2,8 @@
  * The gossip of a simulation: carries messages between agents and overwatches, and reports lost members. The protocol of real members has its
  * own simulations (`test/simulation/gossip`); this one has their interface and their timing.
  */
+
+import { hostOf } from '../events/values/host-port.ts';
 import type { Gossip, GossipListeners, GossipOptions, JoinOutcome, MemberUpdate } from '../gossip/host/gossip.ts';
 import type { StoredKeys } from '../gossip/host/gossip-keys.ts';
 import type { startGossip } from '../gossip/host/start-gossip.ts';
@@ -69,7 +71,7 @@ export function createGossip(clock: Pick<Clock, 'now' | 'schedule'>, network: Ne
 
   function join(from: Node, text: string): Promise<JoinOutcome> {
     return new Promise((resolve) => {
-      const to = nodes.get(text.replace(/^\[|\]?:\d+$/g, ''));
+      const to = nodes.get(hostOf(text));
       if (to === undefined || !isConnected(from, to)) {
         after(joinTimeoutMs, () => resolve({ address: text, joined: undefined, failure: 'it does not answer' }));
         return;

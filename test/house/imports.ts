@@ -13,7 +13,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
   log: ['events', 'platform'],
   backup: ['log', 'events', 'platform'],
   engine: ['log', 'commands', 'projections', 'events', 'platform'],
-  gossip: ['projections', 'platform'],
+  gossip: ['projections', 'events', 'platform'],
   geography: ['projections', 'events', 'platform'],
   identity: ['events', 'platform'],
   discovery: ['events', 'platform'],
@@ -91,7 +91,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'native',
     'platform',
   ],
-  demo: ['dns', 'engine', 'geography', 'log', 'projections', 'native', 'platform'],
+  demo: ['dns', 'engine', 'geography', 'log', 'projections', 'events', 'native', 'platform'],
   simulation: [
     'nodes',
     'agent-sessions',

@@ -4,6 +4,7 @@
  */
 import type { IncomingMessage } from 'node:http';
 import ipaddr from 'ipaddr.js';
+import { hostOf } from '../../events/values/host-port.ts';
 import { addressBits, isWithin, networkBits, unmappedNetwork } from '../../projections/network-bits.ts';
 
 export type IsAllowed = (address: string) => boolean;
@@ -73,7 +74,5 @@ export function clientAddress(
 
 /** Some proxies write a port as well, and then IPv6 in brackets: `192.0.2.7:443`, `[2001:db8::7]:443`, `"[2001:db8::7]"`. */
 function hopAddress(hop: string): string | undefined {
-  const text = hop.trim().replace(/^"(.*)"$/, '$1');
-  const [, bracketed, ipv4] = /^(?:\[([^\]]*)\]|([\d.]+))(?::\d{1,5})?$/.exec(text) ?? [];
-  return normalizeAddress(bracketed ?? ipv4 ?? text);
+  return normalizeAddress(hostOf(hop.trim().replace(/^"(.*)"$/, '$1')));
 }

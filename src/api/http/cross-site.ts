@@ -13,6 +13,7 @@
  * With tokens configured, these rules do not apply: a browser sends a token only for a page that has it.
  */
 import { isIP } from 'node:net';
+import { hostOf } from '../../events/values/host-port.ts';
 import { ApiError, shortened } from './errors.ts';
 
 export interface BrowserRequest {
@@ -55,7 +56,7 @@ export function crossSiteError({ method, host = '', origin, fromLoopback, byToke
 }
 
 function isAddressOrLocalhost(hostname: string): boolean {
-  return hostname === 'localhost' || isIP(hostname.replace(/^\[(.*)\]$/, '$1')) !== 0;
+  return hostname === 'localhost' || isIP(hostOf(hostname)) !== 0;
 }
 
 /** Undefined if `host` is not exactly a host with an optional port. */

@@ -1,6 +1,7 @@
 /** Schemas shared by requests and responses, and the roles that routes require. Those of answers are in `history/answer-shapes.ts`. */
 import { z } from 'zod';
 import { formatTime } from '../../events/format-time.ts';
+import { splitHostPort } from '../../events/values/host-port.ts';
 import { canonicalAddress, serviceName } from '../../events/values/scalars.ts';
 import { type Clock, clockOffsetSeconds } from '../../platform/clock.ts';
 import { type EffectiveStatus, effectiveStatusOf } from '../../projections/effective-status.ts';
@@ -71,11 +72,9 @@ export interface Target {
 
 /** Without brackets, text with more than one colon is an IPv6 address without a port. */
 export function parseTarget(text: string): Target | undefined {
-  const parts = /^\[(?<v6>[^\]]*)\](?::(?<v6Port>\d{1,5}))?$|^(?<v4>[^:]*):(?<v4Port>\d{1,5})$/.exec(text)?.groups;
-  const address = canonicalAddress(parts?.v6 ?? parts?.v4 ?? text);
-  const portText = parts?.v6Port ?? parts?.v4Port;
-  const port = portText === undefined ? null : Number(portText);
-  if (address === undefined || (parts?.v6 !== undefined && !address.includes(':'))) return undefined;
+  const { host, port = null } = splitHostPort(text);
+  const address = canonicalAddress(host);
+  if (address === undefined || (text.startsWith('[') && !address.includes(':'))) return undefined;
   if (port !== null && (port < 1 || port > 65_535)) return undefined;
   return { address, port };
 }

@@ -1,11 +1,6 @@
-/** Parses the host of a listen address such as `127.0.0.1:53` or `:53`, and checks whether addresses and networks are loopback. */
+/** Checks whether addresses and networks are loopback. */
 import { canonicalAddress } from '../../events/values/scalars.ts';
 import { isWithin, networkBits, unmappedNetwork } from '../../projections/network-bits.ts';
-
-/** Without brackets; empty: all addresses of the machine. */
-export function hostOf(listenAddress: string): string {
-  return listenAddress.slice(0, listenAddress.lastIndexOf(':')).replace(/^\[(.*)\]$/, '$1');
-}
 
 export function isLoopback(host: string): boolean {
   const canonical = canonicalAddress(host) ?? host;

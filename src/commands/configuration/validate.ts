@@ -7,6 +7,7 @@ import type { Configuration } from '../../events/settings/configuration.ts';
 import type { HealthCheck } from '../../events/settings/health-check.ts';
 import { redactedSecret } from '../../events/settings/secret-paths.ts';
 import { durationMs } from '../../events/values/duration.ts';
+import { hostOf } from '../../events/values/host-port.ts';
 import { canonicalAddress } from '../../events/values/scalars.ts';
 import { endpointText } from '../../projections/endpoint.ts';
 import type { Steps } from '../../projections/steps.ts';
@@ -16,7 +17,7 @@ import { dnsNameProblems } from './dns-names.ts';
 import { healthCheckProblems } from './health-checks.ts';
 import { ignoredSettings } from './ignored-settings.ts';
 import { leaseProblems } from './leases.ts';
-import { hostOf, isLoopback, isLoopbackNetwork } from './listen-host.ts';
+import { isLoopback, isLoopbackNetwork } from './listen-host.ts';
 import { monitorNodeProblems, monitorProblems } from './monitors.ts';
 import { neighbourRegions } from './neighbour-regions.ts';
 import {

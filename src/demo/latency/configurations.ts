@@ -1,4 +1,6 @@
 /** The configurations of the overwatch and the agents of the latency demo. Intervals are short, so that a minute is enough to learn. */
+
+import { joinHostPort } from '../../events/values/host-port.ts';
 import type { DemoSecrets } from '../agents/machines.ts';
 import { service } from '../servers.ts';
 import { addressAt, type Site } from './delaying-router.ts';
@@ -29,7 +31,7 @@ ${places.flatMap(({ network4, network6, mappedTo }) => [`${network4}.0/24`, `${n
     enabled: false
     security_acknowledgment: ${acknowledgment}
 dns:
-  listen_address: ${JSON.stringify(serversOf(centre).map((address) => (address.includes(':') ? `[${address}]:53` : `${address}:53`)))}
+  listen_address: ${JSON.stringify(serversOf(centre).map((address) => joinHostPort(address, 53)))}
 api:
   enabled: true
   address: 127.0.0.1:8080

@@ -1,5 +1,6 @@
 /** Schemas of the values that settings of several subjects have: paths, tokens, addresses with a port. */
 import { z } from 'zod';
+import { hostOf, joinHostPort, splitHostPort } from '../values/host-port.ts';
 import { canonicalAddress } from '../values/scalars.ts';
 
 /** Path to a file or folder. */
@@ -17,7 +18,7 @@ const listenPattern = /^(?:\[[0-9a-fA-F:.]+\]|[^:\s]*):\d{1,5}$/;
 export const listenAddress = z
   .string()
   .regex(listenPattern, 'expected host:port, :port or [v6]:port')
-  .refine((text) => !listenPattern.test(text) || Number(text.slice(text.lastIndexOf(':') + 1)) <= 65_535, 'expected a port up to 65535');
+  .refine((text) => !listenPattern.test(text) || splitHostPort(text).port! <= 65_535, 'expected a port up to 65535');
 
 /** One `host:port`, or several. */
 export const listenAddresses = z.union(
@@ -33,14 +34,13 @@ export const reachableAddress = listenAddress.refine(
 
 /** Adds port 53 to an IP address without a port. */
 export const dnsServer = z.string().transform((text) => {
-  const alone = canonicalAddress(text.replace(/^\[(.*)\]$/, '$1'));
-  return alone === undefined ? text : `${alone.includes(':') ? `[${alone}]` : alone}:53`;
+  const { host, port } = splitHostPort(text);
+  const alone = port === undefined ? canonicalAddress(host) : undefined;
+  return alone === undefined ? text : joinHostPort(alone, 53);
 });
 
 export const resolverAddress = dnsServer.refine(
-  (text) =>
-    reachableAddress.safeParse(text).success &&
-    canonicalAddress(text.slice(0, text.lastIndexOf(':')).replace(/^\[|\]$/g, '')) !== undefined,
+  (text) => reachableAddress.safeParse(text).success && canonicalAddress(hostOf(text)) !== undefined,
   'expected an IP address such as 10.0.0.2, with its port if that is not 53: 10.0.0.2:5353 or [2001:db8::2]:5353',
 );
 

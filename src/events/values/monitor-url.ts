@@ -8,6 +8,7 @@
  *     grpc, grpcs             grpc://192.0.2.7:50051/shop.v1   the path is the name of the service; without one: the whole server
  */
 import { domainToASCII } from 'node:url';
+import { hostOf } from './host-port.ts';
 import { canonicalAddress } from './scalars.ts';
 
 /** Default port of each scheme; null: the URL must contain it; 0: the protocol has no ports. */
@@ -58,7 +59,7 @@ export function parseMonitorUrl(text: string): MonitorUrl | string {
   const scheme = protocol.slice(0, -1);
   if (!isScheme(scheme)) return `expected a URL with one of the schemes ${monitorSchemes.join(', ')}`;
   if (username !== '' && !schemesWithHeaders.includes(scheme)) return `remove the user: ${scheme} has no login`;
-  const written = hostname.replace(/^\[(.*)\]$/, '$1');
+  const written = hostOf(hostname);
   const host = canonicalAddress(written) ?? domainToASCII(written);
   if (host === '') return 'expected a host name or an IP address in the URL';
   const defaultPort = defaultPorts[scheme];

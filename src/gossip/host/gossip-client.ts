@@ -6,6 +6,7 @@
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { Worker } from 'node:worker_threads';
+import { splitHostPort } from '../../events/values/host-port.ts';
 import { workerUrl } from '../../platform/worker-url.ts';
 import { type Address, normalizeAddress } from '../swim/address.ts';
 import type { JoinResult, Member } from '../swim/swim-interface.ts';
@@ -232,10 +233,10 @@ const defaultPort = 7946;
 
 /** Resolves `host:port` or `host` to all its addresses. Throws a `GossipError`. */
 export async function resolveAddress(text: string, portIfOmitted = defaultPort): Promise<readonly Address[]> {
-  const parsed = parseHostAndPort(text, portIfOmitted);
-  if (parsed === undefined)
+  const { host, port = portIfOmitted } = splitHostPort(text);
+  const isHost = text.startsWith('[') ? isIP(host) === 6 : isIP(host) !== 0 || /^[^:[\]\s]+$/.test(host);
+  if (!isHost || port > 65_535)
     throw new GossipError('gossip-address-invalid', `invalid member address "${text}"`, 'use host:port, such as 192.0.2.7:7946');
-  const { host, port } = parsed;
   if (isIP(host) !== 0) return [{ address: normalizeAddress(host), port }];
   try {
     const found = await lookup(host, { all: true });
@@ -248,14 +249,4 @@ export async function resolveAddress(text: string, portIfOmitted = defaultPort):
       cause,
     );
   }
-}
-
-/** `host:port`, `host`, `[v6]:port`, `v6`. */
-function parseHostAndPort(text: string, portIfOmitted: number): { readonly host: string; readonly port: number } | undefined {
-  if (isIP(text) !== 0) return { host: text, port: portIfOmitted };
-  const match = /^(?:\[([^\]]+)\]|([^:[\]\s]+))(?::(\d{1,5}))?$/.exec(text);
-  const host = match?.[1] ?? match?.[2];
-  const port = match?.[3] === undefined ? portIfOmitted : Number(match[3]);
-  if (host === undefined || port > 65_535) return undefined;
-  return match?.[1] !== undefined && isIP(host) !== 6 ? undefined : { host, port };
 }

@@ -1,12 +1,7 @@
 /** Text forms of servers. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { endpointText, getOrCreate, targetText } from '../../../src/projections/endpoint.ts';
-
-it('endpointText encloses an IPv6 address in brackets', () => {
-  assert.equal(endpointText('192.0.2.7', 80), '192.0.2.7:80');
-  assert.equal(endpointText('2001:db8::7', 80), '[2001:db8::7]:80');
-});
+import { getOrCreate, targetText } from '../../../src/projections/endpoint.ts';
 
 it('targetText returns only the address without a port', () => {
   assert.equal(targetText('2001:db8::7', null), '2001:db8::7');

@@ -5,6 +5,7 @@
 import { Resolver } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import type { Configuration } from '../../../events/settings/configuration.ts';
+import { splitHostPort } from '../../../events/values/host-port.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import { endpointText } from '../../../projections/endpoint.ts';
 import type { ZoneKey } from '../../../projections/key-rotation.ts';
@@ -237,9 +238,7 @@ function closestAbove(zone: string, configured: NonNullable<ConfiguredParents>) 
 }
 
 async function configuredServer(text: string, resolver: ParentResolver): Promise<ParentServer> {
-  const colon = text.lastIndexOf(':');
-  const host = text.slice(0, colon).replace(/^\[(.*)\]$/, '$1');
-  const port = Number(text.slice(colon + 1));
+  const { host, port = 53 } = splitHostPort(text);
   return { name: text, addresses: isIP(host) === 0 ? await addressesOf(host, port, resolver) : [{ address: host, port }] };
 }
 
