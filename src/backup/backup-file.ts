@@ -7,11 +7,13 @@
  *     security/...                         as in the data directory
  *     SHA256SUMS                           of all entries before it, as `sha256sum` writes them; without it, the file is incomplete
  */
+
 import { createHash } from 'node:crypto';
 import { pipeline, Readable } from 'node:stream';
 import { createGzip } from 'node:zlib';
 import { createTarDecoder, createTarPacker } from 'modern-tar';
 import { z } from 'zod';
+import { ProgramError } from '../errors/program-error.ts';
 import { sha256, timestamp } from '../events/values/scalars.ts';
 import { decompressed } from '../log/ndjson-source.ts';
 
@@ -37,13 +39,7 @@ export const backupHeader = z.object({
 });
 export type BackupHeader = z.output<typeof backupHeader>;
 
-export class BackupError extends Error {
-  readonly remedy: string;
-  constructor(message: string, remedy: string) {
-    super(message);
-    this.remedy = remedy;
-  }
-}
+export class BackupError extends ProgramError {}
 
 export function damagedBackup(file: string, problem: string): BackupError {
   return new BackupError(`${file} is not a complete backup: ${problem}`, 'use an unchanged file of "opengslb backup"');
@@ -101,7 +97,7 @@ export async function* unpackEntries(content: AsyncIterable<Uint8Array>, file: s
       if (!isComplete) yield entry;
     }
   } catch (error) {
-    if ('remedy' in (error as Error) || 'syscall' in (error as Error)) throw error;
+    if (error instanceof ProgramError || 'syscall' in (error as Error)) throw error;
     throw damagedBackup(file, checksums === '' ? 'it is not a tar file' : 'it is cut or damaged');
   }
   if (!isComplete) throw damagedBackup(file, `it ends before ${checksumsName}`);

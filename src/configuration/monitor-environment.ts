@@ -2,10 +2,12 @@
  * The configuration of a monitor node that is started like UptimeOAgent: without a file, from `DB_CONN_STRING` and `DATACENTER_ID` alone.
  * All other settings have their defaults, except for the data folder.
  */
+
 import { accessSync, constants } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { configurationProblems } from '../commands/configuration/validate.ts';
+import { ProgramError } from '../errors/program-error.ts';
 import { type Configuration, configuration } from '../events/settings/configuration.ts';
 import type { Environment } from './environment.ts';
 
@@ -14,19 +16,19 @@ export function monitorConfiguration(environment: Environment): Configuration | 
   const { DB_CONN_STRING: url, DATACENTER_ID: datacenter } = environment;
   if (url === undefined || url === '') return undefined;
   if (datacenter === undefined || datacenter === '') {
-    throw invalid('DATACENTER_ID is not set', 'set it to the id of a row of the table datacenters');
+    throw new ProgramError('DATACENTER_ID is not set', 'set it to the id of a row of the table datacenters');
   }
   if (!/^\d{1,9}$/.test(datacenter)) {
-    throw invalid('DATACENTER_ID is not a number', 'set it to the id of a row of the table datacenters');
+    throw new ProgramError('DATACENTER_ID is not a number', 'set it to the id of a row of the table datacenters');
   }
   const parsed = configuration.safeParse({
     mode: 'monitor',
     monitor: { datacenter, from_database: true, data_dir: join(dataFolder(environment), `monitor-${datacenter}`) },
     postgres: { url },
   });
-  if (parsed.data === undefined) throw invalid('DB_CONN_STRING is not valid', 'write postgres://user:password@host:5432/database');
+  if (parsed.data === undefined) throw new ProgramError('DB_CONN_STRING is not valid', 'write postgres://user:password@host:5432/database');
   const problem = configurationProblems(parsed.data).find(({ severity }) => severity === 'error');
-  if (problem !== undefined) throw invalid(problem.message, problem.remedy ?? '');
+  if (problem !== undefined) throw new ProgramError(problem.message, problem.remedy ?? '');
   return parsed.data;
 }
 
@@ -56,8 +58,4 @@ function isWritable(folder: string): boolean {
   } catch {
     return false;
   }
-}
-
-function invalid(message: string, remedy: string): Error {
-  return Object.assign(new Error(message), { remedy });
 }

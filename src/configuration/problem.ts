@@ -2,6 +2,7 @@
  * Configuration problems with their location: file, line, column and path. One `ConfigurationError` contains all
  * problems, so that they can be fixed together. It never contains the value of a secret.
  */
+import { ProgramError } from '../errors/program-error.ts';
 import { truncateWithEllipsis } from '../platform/truncate-text.ts';
 import { configurationLimits } from './limits.ts';
 
@@ -74,13 +75,12 @@ function inReadingOrder(problems: readonly Problem[]): readonly Problem[] {
 }
 
 /** A configuration that cannot be used. Its message is ready for a terminal. */
-export class ConfigurationError extends Error {
+export class ConfigurationError extends ProgramError<undefined> {
   readonly problems: readonly Problem[];
   /** Problems beyond the limit, which were only counted. */
   readonly omitted: number;
   constructor(problems: readonly Problem[], omitted = 0, subject = 'configuration') {
-    super(formatProblems(problems, omitted, subject));
-    this.name = 'ConfigurationError';
+    super(formatProblems(problems, omitted, subject), undefined);
     this.problems = problems;
     this.omitted = omitted;
   }

@@ -1,5 +1,7 @@
 /** The frame of every page: opens a source, then shows the view of the current address at the current moment. */
+
 import { useCallback, useEffect, useRef, useState } from 'preact/hooks';
+import { describeError } from '../errors/program-error.ts';
 import { type Dashboard, DashboardContext } from './parts/dashboard-context.ts';
 import { Failure, PageLink } from './parts/elements.tsx';
 import { usePeriod } from './parts/loaded.ts';
@@ -78,7 +80,7 @@ function embeddedFile({ textContent }: Element): Blob {
 }
 
 function requestErrorOf(cause: Error): RequestError {
-  const { remedy = 'open another file, or reload the page' } = cause as { readonly remedy?: string };
+  const { remedy = 'open another file, or reload the page' } = describeError(cause);
   return cause instanceof RequestError ? cause : new RequestError('unreadable', cause.message, remedy);
 }
 

@@ -1,4 +1,5 @@
 /** Errors that end the demo: a stable code for each cause, a message and a remedy. */
+import { CodedError } from '../errors/program-error.ts';
 
 export type DemoErrorCode =
   /** An address that the demo needs is not on this machine. */
@@ -14,16 +15,7 @@ export type DemoErrorCode =
   /** The demo was stopped by a signal. */
   | 'interrupted';
 
-export class DemoError extends Error {
-  readonly code: DemoErrorCode;
-  readonly remedy: string;
-  constructor(code: DemoErrorCode, message: string, remedy: string, cause?: unknown) {
-    super(message, cause === undefined ? undefined : { cause });
-    this.name = 'DemoError';
-    this.code = code;
-    this.remedy = remedy;
-  }
-}
+export class DemoError extends CodedError<DemoErrorCode> {}
 
 export function throwIfInterrupted(signal: AbortSignal): void {
   if (signal.aborted) throw new DemoError('interrupted', 'demo interrupted', 'run it again to see all steps');

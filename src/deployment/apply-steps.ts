@@ -9,13 +9,14 @@
  *
  * The next deployment removes containers that a crash of this process leaves.
  */
+
 import { setTimeout } from 'node:timers/promises';
 import { z } from 'zod';
 import type { EngineClient } from '../discovery/docker/engine-client.ts';
 import type { EngineError } from '../discovery/docker/engine-error.ts';
+import { describeError, ProgramError } from '../errors/program-error.ts';
 import { containerSettings, deploymentLabel, endpointSettings, type MountedVolume } from './container-settings.ts';
 import type { DefinedDeployment, DefinedService } from './definition.ts';
-import { DeploymentError } from './deployment-error.ts';
 import { nextName, previousName, type Step } from './plan.ts';
 import { waitUntilHealthy } from './wait-until-healthy.ts';
 
@@ -31,7 +32,7 @@ export interface ApplyOptions {
   readonly started: (step: Step) => void;
 }
 
-/** Rejects with a `DeploymentError` or an `EngineError`. The failed step is undone, and later ones are not executed. */
+/** Rejects with a `ProgramError` or an `EngineError`. The failed step is undone, and later ones are not executed. */
 export async function applySteps(steps: readonly Step[], options: ApplyOptions): Promise<void> {
   for (const step of steps) {
     if (options.signal.aborted) throw cancelled();
@@ -40,7 +41,7 @@ export async function applySteps(steps: readonly Step[], options: ApplyOptions):
   }
 }
 
-const cancelled = () => new DeploymentError('deployment cancelled', 'run the command again to complete it');
+const cancelled = () => new ProgramError('deployment cancelled', 'run the command again to complete it');
 const nothing = z.unknown();
 
 async function applyStep(step: Step, { engine, deployment, signal }: ApplyOptions): Promise<void> {
@@ -95,8 +96,8 @@ async function undo(error: unknown, execute: () => Promise<void>): Promise<never
   try {
     await execute();
   } catch (second) {
-    const { message, remedy = 'check "docker ps --all"' } = second as Error & { readonly remedy?: string };
-    throw new DeploymentError(`${(error as Error).message}; the previous state could not be restored: ${message}`, remedy, error);
+    const { message, remedy = 'check "docker ps --all"' } = describeError(second);
+    throw new ProgramError(`${(error as Error).message}; the previous state could not be restored: ${message}`, remedy, error);
   }
   throw error;
 }
@@ -163,7 +164,7 @@ async function startHealthy(
   const problem = await waitUntilHealthy(engine, id, (ms) => setTimeout(ms, undefined, { signal }).catch(() => {}), signal);
   if (signal.aborted) throw cancelled();
   if (problem !== null)
-    throw new DeploymentError(
+    throw new ProgramError(
       `the new container of ${name} ${problem}`,
       'correct the service, and run the command again; a previous container continues',
     );

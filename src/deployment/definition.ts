@@ -1,8 +1,9 @@
 /** Validates the definitions of `services.ts` and adds defaults. Pure. */
+
 import { z } from 'zod';
+import { ProgramError } from '../errors/program-error.ts';
 import { durationMs } from '../events/values/duration.ts';
 import { address, duration, port, network as subnet } from '../events/values/scalars.ts';
-import { DeploymentError } from './deployment-error.ts';
 
 const name = z.string().regex(/^[a-zA-Z0-9][a-zA-Z0-9_-]{0,62}$/, 'expected up to 63 letters, digits, dashes or underscores');
 const text = z.union([z.string(), z.number(), z.boolean()], 'expected a text').transform(String);
@@ -85,12 +86,12 @@ export interface DefinedDeployment {
   readonly networks: ReadonlyMap<string, NetworkSettings>;
 }
 
-/** `source`: the file, for the error. Throws a `DeploymentError`. */
+/** `source`: the file, for the error. Throws a `ProgramError`. */
 export function parseDeployment(value: unknown, source: string): DefinedDeployment {
   const { data, error } = deployment.safeParse(value);
   if (data === undefined) {
     const problems = error.issues.slice(0, 20).map(({ path, message }) => `${path.join('.') || 'deployment'}: ${message}`);
-    throw new DeploymentError(
+    throw new ProgramError(
       `${source} is invalid:\n  ${problems.join('\n  ')}`,
       'correct the file; an editor with TypeScript marks the errors',
     );
@@ -116,7 +117,7 @@ function rejectSharedPorts(services: readonly DefinedService[], source: string):
     const other = all.slice(0, index).find((earlier) => isSamePort(earlier, one));
     if (other === undefined) continue;
     const port = `${one.host}/${one.protocol}`;
-    throw new DeploymentError(`${source}: ${other.name} and ${one.name} publish the same port, ${port}`, 'change the port of one');
+    throw new ProgramError(`${source}: ${other.name} and ${one.name} publish the same port, ${port}`, 'change the port of one');
   }
 }
 

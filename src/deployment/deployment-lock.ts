@@ -3,15 +3,16 @@
  * abstract name, which ends with its process. It applies to all processes in one network namespace, and only on Linux: other systems have no
  * such names.
  */
+
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { z } from 'zod';
 import type { EngineClient } from '../discovery/docker/engine-client.ts';
+import { ProgramError } from '../errors/program-error.ts';
 import { errorCode } from '../platform/error-code.ts';
-import { DeploymentError } from './deployment-error.ts';
 
-/** Locks the deployment until the end of this process. Rejects with a `DeploymentError` if another one has the lock. */
+/** Locks the deployment until the end of this process. Rejects with a `ProgramError` if another one has the lock. */
 export async function lockDeployment(engine: EngineClient, name: string): Promise<void> {
   if (process.platform !== 'linux') return;
   // One engine may have several sockets.
@@ -22,11 +23,7 @@ export async function lockDeployment(engine: EngineClient, name: string): Promis
     await once(server.listen(`\0opengslb-deploy-${digest}`), 'listening');
   } catch (error) {
     if (errorCode(error) !== 'EADDRINUSE') throw error;
-    throw new DeploymentError(
-      `another process deploys ${name} at this moment`,
-      'wait until it has ended, and run the command again',
-      error,
-    );
+    throw new ProgramError(`another process deploys ${name} at this moment`, 'wait until it has ended, and run the command again', error);
   }
   server.unref();
 }

@@ -1,10 +1,11 @@
 /** Reads the containers, networks and images of an engine that concern a deployment. */
+
 import { z } from 'zod';
 import type { EngineClient } from '../discovery/docker/engine-client.ts';
 import { EngineError } from '../discovery/docker/engine-error.ts';
+import { ProgramError } from '../errors/program-error.ts';
 import { type Description, deploymentLabel, descriptionLabel } from './container-settings.ts';
 import type { DefinedDeployment } from './definition.ts';
-import { DeploymentError } from './deployment-error.ts';
 import type { Existing, ExistingContainer } from './plan.ts';
 
 const labels = z
@@ -108,7 +109,7 @@ export async function pullImage(engine: EngineClient, image: string, signal: Abo
   const query = { fromImage: hasTag ? image : `${image}:latest` };
   for await (const { error } of engine.lines({ method: 'POST', path: '/images/create', query, signal }, pullProgress)) {
     if (typeof error === 'string')
-      throw new DeploymentError(`cannot pull ${image}: ${error}`, `check its name; for a private registry, run: docker pull ${image}`);
+      throw new ProgramError(`cannot pull ${image}: ${error}`, `check its name; for a private registry, run: docker pull ${image}`);
   }
   signal.throwIfAborted();
 }
@@ -121,7 +122,7 @@ export async function requireGatewayPriority(engine: EngineClient, { services, n
   const [major = 0, minor = 0] = version.split('.').map(Number);
   if (major > 1 || minor >= 48) return;
   const gateway = affected.networks.find((name) => networks.get(name)?.gateway);
-  throw new DeploymentError(
+  throw new ProgramError(
     `${affected.name} is in several networks, and this engine cannot make ${gateway} its default route`,
     `update Docker to 28 or newer, or define networks so that ${affected.name} joins only ${gateway}`,
   );

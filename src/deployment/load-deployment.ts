@@ -1,16 +1,17 @@
 /** Runs a file that exports a deployment, and validates what it exports. */
+
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { ProgramError } from '../errors/program-error.ts';
 import { errorCode } from '../platform/error-code.ts';
 import { type DefinedDeployment, parseDeployment } from './definition.ts';
-import { DeploymentError } from './deployment-error.ts';
 import { registerPackage } from './package-resolver.ts';
 
-/** Rejects with a `DeploymentError`. */
+/** Rejects with a `ProgramError`. */
 export async function loadDeployment(file: string): Promise<DefinedDeployment> {
   const path = resolve(file);
-  if (!existsSync(path)) throw new DeploymentError(`there is no file ${path}`, 'check the path');
+  if (!existsSync(path)) throw new ProgramError(`there is no file ${path}`, 'check the path');
   registerPackage();
   let exported: { readonly default?: unknown };
   try {
@@ -19,7 +20,7 @@ export async function loadDeployment(file: string): Promise<DefinedDeployment> {
     throw loadError(file, cause);
   }
   if (exported.default === undefined)
-    throw new DeploymentError(`${file} has no default export`, 'write: export default defineServices({ ... })');
+    throw new ProgramError(`${file} has no default export`, 'write: export default defineServices({ ... })');
   return parseDeployment(exported.default, file);
 }
 
@@ -29,17 +30,17 @@ export async function loadDeployment(file: string): Promise<DefinedDeployment> {
  *     unsupported TypeScript syntax        it removes types, but does not translate enums for example
  *     any other                            the file itself
  */
-function loadError(file: string, cause: unknown): DeploymentError {
+function loadError(file: string, cause: unknown): ProgramError {
   const code = errorCode(cause);
   if (code === 'ERR_UNKNOWN_FILE_EXTENSION') {
     const plain = file.replace(/\.[cm]?tsx?$/, '.mjs');
     const remedy = `update Node to 22.18 or newer, or remove the types and rename the file to ${plain}`;
-    return new DeploymentError(`Node ${process.versions.node} cannot run TypeScript: ${file}`, remedy, cause);
+    return new ProgramError(`Node ${process.versions.node} cannot run TypeScript: ${file}`, remedy, cause);
   }
   const message = cause instanceof Error ? cause.message : String(cause);
   const remedy =
     code === 'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX'
       ? 'use only TypeScript that Node can run, without enums and namespaces'
       : 'correct the file';
-  return new DeploymentError(`${file} failed: ${message}`, remedy, cause);
+  return new ProgramError(`${file} failed: ${message}`, remedy, cause);
 }

@@ -13,10 +13,11 @@
  *     networks of this deployment without a service   remove
  *     missing networks                                create
  */
+
 import { posix } from 'node:path';
+import { ProgramError } from '../errors/program-error.ts';
 import { type Description, describeService, type MountedVolume } from './container-settings.ts';
 import type { DefinedDeployment, DefinedService, NetworkSettings } from './definition.ts';
-import { DeploymentError } from './deployment-error.ts';
 
 export interface ExistingContainer {
   readonly id: string;
@@ -79,7 +80,7 @@ export type Step =
 export const nextName = (service: string) => `${service}.next`;
 export const previousName = (service: string) => `${service}.previous`;
 
-/** In the order of execution. Throws a `DeploymentError`. */
+/** In the order of execution. Throws a `ProgramError`. */
 export function planSteps(deployment: DefinedDeployment, existing: Existing): readonly Step[] {
   const renames = interruptedRenames(deployment, existing.containers);
   const renamed = new Map(renames.map(({ container, name }) => [container, name]));
@@ -123,7 +124,7 @@ function serviceStep(
   if (container === undefined) return { kind: 'create', name, service };
   if (container.deployment !== deployment) {
     const owner = container.deployment === undefined ? 'was not created by opengslb' : `belongs to the deployment ${container.deployment}`;
-    throw new DeploymentError(`the container ${name} ${owner}`, `rename the service, or remove the container: docker rm --force ${name}`);
+    throw new ProgramError(`the container ${name} ${owner}`, `rename the service, or remove the container: docker rm --force ${name}`);
   }
   const changes = [...changesBetween(container.description, describeService(service))];
   const imageId = images.get(image);
@@ -174,7 +175,7 @@ function networkSteps({ name: deployment, networks }: DefinedDeployment, existin
     if (found === undefined) return [{ kind: 'create-network', name, settings }];
     if (settings.subnet === undefined || found.subnets.includes(settings.subnet)) return [];
     const message = `the network ${name} has the subnet ${found.subnets.join(', ') || 'none'}, not ${settings.subnet}`;
-    throw new DeploymentError(message, `correct the subnet, or remove the network and its containers: docker network rm ${name}`);
+    throw new ProgramError(message, `correct the subnet, or remove the network and its containers: docker network rm ${name}`);
   });
   const unused = existing.filter((network) => network.deployment === deployment && !networks.has(network.name));
   return [...created, ...unused.map(({ name, id }): Step => ({ kind: 'remove-network', name, id }))];

@@ -2,9 +2,11 @@
  * Reads the hosts of the tailnet from the LocalAPI of tailscaled: `GET /localapi/v0/status` on its Unix socket. Every failure has a
  * remedy. The API has no stable format, so only the needed fields are validated, and unknown ones are ignored.
  */
+
 import { once } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';
 import { z } from 'zod';
+import { ProgramError } from '../errors/program-error.ts';
 import { canonicalAddress } from '../events/values/scalars.ts';
 import { connectionErrorCode } from '../platform/error-code.ts';
 import { readLimited } from '../platform/read-limited.ts';
@@ -24,14 +26,7 @@ export interface Tailnet {
   readonly peers: readonly TailnetHost[];
 }
 
-export class TailscaleError extends Error {
-  readonly remedy: string;
-  constructor(message: string, remedy: string, cause?: unknown) {
-    super(message, cause === undefined ? undefined : { cause });
-    this.name = 'TailscaleError';
-    this.remedy = remedy;
-  }
-}
+export class TailscaleError extends ProgramError {}
 
 const limits = {
   /** A host takes about 1 KiB. */

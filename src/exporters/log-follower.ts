@@ -8,6 +8,7 @@
  *     fails because of the content of an event   the event is found by halving, and skipped
  *     .. for the fourth event in a row           like any other failure: the cause is probably the target
  */
+import { describeError } from '../errors/program-error.ts';
 import type { EventLog } from '../log/log.ts';
 import type { Clock, RandomSource } from '../platform/clock.ts';
 import type { Logger } from '../platform/logger.ts';
@@ -175,7 +176,7 @@ export function followLog({ log, target, clock, random, logger, onGap }: LogFoll
         return;
       } catch (failure) {
         if (signal.aborted) return;
-        const { message: reason, remedy } = failure as Error & { readonly remedy?: string };
+        const { message: reason, remedy } = describeError(failure);
         // Once for each cause, not for each attempt.
         if (error !== reason) logger.warn({ exporter: target.name, reason, remedy }, target.failureMessage);
         error = reason;

@@ -7,6 +7,7 @@
  *     node      may be left out if there is only one
  *     log       needed if the node had several logs in this time, for example after its disk was replaced
  */
+import { ProgramError } from '../errors/program-error.ts';
 import type { Event } from '../events/event.ts';
 import { formatTime } from '../events/format-time.ts';
 import { readLine } from '../events/ndjson.ts';
@@ -18,14 +19,6 @@ import { eventsTable } from './postgres-events.ts';
 
 const timeoutMs = 60_000;
 const rowsAtOnce = 1_000;
-
-class SelectionError extends Error {
-  readonly remedy: string;
-  constructor(message: string, remedy: string) {
-    super(message);
-    this.remedy = remedy;
-  }
-}
 
 interface Selection {
   /** Without the parameters of the selection. */
@@ -45,7 +38,7 @@ function parseSelection(text: string): Selection {
   const time = (name: string, otherwise: number) => {
     const value = values.get(name);
     const at = value === null ? otherwise : Date.parse(value);
-    if (Number.isNaN(at)) throw new SelectionError(`${name}=${value} is not a time`, 'write a time such as 2026-12-23T10:00Z');
+    if (Number.isNaN(at)) throw new ProgramError(`${name}=${value} is not a time`, 'write a time such as 2026-12-23T10:00Z');
     return at;
   };
   return {
@@ -74,17 +67,17 @@ async function findLog(query: Query, { node, log, from, to }: Selection): Promis
   const [found, ...others] = logs.filter(isSelected);
   if (found === undefined) {
     const nodes = [...new Set(logs.map((one) => one.node))].join(', ');
-    throw new SelectionError('the database has no events of this node and time', `nodes with events: ${nodes || 'none'}`);
+    throw new ProgramError('the database has no events of this node and time', `nodes with events: ${nodes || 'none'}`);
   }
   if (others.some((one) => one.node !== found.node)) {
     const nodes = [...new Set([found, ...others].map((one) => one.node))].join(', ');
-    throw new SelectionError('the database has events of several nodes', `add node=NAME to the URL; NAME is one of ${nodes}`);
+    throw new ProgramError('the database has events of several nodes', `add node=NAME to the URL; NAME is one of ${nodes}`);
   }
   if (others.length > 0) {
     const spans = [found, ...others].map(
       (one) => `log=${one.log} (${formatTime(one.first.getTime())} to ${formatTime(one.last.getTime())})`,
     );
-    throw new SelectionError(`${found.node} had several logs in this time`, `add one of them to the URL: ${spans.join(', ')}`);
+    throw new ProgramError(`${found.node} had several logs in this time`, `add one of them to the URL: ${spans.join(', ')}`);
   }
   return found;
 }
@@ -126,7 +119,7 @@ export async function openPostgresSource(text: string, { skipBad }: { readonly s
 
   function reject(position: number, problem: string): void {
     const remedy = 'begin later with from=TIME, or skip invalid events and gaps with --skip-bad';
-    if (!skipBad) throw new SelectionError(`event ${position}: ${problem}`, remedy);
+    if (!skipBad) throw new ProgramError(`event ${position}: ${problem}`, remedy);
     addBadLine(bad, { line: position, problem });
   }
 

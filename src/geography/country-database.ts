@@ -8,9 +8,11 @@
  * | IPinfo, ip-location-db   | `country_code`       | `continent_code`  |
  * | IPinfo, older            | `country`            | `continent`       |
  */
+
 import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { type CountryResponse, Reader } from 'mmdb-lib';
+import { CodedError } from '../errors/program-error.ts';
 import { continentOf } from '../events/continents.ts';
 import type { AddressLength } from '../projections/network-bits.ts';
 import { type AddressRanges, createRangeBuilder, type RangesByLength } from './address-ranges.ts';
@@ -36,12 +38,9 @@ export interface CountryDatabase {
 
 export type CountryDatabaseErrorCode = 'country-database-unreadable' | 'country-database-invalid' | 'country-database-without-countries';
 
-export class CountryDatabaseError extends Error {
-  readonly code: CountryDatabaseErrorCode;
-
+export class CountryDatabaseError extends CodedError<CountryDatabaseErrorCode, undefined> {
   constructor(code: CountryDatabaseErrorCode, message: string, cause?: unknown) {
-    super(message, { cause });
-    this.code = code;
+    super(code, message, undefined, cause);
   }
 }
 

@@ -9,8 +9,10 @@
  *
  * Text becomes a number, true, false or a list where the setting requires it; an empty text or null removes the setting.
  */
+
 import { z } from 'zod';
 import { configurationProblems } from '../commands/configuration/validate.ts';
+import { ProgramError } from '../errors/program-error.ts';
 import { closestMatch } from '../events/closest-match.ts';
 import { type Configuration, configuration as configurationSchema } from '../events/settings/configuration.ts';
 import { domain } from '../events/settings/domains.ts';
@@ -24,14 +26,7 @@ import type { OtherPolicy } from './other-policy.ts';
 export type Settings = Readonly<Record<string, unknown>>;
 
 /** A setting that does not exist, cannot affect answers or has a wrong value. */
-export class SettingError extends Error {
-  readonly remedy: string;
-  constructor(message: string, remedy: string) {
-    super(message);
-    this.name = 'SettingError';
-    this.remedy = remedy;
-  }
-}
+export class SettingError extends ProgramError {}
 
 /** The settings that can affect answers. All others are rejected, because they could not change the result. */
 const affecting: readonly SettingPath[] = [

@@ -6,6 +6,7 @@
  *     complete    as they were written    verifiable                 the same as that of the log at this position
  *     redacted    with pseudonyms         none                       its own
  */
+import { ProgramError } from '../errors/program-error.ts';
 import { logCheckpoint } from '../events/checkpoint.ts';
 import type { Envelope, Event, EventOf } from '../events/event.ts';
 import { batchLine, eventToLine, readStoredLine, upcast } from '../events/ndjson.ts';
@@ -31,13 +32,7 @@ export interface BundleOptions extends PastStateOptions {
 /** Only a log contains the events as they were written. From other sources, bundles are redacted. */
 export type BundleSource = StateSource & Partial<Pick<EventLog, 'read' | 'readStored'>>;
 
-export class BundleError extends Error {
-  readonly remedy: string;
-  constructor(message: string, remedy: string) {
-    super(message);
-    this.remedy = remedy;
-  }
-}
+export class BundleError extends ProgramError {}
 
 type Redact = (event: Envelope) => Envelope;
 

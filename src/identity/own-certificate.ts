@@ -7,6 +7,7 @@
 import { createPrivateKey, createPublicKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { lstatSync, readFileSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { CodedError } from '../errors/program-error.ts';
 import { checkedMode, modeRemedy } from '../platform/file-modes.ts';
 import { makeSyncedFolder, renameSynced, replaceSynced, writeSynced } from '../platform/synced-files.ts';
 import type { Rotation } from './agent-messages.ts';
@@ -23,16 +24,7 @@ export type IdentityErrorCode =
   /** A file exists, but its content is invalid. */
   | 'identity-damaged';
 
-export class IdentityError extends Error {
-  readonly code: IdentityErrorCode;
-  readonly remedy: string;
-  constructor(code: IdentityErrorCode, message: string, remedy: string, cause?: unknown) {
-    super(message, cause === undefined ? undefined : { cause });
-    this.name = 'IdentityError';
-    this.code = code;
-    this.remedy = remedy;
-  }
-}
+export class IdentityError extends CodedError<IdentityErrorCode> {}
 
 /** Converts an error of the file system. */
 export function toIdentityError(path: string, error: unknown): IdentityError {

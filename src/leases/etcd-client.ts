@@ -2,7 +2,9 @@
  * Requests to etcd through its JSON gateway (version 3.4 or newer). The gateway encodes keys and values in base64, and 64-bit numbers as
  * text. If a member fails, the next one gets the request.
  */
+
 import { z } from 'zod';
+import { CodedError } from '../errors/program-error.ts';
 import { errorCode } from '../platform/error-code.ts';
 
 /** Programs match on the code. */
@@ -13,16 +15,7 @@ export type EtcdErrorCode =
   | 'etcd-login-rejected'
   | 'etcd-request-failed';
 
-class EtcdError extends Error {
-  readonly code: EtcdErrorCode;
-  readonly remedy: string;
-  constructor(code: EtcdErrorCode, message: string, remedy: string) {
-    super(message);
-    this.name = 'EtcdError';
-    this.code = code;
-    this.remedy = remedy;
-  }
-}
+class EtcdError extends CodedError<EtcdErrorCode> {}
 
 export interface EtcdOptions {
   /** URLs of the members. */

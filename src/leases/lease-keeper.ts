@@ -19,6 +19,7 @@
  *     up to one `ttlMs` ago                          then: an earlier answer may have been lost
  *     before                                         one `ttlMs` ago
  */
+import { describeError } from '../errors/program-error.ts';
 import { formatTime } from '../events/format-time.ts';
 import type { Clock, RandomSource } from '../platform/clock.ts';
 import type { Logger } from '../platform/logger.ts';
@@ -202,7 +203,7 @@ export async function startLeaseKeeper(options: LeaseKeeperOptions): Promise<Lea
   };
 }
 
-function descriptionOf(error: unknown): { readonly reason: string; readonly remedy?: unknown } {
-  if (!(error instanceof Error)) return { reason: String(error) };
-  return { reason: error.message, ...('remedy' in error ? { remedy: error.remedy } : {}) };
+function descriptionOf(error: unknown): { readonly reason: string; readonly remedy: string | undefined } {
+  const { message: reason, remedy } = describeError(error);
+  return { reason, remedy };
 }

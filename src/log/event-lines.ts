@@ -2,6 +2,7 @@
  * Reads events from the lines of an NDJSON export or a bundle, and validates each line. An invalid line stops reading with an error that
  * names its location; with `skipBad` it is skipped and counted. Needs no file system, so a browser reads bundles with it too.
  */
+import { ProgramError } from '../errors/program-error.ts';
 import type { BundleEnd, BundleHeader } from '../events/bundle.ts';
 import type { Event } from '../events/event.ts';
 import { lineCharactersMax, readEvent, readLine, skipBatchLine } from '../events/ndjson.ts';
@@ -24,16 +25,6 @@ export interface BadLines {
 export function addBadLine(bad: BadLines, line: BadLine): void {
   bad.count += 1;
   if (bad.first.length < badLinesKeptMax) bad.first.push(line);
-}
-
-/** A line that is not an event, or not the next one. */
-class BadLineError extends Error {
-  readonly remedy: string;
-  constructor(name: string, { line, problem }: BadLine, remedy = 'correct the line, or skip invalid lines with --skip-bad') {
-    super(`${name}:${line}: ${problem}`);
-    this.name = 'BadLineError';
-    this.remedy = remedy;
-  }
 }
 
 /** First and last line of a bundle. */
@@ -73,7 +64,7 @@ export function eventLines(open: () => AsyncIterable<Uint8Array>, { name, skipBa
   }
 
   function reject(line: number, problem: string): void {
-    if (!skipBad) throw new BadLineError(name, { line, problem });
+    if (!skipBad) throw new ProgramError(`${name}:${line}: ${problem}`, 'correct the line, or skip invalid lines with --skip-bad');
     countOnce(line, { line, problem });
   }
 
@@ -125,7 +116,7 @@ export function eventLines(open: () => AsyncIterable<Uint8Array>, { name, skipBa
     mayBeCut = bundle === undefined && stated === undefined && last !== undefined;
     const kind = bundle === undefined ? 'export' : 'bundle';
     const problem = incompleteness(kind, stated, last?.position ?? 0);
-    if (problem !== undefined && !skipBad) throw new BadLineError(name, { line, problem }, `create or download the ${kind} again`);
+    if (problem !== undefined && !skipBad) throw new ProgramError(`${name}:${line}: ${problem}`, `create or download the ${kind} again`);
     if (problem !== undefined) countOnce(Number.POSITIVE_INFINITY, { line, problem });
   }
 

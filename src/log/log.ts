@@ -2,6 +2,7 @@
  * The log of one node: events in the order in which they were appended. Its unit is the batch, which is written
  * completely or not at all and contains the hash of the previous batch. Readers see only synced batches.
  */
+import { CodedError } from '../errors/program-error.ts';
 import type { Envelope, Event, NewEvent } from '../events/event.ts';
 import { formatTime } from '../events/format-time.ts';
 
@@ -135,16 +136,7 @@ export type LogErrorCode =
   | 'log-closed';
 
 /** An error of the log, with its cause and a remedy. */
-export class LogError extends Error {
-  readonly code: LogErrorCode;
-  readonly remedy: string;
-  constructor(code: LogErrorCode, message: string, remedy: string, cause?: unknown) {
-    super(message, cause === undefined ? undefined : { cause });
-    this.name = 'LogError';
-    this.code = code;
-    this.remedy = remedy;
-  }
-}
+export class LogError extends CodedError<LogErrorCode> {}
 
 /** `location`: the position or positions, or a file. */
 export function broken(location: string, problem: string, cause?: unknown): LogError {

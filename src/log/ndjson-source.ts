@@ -4,6 +4,7 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
+import { ProgramError } from '../errors/program-error.ts';
 import { readLine } from '../events/ndjson.ts';
 import { type EventLines, eventLines, textOf, wholeLines, withFirstBytes } from './event-lines.ts';
 import { LogError } from './log.ts';
@@ -94,7 +95,9 @@ export function decompressed(bytes: AsyncIterable<Uint8Array>, name: string): As
       // Without a callback, an error would not end the other stream. Reading reports it.
       yield* pipeline(Readable.from(all, { objectMode: false }), createGunzip({ chunkSize: chunkBytes }), () => {});
     } catch (error) {
-      throw isDamage(error) ? new DamagedFileError(name, error.message) : error;
+      throw isDamage(error)
+        ? new DamagedFileError(`${name} is incomplete or damaged: ${error.message}`, 'create or download the file again')
+        : error;
     }
   });
 }
@@ -103,9 +106,4 @@ function isDamage(error: unknown): error is Error {
   return error instanceof Error && 'code' in error && String(error.code).startsWith('Z_');
 }
 
-class DamagedFileError extends Error {
-  readonly remedy = 'create or download the file again';
-  constructor(file: string, reason: string) {
-    super(`${file} is incomplete or damaged: ${reason}`);
-  }
-}
+class DamagedFileError extends ProgramError {}

@@ -7,6 +7,7 @@ import { constants, existsSync, mkdtempSync, rmdirSync, type Stats, statSync } f
 import { copyFile, link, readdir, readFile, stat, statfs, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
+import { ProgramError } from '../errors/program-error.ts';
 import { removeAtExit } from '../platform/remove-at-exit.ts';
 import type { BadLines, BundleLines } from './event-lines.ts';
 import { inspectFiles, isLogFile, isTable } from './level-files.ts';
@@ -186,9 +187,7 @@ export interface ReplaySource {
   close(): Promise<void>;
 }
 
-class NoSourceError extends Error {
-  readonly remedy = 'pass an NDJSON file, or the data_dir of a stopped node';
-}
+const sourceRemedy = 'pass an NDJSON file, or the data_dir of a stopped node';
 
 function openFile(file: string, name: string, { skipBad }: { readonly skipBad: boolean }, close: () => Promise<void>): ReplaySource {
   const { size } = statSync(file);
@@ -222,7 +221,7 @@ export async function openReplaySource(path: string, options: { readonly skipBad
     await writeFile(join(folder, 'input'), bytesOf(path));
     return openFile(join(folder, 'input'), path, options, remove);
   }
-  if (!existsSync(path)) throw new NoSourceError(`${path} does not exist`);
+  if (!existsSync(path)) throw new ProgramError(`${path} does not exist`, sourceRemedy);
   const { log, close } = await openStoppedLog(await logDirectory(path));
   const end = async () => log.synced;
   return { name: path, source: log, log, progress: () => undefined, bad: () => ({ count: 0, first: [] }), end, close };
@@ -232,7 +231,7 @@ export async function openReplaySource(path: string, options: { readonly skipBad
 export async function logDirectory(path: string): Promise<string> {
   rejectUrl(path);
   for (const directory of [path, join(path, 'log')]) if (await isLogDirectory(directory)) return directory;
-  throw new NoSourceError(`${path} contains no log`);
+  throw new ProgramError(`${path} contains no log`, sourceRemedy);
 }
 
 async function isLogDirectory(path: string): Promise<boolean> {

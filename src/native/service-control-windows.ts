@@ -3,7 +3,9 @@
  * until the service has stopped, and the callbacks run in the event loop.
  * https://learn.microsoft.com/windows/win32/services/service-programs
  */
+
 import koffi from 'koffi';
+import { ProgramError } from '../errors/program-error.ts';
 import { callInThread } from './call-in-thread.ts';
 
 const library = koffi.load('advapi32.dll');
@@ -64,9 +66,7 @@ export async function connectServiceManager(name: string, onControl: (control: S
       { name, main },
       { name: null, main: null },
     ]);
-    const notStarted = Object.assign(new Error('the service control manager did not start this process'), {
-      remedy: `run sc.exe start ${name}`,
-    });
+    const notStarted = new ProgramError('the service control manager did not start this process', `run sc.exe start ${name}`);
     callInThread(startDispatcher as (table: unknown) => number, table).then(() => failed(notStarted), failed);
   });
 }

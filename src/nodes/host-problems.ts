@@ -18,6 +18,7 @@
  *
  * What this user may not read is a warning: the node may run as another user.
  */
+
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
@@ -27,6 +28,7 @@ import { configurationProblems } from '../commands/configuration/validate.ts';
 import { countryDatabaseProblems } from '../configuration/country-database-problems.ts';
 import { tlsFileProblems } from '../configuration/tls-file-problems.ts';
 import { zoneSet } from '../dns/zones/zones.ts';
+import { describeError } from '../errors/program-error.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import { openStoredKeys } from '../gossip/host/gossip-keys.ts';
 import { detectedAddress } from '../gossip/host/start-gossip.ts';
@@ -138,7 +140,7 @@ function* problemOf(path: ConfigurationPath, work: () => unknown, remedy = 'chec
   try {
     work();
   } catch (thrown) {
-    const { message, remedy: own } = thrown as Error & { readonly remedy?: string };
+    const { message, remedy: own } = describeError(thrown);
     if (isForbidden(thrown)) yield warning(path, `not checked: ${message}`, "run this command as the node's user, or as root");
     else yield error(path, message, own ?? remedy);
   }

@@ -2,12 +2,14 @@
  * The beginning of an overwatch and of a monitor node: `openNode` opens the secrets, the log and the engine, and `configureNode` applies the
  * configuration. The caller opens the parts that work with them.
  */
+
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { type CommandEnvelope, isRejection } from '../commands/command.ts';
 import { type ActiveSecrets, logReplaced, replacedIn } from '../configuration/reload.ts';
 import { redactSecrets } from '../configuration/secrets.ts';
 import type { Engine } from '../engine/engine.ts';
+import { CodedError } from '../errors/program-error.ts';
 import type { Event } from '../events/event.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import type { EventLog } from '../log/log.ts';
@@ -106,6 +108,6 @@ export async function configureNode(
 /** Executes a command that the start requires; a rejection ends it. */
 async function executeAtStart(engine: Engine, envelope: CommandEnvelope): Promise<readonly Event[]> {
   const outcome = await engine.execute(envelope, { mayBuffer: true });
-  if (isRejection(outcome)) throw Object.assign(new Error(outcome.error), { code: outcome.rejected, remedy: outcome.remedy });
+  if (isRejection(outcome)) throw new CodedError(outcome.rejected, outcome.error, outcome.remedy);
   return outcome.events;
 }

@@ -1,4 +1,5 @@
 /** Lets a running node take over a backup that `opengslb restore` has staged: it stops, exchanges its data, and starts in the same process. */
+
 import { mkdirSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import {
@@ -12,6 +13,7 @@ import {
   revertRestore,
   type StagedRestore,
 } from '../backup/staged-restore.ts';
+import { describeError } from '../errors/program-error.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import type { Logger } from '../platform/logger.ts';
 
@@ -75,7 +77,7 @@ export async function restartWith<Node>(
     return restored;
   } catch (error) {
     logger.error({ err: error }, 'restore failed, previous data kept');
-    const { message, remedy } = error as Error & { readonly remedy?: string };
+    const { message, remedy } = describeError(error);
     revertRestore(staged, remedy === undefined ? message : `${message} (${remedy})`);
     return stoppedFor && startWith(stoppedFor);
   }

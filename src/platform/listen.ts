@@ -7,6 +7,7 @@ import type { Server as HttpServer } from 'node:http';
 import { isIP, type Server } from 'node:net';
 import { type NetworkInterfaceInfo, networkInterfaces } from 'node:os';
 import ipaddr from 'ipaddr.js';
+import { CodedError } from '../errors/program-error.ts';
 import { joinHostPort, splitHostPort } from '../events/values/host-port.ts';
 import { errorCode } from './error-code.ts';
 
@@ -213,19 +214,14 @@ type Cause =
 /** Programs match on the code. */
 export type ListenErrorCode = `${ListenerName}-${Cause}`;
 
-export class ListenError extends Error {
+export class ListenError extends CodedError<ListenErrorCode> {
   /** Which server it is. */
   readonly listener: ListenerName;
   readonly reason: Cause;
-  readonly code: ListenErrorCode;
-  readonly remedy: string;
   constructor(listener: ListenerName, reason: Cause, message: string, remedy: string, cause?: unknown) {
-    super(message, cause === undefined ? undefined : { cause });
-    this.name = 'ListenError';
+    super(`${listener}-${reason}`, message, remedy, cause);
     this.listener = listener;
     this.reason = reason;
-    this.code = `${listener}-${reason}`;
-    this.remedy = remedy;
   }
 }
 

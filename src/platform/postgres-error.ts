@@ -1,4 +1,5 @@
 /** Errors of PostgreSQL: one stable code for each cause, by the code that the server or the connection reports. */
+import { CodedError } from '../errors/program-error.ts';
 import { errorCode } from './error-code.ts';
 
 /** Programs match on the code. */
@@ -22,16 +23,11 @@ export type PostgresErrorCode =
   /** Any other error of a statement; `sqlState` has the reason. */
   | 'postgres-statement-failed';
 
-export class PostgresError extends Error {
-  readonly code: PostgresErrorCode;
-  readonly remedy: string;
+export class PostgresError extends CodedError<PostgresErrorCode> {
   /** Code of the server, such as `23505`; undefined: the error is not from the server. */
   readonly sqlState: string | undefined;
   constructor(code: PostgresErrorCode, message: string, remedy: string, sqlState?: string) {
-    super(message);
-    this.name = 'PostgresError';
-    this.code = code;
-    this.remedy = remedy;
+    super(code, message, remedy);
     this.sqlState = sqlState;
   }
 }

@@ -3,9 +3,11 @@
  * stores the key for the digests that replace secrets. Files that other users can read or write are rejected and not
  * repaired, because they may already have been read. A key is synced to disk before it is used.
  */
+
 import { randomBytes } from 'node:crypto';
 import { closeSync, constants, existsSync, fstatSync, lstatSync, openSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { CodedError } from '../errors/program-error.ts';
 import { checkedMode, modeRemedy } from './file-modes.ts';
 import { makeSyncedFolder, replaceSynced } from './synced-files.ts';
 
@@ -20,16 +22,7 @@ export type SecretsErrorCode =
   /** The folder or file exists but is not valid. */
   | 'secrets-damaged';
 
-export class SecretsError extends Error {
-  readonly code: SecretsErrorCode;
-  readonly remedy: string;
-  constructor(code: SecretsErrorCode, message: string, remedy: string, cause?: unknown) {
-    super(message, cause === undefined ? undefined : { cause });
-    this.name = 'SecretsError';
-    this.code = code;
-    this.remedy = remedy;
-  }
-}
+export class SecretsError extends CodedError<SecretsErrorCode> {}
 
 export interface SecretsFolder {
   readonly path: string;

@@ -2,9 +2,11 @@
  * The files of a TLS client: certificate authorities, client certificate and its key, all in PEM. They are read and validated
  * together, so that an error names the file.
  */
+
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
+import { CodedError, describeError } from '../errors/program-error.ts';
 
 export interface TlsFilePaths {
   readonly caPath?: string;
@@ -21,13 +23,10 @@ export type TlsFileErrorCode =
   | 'tls-file-mismatch';
 
 /** Why a file cannot be used. */
-export class TlsFileError extends Error {
-  readonly code: TlsFileErrorCode;
+export class TlsFileError extends CodedError<TlsFileErrorCode, undefined> {
   readonly file: keyof TlsFilePaths;
   constructor(code: TlsFileErrorCode, file: keyof TlsFilePaths, cause: unknown) {
-    super(cause instanceof Error ? cause.message : String(cause), { cause });
-    this.name = 'TlsFileError';
-    this.code = code;
+    super(code, describeError(cause).message, undefined, cause);
     this.file = file;
   }
 }

@@ -2,8 +2,9 @@
 import { dirname, join } from 'node:path/posix';
 import type { Import, Rule, Source } from './source.ts';
 
-/** What each folder of `src/` may import, from the bottom up. A folder that is not listed does not exist. */
+/** What each folder of `src/` may import, from the bottom up, besides `errors`. A folder that is not listed does not exist. */
 const folders: Readonly<Record<string, readonly string[]>> = {
+  errors: [],
   compatibility: [],
   events: [],
   projections: ['events'],
@@ -195,7 +196,7 @@ export const importsPointDown: Rule = (sources) =>
         if (allowed === undefined) return [`${source.path}:1: src/${from} is not listed in test/house/imports.ts`];
         if (!target(source, entry).startsWith('src/'))
           return [`${source.path}:${entry.line}: imports ${entry.specifier}, which is outside src`];
-        return from === to || allowed.includes(to)
+        return from === to || to === 'errors' || allowed.includes(to)
           ? []
           : [`${source.path}:${entry.line}: ${from} may not import ${to} (${entry.specifier})`];
       }),

@@ -8,6 +8,7 @@ import { type Complaint, lineOf, type Rule, type Source, walk } from './source.t
 /** Folders whose files are pure, but for the files that are named. */
 const pureFolders: Readonly<Record<string, readonly string[]>> = {
   'src/compatibility/': [],
+  'src/errors/': [],
   'src/events/': [],
   'src/projections/': [],
   'src/commands/': [],

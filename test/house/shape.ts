@@ -55,6 +55,23 @@ export const exportsHaveNames: Rule = (sources) =>
     return complaints;
   });
 
+const errorForm = 'src/errors/program-error.ts';
+
+export const errorsHaveOneForm: Rule = (sources) =>
+  sources
+    .filter(({ path }) => path !== errorForm)
+    .flatMap((source) => {
+      const complaints: Complaint[] = [];
+      walk(source.tree, (node) => {
+        const extendsError =
+          ts.isHeritageClause(node) && ts.isClassLike(node.parent) && /^extends (Type|Range|Syntax)?Error$/.test(node.getText(source.tree));
+        const addsRemedy = ts.isCallExpression(node) && /^Object\.assign\(\s*new Error\(.*\bremedy\b/s.test(node.getText(source.tree));
+        if (extendsError || addsRemedy)
+          complaints.push(`${source.path}:${lineOf(source, node)}: use or extend ProgramError or CodedError of ${errorForm}`);
+      });
+      return complaints;
+    });
+
 /** A longer file that is listed must still be there and be long, or the list lies. */
 export function staleExceptions(
   lengths: ReadonlyMap<string, number>,

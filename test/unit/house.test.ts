@@ -7,7 +7,14 @@ import { catalogue } from '../../src/events/event.ts';
 import { catalogueIsSound, definitionsAreListed } from '../house/catalogue.ts';
 import { bundledRooms, importsPointDown, noCircles, noCirclesOfFolders, packagesKeepToTheirRooms, rooms } from '../house/imports.ts';
 import { pureFilesArePure } from '../house/purity.ts';
-import { exportsHaveNames, filesAreNamedAfterWhatTheyHold, filesAreShort, filesOpenWithAComment, staleExceptions } from '../house/shape.ts';
+import {
+  errorsHaveOneForm,
+  exportsHaveNames,
+  filesAreNamedAfterWhatTheyHold,
+  filesAreShort,
+  filesOpenWithAComment,
+  staleExceptions,
+} from '../house/shape.ts';
 import { filesBelow, parse, type Rule, read, repository, type Source, sourcesOfProject } from '../house/source.ts';
 import { lockFileNamesNoRegistry, nothingIsLeftForLater } from '../house/texts.ts';
 import { isExemptFromTerms, terms, termsAreOfTheGlossary } from '../house/words.ts';
@@ -39,6 +46,17 @@ const house: Readonly<Record<string, House>> = {
       [{ 'src/attic/a.ts': "import { b } from './b.ts';" }, /src\/attic is not listed/],
     ],
     valid: { 'src/nodes/a.ts': "import { b } from '../native/b.ts';\nimport { c } from '../events/c.ts';\nimport { d } from './d.ts';" },
+  },
+  'errors have one form': {
+    rule: errorsHaveOneForm,
+    violations: [
+      [{ 'src/log/a.ts': '\nclass A extends Error {}' }, /a\.ts:2: use or extend ProgramError/],
+      [{ 'src/log/a.ts': "throw Object.assign(new Error('a'), { remedy });" }, /a\.ts:1: use or extend ProgramError/],
+    ],
+    valid: {
+      'src/errors/program-error.ts': 'class ProgramError extends Error {}',
+      'src/log/a.ts': "class A extends ProgramError {}\nthrow Object.assign(new Error('like a system error'), { code: 'EIO' });",
+    },
   },
   'imports have no cycles': {
     rule: noCircles,

@@ -10,6 +10,7 @@ import type { FastifyError, FastifyReply } from 'fastify';
 import { z } from 'zod';
 import type { Rejection } from '../../commands/command.ts';
 import type { RejectionReason } from '../../commands/rejection-reasons.ts';
+import { ProgramError } from '../../errors/program-error.ts';
 import { LogError } from '../../log/log.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { truncateWithEllipsis } from '../../platform/truncate-text.ts';
@@ -112,11 +113,10 @@ export const errorBody = z
 export type ErrorBody = z.output<typeof errorBody>;
 
 /** Thrown when a request is rejected; converted into the error response. */
-export class ApiError extends Error {
+export class ApiError extends ProgramError {
   readonly body: ErrorBody;
   constructor(reason: ErrorReason, error: string, remedy: string) {
-    super(error);
-    this.name = 'ApiError';
+    super(error, remedy);
     this.body = { error, code: statuses[reason], reason, remedy };
   }
 }

@@ -8,6 +8,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createSecureContext, type Server as TlsServer } from 'node:tls';
 import type { FastifyBaseLogger, FastifyInstance, RawServerDefault } from 'fastify';
 import type { ZodTypeProvider } from 'fastify-type-provider-zod';
+import { CodedError } from '../../errors/program-error.ts';
 import { type ListenAddress, listenAddressInvalid, listenError, openOnAddress, parseListenAddress } from '../../platform/listen.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { apiLimits } from './limits.ts';
@@ -52,16 +53,7 @@ export type ApiTlsErrorCode =
   | 'api-tls-invalid';
 
 /** Why the API cannot use TLS, with a remedy. */
-export class ApiTlsError extends Error {
-  readonly code: ApiTlsErrorCode;
-  readonly remedy: string;
-  constructor(code: ApiTlsErrorCode, message: string, remedy: string, cause: unknown) {
-    super(message, { cause });
-    this.name = 'ApiTlsError';
-    this.code = code;
-    this.remedy = remedy;
-  }
-}
+export class ApiTlsError extends CodedError<ApiTlsErrorCode> {}
 
 export function readTls({ cert_path: certPath, key_path: keyPath }: TlsPaths): Tls {
   const cert = readPart('api.tls.cert_path', certPath);

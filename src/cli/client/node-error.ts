@@ -1,22 +1,20 @@
 /** The error of a failed node request, with its remedy. It contains everything needed to display it. */
 
+import { ProgramError } from '../../errors/program-error.ts';
 import { connectionErrorCode } from '../../platform/error-code.ts';
 
 /** `rejected`: the node returned an error. `not-a-node`: the endpoint does not implement this API. */
 export type NodeErrorKind = 'unreachable' | 'rejected' | 'not-a-node';
 
-export class NodeError extends Error {
+export class NodeError extends ProgramError {
   readonly kind: NodeErrorKind;
   readonly endpoint: string;
-  readonly remedy: string;
   /** The reason that the node returned with a rejection: from the API's closed list, or from a newer version. */
   readonly reason: string | undefined;
   constructor(kind: NodeErrorKind, endpoint: string, message: string, remedy: string, reason?: string) {
-    super(message);
-    this.name = 'NodeError';
+    super(message, remedy);
     this.kind = kind;
     this.endpoint = endpoint;
-    this.remedy = remedy;
     this.reason = reason;
   }
 }

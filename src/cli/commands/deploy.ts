@@ -1,13 +1,14 @@
 /** `opengslb deploy`: runs services that are defined in code as containers of this host. */
+
 import type { Command } from 'commander';
 import { applySteps } from '../../deployment/apply-steps.ts';
-import { DeploymentError } from '../../deployment/deployment-error.ts';
 import { lockDeployment } from '../../deployment/deployment-lock.ts';
 import { pullImage, readExisting, requireGatewayPriority } from '../../deployment/engine-state.ts';
 import { loadDeployment } from '../../deployment/load-deployment.ts';
 import { planSteps, type Step } from '../../deployment/plan.ts';
 import { createEngineClient } from '../../discovery/docker/engine-client.ts';
 import { EngineError } from '../../discovery/docker/engine-error.ts';
+import { ProgramError } from '../../errors/program-error.ts';
 import { assertNever } from '../../projections/assert-never.ts';
 import { CommandFailure, exitCodes } from '../terminal/failure.ts';
 import { commandWith, printJson } from '../terminal/node-flags.ts';
@@ -60,7 +61,7 @@ async function deploy(file: string, { dryRun = false, pull = false, socket, json
   const existing = await readExisting(engine, deployment);
   const missing = [...images].filter((image) => !existing.images.has(image));
   if (missing.length > 0 && !(pull && dryRun))
-    throw new DeploymentError(`image missing on this host: ${missing.join(', ')}`, 'use --pull, or build or load it');
+    throw new ProgramError(`image missing on this host: ${missing.join(', ')}`, 'use --pull, or build or load it');
 
   const steps = planSteps(deployment, existing);
   const report = (isApplied: boolean) =>

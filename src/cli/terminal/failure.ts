@@ -1,6 +1,7 @@
 /** Reports the failure of a command: a message and remedy on stderr, and a documented exit code for scripts. */
 
 import { ConfigurationError } from '../../configuration/problem.ts';
+import { describeError, ProgramError } from '../../errors/program-error.ts';
 import { NodeError, type NodeErrorKind } from '../client/node-error.ts';
 import { SettingsError } from '../client/settings-error.ts';
 import { remedyOf } from './remedies.ts';
@@ -9,13 +10,11 @@ import { plainLines, stderrStyle } from './table.ts';
 export const exitCodes = { done: 0, failed: 1, usage: 2, unreachable: 3, difference: 4 } as const;
 
 /** Ends a command with a specific exit code; the message is already printed, or is the error's message. */
-export class CommandFailure extends Error {
+export class CommandFailure extends ProgramError<string | undefined> {
   readonly exitCode: number;
-  readonly remedy: string | undefined;
   constructor(message: string, exitCode: number, remedy?: string) {
-    super(message);
+    super(message, remedy);
     this.exitCode = exitCode;
-    this.remedy = remedy;
   }
 }
 
@@ -31,7 +30,7 @@ const codesOfNodeErrors: Readonly<Record<NodeErrorKind, number>> = {
  */
 export function reportFailure(error: unknown): number {
   const { message, stack } = error as Error;
-  const remedy = error instanceof NodeError ? remedyOf(error) : (error as Partial<CommandFailure>).remedy;
+  const remedy = error instanceof NodeError ? remedyOf(error) : describeError(error).remedy;
   const exitCode = exitCodeOf(error);
   const expected = remedy !== undefined || exitCode !== undefined || isSystemError(error);
   process.stderr.write(`${stderrStyle.bad('opengslb:')} ${plainLines(expected ? message : (stack ?? String(error)))}\n`);

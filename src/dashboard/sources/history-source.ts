@@ -2,6 +2,7 @@
  * Where the dashboard reads from: a running node, or a recorded log that the page opened. Both answer the same questions about any moment,
  * with the same functions of `history/`, so that each view works with both.
  */
+import { ProgramError } from '../../errors/program-error.ts';
 import type { Explanation } from '../../history/explanation.ts';
 import type { Overview } from '../../history/overview.ts';
 import type { PastTimeline } from '../../history/past-timeline.ts';
@@ -56,13 +57,10 @@ export interface LiveNode {
 }
 
 /** Why a request was rejected, in the words of the API. */
-export class RequestError extends Error {
+export class RequestError extends ProgramError {
   readonly reason: string;
-  readonly remedy: string;
   constructor(reason: string, message: string, remedy: string) {
-    super(message);
-    this.name = 'RequestError';
+    super(message, remedy);
     this.reason = reason;
-    this.remedy = remedy;
   }
 }

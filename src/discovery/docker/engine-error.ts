@@ -1,4 +1,5 @@
 /** Errors of requests to a container engine. Each has a stable code, a sentence and a remedy. */
+import { CodedError } from '../../errors/program-error.ts';
 import { errorCode } from '../../platform/error-code.ts';
 
 /** Programs match on the code. */
@@ -17,16 +18,11 @@ export type EngineErrorCode =
   /** The answer is too large, or has another form than expected. */
   | 'engine-answer-invalid';
 
-export class EngineError extends Error {
-  readonly code: EngineErrorCode;
-  readonly remedy: string;
+export class EngineError extends CodedError<EngineErrorCode> {
   /** HTTP status of `engine-request-rejected`, such as 404: no such container. */
   readonly status: number | undefined;
   constructor(code: EngineErrorCode, message: string, remedy: string, status?: number) {
-    super(message);
-    this.name = 'EngineError';
-    this.code = code;
-    this.remedy = remedy;
+    super(code, message, remedy);
     this.status = status;
   }
 }

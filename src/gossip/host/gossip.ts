@@ -2,6 +2,7 @@
  * Gossip interface of a node: options, members, messages, keys, counters and errors. It is the same for a worker thread and the
  * current thread. `startGossip` in start-gossip.ts implements it. It does not depend on agents, health or DNS.
  */
+import { CodedError } from '../../errors/program-error.ts';
 import type { Address } from '../swim/address.ts';
 import type { Member, MemberChange, MemberState, Sender, SwimCounters } from '../swim/swim-interface.ts';
 import type { Timing, TimingPreset } from '../swim/timing.ts';
@@ -188,13 +189,4 @@ export type GossipErrorCode =
   | 'gossip-thread-died'
   | 'gossip-closed';
 
-export class GossipError extends Error {
-  readonly code: GossipErrorCode;
-  readonly remedy: string;
-  constructor(code: GossipErrorCode, message: string, remedy: string, cause?: unknown) {
-    super(message, cause === undefined ? undefined : { cause });
-    this.name = 'GossipError';
-    this.code = code;
-    this.remedy = remedy;
-  }
-}
+export class GossipError extends CodedError<GossipErrorCode> {}

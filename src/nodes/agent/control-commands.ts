@@ -13,6 +13,7 @@
  *     gossip-key           the gossip rejects the change                    gossip-key-rejected
  *     gossip-key           -                                                the keys after the change
  */
+import { describeError } from '../../errors/program-error.ts';
 import type { GossipKeys } from '../../gossip/host/gossip.ts';
 import { assertNever } from '../../projections/assert-never.ts';
 import { type AgentStatus, type ControlRejection, type ControlReply, type ControlRequest, rejectControl } from './control-messages.ts';
@@ -65,7 +66,7 @@ function store(change: () => void): ControlRejection | undefined {
     change();
     return undefined;
   } catch (error) {
-    const { message, remedy = 'check agent.state_dir' } = error as Error & { remedy?: string };
+    const { message, remedy = 'check agent.state_dir' } = describeError(error);
     return rejectControl('state-unavailable', message, remedy);
   }
 }

@@ -12,6 +12,7 @@ import type { Environment } from '../../configuration/environment.ts';
 import { ConfigurationError, type Problem } from '../../configuration/problem.ts';
 import { readSources } from '../../configuration/read-sources.ts';
 import { typedValue } from '../../configuration/typed-values.ts';
+import { CodedError, ProgramError } from '../../errors/program-error.ts';
 import { configuration } from '../../events/settings/configuration.ts';
 import { hostPath, withHostPaths } from '../../platform/host-path.ts';
 import { parseJson } from '../../platform/parse-json.ts';
@@ -62,16 +63,8 @@ function addressOf(path: string): string {
   return isWindows ? join('\\\\.\\pipe', resolve(path)) : path;
 }
 
-class ControlSocketError extends Error {
-  readonly code: 'control-socket-in-use' | 'control-socket-unusable';
-  readonly remedy: string;
-  constructor(code: ControlSocketError['code'], message: string, remedy: string, cause?: unknown) {
-    super(message, cause === undefined ? undefined : { cause });
-    this.name = 'ControlSocketError';
-    this.code = code;
-    this.remedy = remedy;
-  }
-}
+export type ControlSocketErrorCode = 'control-socket-in-use' | 'control-socket-unusable';
+class ControlSocketError extends CodedError<ControlSocketErrorCode> {}
 
 export interface ControlSocket {
   readonly path: string;
@@ -186,18 +179,15 @@ function unusable(path: string, reason: string, cause?: unknown): ControlSocketE
 }
 
 /** A request to the agent failed. */
-export class AgentRequestError extends Error {
+export class AgentRequestError extends ProgramError {
   /** `refused`: the agent rejected the request. `unreachable`: no agent replied. */
   readonly kind: 'refused' | 'unreachable';
   /** Code of the rejection. */
   readonly code: string | undefined;
-  readonly remedy: string;
   constructor(kind: AgentRequestError['kind'], message: string, remedy: string, code?: string) {
-    super(message);
-    this.name = 'AgentRequestError';
+    super(message, remedy);
     this.kind = kind;
     this.code = code;
-    this.remedy = remedy;
   }
 }
 

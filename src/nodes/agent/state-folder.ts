@@ -6,23 +6,16 @@
 import { existsSync, lstatSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { z } from 'zod';
+import { CodedError } from '../../errors/program-error.ts';
 import { sha256 } from '../../events/values/scalars.ts';
 import { toIdentityError } from '../../identity/own-certificate.ts';
 import { checkedMode, modeRemedy } from '../../platform/file-modes.ts';
 import { parseJson } from '../../platform/parse-json.ts';
 import { isDiskUnwritable, keepDamaged, makeSyncedFolder, replaceSynced } from '../../platform/synced-files.ts';
 
-class StateFolderError extends Error {
-  /** `state-exposed`: other users can read or write it. `state-damaged`: it exists, but its content is invalid. */
-  readonly code: 'state-unavailable' | 'state-exposed' | 'state-damaged';
-  readonly remedy: string;
-  constructor(code: StateFolderError['code'], message: string, remedy: string, cause?: unknown) {
-    super(message, cause === undefined ? undefined : { cause });
-    this.name = 'StateFolderError';
-    this.code = code;
-    this.remedy = remedy;
-  }
-}
+/** `state-exposed`: other users can read or write it. `state-damaged`: it exists, but its content is invalid. */
+export type StateFolderErrorCode = 'state-unavailable' | 'state-exposed' | 'state-damaged';
+class StateFolderError extends CodedError<StateFolderErrorCode> {}
 
 export interface StateFolder {
   readonly path: string;

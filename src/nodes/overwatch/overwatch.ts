@@ -10,6 +10,7 @@
  *
  * Everything is closed in the reverse order, but the log and the engine last, so that they record the end of the others.
  */
+
 import { join, resolve } from 'node:path';
 import { type Agents, openAgents } from '../../agent-sessions/agents.ts';
 import { type ActiveSecrets, createReload, type Reload, type ReloadOutcome } from '../../configuration/reload.ts';
@@ -18,6 +19,7 @@ import { createTableReaders, type TableReaders } from '../../dns/server/table-re
 import { threadsFor } from '../../dns/server/table-server.ts';
 import { zoneSet } from '../../dns/zones/zones.ts';
 import type { Engine } from '../../engine/engine.ts';
+import { CodedError } from '../../errors/program-error.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { createGeography, type Geography } from '../../geography/geography.ts';
 import { systemClock } from '../../platform/clock.ts';
@@ -344,5 +346,5 @@ function checkZones(configuration: Configuration, logger: Logger): void {
   const { problems, warnings } = zoneSet(configuration, reachableListenAddresses(configuration.dns.listen_address));
   for (const warning of warnings) logger.warn(warning);
   if (problems.length === 0) return;
-  throw Object.assign(new Error(problems.join('\n')), { code: 'zones-inconsistent', remedy: 'correct dns.zones in the configuration' });
+  throw new CodedError('zones-inconsistent', problems.join('\n'), 'correct dns.zones in the configuration');
 }

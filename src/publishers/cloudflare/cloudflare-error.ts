@@ -1,15 +1,13 @@
 /** Converts failed answers of Cloudflare's API to errors with a remedy. */
+import { ProgramError } from '../../errors/program-error.ts';
 import { truncateText } from '../../platform/truncate-text.ts';
 import type { TargetError } from '../records/record-target.ts';
 
-export class CloudflareError extends Error implements TargetError {
-  readonly remedy: string;
+export class CloudflareError extends ProgramError implements TargetError {
   readonly retryAfterMs?: number;
   readonly isRejection?: boolean;
   constructor(message: string, remedy: string, details: Pick<TargetError, 'retryAfterMs' | 'isRejection'> = {}) {
-    super(message);
-    this.name = 'CloudflareError';
-    this.remedy = remedy;
+    super(message, remedy);
     Object.assign(this, details);
   }
 }

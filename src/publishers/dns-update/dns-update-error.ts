@@ -1,4 +1,5 @@
 /** Errors of nameservers with dynamic updates. */
+import { CodedError } from '../../errors/program-error.ts';
 import type { TargetError } from '../records/record-target.ts';
 
 /** Programs match on the code. */
@@ -22,16 +23,11 @@ export type DnsUpdateErrorCode =
   | 'dns-update-change-invalid'
   | 'dns-update-failed';
 
-export class DnsUpdateError extends Error implements TargetError {
-  readonly code: DnsUpdateErrorCode;
-  readonly remedy: string;
+export class DnsUpdateError extends CodedError<DnsUpdateErrorCode> implements TargetError {
   readonly isRejection: boolean;
   /** `isRejection`: nothing was written because of one change, and others may succeed without it. */
   constructor(code: DnsUpdateErrorCode, message: string, remedy: string, isRejection = false) {
-    super(message);
-    this.name = 'DnsUpdateError';
-    this.code = code;
-    this.remedy = remedy;
+    super(code, message, remedy);
     this.isRejection = isRejection;
   }
 }

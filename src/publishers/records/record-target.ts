@@ -2,6 +2,7 @@
  * A DNS zone of another provider, as the reconciler sees it. A target reads all records and writes changes; it decides nothing. Its
  * records of other owners are read as well, so that the reconciler does not touch them.
  */
+import type { ProgramError } from '../../errors/program-error.ts';
 import type { LeasePermission } from '../../leases/lease-keeper.ts';
 
 /** All records of one name and type. */
@@ -39,8 +40,7 @@ export interface RecordChange {
 }
 
 /** Errors of a target. */
-export interface TargetError extends Error {
-  readonly remedy: string;
+export interface TargetError extends ProgramError {
   /** Time until the provider accepts requests again. */
   readonly retryAfterMs?: number;
   /** Whether the provider rejected the content of a change. Other changes may succeed without it. */

@@ -74,6 +74,7 @@ describe('docs/troubleshooting.md', () => {
     // the configuration and the check results describe errors of TLS files and of the country database. `opengslb agent status` contains those
     // of the container engine and of Tailscale, `opengslb publishers list` those of Cloudflare.
     const elsewhere = new Set([
+      'CodedError',
       'NodeError',
       'SettingsError',
       'SettingError',
@@ -97,7 +98,7 @@ describe('docs/troubleshooting.md', () => {
       'RequestError',
     ]);
     const made = filesBelow('src').flatMap((path) =>
-      [...read(path).matchAll(/class (\w+) extends Error\b/g)].map(([, name]) => name as string),
+      [...read(path).matchAll(/class (\w+) extends (?:Program|Coded)Error\b/g)].map(([, name]) => name as string),
     );
     assert(made.length >= 6);
     assert.deepEqual(

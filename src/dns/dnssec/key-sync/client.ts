@@ -2,9 +2,11 @@
  * Key sync client for one peer. The peer is authenticated by its certificate before its response is read; size and time
  * are bounded.
  */
+
 import type { IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
 import type { TLSSocket } from 'node:tls';
+import { ProgramError } from '../../../errors/program-error.ts';
 import type { KeyPeer } from '../../../events/settings/overwatch.ts';
 import type { OwnIdentity } from '../../../identity/own-certificate.ts';
 import { readLimited } from '../../../platform/read-limited.ts';
@@ -21,10 +23,9 @@ import {
 } from './protocol.ts';
 
 /** A request to a peer failed; the message is a sentence. */
-export class KeySyncError extends Error {
+export class KeySyncError extends ProgramError<undefined> {
   constructor(message: string, cause?: unknown) {
-    super(message, cause === undefined ? undefined : { cause });
-    this.name = 'KeySyncError';
+    super(message, undefined, cause);
   }
 }
 

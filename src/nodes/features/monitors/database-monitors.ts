@@ -2,10 +2,12 @@
  * Keeps the monitors of a database current: loads them at start, at an interval, and when a trigger notifies. While the database is
  * unreachable, the last ones stay, also after a restart: the log contains them, and a private file the secrets that their digests replace.
  */
+
 import { join } from 'node:path';
 import { z } from 'zod';
 import { isRejection } from '../../../commands/command.ts';
 import { redactMonitors } from '../../../configuration/secrets.ts';
+import { describeError, ProgramError } from '../../../errors/program-error.ts';
 import { redactedSecret } from '../../../events/settings/secret-paths.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import { openPostgres } from '../../../platform/postgres.ts';
@@ -76,7 +78,7 @@ export async function followDatabaseMonitors(options: DatabaseMonitorsOptions): 
     if (isNew || before.size !== redacted.secrets.size) replaceSynced(file, JSON.stringify(Object.fromEntries(redacted.secrets)), 0o600);
     const command = { kind: 'defineMonitors', monitors: redacted.monitors } as const;
     const outcome = await engine.execute({ actor: { kind: 'system', name: 'database' }, command });
-    if (isRejection(outcome)) throw Object.assign(new Error(outcome.error), { remedy: outcome.remedy });
+    if (isRejection(outcome)) throw new ProgramError(outcome.error, outcome.remedy);
     secrets = redacted.secrets;
     if (isNew) onNewSecrets();
     if (outcome.events.length > 0) logger.info({ monitors: redacted.monitors.length, changes: outcome.events.length }, 'monitors loaded');
@@ -118,7 +120,7 @@ export async function followDatabaseMonitors(options: DatabaseMonitorsOptions): 
       failure = undefined;
       await reportOldAgents();
     } catch (error) {
-      const { message: reason, remedy } = error as Error & { readonly remedy?: string };
+      const { message: reason, remedy } = describeError(error);
       if (failure === undefined && !isStopped) logger.warn({ reason, remedy }, 'cannot load monitors, the last ones stay');
       failure = error;
     }
