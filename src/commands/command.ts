@@ -1,8 +1,8 @@
 /** The commands of a node, and the two possible decisions: events, or a rejection with a remedy. */
-
-import type { Actor, NewEvent } from '../events/event.ts';
+import type { Actor, NewEvent, NewEventOf } from '../events/event.ts';
 import type { Heartbeat } from '../events/heartbeats.ts';
 import type { KeyAlgorithm } from '../events/keys.ts';
+import type { OperatorEvent } from '../events/operator-events.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import type { HealthCheck } from '../events/settings/health-check.ts';
 import type { MonitorSettings } from '../events/settings/monitor.ts';
@@ -384,6 +384,9 @@ export interface Rejection {
 
 /** The events of an accepted command; none if it changes nothing. */
 export type Decision = readonly NewEvent[] | Rejection;
+
+/** The same for a command of an operator. Peers repeat only commands whose events are all listed in `events/operator-events.ts`. */
+export type OperatorDecision = readonly NewEventOf<OperatorEvent['type']>[] | Rejection;
 
 export function isRejection(decision: object): decision is Rejection {
   return 'rejected' in decision;

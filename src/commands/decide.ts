@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import type { NewEvent } from '../events/event.ts';
-import { assertNever } from '../projections/assert-never.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
 import type { ExecutedCommand } from '../projections/executed-commands.ts';
 import type { QueryMix } from '../projections/query-mix.ts';
 import type { State } from '../projections/state.ts';
@@ -13,7 +13,15 @@ import { agentLeft, forgetAgent, pinAgent, revokeAgent, rotateAgent } from './ag
 import { applyConfiguration } from './apply-configuration.ts';
 import { takeCheckpoint } from './checkpoint.ts';
 import { receiveClaims } from './claims.ts';
-import { type Command, type CommandEnvelope, type Decision, isRejection, type Rejection, type RepeatCommand } from './command.ts';
+import {
+  type Command,
+  type CommandEnvelope,
+  type Decision,
+  isRejection,
+  type OperatorDecision,
+  type Rejection,
+  type RepeatCommand,
+} from './command.ts';
 import { cordonAgent, uncordonAgent } from './cordons.ts';
 import { removeUnusedDomains } from './discovered-domains.ts';
 import { recordDnsNames } from './dns-names.ts';
@@ -59,83 +67,71 @@ export function* decideInSteps(envelope: CommandEnvelope, state: State, recentQu
   return { facts: decision.map((event) => ({ actor, ...event, ...(request !== undefined && { request }) })) };
 }
 
+type TokenAction = NonNullable<Configuration['api']['tokens'][number]['actions']>[number];
+type Rule<C, D> = (command: C, state: State) => D | Steps<D>;
+
+/**
+ * How a command is decided and treated.
+ *
+ *     from                                               guard          peers repeat it  a token with `actions`
+ *     operator                                           unless forced  yes              needs its `action`
+ *     administrator, or the node itself                  unless forced  no               is rejected
+ *     observer of agents, files, databases or resolvers  never          no               is rejected
+ *
+ * The report of an observer is no request, so it applies before it is synced.
+ */
+type CommandKind<C> =
+  | { readonly rule: Rule<C, OperatorDecision>; readonly from: 'operator'; readonly action: TokenAction }
+  | { readonly rule: Rule<C, Decision>; readonly from: 'operator'; readonly action: TokenAction; readonly notRepeatedIf: string }
+  | { readonly rule: Rule<C, Decision>; readonly from: 'administrator' | 'node' | 'observer' };
+
+const kinds: { readonly [C in Command as C['kind']]: CommandKind<C> } = {
+  applyConfiguration: { rule: applyConfiguration, from: 'administrator' },
+  setOverride: { rule: setOverride, from: 'operator', action: 'overrides' },
+  clearOverride: { rule: clearOverride, from: 'operator', action: 'overrides' },
+  registerServer: { rule: registerServer, from: 'operator', action: 'servers' },
+  updateServer: { rule: updateServer, from: 'operator', action: 'servers' },
+  deregisterServer: { rule: deregisterServer, from: 'operator', action: 'servers' },
+  changeAtRunTime: {
+    rule: changeAtRunTime,
+    from: 'operator',
+    action: 'domains',
+    notRepeatedIf: 'it also adds servers of the file, rejects claims of agents, or changes domains that they added',
+  },
+  repeatCommand: { rule: repeatCommand, from: 'node' },
+  startNode: { rule: startNode, from: 'node' },
+  stopNode: { rule: stopNode, from: 'node' },
+  attestAnswers: { rule: (_command, state) => attestAnswers(state), from: 'node' },
+  recordPrimaries: { rule: recordPrimaries, from: 'node' },
+  takeCheckpoint: { rule: (_command, state) => takeCheckpoint(state), from: 'node' },
+  pinAgent: { rule: pinAgent, from: 'node' },
+  rotateAgent: { rule: rotateAgent, from: 'node' },
+  revokeAgent: { rule: revokeAgent, from: 'administrator' },
+  cordonAgent: { rule: cordonAgent, from: 'operator', action: 'agents' },
+  uncordonAgent: { rule: uncordonAgent, from: 'operator', action: 'agents' },
+  receiveClaims: { rule: receiveClaims, from: 'observer' },
+  agentLeft: { rule: agentLeft, from: 'observer' },
+  forgetAgent: { rule: forgetAgent, from: 'node' },
+  removeUnusedDomains: { rule: (_command, state) => removeUnusedDomains(state), from: 'node' },
+  recordGossipKey: { rule: recordGossipKey, from: 'administrator' },
+  addFirstKeys: { rule: addFirstKeys, from: 'node' },
+  startRotation: { rule: startRotation, from: 'administrator' },
+  enterKeyStage: { rule: enterKeyStage, from: 'node' },
+  confirmDs: { rule: confirmDs, from: 'administrator' },
+  removeRetiredKey: { rule: removeRetiredKey, from: 'node' },
+  abortRotation: { rule: abortRotation, from: 'administrator' },
+  removeZoneKeys: { rule: removeZoneKeys, from: 'administrator' },
+  importKey: { rule: importKey, from: 'administrator' },
+  setGeoMapping: { rule: setGeoMapping, from: 'operator', action: 'mappings' },
+  removeGeoMapping: { rule: removeGeoMapping, from: 'operator', action: 'mappings' },
+  recordGeoDatabase: { rule: recordGeoDatabase, from: 'observer' },
+  defineMonitors: { rule: defineMonitors, from: 'observer' },
+  recordDnsNames: { rule: recordDnsNames, from: 'observer' },
+};
+
 function* decisionOn(command: Command, state: State): Steps<Decision> {
-  switch (command.kind) {
-    case 'applyConfiguration':
-      return yield* applyConfiguration(command, state);
-    case 'setOverride':
-      return setOverride(command, state);
-    case 'clearOverride':
-      return clearOverride(command, state);
-    case 'registerServer':
-      return registerServer(command, state);
-    case 'updateServer':
-      return updateServer(command, state);
-    case 'deregisterServer':
-      return deregisterServer(command, state);
-    case 'changeAtRunTime':
-      return yield* changeAtRunTime(command, state);
-    case 'repeatCommand':
-      return yield* repeatCommand(command, state);
-    case 'startNode':
-      return startNode(command, state);
-    case 'stopNode':
-      return stopNode(command, state);
-    case 'attestAnswers':
-      return yield* attestAnswers(state);
-    case 'recordPrimaries':
-      return recordPrimaries(command, state);
-    case 'takeCheckpoint':
-      return takeCheckpoint(state);
-    case 'pinAgent':
-      return pinAgent(command, state);
-    case 'rotateAgent':
-      return rotateAgent(command, state);
-    case 'revokeAgent':
-      return revokeAgent(command, state);
-    case 'cordonAgent':
-      return cordonAgent(command, state);
-    case 'uncordonAgent':
-      return uncordonAgent(command, state);
-    case 'receiveClaims':
-      return receiveClaims(command, state);
-    case 'agentLeft':
-      return agentLeft(command, state);
-    case 'forgetAgent':
-      return forgetAgent(command, state);
-    case 'removeUnusedDomains':
-      return removeUnusedDomains(state);
-    case 'recordGossipKey':
-      return recordGossipKey(command);
-    case 'addFirstKeys':
-      return addFirstKeys(command, state);
-    case 'startRotation':
-      return startRotation(command, state);
-    case 'enterKeyStage':
-      return enterKeyStage(command, state);
-    case 'confirmDs':
-      return confirmDs(command, state);
-    case 'removeRetiredKey':
-      return removeRetiredKey(command, state);
-    case 'abortRotation':
-      return abortRotation(command, state);
-    case 'removeZoneKeys':
-      return removeZoneKeys(command, state);
-    case 'importKey':
-      return importKey(command, state);
-    case 'setGeoMapping':
-      return setGeoMapping(command, state);
-    case 'removeGeoMapping':
-      return removeGeoMapping(command, state);
-    case 'recordGeoDatabase':
-      return recordGeoDatabase(command, state);
-    case 'defineMonitors':
-      return defineMonitors(command, state);
-    case 'recordDnsNames':
-      return yield* recordDnsNames(command, state);
-    default:
-      return assertNever(command);
-  }
+  const decision = (kinds[command.kind].rule as Rule<Command, Decision>)(command, state);
+  return 'next' in decision ? yield* decision : decision;
 }
 
 /** Rejected if all of its changes are. */
@@ -151,17 +147,14 @@ function* repeatCommand({ commands }: RepeatCommand, state: State): Steps<Decisi
   return facts.size === 0 && rejection !== undefined ? rejection : [...facts.values()];
 }
 
-/** Reports of agents, files, databases and resolvers are observations and not requests: no guard can reject them, and they apply immediately. */
-const observations: ReadonlySet<Command['kind']> = new Set([
-  'receiveClaims',
-  'agentLeft',
-  'recordGeoDatabase',
-  'defineMonitors',
-  'recordDnsNames',
-]);
-
 export function isObservation({ kind }: Command): boolean {
-  return observations.has(kind);
+  return kinds[kind].from === 'observer';
+}
+
+/** The action that permits a limited token to send the command; undefined: none does. */
+export function tokenActionOf(command: Command): TokenAction | undefined {
+  const kind = kinds[command.kind];
+  return kind.from === 'operator' ? kind.action : undefined;
 }
 
 function isForced(command: Command): boolean {

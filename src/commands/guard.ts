@@ -8,7 +8,7 @@
  * The recent queries are an argument, as time and random numbers are elsewhere: they are not in the log. Rejected commands leave no event,
  * and the events of an accepted one do not depend on the queries, so a replay needs none.
  */
-import type { NewEvent } from '../events/event.ts';
+import { affects, type NewEvent } from '../events/event.ts';
 import { type Candidate, isFailing, type ServiceAnswer } from '../projections/answers.ts';
 import { type ClientView, clientViewsOf, everyone } from '../projections/client-views.ts';
 import { previewEach } from '../projections/preview.ts';
@@ -17,15 +17,15 @@ import type { State } from '../projections/state.ts';
 import type { Steps } from '../projections/steps.ts';
 import type { Rejection } from './command.ts';
 
-/** These assign clients and remove no server. Their preview would compute the answer of every name with client regions. */
-const aboutClients: ReadonlySet<NewEvent['type']> = new Set(['geo_mapping.set', 'geo_mapping.removed', 'geo_database.loaded']);
-
 /** Shares of fewer queries say little. */
 const queriesMin = 100;
 
-/** Whether the events assign clients to regions. Their shift is unknown, because queries are not counted by client. */
+/**
+ * Whether the events assign clients to regions. They remove no server, their preview would compute the answer of every name with client
+ * regions, and their shift is unknown, because queries are not counted by client.
+ */
 export function areAboutClients(events: readonly NewEvent[]): boolean {
-  return events.every(({ type }) => aboutClients.has(type));
+  return events.every((event) => affects(event, 'clients'));
 }
 
 /** One service per step. `recentQueries` is called only if it is needed; undefined: the node counts none. */

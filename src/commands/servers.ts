@@ -29,7 +29,14 @@ import type { ActiveConfiguration } from '../projections/configuration.ts';
 import { endpointText } from '../projections/endpoint.ts';
 import { type Server, serverOf, serversIn } from '../projections/registry.ts';
 import type { State } from '../projections/state.ts';
-import { type Decision, type DeregisterServer, isRejection, type RegisterServer, type Rejection, type UpdateServer } from './command.ts';
+import {
+  type DeregisterServer,
+  isRejection,
+  type OperatorDecision,
+  type RegisterServer,
+  type Rejection,
+  type UpdateServer,
+} from './command.ts';
 import { serverNetworkProblem } from './server-networks.ts';
 import { unknownService } from './unknown-service.ts';
 
@@ -38,7 +45,7 @@ export const serversMax = 20_000;
 
 type Target = Pick<RegisterServer, 'service' | 'address' | 'port'>;
 
-export function registerServer(command: RegisterServer, state: State): Decision {
+export function registerServer(command: RegisterServer, state: State): OperatorDecision {
   const active = configurationWith(command.service, state);
   if (isRejection(active)) return active;
   const { service, address, port, weight, host, healthCheck } = command;
@@ -57,7 +64,7 @@ export function registerServer(command: RegisterServer, state: State): Decision 
   return [{ type: 'server.registered', data: { service, address, port, source: 'api', ...attributes(region, weight, host, healthCheck) } }];
 }
 
-export function updateServer(command: UpdateServer, state: State): Decision {
+export function updateServer(command: UpdateServer, state: State): OperatorDecision {
   const known = knownServer(command, state);
   if (isRejection(known)) return known;
   const { server, active } = known;
@@ -74,7 +81,7 @@ export function updateServer(command: UpdateServer, state: State): Decision {
   return JSON.stringify(before) === JSON.stringify(after) ? [] : [{ type: 'server.updated', data: { service, address, port, ...after } }];
 }
 
-export function deregisterServer(command: DeregisterServer, state: State): Decision {
+export function deregisterServer(command: DeregisterServer, state: State): OperatorDecision {
   const known = knownServer(command, state);
   if (isRejection(known)) return known;
   const { service, address, port, source } = known.server;

@@ -6,6 +6,7 @@ import type { z } from 'zod';
 import { agentCordoned, agentLeft, agentPinned, agentRejected, agentRevoked, agentRotated, agentUncordoned } from './agents.ts';
 import { logCheckpoint } from './checkpoint.ts';
 import { configurationApplied } from './configuration.ts';
+import type { EventDefinition } from './define-event.ts';
 import { dnsNameResolved } from './dns-names.ts';
 import { domainDiscovered, domainRemoved } from './domains.ts';
 import type { Actor, IdempotencyKey } from './envelope-parts.ts';
@@ -26,67 +27,93 @@ import { serverDeregistered, serverRegistered, serverUpdated } from './servers.t
 export { type Actor, actor, type IdempotencyKey, idempotencyKey } from './envelope-parts.ts';
 export type { Vote } from './health.ts';
 
+/** How a node treats the events of one type. */
+interface Treatment extends EventDefinition {
+  /**
+   * The answers that the guard and a dry run compare before and after the event (`projections/preview.ts`): those of the `service` or
+   * `services` in its data, of its `agent`, of `all-agents`, of the `claims` in its heartbeats, of services that route `clients` by
+   * region, or of those whose `configuration` it changes. `nothing`: no command can take a server out of an answer with it.
+   */
+  readonly affects: 'service' | 'services' | 'agent' | 'all-agents' | 'claims' | 'clients' | 'configuration' | 'nothing';
+  /** Whether an overwatch keeps it in a file, for longer than the log does. */
+  readonly isSecurityEvent: boolean;
+}
+
 /** All event types, in the order of the catalogue's subjects. */
 export const catalogue = [
-  nodeStarted,
-  nodeStopped,
-  nodeAttested,
-  primariesRecorded,
-  nodeStalled,
-  clockStepped,
-  logGap,
-  logCheckpoint,
-  configurationApplied,
-  serverRegistered,
-  serverUpdated,
-  serverDeregistered,
-  dnsNameResolved,
-  validationRecorded,
-  voteRecorded,
-  overrideSet,
-  overrideCleared,
-  agentPinned,
-  agentRotated,
-  agentRevoked,
-  agentRejected,
-  agentLeft,
-  agentCordoned,
-  agentUncordoned,
-  heartbeatReceived,
-  drainStarted,
-  drainEnded,
-  containerRestarted,
-  gossipKeyRotated,
-  keyGenerated,
-  keyStageEntered,
-  keyImported,
-  keyRemoved,
-  keyRefused,
-  geoMappingSet,
-  geoMappingRemoved,
-  geoDatabaseLoaded,
-  latencyReported,
-  monitorDefined,
-  monitorRemoved,
-  monitorChecked,
-  monitorMissed,
-  leaseGained,
-  leaseLost,
-  exportGap,
-  recordsPublished,
-  domainDiscovered,
-  domainRemoved,
-  domainChanged,
-  domainReset,
-  domainSuspended,
-  regionChanged,
-  regionReset,
-  regionSuspended,
-] as const;
+  { ...nodeStarted, affects: 'all-agents', isSecurityEvent: false },
+  { ...nodeStopped, affects: 'nothing', isSecurityEvent: false },
+  { ...nodeAttested, affects: 'nothing', isSecurityEvent: false },
+  { ...primariesRecorded, affects: 'nothing', isSecurityEvent: false },
+  { ...nodeStalled, affects: 'nothing', isSecurityEvent: false },
+  { ...clockStepped, affects: 'nothing', isSecurityEvent: false },
+  { ...logGap, affects: 'nothing', isSecurityEvent: false },
+  { ...logCheckpoint, affects: 'nothing', isSecurityEvent: false },
+  { ...configurationApplied, affects: 'configuration', isSecurityEvent: false },
+  { ...serverRegistered, affects: 'service', isSecurityEvent: false },
+  { ...serverUpdated, affects: 'service', isSecurityEvent: false },
+  { ...serverDeregistered, affects: 'service', isSecurityEvent: false },
+  { ...dnsNameResolved, affects: 'nothing', isSecurityEvent: false },
+  { ...validationRecorded, affects: 'service', isSecurityEvent: false },
+  { ...voteRecorded, affects: 'service', isSecurityEvent: false },
+  { ...overrideSet, affects: 'service', isSecurityEvent: true },
+  { ...overrideCleared, affects: 'service', isSecurityEvent: true },
+  { ...agentPinned, affects: 'nothing', isSecurityEvent: true },
+  { ...agentRotated, affects: 'nothing', isSecurityEvent: true },
+  { ...agentRevoked, affects: 'agent', isSecurityEvent: true },
+  { ...agentRejected, affects: 'nothing', isSecurityEvent: true },
+  { ...agentLeft, affects: 'agent', isSecurityEvent: false },
+  { ...agentCordoned, affects: 'agent', isSecurityEvent: false },
+  { ...agentUncordoned, affects: 'agent', isSecurityEvent: false },
+  { ...heartbeatReceived, affects: 'claims', isSecurityEvent: false },
+  { ...drainStarted, affects: 'service', isSecurityEvent: false },
+  { ...drainEnded, affects: 'service', isSecurityEvent: false },
+  { ...containerRestarted, affects: 'nothing', isSecurityEvent: false },
+  { ...gossipKeyRotated, affects: 'nothing', isSecurityEvent: true },
+  { ...keyGenerated, affects: 'nothing', isSecurityEvent: false },
+  { ...keyStageEntered, affects: 'nothing', isSecurityEvent: false },
+  { ...keyImported, affects: 'nothing', isSecurityEvent: false },
+  { ...keyRemoved, affects: 'nothing', isSecurityEvent: false },
+  { ...keyRefused, affects: 'nothing', isSecurityEvent: false },
+  { ...geoMappingSet, affects: 'clients', isSecurityEvent: false },
+  { ...geoMappingRemoved, affects: 'clients', isSecurityEvent: false },
+  { ...geoDatabaseLoaded, affects: 'clients', isSecurityEvent: false },
+  { ...latencyReported, affects: 'nothing', isSecurityEvent: false },
+  { ...monitorDefined, affects: 'nothing', isSecurityEvent: false },
+  { ...monitorRemoved, affects: 'nothing', isSecurityEvent: false },
+  { ...monitorChecked, affects: 'nothing', isSecurityEvent: false },
+  { ...monitorMissed, affects: 'nothing', isSecurityEvent: false },
+  { ...leaseGained, affects: 'nothing', isSecurityEvent: false },
+  { ...leaseLost, affects: 'nothing', isSecurityEvent: false },
+  { ...exportGap, affects: 'nothing', isSecurityEvent: false },
+  { ...recordsPublished, affects: 'nothing', isSecurityEvent: false },
+  { ...domainDiscovered, affects: 'services', isSecurityEvent: false },
+  { ...domainRemoved, affects: 'services', isSecurityEvent: false },
+  { ...domainChanged, affects: 'configuration', isSecurityEvent: false },
+  { ...domainReset, affects: 'configuration', isSecurityEvent: false },
+  { ...domainSuspended, affects: 'configuration', isSecurityEvent: false },
+  { ...regionChanged, affects: 'configuration', isSecurityEvent: false },
+  { ...regionReset, affects: 'configuration', isSecurityEvent: false },
+  { ...regionSuspended, affects: 'configuration', isSecurityEvent: false },
+] as const satisfies readonly Treatment[];
 
 type Definition = (typeof catalogue)[number];
 export type EventType = Definition['type'];
 export type DataOf<T extends EventType> = z.output<Extract<Definition, { type: T }>['data']>;
+/** The event types with this value of `affects`. */
+export type Affecting<A extends Treatment['affects']> = Extract<Definition, { affects: A }>['type'];
+
+export const definitionOf = Object.fromEntries(catalogue.map((definition) => [definition.type, definition])) as {
+  readonly [D in Definition as D['type']]: D;
+};
+
+/** Whether the catalogue has this value of `affects` for the event. */
+export function affects<E extends { readonly type: EventType }, A extends Treatment['affects']>(
+  event: E,
+  what: A,
+): event is Extract<E, { readonly type: Affecting<A> }> {
+  return definitionOf[event.type].affects === what;
+}
 
 /** An envelope whose data is not validated. */
 export interface Envelope<T extends string = string, D = unknown> {

@@ -1,13 +1,13 @@
 /** Previews the effect of events on answers, on a copy of the affected services. */
-import type { Event, NewEvent } from '../events/event.ts';
+import { affects, type Event, type NewEvent } from '../events/event.ts';
 import { answerOf, type ServiceAnswer } from './answers.ts';
+import { assertNever } from './assert-never.ts';
 import { claimedServers } from './claims.ts';
 import { noDeadlines } from './deadlines.ts';
 import { evolve, servicesChangedBy } from './evolve.ts';
 import { servicesByRegion } from './geo-mappings.ts';
 import type { BackendHealth } from './health.ts';
 import { copyOfServers, serversOf } from './registry.ts';
-import { changesConfiguration } from './runtime-changes.ts';
 import type { State } from './state.ts';
 
 /** The answer of a service without and with the events; undefined if the configuration does not contain the service. */
@@ -24,7 +24,7 @@ export function preview(state: State, events: readonly NewEvent[]): readonly Ans
 
 /** The same, one service per step. The state must not change before the last step. */
 export function* previewEach(state: State, events: readonly NewEvent[]): Generator<AnswerChange, void> {
-  const services = [...affectedServices(state, events)];
+  const services = [...new Set(events.flatMap((event) => [...servicesAffectedBy(state, event)]))];
   if (services.length === 0) return;
   const copy = copyOfServices(state, services, affectedAgents(state, services, events));
   for (const { request: _idempotencyKey, ...event } of events) {
@@ -33,32 +33,23 @@ export function* previewEach(state: State, events: readonly NewEvent[]): Generat
   for (const service of services) yield { service, before: answerOf(state, service), after: answerOf(copy, service) };
 }
 
-function affectedServices(state: State, events: readonly NewEvent[]): Set<string> {
-  const services = new Set<string>();
-  for (const event of events) {
-    const { type, data } = event;
-    if (changesConfiguration(event)) {
-      const { position, at } = state;
-      for (const service of servicesChangedBy(state, { ...event, position, at })) services.add(service);
-    } else if ('service' in data) services.add(data.service);
-    if (type === 'domain.discovered' || type === 'domain.removed') for (const service of data.services) services.add(service);
-    if (type === 'heartbeat.received') {
-      for (const { agent, claims } of data.heartbeats) {
-        addServicesOf(state, agent, services);
-        for (const { service } of claims?.backends ?? []) services.add(service);
-      }
+function* servicesAffectedBy(state: State, event: NewEvent): Iterable<string> {
+  if (affects(event, 'service')) yield event.data.service;
+  else if (affects(event, 'services')) yield* event.data.services;
+  else if (affects(event, 'agent')) yield* claimedServices(state, event.data.agent);
+  else if (affects(event, 'all-agents')) for (const agent of state.liveness.keys()) yield* claimedServices(state, agent);
+  else if (affects(event, 'clients')) yield* servicesByRegion(state);
+  else if (affects(event, 'configuration')) yield* servicesChangedBy(state, { ...event, position: state.position, at: state.at });
+  else if (affects(event, 'claims')) {
+    for (const { agent, claims } of event.data.heartbeats) {
+      yield* claimedServices(state, agent);
+      for (const { service } of claims?.backends ?? []) yield service;
     }
-    if (type === 'geo_mapping.set' || type === 'geo_mapping.removed' || type === 'geo_database.loaded')
-      for (const service of servicesByRegion(state)) services.add(service);
-    if (type === 'agent.revoked' || type === 'agent.left' || type === 'agent.cordoned' || type === 'agent.uncordoned')
-      addServicesOf(state, data.agent, services);
-    if (type === 'node.started') for (const agent of state.liveness.keys()) addServicesOf(state, agent, services);
-  }
-  return services;
+  } else if (!affects(event, 'nothing')) assertNever(event);
 }
 
-function addServicesOf({ claims, registry }: State, agent: string, services: Set<string>): void {
-  for (const { service } of claimedServers(claims, registry, agent)) services.add(service);
+function* claimedServices({ claims, registry }: State, agent: string): Iterable<string> {
+  for (const { service } of claimedServers(claims, registry, agent)) yield service;
 }
 
 /** The agents that are assigned to servers of these services, and those whose claims are among the events. */

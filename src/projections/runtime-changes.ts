@@ -12,8 +12,7 @@
  * it: `commands/replaced-changes.ts`.
  * Servers belong to the file. Those whose domain was removed, or no longer uses their region, are not active either.
  */
-
-import type { EventOf } from '../events/event.ts';
+import { type Affecting, affects, type Event, type EventOf } from '../events/event.ts';
 import type { DomainSettings, RegionSettings } from '../events/runtime-changes.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import type { Domain } from '../events/settings/domains.ts';
@@ -60,20 +59,12 @@ function isSuspended({ suspended }: RuntimeChange<unknown>): boolean {
   return suspended !== undefined;
 }
 
-type ChangeType = `${'domain' | 'region'}.${'changed' | 'reset' | 'suspended'}`;
-export type RuntimeChangeEvent = EventOf<ChangeType>;
-export type ConfigurationEvent = EventOf<ChangeType | 'configuration.applied'>;
-
-const configurationTypes: ReadonlySet<string> = new Set<ConfigurationEvent['type']>([
-  ...(['configuration.applied', 'domain.changed', 'domain.reset', 'domain.suspended'] as const),
-  ...(['region.changed', 'region.reset', 'region.suspended'] as const),
-]);
+export type ConfigurationEvent = EventOf<Affecting<'configuration'>>;
+export type RuntimeChangeEvent = Exclude<ConfigurationEvent, { type: 'configuration.applied' }>;
 
 /** Whether the event changes domains, regions or other settings. */
-export function changesConfiguration<E extends { readonly type: string }>(
-  event: E,
-): event is Extract<E, { readonly type: ConfigurationEvent['type'] }> {
-  return configurationTypes.has(event.type);
+export function changesConfiguration(event: Event): event is ConfigurationEvent {
+  return affects(event, 'configuration');
 }
 
 /** The parts of an event that change the configuration: a new event has no others yet. */

@@ -67,6 +67,6 @@ export function definitionsAreListed(catalogue: readonly EventDefinition[], modu
     .flatMap((exports) => Object.values(exports))
     .filter((value): value is EventDefinition => typeof value === 'object' && value !== null && 'meaning' in value && 'code' in value);
   return defined
-    .filter((definition) => !catalogue.includes(definition))
+    .filter((definition) => !catalogue.some(({ data }) => data === definition.data))
     .map(({ type }) => `${type} is defined but not listed in src/events/event.ts`);
 }

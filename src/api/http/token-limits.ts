@@ -11,6 +11,7 @@
  * A token with `drains` and without `overrides` replaces and ends only overrides that are drains.
  */
 import type { Command } from '../../commands/command.ts';
+import { tokenActionOf } from '../../commands/decide.ts';
 import type { Actor } from '../../events/event.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { isBelow } from '../../projections/wildcards.ts';
@@ -22,21 +23,6 @@ export interface TokenLimits {
   readonly services?: Token['services'];
   readonly actions?: Token['actions'];
 }
-type TokenAction = NonNullable<Token['actions']>[number];
-
-/** The action of each command that an operator can send; the others require another role, or are internal. */
-const actions: Readonly<Partial<Record<Command['kind'], TokenAction>>> = {
-  setOverride: 'overrides',
-  clearOverride: 'overrides',
-  registerServer: 'servers',
-  updateServer: 'servers',
-  deregisterServer: 'servers',
-  changeAtRunTime: 'domains',
-  cordonAgent: 'agents',
-  uncordonAgent: 'agents',
-  setGeoMapping: 'mappings',
-  removeGeoMapping: 'mappings',
-};
 
 /** Returns the command, perhaps restricted. `name`: of the token. */
 export function permitted(command: Command, { actions: allowed, services }: TokenLimits, name: string): Command {
@@ -46,7 +32,7 @@ export function permitted(command: Command, { actions: allowed, services }: Toke
     if (changed.length === 0 || !changed.every(isPermitted))
       throw tokenLimited(name, `changes only ${services.join(', ')}`, 'api.tokens[].services');
   }
-  const action = actions[command.kind];
+  const action = tokenActionOf(command);
   if (allowed === undefined || (action !== undefined && allowed.includes(action))) return command;
   if (allowed.includes('drains')) {
     if (command.kind === 'setOverride' && command.action === 'drain') return { ...command, onlyDrains: true };

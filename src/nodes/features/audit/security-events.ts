@@ -5,19 +5,10 @@
 import { appendFile, mkdir, rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Listener } from '../../../engine/engine.ts';
-import type { Event, EventType } from '../../../events/event.ts';
+import { definitionOf, type Event, type EventType } from '../../../events/event.ts';
 import { eventToLine } from '../../../events/ndjson.ts';
 import type { Closer } from '../../../platform/close-all.ts';
 
-const recordedTypes: readonly EventType[] = [
-  'agent.pinned',
-  'agent.rotated',
-  'agent.revoked',
-  'agent.rejected',
-  'override.set',
-  'override.cleared',
-  'gossip_key.rotated',
-];
 const fileBytesMax = 4 * 1024 * 1024;
 /** Events that wait for the disk; further events are only in the log. */
 const waitingMax = 10_000;
@@ -67,7 +58,7 @@ export function createSecurityEvents({ folder, warn, bytesMax = fileBytesMax }: 
 
   return {
     listener({ cause }) {
-      if (!('event' in cause) || !recordedTypes.includes(cause.event.type) || waiting.length >= waitingMax) return;
+      if (!('event' in cause) || !definitionOf[cause.event.type].isSecurityEvent || waiting.length >= waitingMax) return;
       waiting.push(cause.event);
       writing ??= writeAll();
     },
