@@ -6,15 +6,24 @@ import assert from 'node:assert/strict';
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { chmod, cp, mkdir, mkdtemp, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
+import { appendFile, chmod, cp, mkdir, mkdtemp, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, before, describe, type TestContext, test } from 'node:test';
+import { after, describe, type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { parse } from 'yaml';
 import { saying, startMonitorProcess } from './monitor-process.ts';
-import { freePort, program, type RunningOverwatch, resolve, startOverwatchProcess, until } from './overwatch-process.ts';
+import {
+  freePort,
+  program,
+  type RunningOverwatch,
+  resolve,
+  startOverwatchProcess,
+  startWebServer,
+  until,
+  type WebServer,
+} from './overwatch-process.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const unit = 'opengslb-overwatch';
@@ -87,7 +96,7 @@ async function makeMachine(env: Readonly<Record<string, string>> = {}): Promise<
 /** The `EnvironmentFile=` of the unit, and the token for requests. */
 async function environmentFile(at: (path: string) => string): Promise<Record<string, string>> {
   const text = await readFile(at('etc/opengslb/environment'), 'utf8').catch(() => '');
-  const values = Object.fromEntries(text.split('\n').flatMap((line) => (line === '' ? [] : [line.split('=') as [string, string]])));
+  const values = Object.fromEntries(text.split('\n').flatMap((line) => (line === '' ? [] : [line.split(/=(.*)/, 2) as [string, string]])));
   return { ...values, ...(values.OPENGSLB_ADMIN_TOKEN !== undefined && { OPENGSLB_TOKEN: values.OPENGSLB_ADMIN_TOKEN }) };
 }
 
@@ -107,65 +116,22 @@ async function prove(document: string, proofs: Readonly<Record<string, (line: st
 
 const provedIn = (file: string) => async () => assert(existsSync(join(root, 'test/e2e', file)), file);
 
-describe('docs/deployment.md', () => {
-  let machine: Machine;
-  before(async () => {
-    machine = await makeMachine();
+describe('the pages about the installation', () => {
+  const machines: Machine[] = [];
+  let agent: ChildProcess | undefined;
+  let webServer: WebServer | undefined;
+  after(async () => {
+    agent?.kill('SIGKILL');
+    await webServer?.close();
+    for (const machine of machines) await machine.remove();
   });
-  after(() => machine.remove());
-
-  /** "Edit /etc/opengslb/config.yaml": sets the ports and folders of this machine. */
-  async function edit(): Promise<void> {
-    const file = machine.at('etc/opengslb/config.yaml');
-    const [dns, api, metrics] = [await freePort(), await freePort(), await freePort()];
-    const text = (await readFile(file, 'utf8'))
-      .replace('OPENGSLB_DNS_LISTEN:-:53', `OPENGSLB_DNS_LISTEN:-127.0.0.1:${dns}`)
-      .replace('127.0.0.1:8080', `127.0.0.1:${api}`)
-      .replace('127.0.0.1:9090', `127.0.0.1:${metrics}`)
-      .replace(':-/var/lib/opengslb', `:-${machine.at('var/lib/opengslb')}`);
-    await writeFile(file, text);
-  }
 
   const install = async (line: string) => {
     const { version } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8')) as { version: string };
     assert(line.endsWith(`./opengslb-${version}.tgz`), 'the document has the current version of the package');
   };
-  /** systemd itself is not tested; the checked unit is the installed one. */
-  const aboutUnit = async (line: string) => assert(line.includes(unit) && existsSync(machine.at(`etc/systemd/system/${unit}.service`)));
-
-  const withoutGroup = (line: string) => machine.type(line.replace('-g opengslb-secrets ', ''));
-
-  /** The agent of /etc/opengslb/agent.yaml with the settings of this machine; it ends with the test. */
-  async function startAgent(): Promise<void> {
-    const file = machine.at('etc/opengslb/agent.yaml');
-    const text = (await readFile(file, 'utf8'))
-      .replaceAll(':-/var/lib/opengslb', `:-${machine.at('var/lib/opengslb-agent')}`)
-      .replace('0.0.0.0:7946', '127.0.0.1:0')
-      .replaceAll(/^( +- )(?:192\.0\.2\.53|198\.51\.100\.53):7946$/gm, (_, dash: string) => `${dash}127.0.0.${++agentNodes}:1`)
-      .replaceAll('192.0.2.10', '127.0.0.1')
-      .replace(/^metrics:\n {2}enabled: true$/m, 'metrics:\n  enabled: false');
-    await writeFile(file, text);
-    const secrets = {
-      OPENGSLB_GOSSIP_KEY: Buffer.alloc(32, 7).toString('base64'),
-      OPENGSLB_APP_TOKEN: 'a token of the app',
-      OPENGSLB_API_TOKEN: 'a token of the api',
-    };
-    agent = spawn(process.execPath, [program, 'agent', '--config', file], {
-      env: { ...process.env, ...secrets },
-      stdio: ['ignore', 'pipe', 'inherit'],
-    });
-    let agentOutput = '';
-    agent.stdout?.on('data', (piece: Buffer) => {
-      agentOutput += piece.toString();
-    });
-    await until('the agent started', () => agentOutput.includes('"agent started"') || undefined);
-  }
-  let agent: ChildProcess | undefined;
-  let agentNodes = 0;
-  after(() => void agent?.kill('SIGKILL'));
-
   /** The monitor node of /etc/opengslb/monitor.yaml, which checks only this machine. Returns the address of its API. */
-  async function startMonitor(context: TestContext): Promise<string> {
+  async function startMonitor(context: TestContext, machine: Machine): Promise<string> {
     const file = machine.at('etc/opengslb/monitor.yaml');
     const address = `127.0.0.1:${await freePort()}`;
     const text = (await readFile(file, 'utf8'))
@@ -177,45 +143,114 @@ describe('docs/deployment.md', () => {
     await saying(startMonitorProcess(context, ['--config', file]), 'serving');
     return `http://${address}`;
   }
-  let monitorApi = '';
 
-  test('contains only working commands', async (context) => {
+  test('docs/deployment.md leads to two overwatches with one key, and an agent that both accept', async () => {
+    machines.push(await makeMachine(), await makeMachine(), await makeMachine());
+    const [first, second, web] = machines as [Machine, Machine, Machine];
+    const [configuration = '', peers = '', ofAgent = ''] = await blocksOf('docs/deployment.md', 'yaml');
+    const hosts = new Map([
+      [first, '127.0.2.53'],
+      [second, '127.0.100.53'],
+      [web, '127.0.2.10'],
+    ]);
+    const [httpPort, gossipPort, syncPort] = [await freePort(), await freePort(), await freePort()];
+    webServer = await startWebServer('127.0.2.10', httpPort);
+    /** A block of the page with loopback addresses and free ports. */
+    const local = (text: string, machine: Machine) =>
+      text
+        .replaceAll('192.0.2.', '127.0.2.')
+        .replaceAll('198.51.100.', '127.0.100.')
+        .replace(/0\.0\.0\.0(?=:7946)|(?<=")(?=:8443)/g, hosts.get(machine) ?? '')
+        .replaceAll('port: 80', `port: ${httpPort}`)
+        .replaceAll(':7946', `:${gossipPort}`)
+        .replaceAll(':8443', `:${syncPort}`);
+    const onBoth = async (line: string) => [await first.type(line), await second.type(line)];
+    const answers = (machine: Machine) => () =>
+      until('DNS answers with the server that runs', async () => {
+        return (await resolve(machine.running().dnsPort, 'app.gslb.example.com')) === '127.0.2.10' || undefined;
+      });
+
     await prove('docs/deployment.md', {
       'npm pack': provedIn('../installation/package.test.ts'),
       'sudo npm install --global --ignore-scripts ./opengslb-0.2.0.tgz': install, // itself tested in test/installation
-      'sudo install -d /etc/opengslb': machine.type,
-      'sudo cp "$(npm root --global)/opengslb/config/overwatch.yaml" /etc/opengslb/config.yaml': machine.type,
-      'for name in ADMIN DEPLOY SHOP CHECK; do echo "OPENGSLB_${name}_TOKEN=$(openssl rand -hex 24)"; done | sudo install -m 0600 /dev/stdin /etc/opengslb/environment':
-        async (line) => {
-          await machine.type(line);
-          assert.equal((await stat(machine.at('etc/opengslb/environment'))).mode & 0o777, 0o600);
-        },
-      [`sudo cp "$(npm root --global)/opengslb/config/systemd/${unit}.service" /etc/systemd/system/`]: machine.type,
+      'sudo install -d /etc/opengslb': (line) => Promise.all(machines.map((machine) => machine.type(line))),
+      'for name in ADMIN APP; do echo "OPENGSLB_${name}_TOKEN=$(openssl rand -hex 24)"; done | sudo install -m 0600 /dev/stdin /etc/opengslb/environment':
+        first.type,
+      'echo "OPENGSLB_GOSSIP_KEY=$(opengslb gossip-key generate)" | sudo tee -a /etc/opengslb/environment > /dev/null': async (line) => {
+        await first.type(line);
+        const file = 'etc/opengslb/environment';
+        assert.equal((await stat(first.at(file))).mode & 0o777, 0o600);
+        for (const other of [second, web]) await cp(first.at(file), other.at(file));
+      },
+      "sudo sh -c 'set -a; . /etc/opengslb/environment; opengslb dnssec identity --config /etc/opengslb/config.yaml'": async (line) => {
+        for (const machine of [first, second]) {
+          const text = local(configuration, machine)
+            .replace('dns:\n', `$&  listen_address: 127.0.0.1:${await freePort()}\n`)
+            .replace('api:\n', `$&  address: 127.0.0.1:${await freePort()}\n`)
+            .replace('metrics:\n', `$&  address: 127.0.0.1:${await freePort()}\n`)
+            .replace(
+              'overwatch:\n',
+              `$&  data_dir: ${machine.at('var/lib/opengslb')}\n  identity: { node_id: ow-${machines.indexOf(machine)} }\n`,
+            );
+          await writeFile(machine.at('etc/opengslb/config.yaml'), text);
+        }
+        const fingerprints = await onBoth(line);
+        const list = peers.replace(/FINGERPRINT_(\d)/g, (_, number: string) => fingerprints[Number(number) - 1]?.trim() ?? '');
+        await appendFile(first.at('etc/opengslb/config.yaml'), local(list, first));
+        await appendFile(second.at('etc/opengslb/config.yaml'), local(list, second).replace(/^ +bootstrap: .*\n/m, ''));
+      },
+      [`sudo cp "$(npm root --global)/opengslb/config/systemd/${unit}.service" /etc/systemd/system/`]: onBoth,
+      'sudo systemctl daemon-reload': async () => {}, // that systemd accepts the unit is tested in supervised.test.ts
+      [`sudo systemctl enable --now ${unit}`]: async () => {
+        for (const machine of [first, second]) await machine.start();
+      },
+      "export OPENGSLB_TOKEN=$(sudo sed -n 's/^OPENGSLB_ADMIN_TOKEN=//p' /etc/opengslb/environment)": (line) =>
+        first.type(`unset OPENGSLB_TOKEN; ${line}; opengslb overrides list`),
+      'opengslb status': (line) => until('the status is good', () => onBoth(line).catch(() => undefined)),
+      'sudo cp "$(npm root --global)/opengslb/config/systemd/opengslb-agent.service" /etc/systemd/system/': web.type,
+      'sudo systemctl enable --now opengslb-agent': async () => {
+        const file = web.at('etc/opengslb/agent.yaml');
+        const data = web.at('var/lib/opengslb');
+        const text = local(ofAgent, web).replace(
+          '  identity:\n',
+          `  state_dir: ${data}/agent\n$&    cert_path: ${data}/agent.crt\n    key_path: ${data}/agent.key\n`,
+        );
+        await writeFile(file, text);
+        const env = { ...process.env, ...(await environmentFile(web.at)) };
+        agent = spawn(process.execPath, [program, 'agent', '--config', file], { env, stdio: ['ignore', 'ignore', 'inherit'] });
+      },
+      'sudo opengslb agent status --config /etc/opengslb/agent.yaml': async (line) => {
+        await until('an overwatch accepts the agent', () => web.type(line).catch(() => undefined));
+        const isListed = (list: string) => list.includes(hostname());
+        await until('both list it', async () => (await onBoth('opengslb agents list')).every(isListed) || undefined);
+      },
+      'dig @192.0.2.53 app.gslb.example.com +short': answers(first),
+      'dig @198.51.100.53 app.gslb.example.com +short': answers(second),
+      'opengslb dnssec ds --zone gslb.example.com': async (line) => {
+        const [ofFirst = '', ofSecond] = await onBoth(line);
+        assert.match(ofFirst, /^gslb\.example\.com\. \d+ IN DS /);
+        assert.equal(ofSecond, ofFirst);
+      },
+      'dig app.gslb.example.com +dnssec': async () => {}, // queries parent zones on the internet
+      'sudo opengslb backup node.tar.gz': (line) => onBoth(`${line} --data-dir /var/lib/opengslb`),
+    });
+  });
+
+  test('the pages that continue the installation contain only working commands', async (context) => {
+    const [machine] = machines as [Machine];
+    const withoutGroup = (line: string) => machine.type(line.replace('-g opengslb-secrets ', ''));
+    let monitorApi = '';
+    await prove('docs/running-nodes.md', {
+      [`sudo systemctl reload ${unit}`]: async () => {
+        process.kill(machine.running().pid, 'SIGHUP');
+        await until('the reload is logged', () => (machine.running().output().includes('configuration reloaded') ? true : undefined));
+      },
+      "sudo sh -c 'set -a; . /etc/opengslb/environment; opengslb config validate /etc/opengslb/config.yaml'": machine.type,
       [`sudo cp -r "$(npm root --global)/opengslb/config/systemd/${unit}.service.d" /etc/systemd/system/`]: async (line) => {
         await machine.type(line);
         assert(existsSync(machine.at(`etc/systemd/system/${unit}.service.d/notify-reload.conf`)));
       },
       'sudo systemctl daemon-reload': async () => {}, // that systemd accepts the unit is tested in supervised.test.ts
-      [`sudo systemctl enable --now ${unit}`]: async (line) => {
-        await aboutUnit(line);
-        await edit();
-        const { dnsPort } = await machine.start();
-        assert.match(await resolve(dnsPort, 'gslb.example.com', 'SOA'), /.+/);
-      },
-      [`systemctl status ${unit}`]: aboutUnit,
-      [`journalctl --unit ${unit} --follow`]: aboutUnit,
-      [`sudo systemctl reload ${unit}`]: async (line) => {
-        await aboutUnit(line);
-        process.kill(machine.running().pid, 'SIGHUP');
-        await until('the reload is logged', () => (machine.running().output().includes('configuration reloaded') ? true : undefined));
-      },
-      "sudo sh -c 'set -a; . /etc/opengslb/environment; opengslb config validate /etc/opengslb/config.yaml'": machine.type,
-      'sudo openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 365 -subj /CN=ow1.example.com -addext "subjectAltName=DNS:ow1.example.com,IP:192.0.2.53" -keyout /etc/opengslb/api.key -out /etc/opengslb/api.crt':
-        async (line) => {
-          await machine.type(line);
-          const certificate = new X509Certificate(await readFile(machine.at('etc/opengslb/api.crt')));
-          assert(certificate.checkHost('ow1.example.com') && certificate.checkIP('192.0.2.53'));
-        },
       'sudo groupadd --system opengslb-secrets': async () => {},
       'sudo install -d -m 0750 -g opengslb-secrets /etc/opengslb/secrets': withoutGroup,
       'openssl rand -hex 24 | sudo install -m 0640 -g opengslb-secrets /dev/stdin /etc/opengslb/secrets/admin-token': async (line) => {
@@ -227,22 +262,25 @@ describe('docs/deployment.md', () => {
         await machine.type('opengslb config validate /etc/opengslb/config.yaml');
         await writeFile(file, text);
       },
-      'sudo cp "$(npm root --global)/opengslb/config/agent.yaml" /etc/opengslb/agent.yaml': machine.type,
-      'sudo cp "$(npm root --global)/opengslb/config/systemd/opengslb-agent.service" /etc/systemd/system/': machine.type,
-      'sudo systemctl enable --now opengslb-agent': async () => {
-        assert(existsSync(machine.at('etc/systemd/system/opengslb-agent.service')));
-        await startAgent();
-      },
-      // No overwatch is reachable here: exit code 3.
-      'opengslb agent status --config /etc/opengslb/agent.yaml': async (line) =>
-        assert.match(await machine.type(`${line} || test $? = 3`), new RegExp(hostname())),
+    });
+    await prove('docs/remote-api.md', {
+      'sudo openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 365 -subj /CN=ow1.example.com -addext "subjectAltName=DNS:ow1.example.com,IP:192.0.2.53" -keyout /etc/opengslb/api.key -out /etc/opengslb/api.crt':
+        async (line) => {
+          await machine.type(line);
+          const certificate = new X509Certificate(await readFile(machine.at('etc/opengslb/api.crt')));
+          assert(certificate.checkHost('ow1.example.com') && certificate.checkIP('192.0.2.53'));
+        },
+    });
+    await prove('docs/monitor-nodes.md', {
       'sudo cp "$(npm root --global)/opengslb/config/monitor.yaml" /etc/opengslb/monitor.yaml': machine.type,
       'sudo cp "$(npm root --global)/opengslb/config/systemd/opengslb-monitor.service" /etc/systemd/system/': machine.type,
       'sudo systemctl enable --now opengslb-monitor': async () => {
         assert(existsSync(machine.at('etc/systemd/system/opengslb-monitor.service')));
-        monitorApi = await startMonitor(context);
+        monitorApi = await startMonitor(context, machine);
       },
       'opengslb monitors list': async (line) => assert.match(await machine.type(`${line} --api ${monitorApi}`), /mail-certificate/),
+    });
+    await prove('docs/docker.md', {
       'export OPENGSLB_ADMIN_TOKEN=$(openssl rand -hex 24)': machine.type,
       'export OPENGSLB_APP_TOKEN=$(openssl rand -hex 24) OPENGSLB_GOSSIP_KEY=$(openssl rand -base64 32)': machine.type,
       'docker compose up --build --detach': provedIn('image.test.ts'),
@@ -254,29 +292,21 @@ describe('docs/deployment.md', () => {
       'docker compose --file docker-compose.monitors.yml up --build --detach': provedIn('monitor.test.ts'),
       'docker compose --file docker-compose.monitors.yml exec postgres psql --username inframirror --command "SELECT * FROM api_heartbeats ORDER BY executed_at DESC LIMIT 10"':
         provedIn('monitor.test.ts'),
-      'dig @192.0.2.53 gslb.example.com SOA +norecurse': async () => {
-        assert.match(await resolve(machine.running().dnsPort, 'gslb.example.com', 'SOA'), /.+/);
-      },
-      'dig @198.51.100.53 gslb.example.com NS +norecurse': async () => {
-        assert.equal(await resolve(machine.running().dnsPort, 'gslb.example.com', 'NS'), 'ns1.gslb.example.com ns2.gslb.example.com');
-      },
-      'dig gslb.example.com NS +trace': async () => {}, // queries parent zones on the internet
     });
     await prove('docs/upgrading.md', {
       'sudo npm install --global --ignore-scripts ./opengslb-0.2.0.tgz': install,
       'opengslb config validate /etc/opengslb/config.yaml': machine.type,
       'sudo opengslb backup before-upgrade.tar.gz': (line) => machine.type(`${line} --config /etc/opengslb/config.yaml`),
-      [`sudo systemctl restart ${unit}`]: async (line) => {
-        await aboutUnit(line);
+      [`sudo systemctl restart ${unit}`]: async () => {
         await machine.stop();
         await machine.start();
       },
       // Its servers were not checked yet: exit code 3.
-      'opengslb status --all': async (line) => assert.match(await machine.type(`${line} || test $? = 3`), new RegExp(hostname())),
+      'opengslb status --all': async (line) => assert.match(await machine.type(`${line} || test $? = 3`), /ow-0/),
     });
   });
 
-  test('contains the zone of config/overwatch.yaml, and the same nameservers for the parent', async () => {
+  test('docs/deployment.md gives the parent the nameservers of the zone', async () => {
     const [shown] = await blocksOf('docs/deployment.md', 'yaml');
     interface Zones {
       readonly dns: {
@@ -284,11 +314,10 @@ describe('docs/deployment.md', () => {
       };
     }
     const zone = (parse(shown ?? '') as Zones).dns.zones[0];
-    const example = (parse(await readFile(join(root, 'config/overwatch.yaml'), 'utf8')) as Zones).dns.zones[0];
-    assert.deepEqual([zone?.name, zone?.nameservers], [example?.name, example?.nameservers]);
+    assert.equal(zone?.nameservers.length, 2);
     const [records = ''] = await blocksOf('docs/deployment.md', 'zone');
     for (const { name, address } of zone?.nameservers ?? []) {
-      assert.match(records, new RegExp(`^${zone?.name}\\. +\\d+ IN NS ${name}\\.$`, 'm'));
+      assert.match(records, new RegExp(`^${zone?.name}\\. +\\d+ IN NS +${name}\\.$`, 'm'));
       assert.match(records, new RegExp(`^${name}\\. +\\d+ IN A +${address}$`, 'm'));
     }
   });
