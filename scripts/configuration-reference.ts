@@ -3,16 +3,17 @@
  *
  *     node --import tsx scripts/configuration-reference.ts
  *
- * Types, defaults and ranges are read from the schema, descriptions from its comments, and the effects of higher and lower
- * values from `configuration-notes.ts`. A numeric setting without a note is an error.
+ * Types, defaults and ranges are read from the schema, descriptions from its comments, and trade-offs from
+ * `configuration-notes.ts`.
  */
 import { readdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { isDeepStrictEqual } from 'node:util';
 import type { z } from 'zod';
 import { restartRequired } from '../src/configuration/restart-required.ts';
 import { configuration } from '../src/events/settings/configuration.ts';
 import { backendCheck, healthCheck } from '../src/events/settings/health-check.ts';
-import { laterSettings, ownSettings, tuningNotes } from './configuration-notes.ts';
+import { laterSettings, notes, ownSettings, similarSections } from './configuration-notes.ts';
 import { type SourceField, schemaComments } from './schema-comments.ts';
 
 const folder = new URL('../src/events/settings/', import.meta.url);
@@ -24,14 +25,12 @@ const template = new URL('./configuration-introduction.md', import.meta.url);
 export interface Setting {
   readonly path: string;
   readonly type: string;
-  /** Default value; undefined: none, or described in the sentence. */
+  /** Default value of the schema; undefined: none, or described in the sentence. */
   readonly byDefault: string | undefined;
   readonly isNeeded: boolean;
   readonly range: string;
   /** The record types that have this field, if the list contains several types. */
   readonly kinds: readonly string[];
-  /** Whether it is a quantity, which can be higher or lower. */
-  readonly isAmount: boolean;
   readonly sentence: string;
 }
 
@@ -148,19 +147,20 @@ function settingAt(path: string, field: z.core.$ZodType, { comment = '', shape }
   return {
     path,
     type,
-    byDefault: plain ?? /\bDefault:? (.+?)\.(?: |$)/.exec(comment)?.[1],
+    byDefault: plain,
     isNeeded,
     kinds: [],
     range,
-    isAmount: isDuration || word === 'bytes' || (!isLabel(path) && /number/.test(type) && !isList),
     sentence: comment,
   };
 }
 
-/** Numbers that identify something and are not quantities. */
-const isLabel = (path: string) => /\.(?:port|key_tag|algorithm|digest_type|usage|selector|matching_type)$/.test(path);
 const isPlain = (value: unknown) => value !== undefined && !(typeof value === 'object' && value !== null && !Array.isArray(value));
-const plurals: Readonly<Record<string, string>> = { 'address and port': 'addresses and ports', 'status or range': 'statuses or ranges' };
+const plurals: Readonly<Record<string, string>> = {
+  'DNS name or wildcard': 'DNS names or wildcards',
+  'address and port': 'addresses and ports',
+  'status or range': 'statuses or ranges',
+};
 const plural = (word: string) => plurals[word] ?? (word.endsWith('s') ? `${word}es` : `${word}s`);
 
 function limitsOf(schema: z.core.$ZodType): Limits {
@@ -234,7 +234,7 @@ function listText(element: z.core.$ZodType): string {
 
 /** The longest note whose key the path ends with. */
 export function noteKeyOf(path: string): string | undefined {
-  return Object.keys(tuningNotes)
+  return Object.keys(notes)
     .filter((key) => path === key || path.endsWith(`.${key}`))
     .sort((a, b) => b.length - a.length)[0];
 }
@@ -245,27 +245,64 @@ const startsWithOneOf = (path: string, beginnings: readonly string[]) =>
       path === beginning || path.startsWith(beginning.endsWith('.') ? beginning : `${beginning}.`) || path.startsWith(`${beginning}[`),
   );
 
-function row(setting: Setting): string {
-  const { path, type, byDefault, isNeeded, range, isAmount, sentence, kinds } = setting;
-  const key = noteKeyOf(path);
-  const note = key === undefined ? undefined : tuningNotes[key];
-  if (isAmount && note === undefined)
-    throw new Error(`${path} has no note. Describe the effect of higher and lower values in scripts/configuration-notes.ts.`);
-  const unit = note?.unit === undefined ? '' : ` (${note.unit})`;
-  const effect =
-    isAmount && note !== undefined ? `${sentence === '' ? '' : '<br>'}*Higher:* ${note.raising}. *Lower:* ${note.lowering}.` : '';
-  const origin = startsWithOneOf(path, ownSettings) ? 'ours' : 'original';
-  const later = startsWithOneOf(path, laterSettings) ? ', later' : '';
-  const missing = isNeeded ? '**required**' : byDefault === undefined ? '' : byDefault.includes('`') ? byDefault : `\`${byDefault}\``;
-  const only = kinds.length > 0 && kinds.length < recordKinds ? `Only for ${kinds.join(', ')}. ` : '';
-  const cells = [`\`${path}\``, `${type}${unit}`, missing, range, `${only}${sentence}${effect}`, origin + later];
-  return `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`;
+/** Moves the sentence `Default: ...` of a comment to the column for defaults, unless it explains a default of the schema. */
+function splitDefault({ byDefault, isNeeded, sentence }: Setting): { readonly column: string; readonly description: string } {
+  const [whole = '', described] = /(?<=\.) Default:? (.+?)\.(?= |$)/.exec(sentence) ?? [];
+  const description = sentence.replace(whole, '');
+  if (isNeeded) return { column: '**required**', description: sentence };
+  if (byDefault === undefined) return { column: described ?? '', description };
+  return { column: `\`${byDefault}\``, description: described?.replaceAll('`', '') === byDefault ? description : sentence };
+}
+
+/** Without ranges that the type implies. */
+function typeColumn({ type, range }: Setting): string {
+  const name = type.replace('`true`, `false`', 'switch').replace('whole number', 'integer');
+  if (range === '' || range === 'from 0s' || type === 'port') return name;
+  return `${name}, ${range.replace(/^from (?=\S+ to)/, '')}`;
+}
+
+/** The columns after the name. */
+function columnsOf(setting: Setting): readonly string[] {
+  const { path, range, kinds } = setting;
+  const { column, description } = splitDefault(setting);
+  const sentences = [
+    kinds.length > 0 && kinds.length < recordKinds ? `For ${kinds.join(', ')}.` : '',
+    description.replace(` ${range.replace('from', 'At least')}.`, range === '' ? '$&' : ''),
+    notes[noteKeyOf(path) ?? ''] ?? '',
+    startsWithOneOf(path, laterSettings) ? 'Has no effect in this version.' : '',
+  ];
+  return [typeColumn(setting), column, sentences.filter((sentence) => sentence !== '').join(' ')];
+}
+
+/** The columns by path. A setting that equals the one of a similar section has no row: the row of its section names it. */
+function rowsOf(settings: readonly Setting[]): ReadonlyMap<string, readonly string[]> {
+  const rows = new Map(settings.map((setting) => [setting.path, columnsOf(setting)]));
+  for (const [section, earlier] of Object.entries(similarSections)) {
+    const shared = [...rows.keys()]
+      .filter((path) => path.startsWith(`${section}.`) && isDeepStrictEqual(rows.get(path), rows.get(path.replace(section, earlier))))
+      .map((path) => path.slice(section.length + 1));
+    if (shared.length === 0) throw new Error(`${section} shares no setting with ${earlier}. Correct scripts/configuration-notes.ts.`);
+    for (const name of shared) rows.delete(`${section}.${name}`);
+    const path = section.replace(/\[\]$/, '');
+    const [type = '', byDefault = '', description] = rows.get(path) ?? [];
+    rows.set(path, [type, byDefault, `${description} As in \`${earlier}\`: ${shared.map((name) => `\`${name}\``).join(', ')}.`]);
+  }
+  return rows;
+}
+
+function row(path: string, columns: readonly string[]): string {
+  const name = `\`${path}\`${startsWithOneOf(path, ownSettings) ? '' : '†'}`;
+  return `| ${[name, ...columns].map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`;
 }
 
 /** Number of record types. */
 const recordKinds = 13;
 
-const heading = '| setting | type | default | range | description | source |\n|---|---|---|---|---|---|';
+const heading = '| setting | type and range | default | description |\n|---|---|---|---|';
+const sectionIntroductions: Readonly<Record<string, string>> = {
+  health_check:
+    'These settings are the same in every section. Missing ones are taken from the region of the server, then from `overwatch.validation`.\n\n',
+};
 
 /** The settings of health checks: those of servers, then those that only backends of agents have. */
 export function checkSettings(comments: ReadonlyMap<string, SourceField>): readonly Setting[] {
@@ -280,18 +317,18 @@ export function checkSettings(comments: ReadonlyMap<string, SourceField>): reado
 /** The complete document. */
 export function configurationReference(): string {
   const comments = schemaComments(sources);
-  const all = settingsOf(configuration, comments);
-  const check = checkSettings(comments);
-  const sections = [...new Set(all.map(({ path }) => /^[a-z_]+/.exec(path)?.[0] ?? ''))];
+  const rows = [...rowsOf([...settingsOf(configuration, comments), ...checkSettings(comments)])];
+  const sectionOf = (path: string) => /^[a-z_]+/.exec(path)?.[0] ?? '';
+  const sections = [...new Set(rows.map(([path]) => sectionOf(path)))];
   const texts = sections.map((name) => {
-    const rows = all.filter(({ path }) => /^[a-z_]+/.exec(path)?.[0] === name);
-    return `## ${name}\n\n${heading}\n${rows.map(row).join('\n')}\n`;
+    const lines = rows.filter(([path]) => sectionOf(path) === name).map(([path, columns]) => row(path, columns));
+    return `## ${name}\n\n${sectionIntroductions[name] ?? ''}${heading}\n${lines.join('\n')}\n`;
   });
-  const checkText = `## health_check\n\nThese settings are the same in every section. Missing ones are taken from the region of the server, then from \`overwatch.validation\`.\n\n${heading}\n${check.map(row).join('\n')}\n`;
+  const contents = `Sections: ${sections.map((name) => `[${name}](#${name})`).join(', ')}.\n`;
   const introduction = readFileSync(template, 'utf8').replace(/\{restart:(\w+)\}/g, (_, mode: keyof typeof restartRequired) =>
     restartRequired[mode].map((path) => `\`${path}\``).join(', '),
   );
-  return `${introduction.trimEnd()}\n\n${[...texts, checkText].join('\n')}`;
+  return `${introduction.trimEnd()}\n\n${[contents, ...texts].join('\n')}`;
 }
 
 if (process.argv[1] !== undefined && realpathSync(process.argv[1]) === fileURLToPath(import.meta.url)) {

@@ -52,7 +52,8 @@ export function schemaComments(files: readonly URL[]): ReadonlyMap<string, Sourc
   function visitCall(call: ts.CallExpression, path: string): void {
     const { name, expression: before } = call.expression as ts.PropertyAccessExpression;
     const [first, second] = call.arguments;
-    if (!(ts.isIdentifier(before) && before.text === 'z')) visit(before, path);
+    if (name.text === 'extend') for (const part of [before, first]) visit(part, path);
+    else if (!(ts.isIdentifier(before) && before.text === 'z')) visit(before, path);
     else if (name.text === 'array') visit(first, `${path}[]`);
     else if (name.text === 'record') visit(second, `${path}.*`);
     else if (name.text === 'discriminatedUnion') visit(second, path);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import { z } from 'zod';
-import { laterSettings, ownSettings, tuningNotes } from '../../../scripts/configuration-notes.ts';
+import { laterSettings, notes, ownSettings } from '../../../scripts/configuration-notes.ts';
 import { checkSettings, configurationReference, noteKeyOf, settingsOf, sources, target } from '../../../scripts/configuration-reference.ts';
 import { schemaComments } from '../../../scripts/schema-comments.ts';
 import { restartRequired } from '../../../src/configuration/restart-required.ts';
@@ -28,9 +28,20 @@ describe('docs/configuration.md', () => {
     const named = namesIn(z.toJSONSchema(configuration, { io: 'input', unrepresentable: 'any' }));
     assert(named.size > 80);
     assert.deepEqual(
-      [...named].filter((name) => !new RegExp(`^\\| \`(?:[^\`]*\\.)?${name}\` `, 'm').test(text)),
+      [...named].filter((name) => !new RegExp(`^\\| \`(?:[^\`]*\\.)?${name}\`†? `, 'm').test(text)),
       [],
     );
+  });
+
+  test('states a default once, and names the settings that a section shares with another', () => {
+    const lines = configurationReference().split('\n');
+    const rowOf = (path: string) => lines.find((line) => line.startsWith(`| \`${path}\``));
+    assert.match(rowOf('domains[].ttl') ?? '', /\| integer, 0 to 604800 \| `dns.default_ttl` \| TTL of the answers in seconds\. \|$/);
+    assert.match(rowOf('overwatch.validation') ?? '', /\| section \| {2}\| Default health check settings\. \|$/);
+    assert.match(rowOf('health_check.trace_url') ?? '', /\| `https:\/\/www\.cloudflare\.com\/cdn-cgi\/trace` \|/);
+    assert.match(rowOf('agent.predictive.memory') ?? '', /As in `agent.predictive.cpu`: `leave_threshold`, `bleed_duration`\./);
+    assert.equal(rowOf('agent.predictive.memory.bleed_duration'), undefined);
+    assert.match(rowOf('agent.predictive.memory.threshold') ?? '', /\| `85` \|/);
   });
 
   test('describes each section and list', () => {
@@ -47,7 +58,7 @@ describe('docs/configuration.md', () => {
     assert.deepEqual(unknown, []);
     const used = new Set(paths.map(noteKeyOf));
     assert.deepEqual(
-      Object.keys(tuningNotes).filter((key) => !used.has(key)),
+      Object.keys(notes).filter((key) => !used.has(key)),
       [],
     );
   });
