@@ -1,4 +1,4 @@
-/** The checks by type. A new one is a file with its check, an entry here, and its name in the settings (CONTRIBUTING.md has the steps). */
+/** The checks by type. `events/values/check-types.ts` lists the types. */
 import { version } from '../platform/version.ts';
 import type { Check, CheckTarget } from './check.ts';
 import { checkDns } from './dns-check.ts';

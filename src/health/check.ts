@@ -1,11 +1,11 @@
 /** Common types and limits of all health checks. A check never throws: every failure is a result. */
 import type { DataOf } from '../events/event.ts';
-import type { MonitorScheme } from '../events/values/monitor-url.ts';
-import type { CheckSettings, ConnectionSettings } from '../projections/checks.ts';
+import type { CheckType } from '../events/values/check-types.ts';
+import type { ConnectionSettings } from '../projections/checks.ts';
 
 /** All settings of one check, with defaults applied. `monitorTarget` builds those of a monitor. */
 export interface CheckTarget extends ConnectionSettings {
-  readonly type: CheckSettings['type'] | MonitorScheme | 'warp';
+  readonly type: CheckType;
   /** IP address, IPv4 or IPv6 without brackets. For a monitor also a name. */
   readonly address: string;
   /** 0 for icmp. */

@@ -6,6 +6,7 @@
 import { connect, isIP, isIPv6, type Socket } from 'node:net';
 import { checkServerIdentity, connect as connectTls, type TLSSocket } from 'node:tls';
 import { isWithoutRoute } from '../events/health.ts';
+import { checkTypes } from '../events/values/check-types.ts';
 import type { Attempt } from './attempt.ts';
 import { type CheckTarget, checkLimits } from './check.ts';
 import { reasonOf } from './failure-reasons.ts';
@@ -99,9 +100,6 @@ export function failOnError(attempt: Attempt, action: () => void): void {
   }
 }
 
-/** Check types that use TLS. */
-const tlsTypes: ReadonlySet<CheckTarget['type']> = new Set(['https', 'grpcs', 'wss', 'tls']);
-
 /** Common settings of all checks. */
 export interface ConnectionOptions {
   readonly userAgent: string;
@@ -119,7 +117,7 @@ export function openConnection(
   protocols: readonly string[] = [],
 ): void {
   const { target } = attempt;
-  if (!tlsTypes.has(target.type)) {
+  if (!checkTypes[target.type].usesTls) {
     openTcp(attempt, opened);
     return;
   }
@@ -175,6 +173,6 @@ export function serverName(host: string): string {
 export function hostHeader({ type, host, address, port }: CheckTarget): string {
   const name = host ?? address;
   const bracketed = isIPv6(name) ? `[${name}]` : name;
-  const defaultPort = tlsTypes.has(type) ? 443 : 80;
+  const defaultPort = checkTypes[type].usesTls ? 443 : 80;
   return host !== undefined || port === defaultPort ? bracketed : `${bracketed}:${port}`;
 }

@@ -12,7 +12,8 @@
  *     of the API or an agent   any                   -                      sent
  */
 import type { Configuration } from '../events/settings/configuration.ts';
-import type { HealthCheck, healthCheckTypes } from '../events/settings/health-check.ts';
+import type { HealthCheck } from '../events/settings/health-check.ts';
+import { checkTypes, type HealthCheckType } from '../events/values/check-types.ts';
 import { durationMs } from '../events/values/duration.ts';
 import type { ActiveConfiguration } from './configuration.ts';
 import type { Thresholds } from './hysteresis.ts';
@@ -31,7 +32,7 @@ export interface ConnectionSettings {
 }
 
 export interface CheckSettings extends ConnectionSettings {
-  readonly type: (typeof healthCheckTypes)[number];
+  readonly type: HealthCheckType;
   /** Address that is checked; left out: that of the server. */
   readonly address?: string;
   readonly intervalMs: number;
@@ -119,7 +120,7 @@ function getsSecrets({ configuration }: ActiveConfiguration, { source }: Checked
 
 /** Whether the addresses of DNS names receive the secrets of this check: a certificate proves that the address belongs to the host. */
 export function mayNamesGetSecrets({ overwatch }: Pick<Configuration, 'overwatch'>, { type, verify_tls: verifyTls = true }: HealthCheck) {
-  return overwatch.validation.send_secrets_to === 'all' || (verifyTls && (type === 'https' || type === 'grpcs'));
+  return overwatch.validation.send_secrets_to === 'all' || (verifyTls && checkTypes[type ?? defaults.type].usesTls);
 }
 
 /** All other headers may contain secrets. */

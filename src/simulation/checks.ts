@@ -1,6 +1,7 @@
 /** Health checks that ask the simulated servers. They end at the times at which real ones would. */
 
 import { noAnswer, stageWords } from '../events/health.ts';
+import { checkTypes } from '../events/values/check-types.ts';
 import { durationText } from '../events/values/duration.ts';
 import type { Check, CheckTarget, FullResult } from '../health/check.ts';
 import type { Checks } from '../health/check-kinds.ts';
@@ -33,8 +34,7 @@ export function simulatedChecks({ observer, clock, servers, network, now }: Simu
         end();
       });
     });
-  const types = ['http', 'https', 'tcp', 'tls', 'icmp', 'dns', 'mysql', 'grpc', 'grpcs', 'ws', 'wss', 'warp'] as const;
-  return Object.fromEntries(types.map((type) => [type, check])) as unknown as Checks;
+  return Object.fromEntries(Object.keys(checkTypes).map((type) => [type, check])) as unknown as Checks;
 }
 
 function resultOf(
@@ -42,7 +42,7 @@ function resultOf(
   { afterMs, status, error }: { readonly afterMs: number; readonly status: number | null; readonly error: string | null },
 ): FullResult {
   const totalUs = 1_000 * afterMs;
-  const hasStatus = status !== null && type.startsWith('http');
+  const hasStatus = status !== null && checkTypes[type].protocol === 'http';
   return {
     ok: error === null,
     status: hasStatus ? status : null,

@@ -1,5 +1,5 @@
 /** The same check for every type, for tests of the scheduler. */
-import { healthCheckTypes } from '../../src/events/settings/health-check.ts';
+import { healthCheckTypes } from '../../src/events/values/check-types.ts';
 import type { CheckTarget, Measured } from '../../src/health/check.ts';
 import type { Checks } from '../../src/health/check-kinds.ts';
 

@@ -5,7 +5,7 @@
  */
 import { z } from 'zod';
 import { formatTime } from '../../events/format-time.ts';
-import { healthCheckTypes } from '../../events/settings/health-check.ts';
+import { healthCheckTypes } from '../../events/values/check-types.ts';
 import { address, port, serviceName } from '../../events/values/scalars.ts';
 import { timestamp } from '../../history/answer-shapes.ts';
 import { checkSettingsOf, isValidationEnabled, thresholdsOf } from '../../projections/checks.ts';

@@ -1,6 +1,7 @@
 /** Problems of monitors: of their settings with each other, and of the node that runs them. */
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { MonitorSettings } from '../../events/settings/monitor.ts';
+import { checkProtocols, checkTypes, monitorSchemes } from '../../events/values/check-types.ts';
 import { getOrCreate } from '../../projections/endpoint.ts';
 import { cronProblem } from '../../projections/schedule.ts';
 import { type ConfigurationPath, type ConfigurationProblem, error, repeated, warning } from './problem.ts';
@@ -73,10 +74,10 @@ function* unusedSettings(settings: MonitorSettings, path: ConfigurationPath): It
   }
 }
 
-const [http, tls] = [
-  ['http', 'https'],
-  ['https', 'tls', 'wss', 'grpcs'],
-] as const;
+const allSchemes = checkProtocols.flatMap((protocol) => monitorSchemes.filter((scheme) => checkTypes[scheme].protocol === protocol));
+const http = allSchemes.filter((scheme) => checkTypes[scheme].protocol === 'http');
+const withHeaders = allSchemes.filter((scheme) => checkTypes[scheme].protocol !== 'other');
+const tls = allSchemes.filter((scheme) => checkTypes[scheme].usesTls);
 
 interface RestrictedSetting {
   readonly setting: keyof MonitorSettings;
@@ -86,7 +87,7 @@ interface RestrictedSetting {
 
 const restricted: readonly RestrictedSetting[] = [
   { setting: 'method', schemes: http, isUsed: ({ method }) => method !== 'GET' },
-  { setting: 'headers', schemes: [...http, 'ws', 'wss', 'grpc', 'grpcs'], isUsed: ({ headers }) => Object.keys(headers).length > 0 },
+  { setting: 'headers', schemes: withHeaders, isUsed: ({ headers }) => Object.keys(headers).length > 0 },
   { setting: 'body', schemes: http, isUsed: ({ body }) => body !== undefined },
   { setting: 'expected_body', schemes: http, isUsed: ({ expected_body: text }) => text !== undefined },
   { setting: 'include_response', schemes: http, isUsed: ({ include_response: isIncluded }) => isIncluded },

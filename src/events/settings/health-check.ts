@@ -1,10 +1,8 @@
 /** Settings of the health checks of servers, and of the backends of agents. */
 import { z } from 'zod';
+import { healthCheckTypes } from '../values/check-types.ts';
 import { address, domainName, duration, httpHeaders, statusRange } from '../values/scalars.ts';
 import { path } from './fields.ts';
-
-/** Types of health checks. `health/check-kinds.ts` has the check of each. */
-export const healthCheckTypes = ['http', 'https', 'tcp', 'mysql', 'grpc', 'grpcs'] as const;
 
 /** Number of check results that change a health status. */
 export const threshold = z.int().min(1).max(100);

@@ -8,25 +8,9 @@
  *     grpc, grpcs             grpc://192.0.2.7:50051/shop.v1   the path is the name of the service; without one: the whole server
  */
 import { domainToASCII } from 'node:url';
+import { checkTypes, type MonitorScheme, monitorSchemes } from './check-types.ts';
 import { hostOf } from './host-port.ts';
 import { canonicalAddress } from './scalars.ts';
-
-/** Default port of each scheme; null: the URL must contain it; 0: the protocol has no ports. */
-const defaultPorts = {
-  http: 80,
-  https: 443,
-  tcp: null,
-  tls: 443,
-  icmp: 0,
-  dns: 53,
-  grpc: 80,
-  grpcs: 443,
-  ws: 80,
-  wss: 443,
-} as const;
-export type MonitorScheme = keyof typeof defaultPorts;
-/** `health/check-kinds.ts` has the check of each. */
-export const monitorSchemes = Object.keys(defaultPorts) as readonly MonitorScheme[];
 
 /** Record types that a monitor of a DNS server can query. */
 const monitoredRecordTypes = ['A', 'AAAA', 'CAA', 'CNAME', 'MX', 'NS', 'PTR', 'SOA', 'SRV', 'TXT'] as const;
@@ -58,14 +42,15 @@ export function parseMonitorUrl(text: string): MonitorUrl | string {
   const { protocol, hostname, port: portText, username, password, pathname, search } = new URL(text);
   const scheme = protocol.slice(0, -1);
   if (!isScheme(scheme)) return `expected a URL with one of the schemes ${monitorSchemes.join(', ')}`;
-  if (username !== '' && !schemesWithHeaders.includes(scheme)) return `remove the user: ${scheme} has no login`;
+  if (username !== '' && checkTypes[scheme].protocol === 'other') return `remove the user: ${scheme} has no login`;
   const written = hostOf(hostname);
   const host = canonicalAddress(written) ?? domainToASCII(written);
   if (host === '') return 'expected a host name or an IP address in the URL';
-  const defaultPort = defaultPorts[scheme];
+  const defaultPort = checkTypes[scheme].monitorPort;
   const port = portText === '' ? defaultPort : Number(portText);
-  if (port === null) return `expected a port, as in ${scheme}://${hostname}:5432`;
-  if ((port === 0) !== (defaultPort === 0)) return scheme === 'icmp' ? 'icmp has no ports: remove it' : 'expected a port from 1 to 65535';
+  if (port === 'required') return `expected a port, as in ${scheme}://${hostname}:5432`;
+  if ((port === 0) !== (defaultPort === 0))
+    return defaultPort === 0 ? `${scheme} has no ports: remove it` : 'expected a port from 1 to 65535';
   const login = username === '' ? '' : decode(`${username}:${password}`);
   const url: MonitorUrl = { scheme, host, port, path: `${pathname === '' ? '/' : pathname}${search}`, login };
   if (scheme === 'dns') {
@@ -77,8 +62,6 @@ export function parseMonitorUrl(text: string): MonitorUrl | string {
   return url;
 }
 
-const schemesWithHeaders: readonly MonitorScheme[] = ['http', 'https', 'ws', 'wss', 'grpc', 'grpcs'];
-
 /** A percent sign that begins no character stays as it is. */
 function decode(text: string): string {
   try {
@@ -89,7 +72,7 @@ function decode(text: string): string {
 }
 
 function isScheme(text: string): text is MonitorScheme {
-  return Object.hasOwn(defaultPorts, text);
+  return (monitorSchemes as readonly string[]).includes(text);
 }
 
 /** As for `grpc_service`. */
@@ -97,7 +80,7 @@ const grpcServiceCharactersMax = 127;
 
 /** Empty: the whole server, or not gRPC. */
 export function grpcServiceOf({ scheme, path }: MonitorUrl): string {
-  return scheme === 'grpc' || scheme === 'grpcs' ? path.slice(1) : '';
+  return checkTypes[scheme].protocol === 'grpc' ? path.slice(1) : '';
 }
 
 /** Returns a sentence if the URL contains no valid question. */

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { configurationProblems } from '../../../src/commands/configuration/validate.ts';
-import { healthCheckTypes } from '../../../src/events/settings/health-check.ts';
+import { healthCheckTypes } from '../../../src/events/values/check-types.ts';
 import { configurationOf } from '../../support/given.ts';
 
 const text = readFileSync(new URL('../../../docs/health-checks.md', import.meta.url), 'utf8');
