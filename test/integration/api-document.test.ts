@@ -1,11 +1,10 @@
-/** `docs/api.md` compared with a running API: every example is run with curl, and every route and reason is documented. */
+/** `docs/api.md` compared with a running API: every example is run with curl, and every route is documented. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { it } from 'node:test';
 import { promisify } from 'node:util';
 import { parse } from 'yaml';
-import { errorReasons } from '../../src/api/http/errors.ts';
 import { configurationOf } from '../support/given.ts';
 import { bearer, runApi } from '../support/running-api.ts';
 
@@ -46,9 +45,4 @@ it('every route is documented with its role', async (test) => {
   );
   const [missing, unknown] = [routes.filter((route) => !written.includes(route)), written.filter((route) => !routes.includes(route))];
   assert.deepEqual({ missing, unknown }, { missing: [], unknown: [] });
-});
-
-it('every rejection reason is documented', () => {
-  const written = [...text.matchAll(/^\| `([a-z-]+)` \| \d{3} \|/gm)].map(([, reason]) => reason);
-  assert.deepEqual(written.sort(), [...errorReasons].sort());
 });

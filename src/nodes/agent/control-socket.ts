@@ -63,7 +63,7 @@ function addressOf(path: string): string {
   return isWindows ? join('\\\\.\\pipe', resolve(path)) : path;
 }
 
-export type ControlSocketErrorCode = 'control-socket-in-use' | 'control-socket-unusable';
+type ControlSocketErrorCode = 'control-socket-in-use' | 'control-socket-unusable';
 class ControlSocketError extends CodedError<ControlSocketErrorCode> {}
 
 export interface ControlSocket {

@@ -14,7 +14,7 @@ import { parseJson } from '../../platform/parse-json.ts';
 import { isDiskUnwritable, keepDamaged, makeSyncedFolder, replaceSynced } from '../../platform/synced-files.ts';
 
 /** `state-exposed`: other users can read or write it. `state-damaged`: it exists, but its content is invalid. */
-export type StateFolderErrorCode = 'state-unavailable' | 'state-exposed' | 'state-damaged';
+type StateFolderErrorCode = 'state-unavailable' | 'state-exposed' | 'state-damaged';
 class StateFolderError extends CodedError<StateFolderErrorCode> {}
 
 export interface StateFolder {

@@ -6,7 +6,9 @@ import { describeError, ProgramError } from '../../../src/errors/program-error.t
 import { LogError } from '../../../src/log/log.ts';
 
 test('an error is logged with its class, code, remedy and cause', () => {
-  const { stack: _, ...logged } = pino.stdSerializers.err(new LogError('log-unavailable', 'cannot write', 'free space', new Error('full')));
+  const { stack: _, ...logged } = JSON.parse(
+    JSON.stringify(pino.stdSerializers.err(new LogError('log-unavailable', 'cannot write', 'free space', new Error('full')))),
+  );
   assert.deepEqual(logged, {
     type: 'LogError',
     name: 'LogError',

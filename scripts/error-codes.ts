@@ -1,0 +1,335 @@
+/** Meaning and remedy of each error code, for docs/errors.md. A test compares the codes with those of the source. */
+import type { ErrorReason } from '../src/api/http/errors.ts';
+
+type Explanation = readonly [meaning: string, remedy: string];
+
+interface Chapter {
+  readonly title: string;
+  readonly note?: string;
+  readonly codes: Readonly<Record<string, Explanation>>;
+}
+
+export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
+  'request-malformed': [
+    'The request is not valid HTTP or JSON, or its path cannot be decoded',
+    'Correct it; percent-encode the path as UTF-8',
+  ],
+  'request-invalid': ['A field or parameter is invalid', 'Correct those that `error` names'],
+  'token-missing': ['The request has no token', 'Send `Authorization: Bearer TOKEN`, or set `OPENGSLB_TOKEN`'],
+  'token-unknown': ['The token is not configured', 'Use one of `api.tokens`'],
+  'address-not-allowed': ["The client's address is not allowed", 'Add its network to `api.allowed_networks`'],
+  'host-not-allowed': [
+    'A web page could point the name in `Host` to this machine (DNS rebinding)',
+    'Use `127.0.0.1`, `[::1]` or `localhost`; behind a proxy, configure `api.tokens`',
+  ],
+  'cross-site': [
+    'A browser sent the request from a page of another site',
+    'Open the API by its IP address or as `localhost`, or use another client',
+  ],
+  'role-insufficient': ["The token's role does not permit the request", 'Use a token with a higher role'],
+  'token-limited': ['The token is limited to other services or actions', 'Use another token, or extend its limits'],
+  'tokens-needed': [
+    'Without tokens, other machines, proxies and service accounts can only read',
+    "Configure `api.tokens`, or send the request from the node's host as root",
+  ],
+  outranked: [
+    "A tool cannot clear a person's override, and a token for drains changes no other override",
+    'Use a token of kind `human` that permits overrides',
+  ],
+  'unknown-route': ['The path does not exist', 'Look it up in the [API](api.md)'],
+  'unknown-service': ['The service does not exist, or did not at that time', 'See `opengslb status`'],
+  'service-alias': ['The name is an alias', 'Use the service that `error` names'],
+  'unknown-server': ['The service has no such server', 'See `opengslb servers list`'],
+  'unknown-agent': ['No enrolled agent has this name', 'See `opengslb agents list`'],
+  'unknown-monitor': ['The node has no such monitor', 'See `opengslb monitors list`'],
+  'unknown-change': ['The domain or region was not changed at run time', 'Change it in the configuration file'],
+  'unknown-mapping': ['The network has no mapping', 'See `opengslb geo list`'],
+  'unknown-override': ['The target has no override', 'See `opengslb overrides list`'],
+  'unknown-webhook': ['There is no webhook with this name', 'See `GET /api/v1/monitors`'],
+  'unknown-zone': ['This node does not sign the zone', 'See `opengslb dnssec status`'],
+  'unknown-region': [
+    'The service or the configuration has no such region, or the service has several',
+    'Name one of `GET /api/v1/regions`',
+  ],
+  'method-not-allowed': ['The route does not support the method', 'Use one from the header `Allow`'],
+  'request-timeout': ['The client did not complete the request, or disconnected', 'Send it again, without a pause'],
+  'log-dropped': [
+    'The events were deleted; `error` has the oldest position and time',
+    'Ask for later ones. `log.retention` and `log.max_bytes` set what is kept',
+  ],
+  'agent-name-taken': [
+    'Another host uses the name, with another certificate',
+    'Set a unique `agent.identity.agent_id`. If the host lost its certificate, revoke the agent',
+  ],
+  'agent-not-stale': ['The agent sent heartbeats too recently to be removed', 'Wait for `overwatch.stale.remove_after`, or revoke it'],
+  'agent-revoked': ["The agent's certificate was revoked", 'To enroll the host again, delete its certificate and key'],
+  'already-executed': [
+    'The command was executed before, and its result is no longer in the log',
+    'Check the current state; use a new idempotency key for a new command',
+  ],
+  'checkpoint-too-large': [
+    'The state is too large for one event, so old events cannot be deleted. No API request causes this',
+    'Remove unused servers or monitors',
+  ],
+  'discovered-domain': ['An agent added the domain; it is removed with its last server', 'Stop its containers, or remove their labels'],
+  'domain-exists': ['The domain already exists', 'Change it, or use another name'],
+  'key-tag-taken': ['Another key of the zone has the same tag', 'Generate another key'],
+  'key-unrelated': [
+    "A peer's key does not succeed the active key. No API request causes this",
+    'Find the key whose DS is at the parent. Stop the overwatch with the other key, move its `secrets/dnssec` and log away, and start it',
+  ],
+  'no-key': ['The zone has no key yet', "Wait for a peer's key, or set `overwatch.dnssec.bootstrap: true` on exactly one overwatch"],
+  'no-peers': ['Key sync has no peers', 'Configure `overwatch.dnssec.key_sync.peers`'],
+  'no-rotation': ['No rotation of the zone is at this stage', 'See `opengslb dnssec status`'],
+  'no-configuration': ['The node has no configuration yet', 'Wait until it has started'],
+  'region-exists': ['The region already exists', 'Change it, or use another name'],
+  'rotation-announced': [
+    'The parent may already have the new DS record',
+    'Check that all its nameservers return the old one, then use `force`',
+  ],
+  'rotation-in-progress': ['Another rotation of the zone is running', 'Wait; `opengslb dnssec status` shows the next step'],
+  'rotation-past-ds': ['The parent has the new DS record, so the rotation cannot be cancelled', 'Let it complete, then start another'],
+  'server-exists': ['The server already exists', 'Update it, or deregister it first'],
+  'stage-not-due': ['Resolvers may still have old records in their caches', 'Retry after the time in `error`'],
+  'shift-too-large': [
+    'The change would move a larger share of the recent queries than `guards.max_shift`',
+    'Change fewer servers at a time, or use `force` with a reason',
+  ],
+  'static-mapping': ['The configuration defines this mapping', 'Change the file and reload'],
+  'static-region': ['Health checks of the region contain secrets, so only the configuration can change them', 'Change the file and reload'],
+  'static-server': ['The configuration defines this server', 'Change the file and reload; until then, drain it with an override'],
+  'gossip-key-rejected': [
+    'The key is invalid, or the change would separate members from each other',
+    'Add a valid key on all members before you use it, and remove the old one last',
+  ],
+  'certificate-superseded': [
+    'The agent has replaced this certificate, or the new one is not signed with the current one',
+    'Delete certificate and key on the host, or revoke the agent and enroll it again',
+  ],
+  'too-many-agents': ['The limit of 20,000 agents is reached', 'Enroll new agents at another overwatch'],
+  'too-many-changes': [
+    'The limit of 10,000 domains or regions changed at run time is reached',
+    'Move them to the file with `opengslb config export`',
+  ],
+  'too-many-mappings': ['The limit of 2,000 mappings is reached', 'Remove some, or move them to `overwatch.geolocation.custom_mappings`'],
+  'too-many-servers': ['The limit of 20,000 servers is reached', 'Deregister unused servers'],
+  'would-empty-service': [
+    'The service would have fewer healthy servers than `guards.min_healthy_servers`',
+    'Add a healthy server first, or use `force` with a reason',
+  ],
+  'zone-served': [
+    'The zone is still served and needs its keys',
+    'Remove the zone from the configuration and its DS from the parent first, or start a rotation',
+  ],
+  'body-too-large': ['The body is larger than 64 KiB', 'Send a smaller one'],
+  'media-type-unsupported': ['The body is not JSON', 'Send `Content-Type: application/json`'],
+  'check-inconsistent': ['The timeout of the health check is longer than its interval', 'Shorten the timeout, or lengthen the interval'],
+  'configuration-inconsistent': [
+    'Settings contradict each other, or a change made at run time',
+    'Correct them, or reset the change, such as with `opengslb domains reset NAME`',
+  ],
+  'no-service-proven': ['The agent proved the token of no service', 'Give it the tokens of `overwatch.agent_tokens`'],
+  'idempotency-key-reused': ['The key was used for another command in the last 24 hours', 'Use a new key'],
+  'server-network': [
+    'The address is not allowed for servers',
+    'Add its network to `overwatch.server_networks`, or list the server in the configuration',
+  ],
+  'upgrade-required': ['The route requires a WebSocket', 'Open one, or use `GET /api/v1/events`'],
+  'too-many-requests': [
+    'The rate limit is reached, or too many event streams or reads of the log are active',
+    'Wait for `Retry-After`; close unused streams',
+  ],
+  'too-many-commands': ['Too many commands are waiting', 'Repeat it later with the same idempotency key'],
+  'headers-too-large': ['The headers are larger than 16 KiB', 'Send fewer or shorter ones'],
+  'internal-error': ['An error in the program', "Report it with the node's log output"],
+  'not-available': ['This node does not provide the function, or not at present', 'Follow `remedy`, or ask another node'],
+  'log-unavailable': [
+    'The disk cannot be written, or the node is stopping. DNS is not affected',
+    'Free space or repair the disk; the node retries by itself',
+  ],
+};
+
+export const chapters: readonly Chapter[] = [
+  {
+    title: 'Event log',
+    note: '`log-unavailable` and `log-dropped` are listed above. [Backup and restore](backup-and-restore.md) describes the commands.',
+    codes: {
+      'log-in-use': ['Another process has opened the directory', 'Stop it, or wait until it ends'],
+      'log-too-new': ['A newer version wrote the log', 'Install that version, or a later one'],
+      'log-broken': [
+        'The hash chain or the positions are inconsistent, or differ from a published head',
+        'Restore a backup. Without one, `opengslb log repair --dry-run` shows what can be kept',
+      ],
+      'log-tail-lost': [
+        'The disk lost events that were synced',
+        'Check the disk. Restore a backup, repair the log, or start with an empty directory',
+      ],
+      'log-of-another-node': ['The log belongs to another node', 'Rename this node, or use another directory'],
+      'log-closed': ['The log does not exist or is closed, or the file is no readable export', 'Check the path and the kind of file'],
+      'log-before-head': [
+        'The log ends before the head that `log verify` was given',
+        'Use the last head from before the copy was made. If this is that head, events are missing: restore another backup',
+      ],
+    },
+  },
+  {
+    title: 'Listeners',
+    note: 'A code begins with the listener: `dns`, `api`, `metrics`, `key-sync`, `traefik` or `gossip`, as in `dns-address-in-use`.',
+    codes: {
+      '*-listen-address-invalid': [
+        'The setting is not an address and a port',
+        'Write it like `192.0.2.53:53`, `[2001:db8::53]:53` or `:53`',
+      ],
+      '*-address-in-use': [
+        'Another program uses the port, for DNS often systemd-resolved',
+        'Find it with `ss -lnptu` and stop it, or use another address or port',
+      ],
+      '*-address-not-permitted': ['Ports below 1024 require a capability', 'Grant `CAP_NET_BIND_SERVICE`, or use a higher port'],
+      '*-address-not-available': ['No interface has the address', 'Use one that `ip address` lists'],
+      '*-listen-failed': ['Another error of the system', 'Check the setting that the message names'],
+    },
+  },
+  {
+    title: 'Files of a node',
+    codes: {
+      'zones-inconsistent': ['Zones, records and domains contradict each other', 'Correct `dns.zones` as the message says'],
+      'secrets-unavailable': [
+        'The folder of secrets or a file in it cannot be used',
+        "Free space in `overwatch.data_dir`, and let the node's user write there",
+      ],
+      'secrets-name-too-long': [
+        "The file system does not allow the name of a zone's key file. Other zones are not affected",
+        'Use a shorter name for the zone',
+      ],
+      'secrets-exposed': ['Other users can read or write a secret', "Restrict it to the node's user"],
+      'secrets-damaged': [
+        'A secret is invalid, or it is unclear which DNSSEC key is active',
+        'Restore it from a backup. Of several keys, keep the one whose DS is at the parent',
+      ],
+      'identity-unavailable': ["The node's certificate or key cannot be read or written", "Grant the node's user access"],
+      'identity-exposed': ['Other users can read or write the private key', "Restrict it to the node's user"],
+      'identity-damaged': ['The certificate or key is invalid or missing', 'Restore them, or move both away to get a new identity'],
+      'api-tls-unreadable': ['A file of `api.tls` cannot be read', 'Correct the path, or grant read access'],
+      'api-tls-invalid': [
+        'A file of `api.tls` is not PEM, or key and certificate do not match',
+        'Use a matching pair, with a key without passphrase',
+      ],
+      'tls-file-unreadable': ['A certificate or key of a TLS client cannot be read', 'Correct the path, or grant read access'],
+      'tls-file-invalid': ['The file contains no certificate or key', 'Use a PEM file'],
+      'tls-file-mismatch': ["The client's key does not belong to its certificate", 'Use a matching pair'],
+      'country-database-unreadable': ['The country database cannot be read', 'Correct the path, or grant read access'],
+      'country-database-invalid': ['The file is not a complete MaxMind database', 'Download it again, and unpack archives'],
+      'country-database-without-countries': ['The database contains no countries', 'Use a country or city database'],
+    },
+  },
+  {
+    title: 'Agents',
+    codes: {
+      'state-unavailable': ['`agent.state_dir` cannot be used', "Let the agent's user write there"],
+      'state-exposed': ["Other users can read or write the agent's state", "Restrict it to the agent's user"],
+      'state-damaged': ['A file of the state is invalid', 'Restore it, or remove it and lose its drains or pins'],
+      'control-socket-in-use': ['Another agent listens on the control socket', 'Stop it, or set another `agent.control_socket`'],
+      'control-socket-unusable': [
+        'The control socket cannot be created',
+        "Set `agent.control_socket` to a short path in a folder of the agent's user",
+      ],
+      'malformed-request': ['The agent does not understand the command', "Use the command line of the agent's release"],
+      'not-draining': ['No command has drained this', 'If the drain file did, remove it'],
+      'drained-as-a-whole': ['The service drains with all services of the agent', 'End the drain of the whole agent'],
+      'engine-socket-missing': [
+        'The socket of the container engine does not exist',
+        'Start Docker, correct `agent.docker.socket`, or mount the socket',
+      ],
+      'engine-permission-denied': [
+        'The user may not open the socket',
+        "Add it to the socket's group, usually `docker`, and restart the process",
+      ],
+      'engine-stopped': ['No engine listens on the socket', 'Start the engine'],
+      'engine-timeout': ['The engine did not answer in time', 'Check its load and log'],
+      'engine-connection-lost': ['The engine closed the connection', 'Check that it runs, and its log'],
+      'engine-request-rejected': ['The engine answered with an error', 'Read its reason in the message'],
+      'engine-answer-invalid': ['The answer is too large or has an unexpected form', 'Use Docker 20.10 or Podman 4, or newer'],
+    },
+  },
+  {
+    title: 'Gossip',
+    codes: {
+      'gossip-key-invalid': ['`gossip.encryption_key` is missing or invalid', 'Set it to the key of the other members'],
+      'gossip-keys-unusable': [
+        'The stored keys are unreadable or damaged',
+        "Grant read access. If damaged, set `gossip.encryption_key` to the others' primary key and delete the file",
+      ],
+      'gossip-settings-invalid': ["The node's name or metadata has an invalid length", 'Keep to the limit in the message'],
+      'gossip-no-address': [
+        'The machine has no address to advertise',
+        'Set `gossip.advertise_address`; with only IPv6, bind to `[::]:7946`',
+      ],
+      'gossip-address-invalid': ["A member's address is invalid", 'Write `host:port`'],
+      'gossip-name-unresolved': ["A member's host name cannot be resolved", 'Check the name and the resolver, or use an IP address'],
+      'gossip-thread-died': ['The gossip thread crashed', 'Restart the node; report it if it repeats'],
+      'gossip-closed': ['Gossip was used after it stopped', 'Restart the node'],
+    },
+  },
+  {
+    title: 'PostgreSQL and etcd',
+    codes: {
+      'postgres-url-invalid': [
+        '`postgres.url` is not valid',
+        'Write `postgres://user:password@host:5432/database`, and percent-encode the password',
+      ],
+      'postgres-unreachable': ['No connection, or it broke', 'Check the server, and host and port'],
+      'postgres-tls-failed': ['The certificate is not accepted, or the server has no TLS', 'Check `sslmode` and `sslrootcert`'],
+      'postgres-login-rejected': ['User, password or database is not accepted', 'Check them, and `pg_hba.conf`'],
+      'postgres-timeout': ['A statement did not finish in time', 'Check load and locks in `pg_stat_activity`'],
+      'postgres-read-only': ['The server is a replica, or read-only', 'Name the primary, or all servers, in `postgres.url`'],
+      'postgres-permission-denied': ['The user lacks a permission', 'Grant it'],
+      'postgres-exhausted': ['The disk is full, or there are too many connections', 'Free space or connections on the server'],
+      'postgres-statement-failed': [
+        'Another error of a statement, or missing tables or rows',
+        "Follow the message; appendix A of PostgreSQL's manual explains its codes",
+      ],
+      'etcd-unreachable': ['No member answers in time', 'Check etcd and `etcd.endpoints`'],
+      'etcd-login-rejected': [
+        'The login is wrong, or the user lacks a permission',
+        "Check `etcd.username`, `etcd.password` and the user's role",
+      ],
+      'etcd-request-failed': ['etcd rejected a request', 'Use etcd 3.4 or newer, and check its log'],
+    },
+  },
+  {
+    title: 'Dynamic updates',
+    note: 'PowerDNS also refuses a transfer or update if the key is wrong or the clocks differ. [Dynamic updates](dynamic-updates.md) has the setup of each nameserver.',
+    codes: {
+      'dns-update-unreachable': [
+        'No connection, or no response in time',
+        'Check the nameserver, `publishers.dns_update`, and that firewalls allow TCP',
+      ],
+      'dns-update-key-rejected': [
+        'The nameserver does not accept the TSIG key',
+        'Compare its name, algorithm and secret. Knot DNS also needs an `acl` with the key',
+      ],
+      'dns-update-clock-differs': ['The clocks differ by more than 300 s', 'Synchronize both hosts'],
+      'dns-update-transfer-refused': [
+        'The nameserver does not transfer the zone',
+        'Allow it for the key: `allow-transfer` (BIND), `acl` (Knot DNS), `TSIG-ALLOW-AXFR` (PowerDNS)',
+      ],
+      'dns-update-refused': [
+        'The nameserver rejects the update',
+        'Allow it for the key: `update-policy` (BIND), `acl` (Knot DNS), `dnsupdate=yes` and `TSIG-ALLOW-DNSUPDATE` (PowerDNS)',
+      ],
+      'dns-update-response-invalid': [
+        'The response is malformed, or not signed with the key',
+        'Address the nameserver itself, not a proxy or resolver',
+      ],
+      'dns-update-too-large': ['The zone exceeds the limits', 'Delegate a smaller zone for the published names'],
+      'dns-update-superseded': [
+        'Another node has written with a newer fencing token',
+        'Nothing after a change of the lease holder. If the lease store was replaced, delete the TXT records that the message names',
+      ],
+      'dns-update-lease-ended': ['The lease ended before the write', 'Nothing: the next holder writes it'],
+      'dns-update-records-changed': ['Records changed after they were read', 'If it repeats, find the other program that writes the name'],
+      'dns-update-change-invalid': ['A name is too long, or has too many addresses', 'Shorten or exclude the name, or lower `answers`'],
+      'dns-update-failed': ['The nameserver did not execute the update', 'Check its log, and that it may write its zone files'],
+    },
+  },
+];
