@@ -6,43 +6,10 @@
 
 import { type FastifyReply, fastify } from 'fastify';
 import { serializerCompiler, validatorCompiler, type ZodTypeProvider } from 'fastify-type-provider-zod';
-import type { OldRelease } from '../compatibility/mode.ts';
-import type { Reload } from '../configuration/reload.ts';
-import type { KeySync } from '../dns/dnssec/key-sync/key-sync.ts';
-import type { Keys } from '../dns/dnssec/keys/keys.ts';
-import type { Engine } from '../engine/engine.ts';
-import { openSnapshotFolder } from '../engine/snapshots.ts';
 import { formatTime } from '../events/format-time.ts';
-import { createGeography, type Geography } from '../geography/geography.ts';
-import type { HealthChecker } from '../health/health-checker.ts';
-import { nearestSnapshot } from '../history/nearest-snapshot.ts';
-import { openHistory, type SnapshotPlace } from '../history/open-history.ts';
-import type { EventLog } from '../log/log.ts';
-import { clusterRoutes } from '../nodes/features/agents/cluster-routes.ts';
-import { nodeMetricsRoutes } from '../nodes/features/agents/figure-routes.ts';
-import { gossipKeyRoutes } from '../nodes/features/agents/gossip-key-routes.ts';
-import { nodesRoutes } from '../nodes/features/agents/node-routes.ts';
-import { agentRoutes } from '../nodes/features/agents/routes.ts';
-import { backendRoutes } from '../nodes/features/checks/backend-routes.ts';
-import { healthRoutes } from '../nodes/features/checks/routes.ts';
-import { trafficRoutes } from '../nodes/features/dns/routes.ts';
-import { dnssecRoutes } from '../nodes/features/dnssec/routes.ts';
-import { geoRoutes } from '../nodes/features/geography/routes.ts';
-import { leaseRoutes } from '../nodes/features/leases/routes.ts';
-import { monitorRoutes } from '../nodes/features/monitors/routes.ts';
-import { publisherRoutes } from '../nodes/features/publishers/routes.ts';
-import { type Clock, systemClock } from '../platform/clock.ts';
+import type { Clock } from '../platform/clock.ts';
 import { limitConnections } from '../platform/connection-limit.ts';
-import type { Logger } from '../platform/logger.ts';
-import { auditLogRoutes } from './compat/audit-logs.ts';
-import { compatDomainRoutes } from './compat/domain-backends.ts';
-import { compatLatencyRoutes } from './compat/latency.ts';
-import { routingAlgorithmRoutes } from './compat/routing-algorithms.ts';
-import { routingDecisionRoutes } from './compat/routing-decisions.ts';
-import { compatRoutingRoutes } from './compat/routing-test.ts';
-import { compatServerRoutes } from './compat/servers.ts';
-import { settingsRoutes } from './compat/settings.ts';
-import { type AccessSettings, authenticateRequests } from './http/authentication.ts';
+import { authenticateRequests } from './http/authentication.ts';
 import { acceptOldParameters, returnOldWords } from './http/compatibility.ts';
 import { dashboardPages } from './http/dashboard-pages.ts';
 import { connectionError, errorOf, handleErrors, rawResponse, securityHeaders, sendError } from './http/errors.ts';
@@ -51,133 +18,32 @@ import { limitReadTime } from './http/rate-limit.ts';
 import type { Api } from './http/server.ts';
 import { followRenewals, readTls, type TlsPaths } from './http/server.ts';
 import { closeAfterIgnoredUpgrades, requestsUpgradedOn } from './http/upgrades.ts';
-import { bundleRoutes } from './routes/bundle.ts';
-import { commandRoutes } from './routes/commands.ts';
 import { configurationRoutes } from './routes/configuration.ts';
-import { domainAndRegionRoutes } from './routes/domains-and-regions.ts';
 import { eventRoutes } from './routes/events.ts';
-import { historyRoutes } from './routes/history.ts';
-import { nodeRoutes, readinessRoute } from './routes/node.ts';
+import { nodeRoutes } from './routes/node.ts';
 import { collectRoutes, openapiRoutes } from './routes/openapi.ts';
-import { overrideRoutes } from './routes/overrides.ts';
 import { probeRoutes } from './routes/probes.ts';
-import type { MonitorAccess, Readiness, RouteContext } from './routes/route-context.ts';
-import { serverRoutes } from './routes/servers.ts';
-import { serviceRoutes } from './routes/services.ts';
+import type { RouteContext, Routes } from './routes/route-context.ts';
 import { streamPath, streamRoutes } from './routes/stream.ts';
-import type { RecentChanges } from './stream/changes.ts';
 import { createLogScans } from './stream/log-scans.ts';
 
-export interface ApiOptions {
-  readonly engine: Engine;
-  /** The engine's log, for reading. */
-  readonly log: EventLog;
-  /** Logs internal errors and commands that were forced past a guard. */
-  readonly logger: Logger;
-  /** Who may use the API. A reload replaces the settings. */
-  readonly access: () => AccessSettings;
+export interface ApiOptions extends Omit<RouteContext, 'scans' | 'routes' | 'generatedAt'> {
+  /** Those of the node's features. */
+  readonly routes: readonly Routes[];
   /** Undefined: plain HTTP. */
   readonly tls?: TlsPaths | undefined;
-  readonly version: string;
   /** Folder with the built dashboard. Undefined: none is served. */
   readonly dashboard?: string;
-  /** Default: an overwatch is always ready. */
-  readonly readiness?: () => Readiness;
-  /** The health checker. Undefined: this node checks nothing. */
-  readonly checkNow?: HealthChecker['checkNow'];
-  /** Default: this node has none. */
-  readonly vantagePoints?: RouteContext['vantagePoints'];
-  /** Default: this node has none. */
-  readonly leases?: RouteContext['leases'];
-  /** Undefined: gossip is off, and no agent messages are received. */
-  readonly agents?: RouteContext['agents'];
-  /** Of a monitor node, which has other routes than an overwatch. */
-  readonly monitors?: MonitorAccess;
-  /** Default: without a country database. */
-  readonly geography?: Geography;
-  /** Undefined: this node resolves no DNS names of servers. */
-  readonly dnsNames?: RouteContext['dnsNames'];
-  /** Undefined: this node signs nothing. */
-  readonly keys?: Keys;
-  /** Default: this node shares no keys. */
-  readonly keySync?: KeySync;
-  /** Default: this node publishes nothing. */
-  readonly publishers?: RouteContext['publishers'];
-  /** Snapshots of the state, which make questions about the past faster. Default: none. */
-  readonly snapshots?: SnapshotPlace;
-  /** Undefined: this node was started without a configuration file. */
-  readonly reload?: Reload;
-  /** Updated by the engine. Undefined: the event stream contains no changes. */
-  readonly recentChanges?: RecentChanges;
-  /** Undefined: this node counts no queries. */
-  readonly recentQueries?: RouteContext['recentQueries'];
-  /** The release whose words are returned. Undefined: the current one. */
-  readonly compatibility?: OldRelease | undefined;
-  /** Default: the system clock. */
-  readonly clock?: Clock;
 }
 
 const prefix = '/api/v1';
 
-/** Routes under the prefix: those of every node, and those of each mode. */
+/** Those of every node. */
 const sharedRoutes = [nodeRoutes, eventRoutes, streamRoutes, configurationRoutes, openapiRoutes, probeRoutes];
-const monitorNodeRoutes = [...sharedRoutes, monitorRoutes];
-const overwatchRoutes = [
-  ...sharedRoutes,
-  readinessRoute,
-  overrideRoutes,
-  serviceRoutes,
-  historyRoutes,
-  bundleRoutes,
-  serverRoutes,
-  domainAndRegionRoutes,
-  healthRoutes,
-  backendRoutes,
-  agentRoutes,
-  clusterRoutes,
-  leaseRoutes,
-  trafficRoutes,
-  commandRoutes,
-  gossipKeyRoutes,
-  geoRoutes,
-  compatServerRoutes,
-  compatDomainRoutes,
-  compatLatencyRoutes,
-  compatRoutingRoutes,
-  auditLogRoutes,
-  nodesRoutes,
-  routingDecisionRoutes,
-  routingAlgorithmRoutes,
-  nodeMetricsRoutes,
-  settingsRoutes,
-  dnssecRoutes,
-  publisherRoutes,
-];
 
 /** Creates an API that does not listen yet. Throws an ApiTlsError if its certificate cannot be loaded. */
 export function createApi(options: ApiOptions): Api {
-  const {
-    engine,
-    log,
-    logger,
-    access,
-    version,
-    readiness = () => ({ dns: true, health: true }),
-    monitors,
-    checkNow,
-    vantagePoints = () => [],
-    leases = () => [],
-    agents,
-    dnsNames,
-    keys,
-    keySync,
-    publishers,
-    reload,
-    recentChanges,
-    recentQueries,
-    geography = createGeography(engine.state),
-    clock = systemClock(),
-  } = options;
+  const { logger, access, clock } = options;
   // Node would reject a request without Host itself, without a body; `cross-site.ts` returns an error that explains it.
   const http = {
     requireHostHeader: false,
@@ -219,49 +85,10 @@ export function createApi(options: ApiOptions): Api {
   if (options.compatibility !== undefined) returnOldWords(api);
   // Before routes are collected for the OpenAPI document, because pages are not part of the API.
   if (options.dashboard !== undefined) dashboardPages(api, options.dashboard);
-  const routes = collectRoutes(api);
-
-  const scans = createLogScans();
-  const history = openHistory(log, { snapshots: options.snapshots, countryDatabase: () => geography.database });
-  api.addHook('onClose', () => history.close());
-  const { snapshots } = options;
-  const context: RouteContext = {
-    engine,
-    log,
-    scans,
-    restore:
-      snapshots &&
-      nearestSnapshot(
-        openSnapshotFolder(snapshots.folder, snapshots.key, () => {}),
-        log,
-      ),
-    history: (identity, socket, ask) => scans.run(identity, socket, (pause) => ask(history.queries(pause))),
-    logger,
-    access,
-    routes,
-    clock,
-    checkNow,
-    vantagePoints,
-    leases,
-    agents,
-    dnsNames,
-    keys,
-    keySync,
-    monitors,
-    publishers,
-    reload,
-    recentChanges,
-    recentQueries,
-    geography,
-    version,
-    readiness,
-    compatibility: options.compatibility,
-    generatedAt: () => formatTime(clock.now()),
-  };
+  const context = { ...options, routes: collectRoutes(api), scans: createLogScans(), generatedAt: () => formatTime(clock.now()) };
   void api.register(
     (scope, _options, done) => {
-      for (const routes of monitors === undefined ? overwatchRoutes : monitorNodeRoutes)
-        routes(scope.withTypeProvider<ZodTypeProvider>(), context);
+      for (const routes of [...sharedRoutes, ...options.routes]) routes(scope.withTypeProvider<ZodTypeProvider>(), context);
       done();
     },
     { prefix },

@@ -1,7 +1,7 @@
 /** Metrics of the node: version, configuration, log and event loop queues. */
 import type { Engine } from '../engine/engine.ts';
 import type { Event } from '../events/event.ts';
-import type { EventLog, LogEnd } from '../log/log.ts';
+import type { EventLog } from '../log/log.ts';
 import { createLabelledCounter, type Exposition } from './exposition.ts';
 
 export interface NodeMetrics {
@@ -15,13 +15,11 @@ export interface NodeMetricsOptions {
   readonly engine: Engine;
   readonly log: EventLog;
   readonly version: string;
-  /** Undefined: it was not published yet. */
-  readonly logHead?: (() => LogEnd | undefined) | undefined;
 }
 
 const secondsPerMs = 1e-3;
 
-export function nodeMetrics(exposition: Exposition, { engine, log, version, logHead }: NodeMetricsOptions): NodeMetrics {
+export function nodeMetrics(exposition: Exposition, { engine, log, version }: NodeMetricsOptions): NodeMetrics {
   const { state } = engine;
   const events = createLabelledCounter();
   let reloadedAt = 0;
@@ -57,13 +55,6 @@ export function nodeMetrics(exposition: Exposition, { engine, log, version, logH
     [log.end.position - log.synced.position],
   ]);
 
-  exposition.gauge(
-    { name: 'log_head', help: 'Position of the last published head of the log; the label is its hash.', labels: ['hash'] },
-    () => {
-      const head = logHead?.();
-      return head === undefined ? [] : [[head.position, Buffer.from(head.hash).toString('hex')]];
-    },
-  );
   exposition.gauge({ name: 'log_oldest_position', help: 'First position in the log.' }, () => [[log.oldest.position]]);
   exposition.gauge({ name: 'log_oldest_timestamp_seconds', help: 'Time of the oldest event in the log.' }, () => [
     [log.oldest.at * secondsPerMs],

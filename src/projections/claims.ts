@@ -82,3 +82,7 @@ export function claimedServers(claims: Claims, registry: Registry, agent: string
 export function servicesOfAgent(claims: Claims, registry: Registry, agent: string): readonly string[] {
   return [...new Set(claimedServers(claims, registry, agent).map(({ service }) => service))];
 }
+
+export function backendCount({ claims }: { readonly claims: Claims }, agent: string): number {
+  return claims.get(agent)?.backends.size ?? 0;
+}

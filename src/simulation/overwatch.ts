@@ -11,10 +11,10 @@ import { type LeaseKeeper, startLeaseKeeper } from '../leases/lease-keeper.ts';
 import { dnsWriterLease } from '../leases/lease-store.ts';
 import { type EventLog, unavailable } from '../log/log.ts';
 import { createMemoryDisk } from '../log/memory-log.ts';
+import { configureNode } from '../nodes/configure-node.ts';
 import { afterServersChanged, type Checking, createHealthReadiness, prepareChecks } from '../nodes/features/checks/checking.ts';
 import { joinWriterElection } from '../nodes/features/leases/writer-election.ts';
 import { prepareRecordPublishers } from '../nodes/features/publishers/record-publishers.ts';
-import { configureNode } from '../nodes/open-node.ts';
 import type { RecoveredEngine } from '../nodes/recovered-engine.ts';
 import type { Clock, VirtualClock } from '../platform/clock.ts';
 import { silentLogger } from '../platform/logger.ts';
@@ -135,7 +135,7 @@ export function createOverwatch(index: number, name: string, world: SimulatedWor
     current = Object.assign(own, { engine, log, clock, answers });
     if (starts > 1 && Math.abs(clock.now() - trueClock.now() - eventOffsetMs) > 1_000) clockJumpedAt = startedAt;
     const recovered = { engine, world: { clock, random, log } };
-    await configureNode({ recovered }, configuration.configuration, { version, logger: silentLogger });
+    await configureNode(engine, configuration.configuration, { version, logger: silentLogger });
     const { max_concurrent: maxConcurrent } = configuration.configuration.overwatch.validation;
     const { assign, targets } = prepareChecks(recovered, {
       maxConcurrent,
@@ -145,7 +145,7 @@ export function createOverwatch(index: number, name: string, world: SimulatedWor
     });
     listeners.push(afterServersChanged(assign));
     assign();
-    if (world.zone !== undefined) await publish({ ...recovered, listeners }, world.zone, { answers, targets });
+    if (world.zone !== undefined) await publish(recovered, world.zone, { answers, targets, listeners });
     if (world.hasAgents) await joinGossip(recovered);
   }
 
@@ -167,14 +167,14 @@ export function createOverwatch(index: number, name: string, world: SimulatedWor
   }
 
   async function publish(
-    recovered: Pick<RecoveredEngine, 'engine' | 'world' | 'listeners'>,
+    recovered: Pick<RecoveredEngine, 'engine' | 'world'>,
     zone: PublishedZone,
-    { answers, targets }: { readonly answers: Answers; readonly targets: Checking['targets'] },
+    { answers, targets, listeners }: { readonly answers: Answers; readonly targets: Checking['targets']; readonly listeners: Listener[] },
   ): Promise<void> {
     const { engine, world: own } = recovered;
     let keeper: LeaseKeeper | undefined;
     const publishers = prepareRecordPublishers({
-      recovered,
+      ...recovered,
       secrets: { current: configuration.secrets },
       logger: silentLogger,
       answerOf: answers.of,
@@ -182,6 +182,7 @@ export function createOverwatch(index: number, name: string, world: SimulatedWor
       permission: () => keeper?.permission(),
       openTarget: () => zone.targetFor(party),
     });
+    listeners.push(publishers.listener);
     publishers.configure();
     // Without waiting: the first answer of the store takes simulated time.
     const store = joinWriterElection({ store: zone.leasesFor(party), state: engine.state, lastTerm: undefined, clock: own.clock });

@@ -1,4 +1,5 @@
 /** The API as tests ask it: a real engine on a log in memory, behind real HTTP, with a clock moved by hand. */
+
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { request } from 'node:http';
@@ -12,15 +13,44 @@ import type { Token } from '../../src/api/http/authentication.ts';
 import { errorBody } from '../../src/api/http/errors.ts';
 import type { Api, TlsPaths } from '../../src/api/http/server.ts';
 import { listenApi } from '../../src/api/http/server.ts';
-import type { Readiness } from '../../src/api/routes/route-context.ts';
+import { overwatchRoutes } from '../../src/api/overwatch-routes.ts';
+import type { Readiness, Routes } from '../../src/api/routes/route-context.ts';
 import { isRejection } from '../../src/commands/command.ts';
+import { openKeySync } from '../../src/dns/dnssec/key-sync/key-sync.ts';
 import { openKeys } from '../../src/dns/dnssec/keys/zone-keys.ts';
 import { createEngine, type Engine, type Listener } from '../../src/engine/engine.ts';
 import type { Configuration } from '../../src/events/settings/configuration.ts';
+import { createGeography } from '../../src/geography/geography.ts';
+import type { HealthChecker } from '../../src/health/health-checker.ts';
 import type { EventLog } from '../../src/log/log.ts';
 import { openMemoryLog } from '../../src/log/memory-log.ts';
+import { clusterRoutes } from '../../src/nodes/features/agents/cluster-routes.ts';
+import { gossipKeyRoutes } from '../../src/nodes/features/agents/gossip-key-routes.ts';
+import type { AgentContext } from '../../src/nodes/features/agents/routes.ts';
+import { agentRoutes } from '../../src/nodes/features/agents/routes.ts';
+import { backendRoutes } from '../../src/nodes/features/checks/backend-routes.ts';
+import { healthRoutes } from '../../src/nodes/features/checks/routes.ts';
+import { trafficRoutes } from '../../src/nodes/features/dns/routes.ts';
+import { dnssecRoutes } from '../../src/nodes/features/dnssec/routes.ts';
+import { geoRoutes } from '../../src/nodes/features/geography/routes.ts';
+import { leaseRoutes } from '../../src/nodes/features/leases/routes.ts';
+import type { MonitorAccess } from '../../src/nodes/features/monitors/routes.ts';
+import { monitorRoutes } from '../../src/nodes/features/monitors/routes.ts';
+import { publisherRoutes } from '../../src/nodes/features/publishers/routes.ts';
 import { type VirtualClock, virtualClock } from '../../src/platform/clock.ts';
+import type { QueryMix } from '../../src/projections/query-mix.ts';
 import { applying, order } from './given.ts';
+
+/** Options for the API of an overwatch without its features. */
+export const withoutFeatures = {
+  mode: 'overwatch',
+  routes: [],
+  version: '1.2.3',
+  compatibility: undefined,
+  reload: undefined,
+  recentChanges: undefined,
+  readiness: () => ({ dns: true, health: true }),
+} as const;
 
 /** When the clock of every test starts. */
 export const start = Date.UTC(2026, 10, 21, 3, 12);
@@ -47,15 +77,15 @@ export interface RunOptions {
   readonly readiness?: () => Readiness;
   readonly tokens?: readonly Token[];
   readonly tls?: TlsPaths;
-  readonly checkNow?: ApiOptions['checkNow'];
+  readonly checkNow?: HealthChecker['checkNow'];
   readonly reload?: ApiOptions['reload'];
-  readonly agents?: ApiOptions['agents'];
+  readonly agents?: AgentContext['agents'];
   /** Makes it the API of a monitor node. */
-  readonly monitors?: ApiOptions['monitors'];
-  readonly recentQueries?: ApiOptions['recentQueries'];
+  readonly monitors?: MonitorAccess;
+  readonly recentQueries?: () => QueryMix;
   /** Adds routes that only a test has. */
   readonly routes?: (api: Api) => void;
-  /** Whether it keeps keys and makes a first one for each zone. Default: it signs nothing. */
+  /** Whether it makes a first key for each zone. Default: it has none. */
   readonly keys?: boolean;
 }
 
@@ -72,9 +102,38 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
   assert(!isRejection(outcome), JSON.stringify(outcome));
   const logged: string[] = [];
   const logger = pino({ level: 'warn' }, { write: (line) => logged.push(line) });
-  const keys = options.keys ? await openKeys({ engine, clock, logger, secrets: join(folder, 'secrets') }) : undefined;
-  if (keys !== undefined) listeners.push(keys.listener);
-  keys?.start();
+  const keys = await openKeys({ engine, clock, logger, secrets: join(folder, 'secrets') });
+  const keySync = await openKeySync({
+    engine,
+    log,
+    clock,
+    random: () => 0,
+    keys,
+    secrets: join(folder, 'secrets'),
+    node: log.node,
+    logger,
+  });
+  if (options.keys) {
+    listeners.push(keys.listener);
+    keys.start();
+  }
+  const { agents, monitors, checkNow = async () => [], recentQueries = () => ({ seconds: 0, queries: 0, names: new Map() }) } = options;
+  const geography = createGeography(engine.state);
+  const ofFeatures: Routes = (api, context) => {
+    if (monitors !== undefined) return monitorRoutes(api, context, monitors);
+    overwatchRoutes({ geography, recentQueries, dnsNames: { problems: new Map() }, gossip: agents?.gossip, snapshots: undefined })(
+      api,
+      context,
+    );
+    for (const register of [agentRoutes, clusterRoutes, gossipKeyRoutes]) register(api, { ...context, agents });
+    backendRoutes(api, { ...context, checkNow });
+    dnssecRoutes(api, { ...context, keys, keySync });
+    geoRoutes(api, context, geography);
+    healthRoutes(api, context, () => []);
+    leaseRoutes(api, context, () => []);
+    publisherRoutes(api, { status: () => [], reconcilers: () => [] });
+    trafficRoutes(api, context, recentQueries);
+  };
   const access = {
     allowed_networks: options.networks ?? ['127.0.0.0/8', '::1/128'],
     trust_proxy_headers: options.trustProxyHeaders ?? false,
@@ -90,18 +149,17 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
     compatibility: options.configuration.compatibility,
     readiness: options.readiness ?? (() => ({ dns: true, health: true })),
     clock,
-    ...(options.checkNow !== undefined && { checkNow: options.checkNow }),
-    ...(options.reload !== undefined && { reload: options.reload }),
-    ...(options.agents !== undefined && { agents: options.agents }),
-    ...(options.monitors !== undefined && { monitors: options.monitors }),
-    ...(keys !== undefined && { keys }),
-    ...counted,
+    mode: monitors === undefined ? 'overwatch' : 'monitor',
+    reload: options.reload,
+    recentChanges: undefined,
+    routes: [ofFeatures],
   });
   options.routes?.(api);
   const port = await listenApi(api, '127.0.0.1:0');
   const close = async () => {
     await api.close();
-    await keys?.stop();
+    await keySync.stop();
+    await keys.stop();
     await engine.stop();
     await log.close();
     await rm(folder, { recursive: true });

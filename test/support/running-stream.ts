@@ -1,4 +1,5 @@
 /** A real engine on a log, its API with the stream, and consumers that keep what they are sent. */
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import type { TestContext } from 'node:test';
@@ -14,6 +15,7 @@ import type { Batch, EventLog } from '../../src/log/log.ts';
 import { openMemoryLog } from '../../src/log/memory-log.ts';
 import type { Clock } from '../../src/platform/clock.ts';
 import { applying, order } from './given.ts';
+import { withoutFeatures } from './running-api.ts';
 
 export interface RunningStream {
   readonly engine: Engine;
@@ -71,14 +73,13 @@ export async function runStream(
   const watched = Object.create(log, { read: { value: read } }) as EventLog;
   let access = { allowed_networks: ['127.0.0.0/8'], trust_proxy_headers: false, tokens };
   const api = createApi({
+    ...withoutFeatures,
     engine,
     log: watched,
     recentChanges,
     clock,
     logger: pino({ level: 'silent' }),
     access: () => access,
-    version: '1.2.3',
-    readiness: () => ({ dns: true, health: true }),
   });
   const port = await listenApi(api, '127.0.0.1:0');
   let closing: Promise<void> | undefined;

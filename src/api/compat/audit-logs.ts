@@ -96,7 +96,11 @@ export function auditLogRoutes(api: Api, context: RouteContext): void {
   const config = { ...viewerAccess, takesTurns: true };
   const periodOf = ({ start_time: from, end_time: to }: Selection) => readPeriod({ from, to, length: dayMs }, context);
 
-  const listSchema = { querystring: listQuery, response: responses(answer) };
+  const listSchema = {
+    summary: 'List changes by people and tools (route of the original)',
+    querystring: listQuery,
+    response: responses(answer),
+  };
   api.get('/audit-logs', { config, schema: listSchema }, async (request) => {
     const { query } = request;
     const { limit, offset, sort_order: order } = query;
@@ -116,7 +120,11 @@ export function auditLogRoutes(api: Api, context: RouteContext): void {
     });
   });
 
-  const statsRoute = { querystring: noQuery, response: responses(statsAnswer) };
+  const statsRoute = {
+    summary: 'Count changes by people and tools (route of the original)',
+    querystring: noQuery,
+    response: responses(statsAnswer),
+  };
   api.get('/audit-logs/stats', { config, schema: statsRoute }, async (request) => {
     const retention = engine.state.configuration?.configuration.log.retention;
     return scans.run(identityOf(request), request.socket, async (pause) => {
@@ -127,7 +135,11 @@ export function auditLogRoutes(api: Api, context: RouteContext): void {
     });
   });
 
-  const exportSchema = { querystring: exportQuery, response: { 200: file, ...errorResponses } };
+  const exportSchema = {
+    summary: 'Download changes by people and tools (route of the original)',
+    querystring: exportQuery,
+    response: { 200: file, ...errorResponses },
+  };
   api.get('/audit-logs/export', { config, schema: exportSchema }, async (request, reply) => {
     const { query } = request;
     const { type, encode } = formats[query.format];

@@ -56,7 +56,12 @@ const body = z.strictObject({
 export function compatDomainRoutes(api: Api, { engine, generatedAt }: RouteContext): void {
   const params = z.strictObject({ name: serviceName });
   const list = z.strictObject({ backends: z.array(backendSchema), total: z.int(), generated_at: timestamp });
-  const listSchema = { params, querystring: noQuery, response: responses(list) };
+  const listSchema = {
+    summary: 'List the servers of a domain (route of the original)',
+    params,
+    querystring: noQuery,
+    response: responses(list),
+  };
   api.get('/domains/:name/backends', { config: viewerAccess, schema: listSchema }, ({ params: { name } }) => {
     const { configuration, registry } = engine.state;
     if (configuration?.domains.has(name) !== true) throw rejectionError(unknownService(engine.state, name));
@@ -65,7 +70,14 @@ export function compatDomainRoutes(api: Api, { engine, generatedAt }: RouteConte
   });
 
   const response = { ...errorResponses, 201: z.strictObject({ backend: backendSchema }) };
-  const addSchema = { params, querystring: noQuery, headers: commandHeaders, body, response };
+  const addSchema = {
+    summary: 'Register a server (route of the original)',
+    params,
+    querystring: noQuery,
+    headers: commandHeaders,
+    body,
+    response,
+  };
   api.post('/domains/:name/backends', { config: operatorAccess, schema: addSchema }, async (request, reply) => {
     const { name: service } = request.params;
     const { address, port, weight, region = null } = request.body;

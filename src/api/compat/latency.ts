@@ -29,7 +29,11 @@ const latencySchema = z.strictObject({
 });
 
 export function compatLatencyRoutes(api: Api, { engine: { state }, generatedAt }: RouteContext): void {
-  api.get('/overwatch/latency', { config: viewerAccess, schema: { response: responses(latencySchema) } }, () => {
+  const latencyRoute = {
+    summary: 'List measured latencies of client networks (route of the original)',
+    response: responses(latencySchema),
+  };
+  api.get('/overwatch/latency', { config: viewerAccess, schema: latencyRoute }, () => {
     const latest = [...state.latencies].slice(-networksMax).reverse();
     const entries = latest.flatMap(([subnet, { agents }]) =>
       agents.map(({ agent, rttUs, samples, at }) => {

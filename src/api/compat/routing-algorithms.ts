@@ -25,7 +25,8 @@ const algorithmSchema = z.strictObject({
 
 export function routingAlgorithmRoutes(api: Api, { engine: { state }, generatedAt }: RouteContext): void {
   const answer = z.strictObject({ algorithms: z.array(algorithmSchema), total: z.int(), generated_at: timestamp });
-  api.get('/routing/algorithms', { config: viewerAccess, schema: { querystring: noQuery, response: responses(answer) } }, () => {
+  const algorithmsRoute = { summary: 'List routing algorithms (route of the original)', querystring: noQuery, response: responses(answer) };
+  api.get('/routing/algorithms', { config: viewerAccess, schema: algorithmsRoute }, () => {
     const used = Array.from(state.configuration?.domains.values() ?? [], ({ routing_algorithm: algorithm }) => algorithm);
     const algorithms = Object.entries(descriptions).map(([id, description]) => ({
       id,

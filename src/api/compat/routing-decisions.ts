@@ -8,7 +8,7 @@ import type { Api } from '../http/server.ts';
 import { responses, viewerAccess } from '../http/shapes.ts';
 import { pageLimit } from '../routes/events.ts';
 import { momentText, readPeriod } from '../routes/moment-parameter.ts';
-import type { RouteContext } from '../routes/route-context.ts';
+import type { OverwatchContext } from '../routes/route-context.ts';
 
 const hourMs = 3_600_000;
 
@@ -21,7 +21,7 @@ const decisionSchema = z.strictObject({
   reason: z.string(),
 });
 
-export function routingDecisionRoutes(api: Api, context: RouteContext): void {
+export function routingDecisionRoutes(api: Api, context: OverwatchContext): void {
   const { history, generatedAt } = context;
 
   const query = z.strictObject({
@@ -35,7 +35,7 @@ export function routingDecisionRoutes(api: Api, context: RouteContext): void {
     total: z.int().describe('Decisions in this period.'),
     generated_at: timestamp,
   });
-  const schema = { querystring: query, response: responses(decisions) };
+  const schema = { summary: 'List changed answers (route of the original)', querystring: query, response: responses(decisions) };
   api.get('/routing/decisions', { config: { ...viewerAccess, takesTurns: true }, schema }, async (request) => {
     const { start_time: from, end_time: to, domain, limit } = request.query;
     const [first, last] = await readPeriod({ from, to, length: hourMs }, context);

@@ -12,7 +12,7 @@ import { explainCandidate } from '../../projections/explain/candidates.ts';
 import { clientRegionsOf } from '../../projections/geo-mappings.ts';
 import type { Api } from '../http/server.ts';
 import { noQuery, responses, viewerAccess } from '../http/shapes.ts';
-import type { RouteContext } from '../routes/route-context.ts';
+import type { OverwatchContext } from '../routes/route-context.ts';
 import { clientNetwork } from '../routes/services.ts';
 
 /** The client subnet of the query; undefined: none, or all addresses, so the sender counts (RFC 7871 section 7.1.2). */
@@ -75,8 +75,13 @@ const resultSchema = z.strictObject({
 });
 type Result = z.output<typeof resultSchema>;
 
-export function compatRoutingRoutes(api: Api, context: RouteContext): void {
-  const schema = { querystring: noQuery, body, response: responses(resultSchema) };
+export function compatRoutingRoutes(api: Api, context: OverwatchContext): void {
+  const schema = {
+    summary: 'Test the answer for a client (route of the original)',
+    querystring: noQuery,
+    body,
+    response: responses(resultSchema),
+  };
   api.post(
     '/routing/test',
     { config: viewerAccess, schema },

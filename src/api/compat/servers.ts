@@ -203,7 +203,8 @@ export function compatServerRoutes(api: Api, { engine, generatedAt }: RouteConte
   };
 
   const listAnswer = z.strictObject({ servers: z.array(serverSchema), total: z.int(), generated_at: timestamp });
-  api.get('/servers', { config: viewerAccess, schema: { querystring: listQuery, response: responses(listAnswer) } }, ({ query }) => {
+  const serversRoute = { summary: 'List servers (route of the original)', querystring: listQuery, response: responses(listAnswer) };
+  api.get('/servers', { config: viewerAccess, schema: serversRoute }, ({ query }) => {
     const servers = allServers(engine.state.registry)
       .map((server) => encodeServer(engine.state, server))
       .filter(({ region, enabled, healthy }) => {
@@ -213,7 +214,13 @@ export function compatServerRoutes(api: Api, { engine, generatedAt }: RouteConte
     return { servers, total: servers.length, generated_at: generatedAt() };
   });
 
-  const createSchema = { querystring: noQuery, headers: commandHeaders, body: createBody, response: { ...errorResponses, 201: one } };
+  const createSchema = {
+    summary: 'Register a server (route of the original)',
+    querystring: noQuery,
+    headers: commandHeaders,
+    body: createBody,
+    response: { ...errorResponses, 201: one },
+  };
   api.post('/servers', { config: operatorAccess, schema: createSchema }, async (request, reply) => {
     const { address, port, region = null, weight, metadata, service: named, name } = request.body;
     const service = serviceOf(metadata?.service ?? named ?? name);
@@ -231,7 +238,8 @@ export function compatServerRoutes(api: Api, { engine, generatedAt }: RouteConte
   });
 
   const params = z.strictObject({ id });
-  api.get('/servers/:id', { config: viewerAccess, schema: { params, querystring: noQuery, response: responses(one) } }, (request) => {
+  const getServersRoute = { summary: 'Get a server (route of the original)', params, querystring: noQuery, response: responses(one) };
+  api.get('/servers/:id', { config: viewerAccess, schema: getServersRoute }, (request) => {
     return shown(request.params.id);
   });
 
@@ -241,7 +249,7 @@ export function compatServerRoutes(api: Api, { engine, generatedAt }: RouteConte
       method,
       url: '/servers/:id',
       config: operatorAccess,
-      schema: updateSchema,
+      schema: { ...updateSchema, summary: 'Update the weight or region of a server' },
       handler: async (request) => {
         const { weight, region } = request.body;
         const envelope = commandEnvelope(identityOf(request), request.headers['idempotency-key'], {
@@ -258,6 +266,7 @@ export function compatServerRoutes(api: Api, { engine, generatedAt }: RouteConte
   }
 
   const deleteSchema = {
+    summary: 'Deregister a server that is not in the configuration',
     params,
     querystring: noQuery,
     headers: commandHeaders,
@@ -274,7 +283,12 @@ export function compatServerRoutes(api: Api, { engine, generatedAt }: RouteConte
   });
 
   const checkAnswer = z.strictObject({ server_id: z.string(), health_check: healthCheckSchema.nullable() });
-  const checkSchema = { params, querystring: noQuery, response: responses(checkAnswer) };
+  const checkSchema = {
+    summary: 'Get the health check settings of a server',
+    params,
+    querystring: noQuery,
+    response: responses(checkAnswer),
+  };
   api.get('/servers/:id/health-check', { config: viewerAccess, schema: checkSchema }, ({ params: { id: target } }) => {
     const server = findServer(engine.state, target.service, target.address, target.port);
     return { server_id: idOf(server), health_check: encodeCheck(engine.state, server) ?? null };

@@ -8,7 +8,13 @@ import type { Api } from '../http/server.ts';
 import { noQuery, responses, viewerAccess } from '../http/shapes.ts';
 import type { RouteContext } from '../routes/route-context.ts';
 
-const subjects = ['system', 'dns', 'health-check', 'logging'] as const;
+const summaries = {
+  system: 'Get settings of this node',
+  dns: 'Get settings of DNS',
+  'health-check': 'Get default settings of health checks',
+  logging: 'Get settings of the log output',
+} as const;
+const subjects = Object.keys(summaries) as (keyof typeof summaries)[];
 const answer = z.strictObject({ config: z.record(z.string(), z.json()).describe('Without secrets.') });
 
 export function settingsRoutes(api: Api, { engine, log, version }: RouteContext): void {
@@ -28,9 +34,14 @@ export function settingsRoutes(api: Api, { engine, log, version }: RouteContext)
   };
 
   const schema = { querystring: noQuery, response: responses(answer) };
-  api.get('/config', { config: viewerAccess, schema }, () => ({ config: settingsOf(active()) }));
+  api.get('/config', { config: viewerAccess, schema: { ...schema, summary: 'Get settings (route of the original)' } }, () => ({
+    config: settingsOf(active()),
+  }));
   for (const subject of subjects) {
-    api.get(`/config/${subject}`, { config: viewerAccess, schema }, () => ({ config: settingsOf(active())[subject] }));
+    const summary = `${summaries[subject]} (route of the original)`;
+    api.get(`/config/${subject}`, { config: viewerAccess, schema: { ...schema, summary } }, () => ({
+      config: settingsOf(active())[subject],
+    }));
   }
 }
 

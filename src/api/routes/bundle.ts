@@ -7,7 +7,7 @@ import { ApiError } from '../http/errors.ts';
 import type { Api } from '../http/server.ts';
 import { errorResponses, flag, viewerAccess } from '../http/shapes.ts';
 import { inOrder, momentText, readMoment } from './moment-parameter.ts';
-import type { RouteContext } from './route-context.ts';
+import type { OverwatchContext } from './route-context.ts';
 
 const query = z.strictObject({
   from: momentText.optional().describe('First moment. Default: the beginning of the log.'),
@@ -17,9 +17,13 @@ const query = z.strictObject({
 
 const file = z.undefined().describe('The bundle: lines of JSON, compressed with gzip. `opengslb replay` reads it.');
 
-export function bundleRoutes(api: Api, context: RouteContext): void {
+export function bundleRoutes(api: Api, context: OverwatchContext): void {
   const { log, scans, restore, version } = context;
-  const schema = { querystring: query, response: { 200: file, ...errorResponses } };
+  const schema = {
+    summary: 'Download events with the state before them as one file',
+    querystring: query,
+    response: { 200: file, ...errorResponses },
+  };
   api.get('/bundle', { config: { ...viewerAccess, takesTurns: true }, schema }, async (request, reply) => {
     const { from, to, redact } = request.query;
     const last = readMoment(to ?? 'now', context, 'end');

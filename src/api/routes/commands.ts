@@ -35,11 +35,21 @@ const repeatAnswer = z.strictObject({
 });
 
 export function commandRoutes(api: Api, { engine, log, clock }: RouteContext): void {
-  api.get('/commands', { config: viewerAccess, schema: { querystring: listQuery, response: responses(listAnswer) } }, ({ query }) =>
+  const commandsRoute = {
+    summary: "List operators' commands of the last 24 hours",
+    querystring: listQuery,
+    response: responses(listAnswer),
+  };
+  api.get('/commands', { config: viewerAccess, schema: commandsRoute }, ({ query }) =>
     readOperatorCommands(log, engine.state, query.after ?? 0, clock.now()),
   );
 
-  const schema = { querystring: noQuery, body: operatorCommand, response: responses(repeatAnswer) };
+  const schema = {
+    summary: 'Repeat a command that this node missed',
+    querystring: noQuery,
+    body: operatorCommand,
+    response: responses(repeatAnswer),
+  };
   api.post('/commands', { config: adminAccess, schema }, async (request) => {
     const { key, actor = identityOf(request).actor } = request.body;
     const { events, repeated } = await executeCommand(engine, { command: repetitionOf(request.body), actor, idempotencyKey: key });

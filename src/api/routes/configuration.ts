@@ -27,7 +27,12 @@ const reloadAnswer = z.strictObject({
 });
 
 export function configurationRoutes(api: Api, { reload, logger }: RouteContext): void {
-  const schema = { querystring: reloadQuery, headers: commandHeaders, response: responses(reloadAnswer) };
+  const schema = {
+    summary: 'Reload the configuration file',
+    querystring: reloadQuery,
+    headers: commandHeaders,
+    response: responses(reloadAnswer),
+  };
   api.post('/config/reload', { config: adminAccess, schema }, async (request) => {
     if (reload === undefined)
       throw new ApiError(

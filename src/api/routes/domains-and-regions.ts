@@ -85,7 +85,12 @@ export function domainAndRegionRoutes(api: Api, context: RouteContext): void {
   subjectRoutes(api, context, 'domain');
   subjectRoutes(api, context, 'region');
   const querystring = z.strictObject({ changed: flag.describe('Only what the configuration file does not contain.') });
-  api.get('/config/export', { config: viewerAccess, schema: { querystring, response: responses(exported) } }, ({ query: { changed } }) => {
+  const exportRoute = {
+    summary: 'Get the active domains and regions as in a configuration file',
+    querystring,
+    response: responses(exported),
+  };
+  api.get('/config/export', { config: viewerAccess, schema: exportRoute }, ({ query: { changed } }) => {
     const { regions, domains, omitted } = exportedConfiguration(context.engine.state, changed);
     return { regions: [...regions], domains: [...domains], omitted: [...omitted] };
   });
@@ -105,14 +110,16 @@ function subjectRoutes(api: Api, { engine, generatedAt, logger }: RouteContext, 
   });
   const answer = z.strictObject({ [subject]: items[subject] });
 
-  api.get(all, { config: viewerAccess, schema: { querystring: noQuery, response: responses(list) } }, () => {
+  const listRoute = { summary: `List ${subject}s with their settings and source`, querystring: noQuery, response: responses(list) };
+  api.get(all, { config: viewerAccess, schema: listRoute }, () => {
     const found = itemsOf(engine.state, subject);
     const removed = changesIn(engine.state, subject, activeChanges).flatMap(({ name, settings }) => (settings === null ? [name] : []));
     const suspended = changesIn(engine.state, subject, suspendedChanges).map(({ name, suspended: reason = '' }) => ({ name, reason }));
     return { [`${subject}s`]: found, removed, suspended, total: found.length, generated_at: generatedAt() } as z.output<typeof list>;
   });
 
-  api.get(one, { config: viewerAccess, schema: { params, querystring: noQuery, response: responses(answer) } }, ({ params: { name } }) => {
+  const getRoute = { summary: `Get a ${subject}`, params, querystring: noQuery, response: responses(answer) };
+  api.get(one, { config: viewerAccess, schema: getRoute }, ({ params: { name } }) => {
     const found = itemsOf(engine.state, subject, name)[0];
     if (found !== undefined) return { [subject]: found };
     if (subject === 'domain') throw rejectionError(unknownService(engine.state, name));
@@ -142,20 +149,22 @@ function subjectRoutes(api: Api, { engine, generatedAt, logger }: RouteContext, 
   }
 
   const added = bodies[subject].extend({ name: names[subject] });
-  api.post(all, { config: operatorAccess, schema: { ...schema, body: added } }, (request, reply) => {
+  api.post(all, { config: operatorAccess, schema: { ...schema, summary: `Add a ${subject}`, body: added } }, (request, reply) => {
     const { name, ...settings } = request.body;
     return send(request, reply, name, { action: 'add', settings: settingsIn(settings) });
   });
-  api.put(one, { config: operatorAccess, schema: { ...schema, params, body: bodies[subject] } }, (request, reply) => {
+  const withBody = { ...schema, params, body: bodies[subject] };
+  api.put(one, { config: operatorAccess, schema: { ...withBody, summary: `Add or replace a ${subject}` } }, (request, reply) => {
     return send(request, reply, request.params.name, { action: 'replace', settings: settingsIn(request.body) });
   });
-  api.patch(one, { config: operatorAccess, schema: { ...schema, params, body: bodies[subject] } }, (request, reply) => {
+  api.patch(one, { config: operatorAccess, schema: { ...withBody, summary: `Change settings of a ${subject}` } }, (request, reply) => {
     return send(request, reply, request.params.name, { action: 'update', settings: settingsIn(request.body) });
   });
-  api.delete(one, { config: operatorAccess, schema: { ...schema, params } }, (request, reply) => {
+  api.delete(one, { config: operatorAccess, schema: { ...schema, summary: `Remove a ${subject}`, params } }, (request, reply) => {
     return send(request, reply, request.params.name, { action: 'remove' });
   });
-  api.post(`${one}/reset`, { config: operatorAccess, schema: { ...schema, params } }, (request, reply) => {
+  const resetRoute = { ...schema, summary: `Reset a ${subject} to the configuration file`, params };
+  api.post(`${one}/reset`, { config: operatorAccess, schema: resetRoute }, (request, reply) => {
     return send(request, reply, request.params.name, { action: 'reset' });
   });
 }

@@ -63,24 +63,21 @@ const page = z.strictObject({
 
 export function eventRoutes(api: Api, context: RouteContext): void {
   const { log, scans } = context;
-  api.get(
-    '/events',
-    { config: { ...viewerAccess, takesTurns: true }, schema: { querystring: query, response: responses(page) } },
-    async (request) => {
-      const { from, since, until, limit, type, service } = request.query;
-      const matches = (event: Event) =>
-        (type === undefined || event.type === type) && (service === undefined || serviceOf(event) === service);
-      return scans.run(identityOf(request), request.socket, async (pause) => {
-        const end = until === undefined ? undefined : readMoment(until, context, 'end');
-        const begin = since === undefined ? undefined : readMoment(since, context);
-        if (begin !== undefined && end !== undefined) inOrder(begin, end);
-        const first = begin === undefined ? from : await firstPositionAt(log, begin);
-        const last = end === undefined ? log.synced.position : await lastPositionAt(log, end);
-        const period = { oldest: log.oldest, synced: { ...log.synced, position: last }, read: log.read };
-        return readEventPage(period, first, limit, matches, pause);
-      });
-    },
-  );
+  const eventsRoute = { summary: 'List events in pages', querystring: query, response: responses(page) };
+  api.get('/events', { config: { ...viewerAccess, takesTurns: true }, schema: eventsRoute }, async (request) => {
+    const { from, since, until, limit, type, service } = request.query;
+    const matches = (event: Event) =>
+      (type === undefined || event.type === type) && (service === undefined || serviceOf(event) === service);
+    return scans.run(identityOf(request), request.socket, async (pause) => {
+      const end = until === undefined ? undefined : readMoment(until, context, 'end');
+      const begin = since === undefined ? undefined : readMoment(since, context);
+      if (begin !== undefined && end !== undefined) inOrder(begin, end);
+      const first = begin === undefined ? from : await firstPositionAt(log, begin);
+      const last = end === undefined ? log.synced.position : await lastPositionAt(log, end);
+      const period = { oldest: log.oldest, synced: { ...log.synced, position: last }, read: log.read };
+      return readEventPage(period, first, limit, matches, pause);
+    });
+  });
 }
 
 export interface EventPage {

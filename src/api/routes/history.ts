@@ -14,7 +14,7 @@ import type { Api } from '../http/server.ts';
 import { noQuery, responses, viewerAccess } from '../http/shapes.ts';
 import { pageLimit } from './events.ts';
 import { momentText, readMoment, readPeriod } from './moment-parameter.ts';
-import type { RouteContext } from './route-context.ts';
+import type { OverwatchContext } from './route-context.ts';
 
 const hourMs = 3_600_000;
 
@@ -52,10 +52,14 @@ const whatIfBody = z.strictObject({
 
 const withTime = { generated_at: timestamp };
 
-export function historyRoutes(api: Api, context: RouteContext): void {
+export function historyRoutes(api: Api, context: OverwatchContext): void {
   const { engine, history, generatedAt } = context;
 
-  const stateSchema = { querystring: stateQuery, response: responses(overviewSchema.extend(withTime)) };
+  const stateSchema = {
+    summary: 'Get the whole state at any moment, with the worst problems first',
+    querystring: stateQuery,
+    response: responses(overviewSchema.extend(withTime)),
+  };
   api.get('/state', { config: { ...viewerAccess, takesTurns: true }, schema: stateSchema }, async (request) => {
     const { at, service, limit } = request.query;
     const options = { service, servicesMax: limit };
@@ -66,7 +70,11 @@ export function historyRoutes(api: Api, context: RouteContext): void {
     return { ...overview, generated_at: generatedAt() };
   });
 
-  const diffSchema = { querystring: diffQuery, response: responses(differencesSchema.extend(withTime)) };
+  const diffSchema = {
+    summary: 'Get what differs between two moments',
+    querystring: diffQuery,
+    response: responses(differencesSchema.extend(withTime)),
+  };
   api.get('/diff', { config: { ...viewerAccess, takesTurns: true }, schema: diffSchema }, async (request) => {
     const { from, to = 'now', limit } = request.query;
     const [first, last] = [readMoment(from, context), readMoment(to, context, 'end')];
@@ -74,7 +82,11 @@ export function historyRoutes(api: Api, context: RouteContext): void {
     return { ...differences, generated_at: generatedAt() };
   });
 
-  const timelineRoute = { querystring: timelineQuery, response: responses(timelineSchema.extend(withTime)) };
+  const timelineRoute = {
+    summary: 'Get changed answers with their causes, and requests of people and tools',
+    querystring: timelineQuery,
+    response: responses(timelineSchema.extend(withTime)),
+  };
   api.get('/timeline', { config: { ...viewerAccess, takesTurns: true }, schema: timelineRoute }, async (request) => {
     const { from, to, service, limit } = request.query;
     const [first, last] = await readPeriod({ from, to, length: hourMs }, context);
@@ -84,7 +96,12 @@ export function historyRoutes(api: Api, context: RouteContext): void {
     return { ...timeline, generated_at: generatedAt() };
   });
 
-  const whatIfRoute = { body: whatIfBody, querystring: noQuery, response: responses(whatIfSchema.extend(withTime)) };
+  const whatIfRoute = {
+    summary: 'Compare past answers with those under other settings',
+    body: whatIfBody,
+    querystring: noQuery,
+    response: responses(whatIfSchema.extend(withTime)),
+  };
   api.post('/what-if', { config: { ...viewerAccess, takesTurns: true }, schema: whatIfRoute }, async (request) => {
     const { from, to, set, limit } = request.body;
     const [first, last] = await readPeriod({ from, to, length: hourMs }, context);

@@ -1,11 +1,12 @@
 /** Liveness, readiness and version of the node, which are open to every client, and what a client may do. */
+
 import { z } from 'zod';
 import { timestamp } from '../../history/answer-shapes.ts';
 import { clockOffsetSeconds } from '../../platform/clock.ts';
 import { identityOf, roles } from '../http/authentication.ts';
 import type { Api } from '../http/server.ts';
 import { noQuery, responses, viewerAccess } from '../http/shapes.ts';
-import type { Readiness, RouteContext } from './route-context.ts';
+import type { OverwatchContext, Readiness, RouteContext } from './route-context.ts';
 
 const readySchema = z.strictObject({
   ready: z.boolean(),
@@ -35,8 +36,9 @@ const identitySchema = z.strictObject({
 const config = { access: 'open' } as const;
 
 /** Of an overwatch. */
-export function readinessRoute(api: Api, { engine, readiness, geography }: RouteContext): void {
-  api.get('/ready', { config, schema: { response: { 200: readySchema, 503: readySchema } } }, (_request, reply) => {
+export function readinessRoute(api: Api, { engine, readiness, geography }: OverwatchContext): void {
+  const readyRoute = { summary: 'Get readiness', response: { 200: readySchema, 503: readySchema } };
+  api.get('/ready', { config, schema: readyRoute }, (_request, reply) => {
     const { dns, health } = readiness();
     const log = engine.logError === undefined;
     const ready = dns && health;
@@ -48,19 +50,21 @@ export function readinessRoute(api: Api, { engine, readiness, geography }: Route
   });
 }
 
-export function nodeRoutes(api: Api, { clock, version, monitors, generatedAt }: RouteContext): void {
-  api.get('/live', { config, schema: { response: { 200: z.strictObject({ alive: z.literal(true) }) } } }, () => ({ alive: true as const }));
+export function nodeRoutes(api: Api, { clock, version, mode, generatedAt }: RouteContext): void {
+  const liveRoute = { summary: 'Get liveness', response: { 200: z.strictObject({ alive: z.literal(true) }) } };
+  api.get('/live', { config, schema: liveRoute }, () => ({ alive: true as const }));
 
-  api.get('/version', { config, schema: { response: { 200: versionSchema } } }, () => ({
+  const versionRoute = { summary: 'Get the version', response: { 200: versionSchema } };
+  api.get('/version', { config, schema: versionRoute }, () => ({
     version,
-    mode: monitors === undefined ? ('overwatch' as const) : ('monitor' as const),
+    mode,
     node_version: process.version,
     platform: `${process.platform}/${process.arch}`,
     event_time_offset_seconds: clockOffsetSeconds(clock),
     generated_at: generatedAt(),
   }));
 
-  const identityRoute = { querystring: noQuery, response: responses(identitySchema) };
+  const identityRoute = { summary: 'Get the name and role of the client', querystring: noQuery, response: responses(identitySchema) };
   api.get('/identity', { config: { ...viewerAccess, tellsRole: true }, schema: identityRoute }, (request) => {
     const { actor, role, byToken } = identityOf(request);
     return { name: actor.name, role, by_token: byToken };

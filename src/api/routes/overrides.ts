@@ -101,18 +101,20 @@ const setAnswer = overrideSchema.extend({ repeated: z.boolean().describe('Whethe
 
 export function overrideRoutes(api: Api, { engine, clock, generatedAt }: RouteContext): void {
   const listAnswer = z.strictObject({ overrides: z.array(overrideSchema), generated_at: timestamp });
-  api.get('/overrides', { config: viewerAccess, schema: { querystring: noQuery, response: responses(listAnswer) } }, () => {
+  const overridesRoute = { summary: 'List active overrides', querystring: noQuery, response: responses(listAnswer) };
+  api.get('/overrides', { config: viewerAccess, schema: overridesRoute }, () => {
     const all = [...engine.state.overrides.values()].flatMap((ofService) => [...ofService.values()]);
     const inOrder = all.sort((a, b) => a.position - b.position);
     return { overrides: inOrder.map((override) => encodeOverride(clock, override)), generated_at: generatedAt() };
   });
 
-  const oneSchema = { params: overridePath, querystring: noQuery, response: responses(overrideSchema) };
+  const oneSchema = { summary: 'Get an override', params: overridePath, querystring: noQuery, response: responses(overrideSchema) };
   api.get('/overrides/:service/:target', { config: viewerAccess, schema: oneSchema }, ({ params: { service, target } }) => {
     return encodeOverride(clock, findOverride(engine.state, service, target.address, target.port));
   });
 
   const setSchema = {
+    summary: 'Set an override: up, down or drain',
     params: overridePath,
     querystring: setQuery,
     headers: commandHeaders,
@@ -142,6 +144,7 @@ export function overrideRoutes(api: Api, { engine, clock, generatedAt }: RouteCo
   });
 
   const clearSchema = {
+    summary: 'Clear an override',
     params: overridePath,
     querystring: clearQuery,
     headers: commandHeaders,

@@ -20,7 +20,7 @@ const results = z.strictObject({ results: z.array(probeResult).describe('In the 
 
 export function probeRoutes(api: Api, { engine: { state } }: RouteContext): void {
   const run = createProbeRunner(createChecks());
-  const schema = { querystring: noQuery, body, response: responses(results) };
+  const schema = { summary: 'Run health checks for another overwatch', querystring: noQuery, body, response: responses(results) };
   const options = { config: probeAccess, bodyLimit: probeLimits.bytesMax, schema };
   api.post('/probes', options, async (request, reply) => {
     rejectLimited(identityOf(request));

@@ -114,7 +114,7 @@ export function serverRoutes(api: Api, { engine, generatedAt, logger }: RouteCon
   const oneServer = z.strictObject({ service: serviceName, server: endpoint });
 
   const listAnswer = z.strictObject({ servers: z.array(serverSchema), generated_at: timestamp });
-  const listSchema = { params: ofService, querystring: noQuery, response: responses(listAnswer) };
+  const listSchema = { summary: 'List the servers of a service', params: ofService, querystring: noQuery, response: responses(listAnswer) };
   api.get('/services/:service/servers', { config: viewerAccess, schema: listSchema }, ({ params: { service } }) => {
     const servers = [...serversOf(engine.state.registry, service)];
     const { configuration } = engine.state;
@@ -122,7 +122,7 @@ export function serverRoutes(api: Api, { engine, generatedAt, logger }: RouteCon
     return { servers: servers.map((server) => encodeServer(engine.state, server)), generated_at: generatedAt() };
   });
 
-  const oneSchema = { params: oneServer, querystring: noQuery, response: responses(serverSchema) };
+  const oneSchema = { summary: 'Get a server', params: oneServer, querystring: noQuery, response: responses(serverSchema) };
   api.get('/services/:service/servers/:server', { config: viewerAccess, schema: oneSchema }, ({ params: { service, server } }) => {
     return encodeServer(engine.state, findServer(engine.state, service, server.address, server.port));
   });
@@ -137,6 +137,7 @@ export function serverRoutes(api: Api, { engine, generatedAt, logger }: RouteCon
   }
 
   const registerSchema = {
+    summary: 'Register a server',
     params: ofService,
     querystring: commandQuery,
     headers: commandHeaders,
@@ -161,6 +162,7 @@ export function serverRoutes(api: Api, { engine, generatedAt, logger }: RouteCon
   });
 
   const updateSchema = {
+    summary: 'Update a server',
     params: oneServer,
     querystring: commandQuery,
     headers: commandHeaders,
@@ -185,6 +187,7 @@ export function serverRoutes(api: Api, { engine, generatedAt, logger }: RouteCon
   });
 
   const deregisterSchema = {
+    summary: 'Deregister a server that is not in the configuration',
     params: oneServer,
     querystring: commandQuery,
     headers: commandHeaders,

@@ -15,7 +15,7 @@ import { ApiError, rejectionError } from '../http/errors.ts';
 import type { Api } from '../http/server.ts';
 import { noQuery, responses, viewerAccess } from '../http/shapes.ts';
 import { momentText, readMoment } from './moment-parameter.ts';
-import type { RouteContext } from './route-context.ts';
+import type { OverwatchContext } from './route-context.ts';
 
 /** An address or a network; the canonical text is always a network. */
 export const clientNetwork = z.string().transform((text, context) => {
@@ -55,23 +55,33 @@ const answersQuery = z
 
 const answersAnswer = explanationSchema.extend({ generated_at: timestamp });
 
-export function serviceRoutes(api: Api, context: RouteContext): void {
+export function serviceRoutes(api: Api, context: OverwatchContext): void {
   const { engine, geography, dnsNames, history, log, generatedAt } = context;
   const listAnswer = z.strictObject({ services: z.array(serviceSchema), generated_at: timestamp });
-  api.get('/services', { config: viewerAccess, schema: { querystring: noQuery, response: responses(listAnswer) } }, () => {
+  const servicesRoute = {
+    summary: 'List services with their active tier and candidates',
+    querystring: noQuery,
+    response: responses(listAnswer),
+  };
+  api.get('/services', { config: viewerAccess, schema: servicesRoute }, () => {
     const { state } = engine;
     const services = [...servicesOf(state.configuration)].map((name) => encodeService(context, answerOf(state, name) as ServiceAnswer));
     return { services, generated_at: generatedAt() };
   });
 
-  const schema = { params: z.strictObject({ service: serviceName }), querystring: answersQuery, response: responses(answersAnswer) };
+  const schema = {
+    summary: 'Get the DNS answers of a service with an explanation',
+    params: z.strictObject({ service: serviceName }),
+    querystring: answersQuery,
+    response: responses(answersAnswer),
+  };
   api.get('/services/:service/answers', { config: { ...viewerAccess, takesTurns: true }, schema }, async (request) => {
     const { service } = request.params;
     const { at, client, selection: value } = request.query;
     const explainedClient =
       client === undefined ? undefined : { network: client, selection: value === undefined ? undefined : Number(value) };
     const { state } = engine;
-    const explained = { state, geography, dnsNameProblems: dnsNames?.problems };
+    const explained = { state, geography, dnsNameProblems: dnsNames.problems };
     const explanation =
       at === undefined
         ? explainService(explained, service, explainedClient)
@@ -87,7 +97,7 @@ export function serviceRoutes(api: Api, context: RouteContext): void {
   });
 }
 
-function encodeService(context: RouteContext, answer: ServiceAnswer): z.output<typeof serviceSchema> {
+function encodeService(context: OverwatchContext, answer: ServiceAnswer): z.output<typeof serviceSchema> {
   const shown = shownFamilies(answer);
   const tiers = shown.map(([family, { tier = null }]) => [family, tier]);
   const isNodata = answer.behind === undefined && shown.some(([, { answerSet }]) => answerSet.isNodata);
@@ -95,7 +105,7 @@ function encodeService(context: RouteContext, answer: ServiceAnswer): z.output<t
   for (const candidate of answer.candidates) candidates[candidate.tier ?? 'excluded'] += 1;
   const servers = answer.candidates.reduce((sum, candidate) => sum + candidate.servers.length, 0);
   return {
-    ...describeService({ state: context.engine.state, dnsNameProblems: context.dnsNames?.problems }, answer),
+    ...describeService({ state: context.engine.state, dnsNameProblems: context.dnsNames.problems }, answer),
     tiers: Object.fromEntries(tiers),
     ...(isNodata && { nodata: true }),
     candidates,

@@ -96,6 +96,7 @@ export function streamRoutes(api: Api, { log, scans, logger, access, clock, rece
     scope.route({
       method: 'GET',
       url: streamPath,
+      schema: { summary: 'Stream events over a WebSocket' },
       config: viewerAccess,
       preHandler: async (request) => admit(request),
       handler: () => {

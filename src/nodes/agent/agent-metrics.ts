@@ -2,8 +2,8 @@
 import type { Gossip } from '../../gossip/host/gossip.ts';
 import type { Signals } from '../../identity/agent-messages.ts';
 import { countCheck, createExposition, createLabelledCounter, type Exposition } from '../../metrics/exposition.ts';
+import { gossipMetrics } from '../../metrics/gossip.ts';
 import { logOutputMetrics, reloadCounter } from '../../metrics/node.ts';
-import { gossipMetrics } from '../features/agents/gossip-metrics.ts';
 import type { AgentStatus } from './control-messages.ts';
 import type { LinkEvent } from './link.ts';
 import type { SignalName } from './signals.ts';
@@ -97,7 +97,7 @@ export function createAgentMetrics(readings: AgentReadings): AgentMetrics {
     [status().overwatches.filter(({ reached, current }) => reached && current).length],
   ]);
   signalGauges(exposition, readings);
-  const refreshGossip = gossipMetrics(exposition, { gossip: { counters: readings.gossipCounters } });
+  const { beforeScrape: refreshGossip } = gossipMetrics(exposition, { gossip: { counters: readings.gossipCounters } });
 
   return {
     async render() {

@@ -5,7 +5,7 @@
 import { appendFileSync } from 'node:fs';
 import { pino } from 'pino';
 import { configuration } from '../../../src/events/settings/configuration.ts';
-import { holdOverwatchLeases } from '../../../src/nodes/features/leases/setup.ts';
+import { holdOverwatchLeases } from '../../../src/nodes/features/leases/overwatch-leases.ts';
 import { systemClock } from '../../../src/platform/clock.ts';
 import type { ActiveConfiguration } from '../../../src/projections/configuration.ts';
 import { initialState } from '../../../src/projections/state.ts';
@@ -15,15 +15,13 @@ const parsed = configuration.parse(JSON.parse(settings));
 const name = parsed.overwatch.identity.node_id!;
 const state = { ...initialState(), configuration: { configuration: parsed } as ActiveConfiguration };
 const leases = holdOverwatchLeases({
-  node: {
-    log: { node: name },
-    redactionKey: Buffer.from(name),
-    recovered: { engine: { state, observe() {} }, world: { clock: systemClock(), random: Math.random } },
-  },
+  redactionKey: Buffer.from(name),
+  engine: { state, observe() {} },
+  world: { clock: systemClock(), random: Math.random, log: { node: name } },
   configuration: parsed,
   folder: parsed.overwatch.data_dir,
   logger: pino({ level: 'error' }),
-  closers: [],
+  onStop() {},
 });
 setInterval(() => {
   const permission = leases.permission();

@@ -1,12 +1,13 @@
 /** Agent metrics of an overwatch, from events applied by a real engine, with a virtual clock. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createEngine, type Listener } from '../../../src/engine/engine.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
 import { openMemoryLog } from '../../../src/log/memory-log.ts';
-import { createMetrics } from '../../../src/metrics/metrics.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
 import * as given from '../../support/given.ts';
+import { overwatchMetrics } from '../../support/overwatch-metrics.ts';
 
 const { a, b, agent1, app, heartbeat, checked, claims, cpuPolicy, joined, measuring, pinned, received } = given;
 const ofWeb1 = `agent_id="${agent1}"`;
@@ -18,7 +19,7 @@ async function running() {
   const engine = createEngine({ clock, random: () => 0, log }, listeners, () => {});
   engine.start();
   await engine.execute(given.order(given.applying(given.oneDomain([]), { force: true })));
-  const metrics = createMetrics({ engine, log, clock, version: '1.2.3' });
+  const metrics = overwatchMetrics({ engine, log, clock, version: '1.2.3' });
   listeners.push(metrics.listener);
   /** The samples of one metric, by their labels. */
   const samples = async (name: string): Promise<Record<string, number>> => {

@@ -1,4 +1,5 @@
 /** All metrics of a node, with two services, regions, agents and overrides each, and distinct values. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Agents } from '../../../src/agent-sessions/agents.ts';
@@ -7,9 +8,9 @@ import { createEngine, type Listener } from '../../../src/engine/engine.ts';
 import { agentRejectionReasons } from '../../../src/events/agents.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
 import { openMemoryLog } from '../../../src/log/memory-log.ts';
-import { createMetrics } from '../../../src/metrics/metrics.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
 import * as given from '../../support/given.ts';
+import { overwatchMetrics } from '../../support/overwatch-metrics.ts';
 
 const { a, a6, agent1, app, b, c, checked, claims, joined, received } = given;
 const other = 'other.example.com';
@@ -244,7 +245,7 @@ test('exposes every metric with its name and labels', async () => {
   const engine = createEngine({ clock, random: () => 0, log }, listeners, () => {});
   engine.start();
   await engine.execute(given.order(given.applying(configuration, { force: true })));
-  const metrics = createMetrics({ engine, log, clock, agents, dns, version: '1.2.3', discardedResults: () => 7, lostLines: () => 8 });
+  const metrics = overwatchMetrics({ engine, log, clock, agents, dns, version: '1.2.3', discardedResults: () => 7, lostLines: () => 8 });
   listeners.push(metrics.listener);
   const observe = async (...facts: readonly NewEvent[]) => {
     for (const fact of facts) engine.observe(fact);

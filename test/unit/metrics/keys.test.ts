@@ -1,4 +1,5 @@
 /** Key metrics, from events applied by a real engine and from stored keys, with a virtual clock. */
+
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,11 +12,11 @@ import { createEngine, type Listener } from '../../../src/engine/engine.ts';
 import type { Configuration } from '../../../src/events/settings/configuration.ts';
 import { openMemoryLog } from '../../../src/log/memory-log.ts';
 import { createExposition } from '../../../src/metrics/exposition.ts';
-import { createMetrics } from '../../../src/metrics/metrics.ts';
-import { keyMetrics } from '../../../src/nodes/features/dns/metrics.ts';
+import { keyMetrics } from '../../../src/nodes/features/dnssec/metrics.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
 import { initialState } from '../../../src/projections/state.ts';
 import { app, applying, keyImported, oneDomain, order, someone } from '../../support/given.ts';
+import { noKeys, overwatchMetrics } from '../../support/overwatch-metrics.ts';
 
 async function running(context: TestContext, configuration: Configuration) {
   const secrets = mkdtempSync(join(tmpdir(), 'opengslb-key-metrics-'));
@@ -26,7 +27,7 @@ async function running(context: TestContext, configuration: Configuration) {
   engine.start();
   await engine.execute(order(applying(configuration, { force: true })));
   const keys = await openKeys({ engine, clock, secrets, logger: pino({ level: 'silent' }) });
-  const metrics = createMetrics({ engine, log, clock, version: '1.2.3', keys });
+  const metrics = overwatchMetrics({ engine, log, clock, version: '1.2.3', keys });
   listeners.push(metrics.listener, keys.listener);
   context.after(async () => {
     await keys.stop();
@@ -82,7 +83,7 @@ test('counts key requests by peer, and rejected requests', async () => {
     ({ url, successes, failures, lastSuccess, rejectedKeys }) as ReturnType<KeySync['peers']>[number];
   const peers = [peer('https://b.example', 3, 1, 61_500, 0), peer('https://c.example', 4, 0, null, 2)];
   const keySync = { peers: () => peers, unknownPeerRequests: () => 5 } as unknown as KeySync;
-  keyMetrics(exposition, { state: initialState(), clock: virtualClock(0), keys: undefined, keySync });
+  keyMetrics(exposition, { state: initialState(), clock: virtualClock(0), keys: noKeys, keySync });
   const lines = (await exposition.render()).split('\n').filter((line) => /^opengslb_dnssec_key(s_rejected|_sync)/.test(line));
   assert.deepEqual(lines, [
     'opengslb_dnssec_key_sync_success_total 7',

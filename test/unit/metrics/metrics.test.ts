@@ -6,7 +6,6 @@ import { createTableReaders } from '../../../src/dns/server/table-readers.ts';
 import { createEngine, type Listener } from '../../../src/engine/engine.ts';
 import type { Configuration } from '../../../src/events/settings/configuration.ts';
 import { openMemoryLog } from '../../../src/log/memory-log.ts';
-import { createMetrics } from '../../../src/metrics/metrics.ts';
 import { answerPublisher, answersOf } from '../../../src/nodes/features/dns/published-answers.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
 import {
@@ -22,6 +21,7 @@ import {
   settingOverride,
   unchecked,
 } from '../../support/given.ts';
+import { overwatchMetrics } from '../../support/overwatch-metrics.ts';
 import { query, subnetOption } from '../dns/authority/demo.ts';
 
 const client = { address: '192.0.2.200', port: 1024, transport: 'tcp' } as const;
@@ -42,7 +42,7 @@ async function running(configuration: Configuration, chance = () => 0) {
   const failures: unknown[] = [];
   const answer = readers.answerTcp({ random: chance, sample: 0, onSample: () => {}, onError: (error) => failures.push(error) });
   const dns = readers.numbers({ tcp: createDnsCounter().totals, kind: () => undefined, pool: () => undefined });
-  const metrics = createMetrics({ engine, log, clock, dns, version: '1.2.3' });
+  const metrics = overwatchMetrics({ engine, log, clock, dns, version: '1.2.3' });
   listeners.push(publisher.listener, metrics.listener);
   const ask = (name: string) => answer(query(name), client);
   /** The samples of one metric, by their labels. */

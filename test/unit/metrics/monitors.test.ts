@@ -1,10 +1,13 @@
 /** The metrics of a monitor node are those of docs/metrics.md, with the values of its monitors. */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { it } from 'node:test';
 import { createEngine, type Listener } from '../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../src/log/memory-log.ts';
-import { createMonitorMetrics } from '../../../src/nodes/features/monitors/metrics.ts';
+import { createMetrics } from '../../../src/metrics/metrics.ts';
+import { exportMetrics } from '../../../src/nodes/features/exports/metrics.ts';
+import { monitorMetrics, startDelayMetric } from '../../../src/nodes/features/monitors/metrics.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
 import { monitorChecked, monitorDefined, monitorMissed, shop } from '../../support/given-monitors.ts';
 
@@ -14,14 +17,16 @@ it('exposes the metrics of docs/metrics.md, otherwise only those of an overwatch
   const engine = createEngine({ clock, random: () => 0, log }, listeners, () => {});
   const webhook = { name: 'chat', template: 'slack', accepted: 4, failed: 2, error: undefined, retryAt: 0, waiting: 1 } as const;
   let isActive = true;
-  const node = { isActive: () => isActive, isInMaintenance: () => false, webhooks: () => [webhook], exports: () => [] };
-  const metrics = createMonitorMetrics({ ...node, engine, log, version: '1.2.3' });
+  const node = { isActive: () => isActive, isInMaintenance: () => false, webhooks: () => [webhook] };
+  const metrics = createMetrics({ engine, log, version: '1.2.3' });
+  metrics.add((exposition) => monitorMetrics(exposition, { ...node, engine }));
+  metrics.add((exposition) => exportMetrics(exposition, () => []));
+  metrics.add((exposition) => startDelayMetric(exposition)(20));
   listeners.push(metrics.listener);
   engine.start();
   const certificateExpiresAt = 86_400_000;
   engine.observe(monitorDefined(), monitorMissed({ checks: 3 }), monitorChecked('failed', { certificateExpiresAt }), monitorChecked('ok'));
   engine.observe(monitorChecked('ok', { certificateExpiresAt }));
-  metrics.checkStarted(20);
   await engine.stop();
   const text = await metrics.render();
   isActive = false;

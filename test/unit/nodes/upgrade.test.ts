@@ -5,7 +5,7 @@ import { createEngine } from '../../../src/engine/engine.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
 import type { EventLog } from '../../../src/log/log.ts';
 import { openMemoryLog } from '../../../src/log/memory-log.ts';
-import { configureNode } from '../../../src/nodes/open-node.ts';
+import { configureNode } from '../../../src/nodes/configure-node.ts';
 import { inspectUpgrade } from '../../../src/nodes/upgrade.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
 import { answersDigest } from '../../../src/projections/answer-text.ts';
@@ -92,7 +92,7 @@ test('names the servers of agents and of the API that server_networks does not a
   const configuration = oneDomain([a], {}, { ...believing, overwatch });
   const warningsOfStart = async () => {
     const { lines, logger } = recordingLogger();
-    await configureNode({ recovered: { engine } }, configuration, { version: '0.2.0', logger });
+    await configureNode(engine, configuration, { version: '0.2.0', logger });
     return lines.map(({ msg, server }) => `${msg} ${server}`);
   };
   assert.deepEqual(await warningsOfStart(), [

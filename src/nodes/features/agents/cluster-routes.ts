@@ -2,15 +2,16 @@
  * Status of this overwatch and its known agents, in the format of the original, for scripts that wait until all nodes
  * are up.
  */
+
 import { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
 import { effectiveStatusText, responses, viewerAccess } from '../../../api/http/shapes.ts';
-import type { RouteContext } from '../../../api/routes/route-context.ts';
 import { formatTime } from '../../../events/format-time.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
 import { agentStatusOf } from '../../../projections/agent-status.ts';
+import { backendCount } from '../../../projections/claims.ts';
 import { allServers } from '../../../projections/registry.ts';
-import { backendCount } from './routes.ts';
+import type { AgentContext } from './routes.ts';
 
 const count = z.int().nonnegative();
 const clusterSchema = z.strictObject({
@@ -42,7 +43,7 @@ const query = z.strictObject({
     .optional(),
 });
 
-export function clusterRoutes(api: Api, context: RouteContext): void {
+export function clusterRoutes(api: Api, context: AgentContext): void {
   const { engine, log, clock, readiness, generatedAt } = context;
   const { state } = engine;
   const startedAt = clock.now();
@@ -71,7 +72,7 @@ export function clusterRoutes(api: Api, context: RouteContext): void {
     return { total: statuses.length, healthy, unhealthy, stale, draining };
   };
 
-  const schema = { querystring: query, response: responses(clusterSchema) };
+  const schema = { summary: 'Get the status of this overwatch and its agents', querystring: query, response: responses(clusterSchema) };
   api.get('/cluster/status', { config: viewerAccess, schema }, ({ query: { expected_agents: expected } }) => {
     const agents = shownAgents();
     const healthy = agents.filter(({ status }) => status === 'healthy').length;

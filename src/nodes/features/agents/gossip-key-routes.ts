@@ -2,16 +2,17 @@
  * Changes gossip keys at run time. The keyring of this node changes first, then the log records the change by
  * fingerprint. Only the response that generates a key contains it, and that key is not stored.
  */
+
 import { z } from 'zod';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { adminAccess, noQuery, responses } from '../../../api/http/shapes.ts';
 import { commandEnvelope, commandHeaders, executeCommand } from '../../../api/routes/execute-command.ts';
-import type { RouteContext } from '../../../api/routes/route-context.ts';
 import type { GossipKeys } from '../../../gossip/host/gossip.ts';
 import { generateGossipKey } from '../../../gossip/host/gossip-keys.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
+import type { AgentContext } from './routes.ts';
 
 const generatedAnswer = z.strictObject({
   key: z.string().describe('32 bytes in base64.'),
@@ -34,20 +35,31 @@ const changeAnswer = z.strictObject({ ...listAnswer.shape, fingerprint, changed:
 
 const done = { install: 'installed', use: 'used', remove: 'removed' } as const;
 
-export function gossipKeyRoutes(api: Api, { engine, agents, generatedAt }: RouteContext): void {
-  const generateSchema = { querystring: noQuery, response: responses(generatedAnswer) };
+export function gossipKeyRoutes(api: Api, { engine, agents, generatedAt }: AgentContext): void {
+  const generateSchema = {
+    summary: 'Generate a gossip key without storing it',
+    querystring: noQuery,
+    response: responses(generatedAnswer),
+  };
   api.post('/gossip/generate-key', { config: adminAccess, schema: generateSchema }, () => ({
     key: generateGossipKey(),
     algorithm: 'AES-256-GCM' as const,
     bits: 256 as const,
   }));
 
-  api.get('/gossip/keys', { config: adminAccess, schema: { querystring: noQuery, response: responses(listAnswer) } }, async () => ({
+  const keysRoute = { summary: 'List fingerprints of the gossip keys', querystring: noQuery, response: responses(listAnswer) };
+  api.get('/gossip/keys', { config: adminAccess, schema: keysRoute }, async () => ({
     keys: [...(await keysOf(agents).list())],
     generated_at: generatedAt(),
   }));
 
-  const changeSchema = { querystring: noQuery, headers: commandHeaders, body: changeBody, response: responses(changeAnswer) };
+  const changeSchema = {
+    summary: 'Install, use or remove a gossip key on this node',
+    querystring: noQuery,
+    headers: commandHeaders,
+    body: changeBody,
+    response: responses(changeAnswer),
+  };
   api.post('/gossip/keys', { config: adminAccess, schema: changeSchema }, async (request) => {
     const { action, key } = request.body;
     const outcome = await keysOf(agents)[action](key);
@@ -66,7 +78,7 @@ export function gossipKeyRoutes(api: Api, { engine, agents, generatedAt }: Route
   });
 }
 
-function keysOf(agents: RouteContext['agents']): GossipKeys {
+function keysOf(agents: AgentContext['agents']): GossipKeys {
   if (agents !== undefined) return agents.gossip.keys;
   throw new ApiError('not-available', 'gossip is disabled on this node', 'configure overwatch.gossip.encryption_key and restart the node');
 }

@@ -4,9 +4,9 @@
  */
 
 import type { Agents } from '../../../agent-sessions/agents.ts';
-import type { Change } from '../../../engine/engine.ts';
 import { agentRejectionReasons } from '../../../events/agents.ts';
 import { createLabelledCounter, type Exposition, type Sample } from '../../../metrics/exposition.ts';
+import type { MetricHooks } from '../../../metrics/metrics.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import { agentStatusOf } from '../../../projections/agent-status.ts';
 import { claimOn } from '../../../projections/claims.ts';
@@ -14,13 +14,6 @@ import { healthOf } from '../../../projections/health.ts';
 import { serverOf } from '../../../projections/registry.ts';
 import type { State } from '../../../projections/state.ts';
 import type { Pin } from '../../../projections/trust.ts';
-
-export interface AgentMetrics {
-  /** Counts applied events. */
-  count(change: Change, state: State): void;
-  /** Deletes the counts of removed agents and services. */
-  forget(state: State): void;
-}
 
 const secondsPerMs = 1e-3;
 const signalLabels = { cpu: 'cpu', memory: 'memory', errorRate: 'error_rate' } as const;
@@ -32,7 +25,7 @@ export interface AgentMetricsOptions {
   readonly agents: Agents | undefined;
 }
 
-export function agentMetrics(exposition: Exposition, { state, clock, agents }: AgentMetricsOptions): AgentMetrics {
+export function agentMetrics(exposition: Exposition, { state, clock, agents }: AgentMetricsOptions): MetricHooks {
   const staleEvents = createLabelledCounter();
   const signals = createLabelledCounter();
   const vetoes = createLabelledCounter();
@@ -73,7 +66,7 @@ export function agentMetrics(exposition: Exposition, { state, clock, agents }: A
   }
 
   return {
-    count({ cause, services }) {
+    onChange({ cause, services }) {
       if ('deadline' in cause) {
         if (cause.deadline.kind === 'agent-stale') staleEvents.add(cause.deadline.key);
         return;

@@ -2,7 +2,9 @@
  * Agent routes with the paths of the original: pinned agents, their certificates, status and claims, and revocation.
  * Deleting an agent also revokes it: without the pin, another host could enroll under the same name unnoticed.
  */
+
 import { z } from 'zod';
+import type { Agents } from '../../../agent-sessions/agents.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
@@ -35,6 +37,7 @@ import { readCertificate } from '../../../identity/certificate.ts';
 import { type RejectedBackend, rejectionText } from '../../../identity/rejections.ts';
 import { hostOf } from '../../../projections/agent-host.ts';
 import { agentStatuses, agentStatusOf } from '../../../projections/agent-status.ts';
+import { backendCount } from '../../../projections/claims.ts';
 import { servicesOf } from '../../../projections/configuration.ts';
 import { serverOf } from '../../../projections/registry.ts';
 import type { State } from '../../../projections/state.ts';
@@ -108,7 +111,12 @@ const agentDetailsSchema = agentSchema.extend({
   signals: z.string().nullable().describe('Signals that reduce the weights; null: none.'),
 });
 
-function encodeAgent({ engine: { state }, agents, clock }: RouteContext, pin: Pin): z.output<typeof agentSchema> {
+export interface AgentContext extends RouteContext {
+  /** Undefined: gossip is off, and no agent messages are received. */
+  readonly agents: Pick<Agents, 'isConnected' | 'isUdpBlocked' | 'rejectedAgents' | 'gossip'> | undefined;
+}
+
+function encodeAgent({ engine: { state }, agents, clock }: AgentContext, pin: Pin): z.output<typeof agentSchema> {
   const { agent, fingerprint, region, address, services, boot, sequence, position, revokedAt, revokedBecause } = pin;
   const liveness = state.liveness.get(agent);
   const notAfter = certificateExpiry(pin);
@@ -173,7 +181,7 @@ function rejectedBackends(state: State, agent: string): z.output<typeof agentSch
   return [...byReason.values()];
 }
 
-function encodeAgentDetails(context: RouteContext, pin: Pin): z.output<typeof agentDetailsSchema> {
+function encodeAgentDetails(context: AgentContext, pin: Pin): z.output<typeof agentDetailsSchema> {
   const { state } = context.engine;
   const { agent } = pin;
   const reduction = state.weightReductions.get(agent);
@@ -215,10 +223,6 @@ function remedyOf(state: State, rejected: AgentRejectionReason, agent: string, b
         : [];
   const message = rejectionText(rejected, agent, backend);
   return names.length === 0 ? message : `${message} Existing: ${names.slice(0, 10).join(', ')}.`;
-}
-
-export function backendCount({ claims }: State, agent: string): number {
-  return claims.get(agent)?.backends.size ?? 0;
 }
 
 /** Cached, because parsing a certificate is slow and its content does not change. */
@@ -274,12 +278,12 @@ const deleteQuery = requireReasonWithForce(
 const done = z.strictObject({ success: z.literal(true), message: z.string() });
 
 const changes = [
-  { verb: 'revoke', done: 'revoked', kind: 'revokeAgent', config: adminAccess },
-  { verb: 'cordon', done: 'cordoned', kind: 'cordonAgent', config: operatorAccess },
-  { verb: 'uncordon', done: 'uncordoned', kind: 'uncordonAgent', config: operatorAccess },
+  { verb: 'revoke', done: 'revoked', kind: 'revokeAgent', config: adminAccess, summary: 'Revoke an agent and its certificate' },
+  { verb: 'cordon', done: 'cordoned', kind: 'cordonAgent', config: operatorAccess, summary: 'Drain all backends of an agent' },
+  { verb: 'uncordon', done: 'uncordoned', kind: 'uncordonAgent', config: operatorAccess, summary: 'End the cordon of an agent' },
 ] as const;
 
-export function agentRoutes(api: Api, context: RouteContext): void {
+export function agentRoutes(api: Api, context: AgentContext): void {
   const { engine, clock, generatedAt } = context;
   const { state } = engine;
 
@@ -294,17 +298,25 @@ export function agentRoutes(api: Api, context: RouteContext): void {
     generated_at: generatedAt(),
   });
 
-  api.get('/overwatch/agents', { config: viewerAccess, schema: { querystring: noQuery, response: responses(listAnswer) } }, () =>
-    listed([...state.trust.values()], thresholdDefault),
-  );
+  const agentsRoute = { summary: 'List agents, including revoked ones', querystring: noQuery, response: responses(listAnswer) };
+  api.get('/overwatch/agents', { config: viewerAccess, schema: agentsRoute }, () => listed([...state.trust.values()], thresholdDefault));
 
-  const expiringSchema = { querystring: z.strictObject({ threshold_days: days }), response: responses(listAnswer) };
+  const expiringSchema = {
+    summary: 'List agents whose certificate expires soon',
+    querystring: z.strictObject({ threshold_days: days }),
+    response: responses(listAnswer),
+  };
   api.get('/overwatch/agents/expiring', { config: viewerAccess, schema: expiringSchema }, ({ query: { threshold_days: threshold } }) => {
     const pins = [...state.trust.values()].filter((pin) => expiresWithin(pin, clock.systemNow(), threshold));
     return listed(pins, threshold);
   });
 
-  const oneSchema = { params: agentPath, querystring: noQuery, response: responses(agentDetailsSchema) };
+  const oneSchema = {
+    summary: 'Get an agent with its claims',
+    params: agentPath,
+    querystring: noQuery,
+    response: responses(agentDetailsSchema),
+  };
   api.get('/overwatch/agents/:id', { config: viewerAccess, schema: oneSchema }, ({ params: { id } }) =>
     encodeAgentDetails(context, findPin(state, id)),
   );
@@ -316,8 +328,8 @@ export function agentRoutes(api: Api, context: RouteContext): void {
     body: changeBody,
     response: responses(z.union([done, dryRunSchema])),
   };
-  for (const { verb, done, kind, config } of changes) {
-    api.post(`/overwatch/agents/:id/${verb}`, { config, schema: changeSchema }, async (request) => {
+  for (const { verb, done, kind, config, summary } of changes) {
+    api.post(`/overwatch/agents/:id/${verb}`, { config, schema: { ...changeSchema, summary } }, async (request) => {
       const { params, query, headers, body } = request;
       const command = { kind, agent: params.id, reason: body.reason, force: query.force };
       const envelope = commandEnvelope(identityOf(request), headers['idempotency-key'], command);
@@ -328,6 +340,7 @@ export function agentRoutes(api: Api, context: RouteContext): void {
   }
 
   const deleteSchema = {
+    summary: 'Revoke an agent',
     params: agentPath,
     querystring: deleteQuery,
     headers: commandHeaders,

@@ -3,6 +3,7 @@
  * summary and an immediate check. All values come from the effective status that DNS uses. Values that only an agent
  * can report are null without an agent.
  */
+
 import { z } from 'zod';
 import { identityOf, namedBy } from '../../../api/http/authentication.ts';
 import { ApiError, rejectionError } from '../../../api/http/errors.ts';
@@ -30,7 +31,7 @@ import type { RouteContext } from '../../../api/routes/route-context.ts';
 import { isRejection } from '../../../commands/command.ts';
 import { formatTime } from '../../../events/format-time.ts';
 import { address, port, serviceName } from '../../../events/values/scalars.ts';
-import type { ScheduledCheck, ServerCheckResult } from '../../../health/health-checker.ts';
+import type { HealthChecker, ScheduledCheck, ServerCheckResult } from '../../../health/health-checker.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
 import { agentStatusOf } from '../../../projections/agent-status.ts';
 import { isValidationEnabled } from '../../../projections/checks.ts';
@@ -189,11 +190,15 @@ const overrideBody = z.strictObject({ healthy: z.boolean().describe('true: `up`,
 
 const done = z.strictObject({ success: z.literal(true), message: z.string() });
 
-export function backendRoutes(api: Api, context: RouteContext): void {
+interface BackendContext extends RouteContext {
+  readonly checkNow: HealthChecker['checkNow'];
+}
+
+export function backendRoutes(api: Api, context: BackendContext): void {
   const { engine, clock, generatedAt } = context;
   const startedAt = formatTime(clock.now());
   const listAnswer = z.strictObject({ backends: z.array(backendSchema), generated_at: timestamp });
-  const listSchema = { querystring: listQuery, response: responses(listAnswer) };
+  const listSchema = { summary: 'List servers (route of the original)', querystring: listQuery, response: responses(listAnswer) };
   api.get('/overwatch/backends', { config: viewerAccess, schema: listSchema }, ({ query: { service, region, status } }) => {
     const backends = allServers(engine.state.registry)
       .filter((server) => (service ?? server.service) === server.service && (region ?? server.region) === server.region)
@@ -202,11 +207,20 @@ export function backendRoutes(api: Api, context: RouteContext): void {
     return { backends, generated_at: generatedAt() };
   });
 
-  api.get('/overwatch/stats', { config: viewerAccess, schema: { querystring: noQuery, response: responses(statsSchema) } }, () => {
+  const statsRoute = {
+    summary: 'Get statistics of servers, health checks and overrides',
+    querystring: noQuery,
+    response: responses(statsSchema),
+  };
+  api.get('/overwatch/stats', { config: viewerAccess, schema: statsRoute }, () => {
     return { ...encodeStats(engine.state), started_at: startedAt, generated_at: generatedAt() };
   });
 
-  const validateSchema = { querystring: validateQuery, response: responses(done) };
+  const validateSchema = {
+    summary: 'Run health checks now and wait for the results',
+    querystring: validateQuery,
+    response: responses(done),
+  };
   api.post('/overwatch/validate', { config: operatorAccess, schema: validateSchema }, async (request) => {
     rejectLimited(identityOf(request));
     const checked = await runHealthChecks(context, request.query);
@@ -215,7 +229,14 @@ export function backendRoutes(api: Api, context: RouteContext): void {
   });
 
   const path = '/overwatch/backends/:service/:address/:port/override';
-  const setSchema = { params: backendPath, querystring: setQuery, headers: overrideHeaders, body: overrideBody, response: responses(done) };
+  const setSchema = {
+    summary: 'Set an override (route of the original)',
+    params: backendPath,
+    querystring: setQuery,
+    headers: overrideHeaders,
+    body: overrideBody,
+    response: responses(done),
+  };
   api.post(path, { config: operatorAccess, schema: setSchema }, async (request) => {
     const { params, query, headers, body } = request;
     const identity = identityOf(request);
@@ -233,7 +254,13 @@ export function backendRoutes(api: Api, context: RouteContext): void {
     return { success: true as const, message: `override ${action} set on ${nameOf(params)}` };
   });
 
-  const clearSchema = { params: backendPath, querystring: clearQuery, headers: overrideHeaders, response: responses(done) };
+  const clearSchema = {
+    summary: 'Clear an override if there is one (route of the original)',
+    params: backendPath,
+    querystring: clearQuery,
+    headers: overrideHeaders,
+    response: responses(done),
+  };
   api.delete(path, { config: operatorAccess, schema: clearSchema }, async (request) => {
     const { params, query, headers } = request;
     const identity = identityOf(request);
@@ -267,9 +294,9 @@ export interface CheckFilter {
   readonly port?: number | undefined;
 }
 
-async function runHealthChecks(context: RouteContext, { service, address, port }: CheckFilter): Promise<readonly ServerCheckResult[]> {
+async function runHealthChecks(context: BackendContext, { service, address, port }: CheckFilter): Promise<readonly ServerCheckResult[]> {
   const { checkNow, engine } = context;
-  if (checkNow === undefined || !isValidationEnabled(engine.state.configuration)) {
+  if (!isValidationEnabled(engine.state.configuration)) {
     throw new ApiError('not-available', 'health checks are disabled on this node', 'set overwatch.validation.enabled');
   }
   const isSelected = (target: ScheduledCheck) =>

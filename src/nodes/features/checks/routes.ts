@@ -2,6 +2,7 @@
  * Health by server and by region, with the field names of the original OpenGSLB. Both use the effective status that
  * DNS uses.
  */
+
 import { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
 import { noQuery, responses, viewerAccess } from '../../../api/http/shapes.ts';
@@ -12,6 +13,7 @@ import { type EffectiveStatus, effectiveStatusOf } from '../../../projections/ef
 import { type BackendHealth, healthOf } from '../../../projections/health.ts';
 import { allServers, type Server } from '../../../projections/registry.ts';
 import type { State } from '../../../projections/state.ts';
+import type { VantagePoints } from './vantage-points.ts';
 
 /** The original has three statuses. A draining server takes no new clients, so it is reported as unhealthy. */
 const compatStatuses = {
@@ -59,19 +61,26 @@ const vantagePointSchema = z.strictObject({
   error: z.string().nullable().describe('Why it is unreachable; null: it is reachable, or was not used yet.'),
 });
 
-export function healthRoutes(api: Api, { engine, vantagePoints, generatedAt }: RouteContext): void {
+export function healthRoutes(api: Api, { engine, generatedAt }: RouteContext, vantagePoints: VantagePoints['status']): void {
   const serversAnswer = z.strictObject({ servers: z.array(serverSchema), generated_at: timestamp });
-  api.get('/health/servers', { config: viewerAccess, schema: { querystring: noQuery, response: responses(serversAnswer) } }, () => {
+  const serversRoute = { summary: 'List health check results by server', querystring: noQuery, response: responses(serversAnswer) };
+  api.get('/health/servers', { config: viewerAccess, schema: serversRoute }, () => {
     return { servers: allServers(engine.state.registry).map((server) => encodeServer(engine.state, server)), generated_at: generatedAt() };
   });
 
   const regionsAnswer = z.strictObject({ regions: z.array(regionSchema), generated_at: timestamp });
-  api.get('/health/regions', { config: viewerAccess, schema: { querystring: noQuery, response: responses(regionsAnswer) } }, () => {
+  const regionsRoute = { summary: 'List server health by region', querystring: noQuery, response: responses(regionsAnswer) };
+  api.get('/health/regions', { config: viewerAccess, schema: regionsRoute }, () => {
     return { regions: encodeRegions(engine.state), generated_at: generatedAt() };
   });
 
   const pointsAnswer = z.strictObject({ vantage_points: z.array(vantagePointSchema), generated_at: timestamp });
-  api.get('/health/vantage-points', { config: viewerAccess, schema: { querystring: noQuery, response: responses(pointsAnswer) } }, () => {
+  const vantagePointsRoute = {
+    summary: 'List vantage points and whether they are reachable',
+    querystring: noQuery,
+    response: responses(pointsAnswer),
+  };
+  api.get('/health/vantage-points', { config: viewerAccess, schema: vantagePointsRoute }, () => {
     return { vantage_points: [...vantagePoints()], generated_at: generatedAt() };
   });
 }

@@ -1,28 +1,20 @@
 /**
- * Metrics of DNS queries, responses, latency and selected servers, and of zone keys. DNS workers count in shared memory, which is read at
+ * Metrics of DNS queries, responses, latency and selected servers. DNS workers count in shared memory, which is read at
  * each scrape. Clients choose the query names, so only configured names become labels.
  */
-import type { KeySync } from '../../../dns/dnssec/key-sync/key-sync.ts';
-import type { Keys } from '../../../dns/dnssec/keys/keys.ts';
+
 import type { DnsStatistics } from '../../../dns/protocol/statistics.ts';
 import { durationBuckets } from '../../../dns/server/reader-counts.ts';
-import type { Event } from '../../../events/event.ts';
 import { createLabelledCounter, type Exposition, type Sample } from '../../../metrics/exposition.ts';
-import type { Clock } from '../../../platform/clock.ts';
+import type { MetricHooks } from '../../../metrics/metrics.ts';
 import { getOrCreate } from '../../../projections/endpoint.ts';
-import { activeKeyOf } from '../../../projections/key-rotation.ts';
 import { serversOf } from '../../../projections/registry.ts';
 import type { State } from '../../../projections/state.ts';
-
-export interface DnsMetrics {
-  /** Deletes the counts of removed servers. */
-  forget(state: State): void;
-}
 
 /** The label of all names that are not configured. */
 const otherNames = 'other';
 
-export function dnsMetrics(exposition: Exposition, dns: DnsStatistics, state: State): DnsMetrics {
+export function dnsMetrics(exposition: Exposition, dns: DnsStatistics, state: State): MetricHooks {
   const decisions = createLabelledCounter();
   const byRegion = createLabelledCounter();
   const fallbacks = createLabelledCounter();
@@ -171,101 +163,5 @@ function threadMetrics(exposition: Exposition, dns: DnsStatistics): void {
   exposition.gauge({ name: 'dns_table_bytes', help: 'Memory of the answer table.' }, () => [[dns.table().bytes]]);
   exposition.gauge({ name: 'dns_table_publication', help: 'Number of the latest publication of the answer table.' }, () => [
     [dns.table().publication],
-  ]);
-}
-
-/* Zone keys: signing status, key age, rotation stage and the DS records that parents publish. */
-
-export interface KeyMetrics {
-  /** Counts keys received from peers. */
-  count(event: Event): void;
-}
-
-export interface KeyMetricsOptions {
-  readonly state: State;
-  readonly clock: Pick<Clock, 'now'>;
-  /** Undefined: this node signs nothing. */
-  readonly keys: Keys | undefined;
-  /** Undefined: this node shares no keys. */
-  readonly keySync?: KeySync | undefined;
-}
-
-export function keyMetrics(exposition: Exposition, { state, clock, keys, keySync }: KeyMetricsOptions): KeyMetrics {
-  const imported = createLabelledCounter();
-  const all = () => [...state.keys.values()].flat();
-  const ageOf = ({ createdAt }: { readonly createdAt: number }) => Math.max(0, clock.now() - createdAt) / 1_000;
-  const isEnabled = () => keys !== undefined && state.configuration?.configuration.overwatch.dnssec.enabled === true;
-  const signed = () => [...(state.configuration?.zones ?? [])].filter((zone) => keys?.signingOf(zone) !== undefined);
-
-  exposition.gauge({ name: 'dnssec_enabled', help: '1 if this node signs its zones.' }, () => [[isEnabled() ? 1 : 0]]);
-  exposition.gauge({ name: 'dnssec_managed_zones', help: 'Signed zones with a key on this node.' }, () => [[signed().length]]);
-  exposition.gauge(
-    { name: 'dnssec_zones_without_key', help: "Zones that cannot be signed: a peer's key has not arrived, or the key file is missing." },
-    () => [[isEnabled() ? (keys?.withoutKey().length ?? 0) : 0]],
-  );
-  exposition.gauge({ name: 'dnssec_key_age_seconds', help: 'Age of the oldest active key; 0 without one.' }, () => {
-    const active = [...state.keys.values()].flatMap((ofZone) => activeKeyOf(ofZone) ?? []);
-    return [[active.reduce((oldest, key) => Math.max(oldest, ageOf(key)), 0)]];
-  });
-  exposition.gauge({ name: 'dnssec_key_age_by_zone_seconds', help: 'Age of each key.', labels: ['zone', 'key_tag'] }, () =>
-    all().map((key) => [ageOf(key), key.zone, String(key.keyTag)]),
-  );
-  exposition.gauge(
-    {
-      name: 'dnssec_key_stage',
-      help: 'Always 1; stage is published, announced, trusted, active or retiring.',
-      labels: ['zone', 'key_tag', 'stage'],
-    },
-    () => all().map(({ zone, keyTag, stage }) => [1, zone, String(keyTag), stage]),
-  );
-  exposition.gauge(
-    { name: 'dnssec_key_stage_timestamp_seconds', help: 'When the key entered its stage.', labels: ['zone', 'key_tag', 'stage'] },
-    () => all().map(({ zone, keyTag, stage, since }) => [since / 1_000, zone, String(keyTag), stage]),
-  );
-  exposition.counter(
-    { name: 'dnssec_keys_imported_total', help: 'Keys received from peers; file for keys that were missing in the log.', labels: ['peer'] },
-    imported.samples,
-  );
-  exposition.counter(
-    {
-      name: 'dnssec_parent_queries_total',
-      help: 'Queries to parents for a new DS record: published, waiting, failed.',
-      labels: ['result'],
-    },
-    () => (keys === undefined ? [] : Object.entries(keys.parentChecks).map(([result, count]) => [count, result])),
-  );
-
-  syncMetrics(exposition, keySync);
-
-  return {
-    count(event) {
-      if (event.type === 'key.imported') imported.add(event.data.from);
-    },
-  };
-}
-
-/** Results of key requests to peers and from peers. */
-function syncMetrics(exposition: Exposition, keySync: KeySync | undefined): void {
-  const peers = () => keySync?.peers() ?? [];
-  exposition.counter({ name: 'dnssec_key_sync_success_total', help: 'Successful key requests to peers.' }, () => [
-    [peers().reduce((sum, { successes }) => sum + successes, 0)],
-  ]);
-  exposition.counter({ name: 'dnssec_key_sync_failures_total', help: 'Failed key requests to peers.', labels: ['peer'] }, () =>
-    peers().map(({ url, failures }) => [failures, url]),
-  );
-  exposition.gauge(
-    {
-      name: 'dnssec_key_sync_last_success_timestamp_seconds',
-      help: 'Last successful key request to the peer; 0 if none since the start.',
-      labels: ['peer'],
-    },
-    () => peers().map(({ url, lastSuccess }) => [(lastSuccess ?? 0) / 1_000, url]),
-  );
-  exposition.counter(
-    { name: 'dnssec_keys_rejected_total', help: 'Rejected keys of peers, because they are unrelated to the active key.', labels: ['peer'] },
-    () => peers().map(({ url, rejectedKeys }) => [rejectedKeys, url]),
-  );
-  exposition.counter({ name: 'dnssec_key_sync_unknown_peers_total', help: 'Rejected key requests from unknown peers.' }, () => [
-    [keySync?.unknownPeerRequests() ?? 0],
   ]);
 }

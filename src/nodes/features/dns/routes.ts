@@ -1,11 +1,12 @@
 /** The DNS queries of the last minutes, by service and answer. */
+
 import { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
 import { noQuery, responses, viewerAccess } from '../../../api/http/shapes.ts';
 import type { RouteContext } from '../../../api/routes/route-context.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
 import { familyOf } from '../../../projections/address-family.ts';
-import type { AnsweredQueries } from '../../../projections/query-mix.ts';
+import type { AnsweredQueries, QueryMix } from '../../../projections/query-mix.ts';
 
 /** Those with the most queries; `queries` counts all. */
 const namesMax = 1_000;
@@ -30,9 +31,10 @@ const answer = z.strictObject({
   generated_at: timestamp,
 });
 
-export function trafficRoutes(api: Api, { recentQueries, generatedAt }: RouteContext): void {
-  api.get('/traffic', { config: viewerAccess, schema: { querystring: noQuery, response: responses(answer) } }, () => {
-    const { seconds, queries, names } = recentQueries?.() ?? { seconds: 0, queries: 0, names: new Map<string, AnsweredQueries[]>() };
+export function trafficRoutes(api: Api, { generatedAt }: RouteContext, recentQueries: () => QueryMix): void {
+  const trafficRoute = { summary: 'Show recent DNS queries by service and answer', querystring: noQuery, response: responses(answer) };
+  api.get('/traffic', { config: viewerAccess, schema: trafficRoute }, () => {
+    const { seconds, queries, names } = recentQueries();
     const services = Array.from(names, ([name, answers]) => ({ name, queries: totalOf(answers), answers }));
     services.sort((a, b) => b.queries - a.queries || (a.name < b.name ? -1 : 1));
     return {

@@ -12,7 +12,7 @@ import { adminAccess, flag, formatDeadline, noQuery, responses, viewerAccess } f
 import { commandEnvelope, commandHeaders, executeCommand, reasonText } from '../../../api/routes/execute-command.ts';
 import type { RouteContext } from '../../../api/routes/route-context.ts';
 import { isRejection } from '../../../commands/command.ts';
-import type { SyncResult } from '../../../dns/dnssec/key-sync/key-sync.ts';
+import type { KeySync, SyncResult } from '../../../dns/dnssec/key-sync/key-sync.ts';
 import { keySyncLimits } from '../../../dns/dnssec/key-sync/protocol.ts';
 import { dsRecordOf, dsText } from '../../../dns/dnssec/keys/key-records.ts';
 import type { Keys } from '../../../dns/dnssec/keys/keys.ts';
@@ -46,7 +46,12 @@ const keySchema = z.strictObject({
   successor_of: z.int().nullable(),
 });
 
-function encodeKey({ log, keys, clock }: RouteContext, key: ZoneKey): z.output<typeof keySchema> {
+interface DnssecContext extends RouteContext {
+  readonly keys: Keys;
+  readonly keySync: KeySync;
+}
+
+function encodeKey({ log, keys, clock }: DnssecContext, key: ZoneKey): z.output<typeof keySchema> {
   const { zone, keyTag: tag, createdAt, from, since, until } = key;
   return {
     zone,
@@ -57,7 +62,7 @@ function encodeKey({ log, keys, clock }: RouteContext, key: ZoneKey): z.output<t
     created_at: formatTime(createdAt),
     age_seconds: Math.max(0, clock.now() - createdAt) / 1_000,
     node_id: from === 'this node' ? log.node : from,
-    can_sign: keys?.canSign(key) === true,
+    can_sign: keys.canSign(key),
     stage: key.stage,
     since: formatTime(since),
     until: until === null ? null : formatDeadline(clock, until),
@@ -116,11 +121,11 @@ const zoneSchema = z.strictObject({
   key_error: z.string().nullable().describe('Why this node cannot use the keys of the zone, with the remedy; null: no error.'),
 });
 
-function encodeZone({ engine, keys, clock }: RouteContext, zone: string): z.output<typeof zoneSchema> {
+function encodeZone({ engine, keys, clock }: DnssecContext, zone: string): z.output<typeof zoneSchema> {
   const zoneKeys = keysOf(engine.state, zone);
   const next = stepOfZone(engine.state, zone);
-  const lastCheck = keys?.lastParentCheck(zone);
-  const signing = keys?.signingOf(zone);
+  const lastCheck = keys.lastParentCheck(zone);
+  const signing = keys.signingOf(zone);
   return {
     zone,
     signed: signing !== undefined,
@@ -130,13 +135,13 @@ function encodeZone({ engine, keys, clock }: RouteContext, zone: string): z.outp
     next_step: zoneKeys.length === 0 ? 'key' : (next?.step ?? null),
     until: next === undefined || next.step === 'ask-parent' ? null : formatDeadline(clock, next.at),
     parent: lastCheck === undefined ? null : { result: lastCheck.result, message: lastCheck.message, at: formatTime(lastCheck.at) },
-    blocked_by: keys?.blockedBy(zone) ?? null,
+    blocked_by: keys.blockedBy(zone) ?? null,
     key_error: keyErrorOf(keys, zone) ?? null,
   };
 }
 
-function keyErrorOf(keys: Keys | undefined, zone: string): string | undefined {
-  const error = keys?.errorOf(zone);
+function keyErrorOf(keys: Keys, zone: string): string | undefined {
+  const error = keys.errorOf(zone);
   return error && `${error.message}; ${error.remedy}`;
 }
 
@@ -196,32 +201,32 @@ const dsSeenBody = z.strictObject({
 const reasonBody = z.strictObject({ zone, reason: reasonText });
 const forceQuery = z.strictObject({ force: flag.describe('Aborts although the parent may already publish the new DS record.') });
 
-export function dnssecRoutes(api: Api, context: RouteContext): void {
+export function dnssecRoutes(api: Api, context: DnssecContext): void {
   readRoutes(api, context);
   changeRoutes(api, context);
 }
 
-function readRoutes(api: Api, context: RouteContext): void {
+function readRoutes(api: Api, context: DnssecContext): void {
   const { state } = context.engine;
   const { generatedAt } = context;
   const wanted = (name: string | undefined) => (name === undefined ? [...state.keys.keys()] : [findZone(context, name)]);
   const shown = (zones: readonly string[]) => zones.flatMap((name) => keysOf(state, name).map((key) => encodeKey(context, key)));
 
-  const dsSchema = { querystring: ofOneZone, response: responses(dsAnswer) };
+  const dsSchema = { summary: 'List DS records for parent zones', querystring: ofOneZone, response: responses(dsAnswer) };
   api.get('/dnssec/ds', { config: viewerAccess, schema: dsSchema }, ({ query }) => ({
     ...enabledOf(context),
     ds_records: wanted(query.zone).flatMap((name) => encodeDs(keysOf(state, name))),
     generated_at: generatedAt(),
   }));
 
-  const keysSchema = { querystring: ofOneZone, response: responses(keysAnswer) };
+  const keysSchema = { summary: 'List public zone keys', querystring: ofOneZone, response: responses(keysAnswer) };
   api.get('/dnssec/keys', { config: viewerAccess, schema: keysSchema }, ({ query }) => ({
     ...enabledOf(context),
     keys: shown(wanted(query.zone)),
     generated_at: generatedAt(),
   }));
 
-  const statusSchema = { querystring: noQuery, response: responses(statusAnswer) };
+  const statusSchema = { summary: 'Get DNSSEC status, keys and rotations', querystring: noQuery, response: responses(statusAnswer) };
   api.get('/dnssec/status', { config: viewerAccess, schema: statusSchema }, () => {
     const sync = state.configuration?.configuration.overwatch.dnssec.key_sync;
     return {
@@ -234,7 +239,7 @@ function readRoutes(api: Api, context: RouteContext): void {
   });
 }
 
-function changeRoutes(api: Api, context: RouteContext): void {
+function changeRoutes(api: Api, context: DnssecContext): void {
   const { engine } = context;
   const after = (name: string, repeated: boolean) => ({
     ...encodeZone(context, name),
@@ -242,14 +247,26 @@ function changeRoutes(api: Api, context: RouteContext): void {
     repeated,
   });
 
-  const rotateSchema = { querystring: noQuery, headers: commandHeaders, body: zoneBody, response: responses(changeAnswer) };
+  const rotateSchema = {
+    summary: 'Start a key rotation',
+    querystring: noQuery,
+    headers: commandHeaders,
+    body: zoneBody,
+    response: responses(changeAnswer),
+  };
   api.post('/dnssec/rotate', { config: adminAccess, schema: rotateSchema }, async (request) => {
-    const outcome = await requireKeys(context).rotate(request.body.zone, identityOf(request).actor, request.headers['idempotency-key']);
+    const outcome = await context.keys.rotate(request.body.zone, identityOf(request).actor, request.headers['idempotency-key']);
     if (isRejection(outcome)) throw rejectionError(outcome);
     return after(request.body.zone, outcome.repeated);
   });
 
-  const dsSeenSchema = { querystring: noQuery, headers: commandHeaders, body: dsSeenBody, response: responses(changeAnswer) };
+  const dsSeenSchema = {
+    summary: 'Confirm that the parent publishes the new DS record',
+    querystring: noQuery,
+    headers: commandHeaders,
+    body: dsSeenBody,
+    response: responses(changeAnswer),
+  };
   api.post('/dnssec/ds-seen', { config: adminAccess, schema: dsSeenSchema }, async (request) => {
     const { zone: name, key_tag: keyTag = null, ds_ttl_seconds: dsTtlSeconds } = request.body;
     const identity = identityOf(request);
@@ -259,24 +276,36 @@ function changeRoutes(api: Api, context: RouteContext): void {
     return after(name, repeated);
   });
 
-  const abortSchema = { querystring: forceQuery, headers: commandHeaders, body: reasonBody, response: responses(changeAnswer) };
+  const abortSchema = {
+    summary: 'Abort a key rotation',
+    querystring: forceQuery,
+    headers: commandHeaders,
+    body: reasonBody,
+    response: responses(changeAnswer),
+  };
   api.post('/dnssec/abort', { config: adminAccess, schema: abortSchema }, async (request) => {
     const command = { kind: 'abortRotation', ...request.body, force: request.query.force } as const;
     const { repeated } = await executeCommand(engine, commandEnvelope(identityOf(request), request.headers['idempotency-key'], command));
     return after(request.body.zone, repeated);
   });
 
-  const removeSchema = { querystring: noQuery, headers: commandHeaders, body: reasonBody, response: responses(done) };
+  const removeSchema = {
+    summary: 'Remove the keys of a zone that is no longer served',
+    querystring: noQuery,
+    headers: commandHeaders,
+    body: reasonBody,
+    response: responses(done),
+  };
   api.post('/dnssec/remove', { config: adminAccess, schema: removeSchema }, async (request) => {
     const command = { kind: 'removeZoneKeys', ...request.body } as const;
     const { repeated } = await executeCommand(engine, commandEnvelope(identityOf(request), request.headers['idempotency-key'], command));
     return { success: true as const, message: `removed all keys of ${request.body.zone}`, repeated };
   });
 
-  api.post('/dnssec/sync', { config: adminAccess, schema: { querystring: noQuery, response: responses(done) } }, async () => {
+  const syncRoute = { summary: 'Fetch keys from peers now', querystring: noQuery, response: responses(done) };
+  api.post('/dnssec/sync', { config: adminAccess, schema: syncRoute }, async () => {
     const { keySync } = context;
-    if (keySync === undefined || keySync.peers().length === 0)
-      throw new ApiError('no-peers', 'key sync has no peers', 'configure overwatch.dnssec.key_sync.peers');
+    if (keySync.peers().length === 0) throw new ApiError('no-peers', 'key sync has no peers', 'configure overwatch.dnssec.key_sync.peers');
     const limit = new AbortController();
     const round = await Promise.race([keySync.syncNow(), timeout(keySyncLimits.syncNowMsMax, limit.signal)]);
     limit.abort();
@@ -297,13 +326,13 @@ function describeRound(round: SyncResult | undefined): string {
   return failures.length === 0 ? text : `${text}; failed: ${failures.join('; ')}`;
 }
 
-function encodeSync({ keySync }: RouteContext, interval: string): z.output<typeof syncSchema> {
-  const peers = keySync?.peers() ?? [];
+function encodeSync({ keySync }: DnssecContext, interval: string): z.output<typeof syncSchema> {
+  const peers = keySync.peers();
   return {
     running: peers.length > 0,
     poll_interval: interval,
-    fingerprint: keySync?.fingerprint() ?? null,
-    port: keySync?.port ?? null,
+    fingerprint: keySync.fingerprint(),
+    port: keySync.port,
     peers: peers.map(({ url, fingerprint = null, lastSync, lastSuccess, lastError, rejectedKeys }) => ({
       peer: url,
       fingerprint,
@@ -317,12 +346,7 @@ function encodeSync({ keySync }: RouteContext, interval: string): z.output<typeo
 
 const orNull = (at: number | null) => (at === null ? null : formatTime(at));
 
-function requireKeys({ keys }: RouteContext): Keys {
-  if (keys !== undefined) return keys;
-  throw new ApiError('not-available', 'DNSSEC is not available on this node', 'start it as an overwatch with DNSSEC');
-}
-
-function findZone(context: RouteContext, name: string): string {
+function findZone(context: DnssecContext, name: string): string {
   const { state } = context.engine;
   if (state.keys.has(name) || signedZonesOf(state).includes(name)) return name;
   const remedy = 'GET /api/v1/dnssec/status lists the signed zones';
@@ -336,8 +360,7 @@ function findZone(context: RouteContext, name: string): string {
  *     yes                 true             some                  yes       names of these zones
  *     yes                 true             none                  yes       -
  */
-function enabledOf({ engine, keys }: RouteContext): { readonly enabled: boolean; readonly message?: string } {
-  if (keys === undefined) return { enabled: false, message: 'DNSSEC is not available on this node' };
+function enabledOf({ engine, keys }: DnssecContext): { readonly enabled: boolean; readonly message?: string } {
   if (engine.state.configuration?.configuration.overwatch.dnssec.enabled !== true)
     return { enabled: false, message: 'DNSSEC is disabled: overwatch.dnssec.enabled is false' };
   const zones = keys.withoutKey();

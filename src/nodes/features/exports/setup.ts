@@ -5,6 +5,8 @@
  *     heartbeats   monitor nodes             postgres.heartbeats   on
  *     events       all                       postgres.events       off
  */
+
+import { join } from 'node:path';
 import type { Configuration } from '../../../events/settings/configuration.ts';
 import { durationMs } from '../../../events/values/duration.ts';
 import { type ExportStatistics, followLog, type LogFollower } from '../../../exporters/log-follower.ts';
@@ -14,27 +16,23 @@ import { createEventsTable, eventsTable } from '../../../exporters/postgres-even
 import { createHeartbeatsTable, heartbeatsTable, resultsTable } from '../../../exporters/postgres-heartbeats.ts';
 import { openPostgresTarget, type PostgresTable } from '../../../exporters/postgres-target.ts';
 import { datacenterLease } from '../../../leases/lease-store.ts';
-import type { Closer } from '../../../platform/close-all.ts';
-import type { Logger } from '../../../platform/logger.ts';
-import type { RecoveredEngine } from '../../recovered-engine.ts';
-
-export interface ExportOptions {
-  readonly recovered: RecoveredEngine;
-  /** Directory of the log. */
-  readonly folder: string;
-  readonly logger: Logger;
-  /** Receives a function that delivers the newest events and ends the exports. */
-  readonly closers: Closer[];
-}
+import type { Node } from '../../node.ts';
+import { exportMetrics } from './metrics.ts';
 
 export interface Exports {
   /** First position that the log must keep; 0 while that is not known, and infinity if nothing is exported. */
   readonly firstNeeded: () => number;
   readonly statistics: () => readonly ExportStatistics[];
   /** Throws a `PostgresError` if the URL is not valid. */
-  start(options: ExportOptions): void;
+  start(node: Node): void;
 }
 
+export function setupExports(node: Node, exports: Exports): void {
+  exports.start(node);
+  node.metrics((exposition) => exportMetrics(exposition, exports.statistics));
+}
+
+/** Before the log opens, because its retention depends on the exports. */
 export function prepareExports(configuration: Configuration): Exports {
   const { mode, monitor, postgres } = configuration;
   const hasHeartbeats = mode === 'monitor' && postgres?.heartbeats === true;
@@ -47,7 +45,7 @@ export function prepareExports(configuration: Configuration): Exports {
       return followers === undefined ? 0 : Math.min(...followers.map((follower) => follower.firstNeeded()));
     },
     statistics: () => followers?.map((follower) => follower.statistics()) ?? [],
-    start({ recovered: { engine, world }, folder, logger, closers }) {
+    start({ engine, world, folder, logger, onStop }) {
       if (postgres === undefined) return;
       const { node } = world.log;
       const onProblem = ({ message: reason, remedy }: Error & { readonly remedy?: string }) =>
@@ -60,7 +58,7 @@ export function prepareExports(configuration: Configuration): Exports {
         tables.push(createHeartbeatsTable({ datacenter, lease: datacenterLease(datacenter), node, partitions, logger }));
       }
       if (hasEvents) tables.push(createEventsTable(partitionsOf(eventsTable)));
-      const logId = openLogId(folder);
+      const logId = openLogId(join(folder, 'log'));
       followers = tables.map((table) =>
         followLog({
           ...world,
@@ -69,7 +67,7 @@ export function prepareExports(configuration: Configuration): Exports {
           onGap: (gap) => engine.observe({ type: 'export.gap', data: { exporter: table.name, ...gap } }),
         }),
       );
-      closers.push(...followers.map((follower) => () => follower.stop()));
+      for (const follower of followers) onStop(() => follower.stop());
     },
   };
 }

@@ -2,6 +2,7 @@
  * Client regions: networks mapped to regions by the configuration or the API, and the lookup of an address. A mapping
  * set by the API is recorded as an event, survives restarts and takes precedence over the configuration.
  */
+
 import { z } from 'zod';
 import { identityOf } from '../../../api/http/authentication.ts';
 import type { Api } from '../../../api/http/server.ts';
@@ -9,6 +10,7 @@ import { errorResponses, flag, noQuery, operatorAccess, responses, textLine, vie
 import { commandEnvelope, commandHeaders, dryRunSchema, executeCommand, executeDryRun } from '../../../api/routes/execute-command.ts';
 import type { RouteContext } from '../../../api/routes/route-context.ts';
 import { address, network } from '../../../events/values/scalars.ts';
+import type { Geography } from '../../../geography/geography.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
 import { clientLocationSchema, locateClient } from '../../../history/client-location.ts';
 import { activeMappings, type Mapping } from '../../../projections/geo-mappings.ts';
@@ -35,19 +37,21 @@ const setBody = z.strictObject({
 const setAnswer = mappingSchema.extend({ repeated: z.boolean().describe('Whether the request was executed before.') });
 const changeQuery = z.strictObject({ dry_run: flag.describe('Returns the effect without applying it.') });
 const testQuery = z.strictObject({ ip: address });
-export function geoRoutes(api: Api, context: RouteContext): void {
-  const { engine, geography, generatedAt } = context;
-  api.get('/geo/mappings', { config: viewerAccess, schema: { querystring: noQuery, response: responses(listAnswer) } }, () => ({
+export function geoRoutes(api: Api, context: RouteContext, geography: Geography): void {
+  const { engine, generatedAt } = context;
+  const mappingsRoute = { summary: 'List mappings of client networks to regions', querystring: noQuery, response: responses(listAnswer) };
+  api.get('/geo/mappings', { config: viewerAccess, schema: mappingsRoute }, () => ({
     mappings: activeMappings(engine.state).map(encodeMapping),
     generated_at: generatedAt(),
   }));
 
-  const testSchema = { querystring: testQuery, response: responses(clientLocationSchema) };
+  const testSchema = { summary: 'Get the region of a client address', querystring: testQuery, response: responses(clientLocationSchema) };
   api.get('/geo/test', { config: viewerAccess, schema: testSchema }, ({ query: { ip } }) => locateClient(engine.state, geography, ip));
 
   setRoutes(api, context);
 
   const removeSchema = {
+    summary: 'Remove a mapping that was set by API',
     params: z.strictObject({ cidr: network }),
     querystring: changeQuery,
     headers: commandHeaders,
@@ -68,6 +72,7 @@ function setRoutes(api: Api, { engine }: RouteContext): void {
   const schema = {
     querystring: changeQuery,
     headers: commandHeaders,
+    summary: 'Map a client network to a region',
     body: setBody,
     response: { 200: dryRunSchema, 201: setAnswer, ...errorResponses },
   };

@@ -1,31 +1,18 @@
 /** The leases of a node: one store for all, and an event for each term that begins or ends. */
+
 import { createHash } from 'node:crypto';
 import type { Engine } from '../../../engine/engine.ts';
+import type { World } from '../../../engine/world.ts';
 import { durationMs } from '../../../events/values/duration.ts';
 import { type LeaseKeeper, type LeaseKeeperOptions, startLeaseKeeper } from '../../../leases/lease-keeper.ts';
 import type { LeaseStore, Term } from '../../../leases/lease-store.ts';
 import { type LeaseSettings, openLeaseStore } from '../../../leases/open-lease-store.ts';
-import type { Closer } from '../../../platform/close-all.ts';
-import type { Logger } from '../../../platform/logger.ts';
-import type { OpenNode } from '../../open-node.ts';
+import type { Node } from '../../node.ts';
 
 /** What leases need of a node. */
-export interface LeasingNode {
-  readonly log: Pick<OpenNode['log'], 'node'>;
-  readonly redactionKey: Uint8Array;
-  readonly recovered: {
-    readonly engine: Pick<Engine, 'state' | 'observe'>;
-    readonly world: Pick<OpenNode['recovered']['world'], 'clock' | 'random'>;
-  };
-}
-
-export interface NodeLeaseOptions {
-  readonly node: LeasingNode;
-  readonly settings: LeaseSettings;
-  /** Data directory of the node. */
-  readonly folder: string;
-  readonly logger: Logger;
-  readonly closers: Closer[];
+export interface LeasingNode extends Pick<Node, 'configuration' | 'folder' | 'logger' | 'redactionKey' | 'onStop'> {
+  readonly engine: Pick<Engine, 'state' | 'observe'>;
+  readonly world: Pick<World, 'clock' | 'random'> & { readonly log: Pick<World['log'], 'node'> };
 }
 
 interface HoldOptions extends Pick<LeaseKeeperOptions, 'onGained' | 'onLost'> {
@@ -44,8 +31,8 @@ export interface NodeLeases {
   hold(lease: string, options: HoldOptions): Promise<LeaseKeeper>;
 }
 
-export function openNodeLeases({ node, settings, folder, logger, closers }: NodeLeaseOptions): NodeLeases {
-  const { engine, world } = node.recovered;
+export function openNodeLeases(node: LeasingNode, settings: LeaseSettings): NodeLeases {
+  const { engine, world, folder, logger } = node;
   const holder = holderName(node);
   const ttlMs = durationMs(settings.ttl);
   const termOf = (lease: string) => {
@@ -54,7 +41,7 @@ export function openNodeLeases({ node, settings, folder, logger, closers }: Node
   };
   const last = [...engine.state.leases.keys()].flatMap((lease) => termOf(lease)?.term ?? []);
   const store = openLeaseStore(settings, { clock: world.clock, folder, last });
-  closers.push(() => store.close());
+  node.onStop(() => store.close());
   const lastTerm = (lease: string) => {
     const last = termOf(lease);
     return last?.isHeld === true ? last.term : undefined;
@@ -93,6 +80,6 @@ export function openNodeLeases({ node, settings, folder, logger, closers }: Node
 }
 
 /** Unique even if two nodes have the same name: both would hold the lease. */
-function holderName({ log, redactionKey }: LeasingNode): string {
+function holderName({ world: { log }, redactionKey }: LeasingNode): string {
   return `${log.node} (${createHash('sha256').update(redactionKey).digest('hex').slice(0, 8)})`;
 }

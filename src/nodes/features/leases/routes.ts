@@ -1,9 +1,11 @@
 /** The leases of an overwatch: the leader, and the writer of DNS records. */
+
 import { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
 import { noQuery, responses, viewerAccess } from '../../../api/http/shapes.ts';
 import type { RouteContext } from '../../../api/routes/route-context.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
+import type { LeaseView } from '../../../leases/lease-view.ts';
 
 const leaseSchema = z.strictObject({
   name: z.string(),
@@ -18,8 +20,9 @@ const leaseSchema = z.strictObject({
 });
 const answer = z.strictObject({ leases: z.array(leaseSchema), generated_at: timestamp });
 
-export function leaseRoutes(api: Api, { leases, generatedAt }: RouteContext): void {
-  api.get('/leases', { config: viewerAccess, schema: { querystring: noQuery, response: responses(answer) } }, () => ({
+export function leaseRoutes(api: Api, { generatedAt }: RouteContext, leases: () => readonly LeaseView[]): void {
+  const leasesRoute = { summary: 'List leases with their holders, such as the leader', querystring: noQuery, response: responses(answer) };
+  api.get('/leases', { config: viewerAccess, schema: leasesRoute }, () => ({
     leases: leases().map(({ lease, state, holder = null, isOwn, problem = null }) => ({ name: lease, state, holder, own: isOwn, problem })),
     generated_at: generatedAt(),
   }));

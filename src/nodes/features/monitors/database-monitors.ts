@@ -13,7 +13,7 @@ import type { Logger } from '../../../platform/logger.ts';
 import { openPostgres } from '../../../platform/postgres.ts';
 import { readPrivateFile } from '../../../platform/secrets-folder.ts';
 import { keepDamaged, replaceSynced } from '../../../platform/synced-files.ts';
-import type { OpenNode } from '../../open-node.ts';
+import type { Node } from '../../node.ts';
 import { monitorsOfRows, type RowProblem } from './database-rows.ts';
 import { monitorChannel, readMonitorRows, UnknownDatacenterError } from './database-tables.ts';
 import { watchOldAgents } from './old-agents.ts';
@@ -26,14 +26,10 @@ const secretsBytesMax = 256 * 1024 * 1024;
 const problemsLoggedMax = 20;
 
 export interface DatabaseMonitorsOptions {
-  readonly node: OpenNode;
-  /** The data directory. */
-  readonly folder: string;
   readonly url: string;
   /** `id` in the table `datacenters`. */
   readonly datacenter: number;
   readonly reloadMs: number;
-  readonly logger: Logger;
   /** Called when monitors may run that waited for their secrets. */
   readonly onNewSecrets: () => void;
 }
@@ -50,9 +46,9 @@ export interface DatabaseMonitors {
  * Resolves after the first attempt. Rejects with a `PostgresError` if the URL is not valid, or if the database does not have the datacenter and
  * there are no last monitors.
  */
-export async function followDatabaseMonitors(options: DatabaseMonitorsOptions): Promise<DatabaseMonitors> {
-  const { node, folder, url, datacenter, reloadMs, logger, onNewSecrets } = options;
-  const { engine, world } = node.recovered;
+export async function followDatabaseMonitors(node: Node, options: DatabaseMonitorsOptions): Promise<DatabaseMonitors> {
+  const { url, datacenter, reloadMs, onNewSecrets } = options;
+  const { engine, world, folder, logger } = node;
   const file = join(folder, 'secrets', 'database-monitors.json');
   // One connection listens.
   const postgres = openPostgres({ url, timeoutMs, connectionsMax: 2 });

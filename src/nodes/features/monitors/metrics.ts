@@ -2,32 +2,20 @@
  * Metrics of a monitor node. Those of single monitors have the names and meanings of the Prometheus blackbox exporter, with the prefix of
  * this program and the label `monitor`.
  */
-import type { Engine, Listener } from '../../../engine/engine.ts';
+
+import type { Engine } from '../../../engine/engine.ts';
 import type { DataOf } from '../../../events/event.ts';
-import type { ExportStatistics } from '../../../exporters/log-follower.ts';
-import type { EventLog } from '../../../log/log.ts';
-import { countCheck, createExposition, createLabelledCounter, type Exposition, type Sample } from '../../../metrics/exposition.ts';
-import type { Metrics } from '../../../metrics/metrics.ts';
-import { logOutputMetrics, nodeMetrics } from '../../../metrics/node.ts';
+import { countCheck, createLabelledCounter, type Exposition, type Sample } from '../../../metrics/exposition.ts';
+import type { MetricHooks } from '../../../metrics/metrics.ts';
 import type { NotifiedWebhook } from '../../../notifications/notifier.ts';
 import { type MonitorState, monitorStatusOf } from '../../../projections/monitors.ts';
-import { exportMetrics } from '../exports/metrics.ts';
 
 export interface MonitorMetricsOptions {
   readonly engine: Engine;
-  readonly log: EventLog;
-  readonly version: string;
-  readonly lostLines?: (() => number) | undefined;
   /** Whether this node runs the monitors. */
   readonly isActive: () => boolean;
   readonly isInMaintenance: (monitor: MonitorState) => boolean;
-  readonly exports: () => readonly ExportStatistics[];
   readonly webhooks: () => readonly NotifiedWebhook[];
-}
-
-export interface MonitorMetrics extends Metrics {
-  /** A check started so much later than scheduled. */
-  readonly checkStarted: (lateMs: number) => void;
 }
 
 /** The phases as the blackbox exporter names them. */
@@ -43,11 +31,7 @@ const durationBuckets = [0.001, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5
 const secondsPerUs = 1e-6;
 const secondsPerMs = 1e-3;
 
-export function createMonitorMetrics({ engine, log, version, lostLines, ...node }: MonitorMetricsOptions): MonitorMetrics {
-  const exposition = createExposition();
-  logOutputMetrics(exposition, lostLines);
-  const ofNode = nodeMetrics(exposition, { engine, log, version });
-  exportMetrics(exposition, node.exports);
+export function monitorMetrics(exposition: Exposition, { engine, ...node }: MonitorMetricsOptions): MetricHooks {
   gaugesOfMonitors(exposition, engine, node);
   webhookMetrics(exposition, node.webhooks);
   const checks = createLabelledCounter();
@@ -68,33 +52,30 @@ export function createMonitorMetrics({ engine, log, version, lostLines, ...node 
     buckets: durationBuckets,
   });
   const observers = Object.entries(phases).map(([phase, field]) => ({ field, observe: durations.withLabels(phase) }));
-  const checkStarted = exposition
-    .histogram({
-      name: 'monitor_start_delay_seconds',
-      help: 'Delay of checks after their scheduled time.',
-      buckets: [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 5, 10],
-    })
-    .withLabels();
 
-  const listener: Listener = ({ cause }) => {
-    if (!('event' in cause)) return;
-    const { event } = cause;
-    ofNode.count(event);
-    if (event.type === 'monitor.missed') missed += event.data.checks;
-    if (event.type !== 'monitor.checked') return;
-    countCheck(checks, event.data.ok);
-    for (const { field, observe } of observers) {
-      const us = event.data[field];
-      if (us !== null) observe(us * secondsPerUs);
-    }
-  };
   return {
-    listener,
-    countReload: ofNode.countReload,
-    contentType: exposition.contentType,
-    render: exposition.render,
-    checkStarted: (lateMs) => checkStarted(lateMs * secondsPerMs),
+    onEvent(event) {
+      if (event.type === 'monitor.missed') missed += event.data.checks;
+      if (event.type !== 'monitor.checked') return;
+      countCheck(checks, event.data.ok);
+      for (const { field, observe } of observers) {
+        const us = event.data[field];
+        if (us !== null) observe(us * secondsPerUs);
+      }
+    },
   };
+}
+
+/** Returns the function that records how much later than scheduled a check started. */
+export function startDelayMetric(exposition: Exposition): (lateMs: number) => void {
+  const buckets = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 5, 10];
+  const histogram = exposition.histogram({
+    name: 'monitor_start_delay_seconds',
+    help: 'Delay of checks after their scheduled time.',
+    buckets,
+  });
+  const observe = histogram.withLabels();
+  return (lateMs) => observe(lateMs * secondsPerMs);
 }
 
 function webhookMetrics(exposition: Exposition, webhooks: MonitorMetricsOptions['webhooks']): void {

@@ -1,8 +1,9 @@
 /** Runs the checks of the monitors in the state, and updates their list when monitors change. */
-import type { MonitorAccess } from '../../../api/routes/route-context.ts';
+
 import type { Listener } from '../../../engine/engine.ts';
 import { createChecks } from '../../../health/check-kinds.ts';
-import type { RecoveredEngine } from '../../recovered-engine.ts';
+import type { Node } from '../../node.ts';
+import type { MonitorAccess } from './routes.ts';
 import { createRunner, type Runner } from './runner.ts';
 import { type Secrets, scheduledMonitors, targetOf } from './scheduled-monitors.ts';
 
@@ -20,13 +21,13 @@ export interface MonitoringOptions {
 }
 
 /** Runs nothing before the runner has a term. */
-export function prepareMonitoring({ engine, world, listeners }: RecoveredEngine, options: MonitoringOptions): Monitoring {
+export function prepareMonitoring({ engine, world, onChange }: Node, options: MonitoringOptions): Monitoring {
   const { maxConcurrent, secrets, checkStarted: started } = options;
   const checks = createChecks();
   const runner = createRunner({ clock: world.clock, checks, maxConcurrent, started, record: (event) => engine.observe(event) });
   const monitors = scheduledMonitors(engine.state.monitors, secrets);
   const assign = () => runner.setMonitors(monitors());
-  listeners.push(afterMonitorsChanged(assign));
+  onChange(afterMonitorsChanged(assign));
   return {
     runner,
     assign,

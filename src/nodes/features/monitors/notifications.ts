@@ -1,24 +1,23 @@
 /** The notifications of a monitor node: connects the notifier with state, secrets and lease. */
+
 import { restoreSecrets } from '../../../configuration/secrets.ts';
 import type { Engine } from '../../../engine/engine.ts';
 import type { Configuration } from '../../../events/settings/configuration.ts';
 import { type Notifier, type NotifierOptions, startNotifier } from '../../../notifications/notifier.ts';
 import type { WebhookSettings } from '../../../notifications/webhook.ts';
-import type { Closer } from '../../../platform/close-all.ts';
-import type { OpenNode } from '../../open-node.ts';
+import type { Node } from '../../node.ts';
 import type { DatacenterLease } from './datacenter-lease.ts';
 
-export interface NotificationOptions extends Pick<NotifierOptions, 'datacenter' | 'isInMaintenance' | 'logger' | 'version'> {
-  readonly node: OpenNode;
+export interface NotificationOptions extends Pick<NotifierOptions, 'datacenter' | 'isInMaintenance'> {
   readonly lease: DatacenterLease;
-  /** Receives a function that ends the notifications. */
-  readonly closers: Closer[];
 }
 
-export function sendNotifications({ node, lease, closers, ...options }: NotificationOptions): Notifier {
-  const { engine, world } = node.recovered;
+export function sendNotifications(node: Node, { lease, ...options }: NotificationOptions): Notifier {
+  const { engine, world, logger, version } = node;
   const notifier = startNotifier({
     ...options,
+    logger,
+    version,
     clock: world.clock,
     random: world.random,
     monitors: engine.state.monitors,
@@ -31,7 +30,7 @@ export function sendNotifications({ node, lease, closers, ...options }: Notifica
       },
     },
   });
-  closers.push(() => notifier.stop());
+  node.onStop(() => notifier.stop());
   return notifier;
 }
 

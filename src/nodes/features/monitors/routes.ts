@@ -1,4 +1,5 @@
 /** The monitors of a monitor node: their statuses, their results, and a check on request. */
+
 import { z } from 'zod';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError, shortened } from '../../../api/http/errors.ts';
@@ -11,9 +12,12 @@ import type { Event, EventOf } from '../../../events/event.ts';
 import { formatTime } from '../../../events/format-time.ts';
 import { configuration } from '../../../events/settings/configuration.ts';
 import { monitorSettings } from '../../../events/settings/monitor.ts';
+import type { FullResult } from '../../../health/check.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
 import { firstPositionSince } from '../../../history/find-position.ts';
 import type { LeaseStatus } from '../../../leases/lease-keeper.ts';
+import type { NotifiedWebhook } from '../../../notifications/notifier.ts';
+import type { Outcome } from '../../../notifications/send-message.ts';
 import { evaluate, type MonitorState, monitorStatuses, monitorStatusOf } from '../../../projections/monitors.ts';
 
 const ms = z.number().nonnegative();
@@ -99,9 +103,19 @@ const readySchema = z.strictObject({
   log_ready: z.boolean().describe('Whether the log can be written. Checks go on without it.'),
 });
 
-export function monitorRoutes(api: Api, context: RouteContext): void {
-  const { engine, monitors: access, generatedAt } = context;
-  if (access === undefined) return;
+/** The parts of a monitor node that its routes use, besides the state. */
+export interface MonitorAccess {
+  readonly lease: () => LeaseStatus;
+  readonly isInMaintenance: (monitor: MonitorState) => boolean;
+  /** Runs the check of a monitor once, without recording the result. Undefined: a secret of the monitor is unknown. */
+  readonly runNow: (monitor: MonitorState) => Promise<FullResult | undefined>;
+  readonly webhooks: () => readonly NotifiedWebhook[];
+  /** Sends a test message. Undefined: there is no such webhook. */
+  readonly testWebhook: (name: string) => Promise<Outcome | undefined>;
+}
+
+export function monitorRoutes(api: Api, context: RouteContext, access: MonitorAccess): void {
+  const { engine, generatedAt } = context;
   const { state } = engine;
   const encode = (id: string, monitor: MonitorState) => encodeMonitor(id, monitor, access.isInMaintenance(monitor));
 
@@ -119,7 +133,8 @@ export function monitorRoutes(api: Api, context: RouteContext): void {
     return { ready, ...(message !== undefined && { message }), lease, log_ready: engine.logError === undefined };
   });
 
-  api.get('/monitors', { config: viewerAccess, schema: { querystring: listQuery, response: responses(listSchema) } }, ({ query }) => {
+  const monitorsRoute = { summary: 'List monitors with their statuses', querystring: listQuery, response: responses(listSchema) };
+  api.get('/monitors', { config: viewerAccess, schema: monitorsRoute }, ({ query }) => {
     const all = Array.from(state.monitors, ([id, monitor]) => encode(id, monitor));
     return {
       monitors: all.filter(({ status }) => query.status === undefined || status === query.status),
@@ -129,13 +144,18 @@ export function monitorRoutes(api: Api, context: RouteContext): void {
     };
   });
 
-  const oneRoute = { params: idPath, querystring: noQuery, response: responses(oneSchema) };
+  const oneRoute = { summary: 'Get a monitor with its settings', params: idPath, querystring: noQuery, response: responses(oneSchema) };
   api.get('/monitors/:id', { config: viewerAccess, schema: oneRoute }, ({ params: { id } }) => {
     const monitor = monitorOf(id);
     return { ...encode(id, monitor), settings: monitor.settings, generated_at: generatedAt() };
   });
 
-  const runRoute = { params: idPath, querystring: noQuery, response: responses(z.strictObject(result)) };
+  const runRoute = {
+    summary: 'Run the check of a monitor now, without recording the result',
+    params: idPath,
+    querystring: noQuery,
+    response: responses(z.strictObject(result)),
+  };
   api.post('/monitors/:id/run', { config: operatorAccess, schema: runRoute }, async ({ params: { id } }) => {
     const monitor = monitorOf(id);
     const found = await access.runNow(monitor);
@@ -143,7 +163,12 @@ export function monitorRoutes(api: Api, context: RouteContext): void {
     throw new ApiError('not-available', `a secret of the monitor ${id} is unknown`, 'retry when the database is reachable');
   });
 
-  const testRoute = { params: namePath, querystring: noQuery, response: responses(testSchema) };
+  const testRoute = {
+    summary: 'Send a test message to a webhook',
+    params: namePath,
+    querystring: noQuery,
+    response: responses(testSchema),
+  };
   api.post('/webhooks/:name/test', { config: operatorAccess, schema: testRoute }, async ({ params: { name } }) => {
     const outcome = await access.testWebhook(name);
     if (outcome === undefined) {
@@ -156,7 +181,12 @@ export function monitorRoutes(api: Api, context: RouteContext): void {
 }
 
 function resultRoutes(api: Api, { log, scans, clock }: RouteContext, monitorOf: (id: string) => MonitorState): void {
-  const schema = { params: idPath, querystring: resultsQuery, response: responses(resultsSchema) };
+  const schema = {
+    summary: 'List results of a monitor in pages',
+    params: idPath,
+    querystring: resultsQuery,
+    response: responses(resultsSchema),
+  };
   api.get('/monitors/:id/results', { config: { ...viewerAccess, takesTurns: true }, schema }, async (request) => {
     const { params, query, socket } = request;
     const monitor = monitorOf(params.id);

@@ -1,10 +1,9 @@
 /** Publishes the answers of an overwatch in DNS zones of other providers, as the active configuration requires. */
-import type { ActiveSecrets } from '../../../configuration/reload.ts';
+
 import { restoreSecrets } from '../../../configuration/secrets.ts';
 import type { Listener } from '../../../engine/engine.ts';
 import type { RecordSettings } from '../../../events/settings/publishers.ts';
 import type { LeasePermission } from '../../../leases/lease-keeper.ts';
-import type { Logger } from '../../../platform/logger.ts';
 import { mayChangeHosts } from '../../../projections/agent-host.ts';
 import type { ServiceAnswer } from '../../../projections/answers.ts';
 import { cloudflareTargets } from '../../../publishers/cloudflare/cloudflare-target.ts';
@@ -13,23 +12,21 @@ import type { PublisherStatus } from '../../../publishers/publisher-status.ts';
 import { desiredRecords } from '../../../publishers/records/desired-records.ts';
 import { type Reconciler, type RecordStatistics, startReconciler } from '../../../publishers/records/reconciler.ts';
 import type { RecordTarget } from '../../../publishers/records/record-target.ts';
-import type { RecoveredEngine } from '../../recovered-engine.ts';
+import type { Node } from '../../node.ts';
 
-export interface RecordPublisherOptions {
-  readonly recovered: Pick<RecoveredEngine, 'engine' | 'world' | 'listeners'>;
-  readonly secrets: ActiveSecrets;
+export interface RecordPublisherOptions extends Pick<Node, 'engine' | 'world' | 'secrets' | 'logger'> {
   /** The current answer of a service. */
   readonly answerOf: (service: string) => ServiceAnswer | undefined;
   /** Whether answers depend on current health checks. Before, they may contain failed servers. */
   readonly isReady: () => boolean;
   /** Undefined: another node may write. */
   readonly permission: () => LeasePermission | undefined;
-  readonly logger: Logger;
   /** Opens the zone of a publisher. Default: at its provider. */
   readonly openTarget?: (settings: RecordSettings) => RecordTarget;
 }
 
 export interface RecordPublishers {
+  readonly listener: Listener;
   /** Starts the publishers of the active configuration, and ends others. */
   configure(): void;
   readonly reconcilers: () => readonly Reconciler[];
@@ -46,8 +43,7 @@ interface Publisher {
 }
 
 export function prepareRecordPublishers(options: RecordPublisherOptions): RecordPublishers {
-  const { recovered, secrets, answerOf, isReady, permission, logger, openTarget } = options;
-  const { engine, world, listeners } = recovered;
+  const { engine, world, secrets, answerOf, isReady, permission, logger, openTarget } = options;
   const { state } = engine;
   const openCloudflare = cloudflareTargets(world.clock);
   /** By their settings as text. */
@@ -88,9 +84,9 @@ export function prepareRecordPublishers(options: RecordPublisherOptions): Record
     if (services.length > 0 || ('event' in cause && mayChangeHosts(cause.event)))
       for (const reconciler of running.values()) reconciler.wake();
   };
-  listeners.push(listener);
 
   return {
+    listener,
     configure() {
       const publishers = new Map(configured().map((publisher) => [JSON.stringify(publisher.settings), publisher]));
       for (const [key, reconciler] of running) if (!publishers.has(key)) end(key, reconciler);

@@ -1,11 +1,12 @@
 /** The publishers of an overwatch: their status, and the records that they would change. */
+
 import { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
 import { noQuery, operatorAccess, responses, viewerAccess } from '../../../api/http/shapes.ts';
-import type { RouteContext } from '../../../api/routes/route-context.ts';
 import { family } from '../../../history/answer-shapes.ts';
 import { publisherStates } from '../../../publishers/publisher-status.ts';
 import type { Reconciler } from '../../../publishers/records/reconciler.ts';
+import type { RecordPublishers } from './record-publishers.ts';
 
 const problems = z.array(z.strictObject({ message: z.string(), remedy: z.string() }));
 
@@ -29,16 +30,21 @@ const zoneSchema = z.strictObject({
 });
 const changesAnswer = z.strictObject({ publishers: z.array(zoneSchema) });
 
-export function publisherRoutes(api: Api, { publishers }: RouteContext): void {
-  api.get('/publishers', { config: viewerAccess, schema: { querystring: noQuery, response: responses(statusAnswer) } }, () => ({
-    publishers: (publishers?.status() ?? []).map((status) => ({ ...status, problems: [...status.problems] })),
+export function publisherRoutes(api: Api, publishers: Pick<RecordPublishers, 'status' | 'reconcilers'>): void {
+  const publishersRoute = { summary: 'List publishers with their status', querystring: noQuery, response: responses(statusAnswer) };
+  api.get('/publishers', { config: viewerAccess, schema: publishersRoute }, () => ({
+    publishers: publishers.status().map((status) => ({ ...status, problems: [...status.problems] })),
   }));
 
   // Each comparison uses requests of the limit that writes need too, so simultaneous ones are joined.
   let comparing: Promise<z.output<typeof changesAnswer>> | undefined;
-  const changesSchema = { querystring: noQuery, response: responses(changesAnswer) };
+  const changesSchema = {
+    summary: 'Compare published records now, without changing them',
+    querystring: noQuery,
+    response: responses(changesAnswer),
+  };
   api.get('/publishers/changes', { config: operatorAccess, schema: changesSchema }, () => {
-    comparing ??= Promise.all((publishers?.reconcilers() ?? []).map(compared))
+    comparing ??= Promise.all(publishers.reconcilers().map(compared))
       .then((zones) => ({ publishers: zones }))
       .finally(() => {
         comparing = undefined;

@@ -1,4 +1,5 @@
 /** Error responses: the status of each reason, and every way in which a request can be rejected before a route handles it. */
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
@@ -19,7 +20,7 @@ import { listenApi } from '../../../../src/api/http/server.ts';
 import { type RejectionReason, rejectionReasons } from '../../../../src/commands/rejection-reasons.ts';
 import { ListenError } from '../../../../src/platform/listen.ts';
 import { a, app, oneDomain, unchecked } from '../../../support/given.ts';
-import { ask, assertError, type RunningApi, runApi, sendRaw, start, waitFor } from '../../../support/running-api.ts';
+import { ask, assertError, type RunningApi, runApi, sendRaw, start, waitFor, withoutFeatures } from '../../../support/running-api.ts';
 
 describe('a rejected command', () => {
   const statuses: Readonly<Record<RejectionReason, number>> = {
@@ -279,8 +280,14 @@ describe('an API that cannot listen', () => {
   const createIdleApi = (test: TestContext) => {
     const { engine, log } = running;
     const access = { allowed_networks: ['127.0.0.0/8'], trust_proxy_headers: false, tokens: [] };
-    const readiness = () => ({ dns: true, health: true });
-    const api = createApi({ engine, log, logger: pino({ level: 'silent' }), access: () => access, version: '1.2.3', readiness });
+    const api = createApi({
+      ...withoutFeatures,
+      engine,
+      log,
+      clock: running.clock,
+      logger: pino({ level: 'silent' }),
+      access: () => access,
+    });
     test.after(() => api.close());
     return api;
   };

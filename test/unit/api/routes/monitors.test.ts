@@ -1,10 +1,10 @@
 /** The routes of a monitor node: their data, their pages, and which exist. */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
-import { monitorSummaries } from '../../../../src/api/routes/openapi.ts';
-import type { MonitorAccess } from '../../../../src/api/routes/route-context.ts';
 import type { NewEvent } from '../../../../src/events/event.ts';
+import type { MonitorAccess } from '../../../../src/nodes/features/monitors/routes.ts';
 import { configurationOf } from '../../../support/given.ts';
 import { monitor, monitorChecked, monitorMissed, shop } from '../../../support/given-monitors.ts';
 import { type RunningApi, runApi, start, startText, waitFor } from '../../../support/running-api.ts';
@@ -129,11 +129,10 @@ describe('the API of a monitor node', () => {
       'GET /openapi.json',
       'POST /probes',
     ];
-    assert.deepEqual(routes.map(([name]) => name).sort(), [...shared, ...Object.keys(monitorSummaries)].sort());
     assert.ok(routes.every(([, summary]) => summary !== undefined));
     const [section = ''] = /^## Monitors\n.*?^(?=## )/ms.exec(readFileSync('docs/api.md', 'utf8')) ?? [];
     const documented = Array.from(section.matchAll(/^\| `(\w+ \S+)` \|/gm), ([, name]) => name);
-    assert.deepEqual(documented.sort(), Object.keys(monitorSummaries).sort());
+    assert.deepEqual(routes.map(([name]) => name).sort(), [...shared, ...documented].sort());
     const { body: version } = await running.ask<{ mode: string; generated_at: string }>('GET', '/version');
     assert.deepEqual([version.mode, version.generated_at], ['monitor', startText]);
   });

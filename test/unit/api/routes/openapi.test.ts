@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Role } from '../../../../src/api/http/authentication.ts';
-import { routeSummaries } from '../../../../src/api/routes/openapi.ts';
 import { a, app, oneDomain, unchecked } from '../../../support/given.ts';
 import { bearer, type RunningApi, runApi } from '../../../support/running-api.ts';
 
@@ -154,7 +153,6 @@ describe('the OpenAPI document', () => {
       operations().filter(([, { summary }]) => summary === undefined || summary === ''),
       [],
     );
-    assert.deepEqual(Object.keys(routeSummaries).sort(), Object.keys(accesses).sort());
   });
 
   it('describes requests and responses', () => {

@@ -2,32 +2,26 @@
  * Metrics of servers: health check results, servers by status, and overrides. Check results and overrides are counted as they are applied;
  * the status is evaluated at a scrape. The metrics of a server are deleted with the server.
  */
-import type { NameResolver } from '../dns/resolution/name-resolver.ts';
-import type { DataOf, EventOf } from '../events/event.ts';
-import { answerOf, type Tier, tiers } from '../projections/answers.ts';
-import { servicesOf } from '../projections/configuration.ts';
-import type { Deadline } from '../projections/deadlines.ts';
-import { type EffectiveStatus, effectiveStatusOf, statusSources } from '../projections/effective-status.ts';
-import { endpointText, getOrCreate } from '../projections/endpoint.ts';
-import type { Services } from '../projections/evolve.ts';
-import { allServers, serverOf, serversIn, serversOf } from '../projections/registry.ts';
-import type { StoredLatency } from '../projections/server-latencies.ts';
-import type { State } from '../projections/state.ts';
-import type { Steps } from '../projections/steps.ts';
-import { countCheck, createLabelledCounter, type Exposition, type HistogramSeries, type Sample } from './exposition.ts';
 
-export interface CheckMetrics {
-  count(result: DataOf<'validation.recorded'>, state: State): void;
-  countVotes({ votes }: DataOf<'vote.recorded'>): void;
-  /** Deletes the metrics of servers that are no longer in the state. */
-  forget(state: State): void;
-}
+import type { DataOf } from '../../../events/event.ts';
+import { countCheck, createLabelledCounter, type Exposition, type HistogramSeries, type Sample } from '../../../metrics/exposition.ts';
+import type { MetricHooks } from '../../../metrics/metrics.ts';
+import { runInSlices } from '../../../platform/run-in-slices.ts';
+import { answerOf, type Tier, tiers } from '../../../projections/answers.ts';
+import { servicesOf } from '../../../projections/configuration.ts';
+import { type EffectiveStatus, effectiveStatusOf, statusSources } from '../../../projections/effective-status.ts';
+import { endpointText, getOrCreate } from '../../../projections/endpoint.ts';
+import { allServers, serverOf, serversIn, serversOf } from '../../../projections/registry.ts';
+import { changesConfiguration } from '../../../projections/runtime-changes.ts';
+import type { StoredLatency } from '../../../projections/server-latencies.ts';
+import type { State } from '../../../projections/state.ts';
+import type { Steps } from '../../../projections/steps.ts';
 
 /** Seconds. */
 const buckets = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5];
 const secondsPerUs = 1e-6;
 
-export function checkMetrics(exposition: Exposition, discardedResults: () => number = () => 0): CheckMetrics {
+export function checkMetrics(exposition: Exposition, state: State, discardedResults: () => number): MetricHooks {
   const byService = createLabelledCounter();
   const byServer = createLabelledCounter();
   const bySite = createLabelledCounter();
@@ -70,20 +64,23 @@ export function checkMetrics(exposition: Exposition, discardedResults: () => num
     exposition.histogram({ name: 'health_check_duration_seconds', help: 'Duration of health checks.', labels: ['region'], buckets }),
   );
 
+  function count({ service, address, port, ok, totalUs }: DataOf<'validation.recorded'>): void {
+    const server = serverOf(state.registry, service, address, port);
+    if (server === undefined) return;
+    countCheck(byService, ok, service);
+    // The values of the original, for its dashboards.
+    const labels = [server.region, endpointText(address, port)] as const;
+    byServer.addMany(ok ? 1 : 0, ...labels, 'healthy');
+    byServer.addMany(ok ? 0 : 1, ...labels, 'unhealthy');
+    ofServices.observe(service, totalUs * secondsPerUs);
+    ofRegions.observe(server.region, totalUs * secondsPerUs);
+  }
+
   return {
-    count({ service, address, port, ok, totalUs }, state) {
-      const server = serverOf(state.registry, service, address, port);
-      if (server === undefined) return;
-      countCheck(byService, ok, service);
-      // The values of the original, for its dashboards.
-      const labels = [server.region, endpointText(address, port)] as const;
-      byServer.addMany(ok ? 1 : 0, ...labels, 'healthy');
-      byServer.addMany(ok ? 0 : 1, ...labels, 'unhealthy');
-      ofServices.observe(service, totalUs * secondsPerUs);
-      ofRegions.observe(server.region, totalUs * secondsPerUs);
-    },
-    countVotes({ votes }) {
-      for (const { site, ok } of votes) bySite.add(site, ok === null ? 'none' : ok ? 'healthy' : 'unhealthy');
+    onEvent({ type, data }) {
+      if (type === 'validation.recorded') count(data);
+      if (type !== 'vote.recorded') return;
+      for (const { site, ok } of data.votes) bySite.add(site, ok === null ? 'none' : ok ? 'healthy' : 'unhealthy');
     },
     forget({ registry, configuration }) {
       const sites = new Set(configuration?.configuration.overwatch.validation.vantage_points?.map(({ name }) => name));
@@ -99,20 +96,6 @@ export function checkMetrics(exposition: Exposition, discardedResults: () => num
       ofRegions.retain((region) => regions.has(region));
     },
   };
-}
-
-/** Lookups of the DNS names of servers. */
-export function dnsNameMetrics(exposition: Exposition, { problems, counts }: Pick<NameResolver, 'problems' | 'counts'>): void {
-  exposition.gauge({ name: 'dns_names_with_problems', help: 'DNS names of servers whose addresses may be outdated or incomplete.' }, () => [
-    [problems.size],
-  ]);
-  exposition.counter(
-    { name: 'dns_name_lookups_total', help: 'Lookups of DNS names of servers: success or failure.', labels: ['result'] },
-    () => [
-      [counts.succeeded, 'success'],
-      [counts.failed, 'failure'],
-    ],
-  );
 }
 
 /** A histogram with one label, and the observers of its values. */
@@ -139,15 +122,6 @@ function createSeriesCache(histogram: HistogramSeries) {
  * answer may have changed. A scrape evaluates only changed services, in time slices.
  */
 
-export interface ServerHealthMetrics {
-  /** Marks these services for evaluation at the next scrape. */
-  changed(services: Services): void;
-  /** Marks all services for evaluation. */
-  allChanged(): void;
-  /** Evaluates changed services, one per step, so that reading the metrics is fast afterwards. */
-  evaluate(): Steps<void>;
-}
-
 interface ServerStatus {
   readonly region: string;
   readonly status: EffectiveStatus['status'];
@@ -162,7 +136,7 @@ interface ServiceHealth {
 
 const tierLabels = [...tiers, 'out'] as const;
 
-export function serverHealthMetrics(exposition: Exposition, state: State): ServerHealthMetrics {
+export function serverHealthMetrics(exposition: Exposition, state: State): MetricHooks {
   const healthByService = new Map<string, ServiceHealth>();
 
   function serviceHealthOf(service: string): ServiceHealth {
@@ -234,17 +208,20 @@ export function serverHealthMetrics(exposition: Exposition, state: State): Serve
     latencies(({ samples }) => samples),
   );
 
+  /** Evaluates one service per step, so that reading the metrics is fast afterwards. */
+  function* evaluate(): Steps<void> {
+    for (const service of state.registry.keys()) {
+      serviceHealthOf(service);
+      yield;
+    }
+  }
+
   return {
-    changed(services) {
-      for (const service of services) healthByService.delete(service);
+    onChange({ cause, services }) {
+      if ('event' in cause && changesConfiguration(cause.event)) healthByService.clear();
+      else for (const service of services) healthByService.delete(service);
     },
-    allChanged: () => healthByService.clear(),
-    *evaluate() {
-      for (const service of state.registry.keys()) {
-        serviceHealthOf(service);
-        yield;
-      }
-    },
+    beforeScrape: () => runInSlices(evaluate()),
   };
 }
 
@@ -257,16 +234,7 @@ function counted<T>(labels: readonly string[], items: Iterable<T>, labelOf: (ite
 
 /* Overrides: how many are active, and how many were set, cleared or expired. */
 
-export interface OverrideMetrics {
-  /** An override was set or cleared. */
-  count(event: EventOf<'override.set' | 'override.cleared'>): void;
-  /** A timer fired: an override of `services` expired. */
-  expired(deadline: Deadline, services: readonly string[]): void;
-  /** Deletes the counts of services that are no longer configured. */
-  forget(state: State): void;
-}
-
-export function overrideMetrics(exposition: Exposition, state: State): OverrideMetrics {
+export function overrideMetrics(exposition: Exposition, state: State): MetricHooks {
   const changes = createLabelledCounter();
   const active = () => [...state.overrides.values()].flatMap((ofService) => [...ofService.values()]);
   const by = (authority: string) => active().filter((override) => override.authority === authority).length;
@@ -296,11 +264,12 @@ export function overrideMetrics(exposition: Exposition, state: State): OverrideM
   );
 
   return {
-    count({ type, data }) {
-      changes.add(data.service, type === 'override.set' ? data.action : 'clear');
+    onEvent({ type, data }) {
+      if (type === 'override.set') changes.add(data.service, data.action);
+      else if (type === 'override.cleared') changes.add(data.service, 'clear');
     },
-    expired({ kind }, services) {
-      if (kind === 'override-expires') for (const service of services) changes.add(service, 'expire');
+    onChange({ cause, services }) {
+      if ('deadline' in cause && cause.deadline.kind === 'override-expires') for (const service of services) changes.add(service, 'expire');
     },
     forget({ configuration, overrides }) {
       changes.retain(([service = '']) => configuration?.domains.has(service) === true || overrides.has(service));

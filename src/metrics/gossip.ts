@@ -2,14 +2,16 @@
  * Metrics of the gossip, counted by its thread. They are fetched before each scrape; if the thread does not respond,
  * the previous values remain.
  */
-import type { Gossip, GossipCounters } from '../../../gossip/host/gossip.ts';
-import type { Exposition, Sample } from '../../../metrics/exposition.ts';
 
-/** Fetches the current values. */
-export type RefreshGossip = () => Promise<void>;
+import type { Gossip, GossipCounters } from '../gossip/host/gossip.ts';
+import type { Exposition, Sample } from './exposition.ts';
+import type { MetricHooks } from './metrics.ts';
 
 /** `node` is undefined if gossip is off: the metric names are then exposed without values. */
-export function gossipMetrics(exposition: Exposition, node: { readonly gossip: Pick<Gossip, 'counters'> } | undefined): RefreshGossip {
+export function gossipMetrics(
+  exposition: Exposition,
+  node: { readonly gossip: Pick<Gossip, 'counters'> } | undefined,
+): Required<Pick<MetricHooks, 'beforeScrape'>> {
   let counters: GossipCounters | undefined;
   const one = (read: (of: GossipCounters) => number) => (): Sample[] => (counters === undefined ? [] : [[read(counters)]]);
   const each = (read: (of: GossipCounters) => Readonly<Record<string, number>>) => (): Sample[] =>
@@ -71,7 +73,9 @@ export function gossipMetrics(exposition: Exposition, node: { readonly gossip: P
     one(({ swim }) => swim.refutes),
   );
 
-  return async () => {
-    counters = (await node?.gossip.counters().catch(() => undefined)) ?? counters;
+  return {
+    async beforeScrape() {
+      counters = (await node?.gossip.counters().catch(() => undefined)) ?? counters;
+    },
   };
 }

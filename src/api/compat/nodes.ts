@@ -1,13 +1,14 @@
 /** This overwatch, its agents and the gossip members, in the format of the original. */
+
 import { z } from 'zod';
-import type { Api } from '../../../api/http/server.ts';
-import { noQuery, responses, viewerAccess } from '../../../api/http/shapes.ts';
-import type { RouteContext } from '../../../api/routes/route-context.ts';
-import { formatTime } from '../../../events/format-time.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
-import { readMetadata } from '../../../identity/member-metadata.ts';
-import { agentStatusOf } from '../../../projections/agent-status.ts';
-import { backendCount } from './routes.ts';
+import { formatTime } from '../../events/format-time.ts';
+import { timestamp } from '../../history/answer-shapes.ts';
+import { readMetadata } from '../../identity/member-metadata.ts';
+import { agentStatusOf } from '../../projections/agent-status.ts';
+import { backendCount } from '../../projections/claims.ts';
+import type { Api } from '../http/server.ts';
+import { noQuery, responses, viewerAccess } from '../http/shapes.ts';
+import type { OverwatchContext } from '../routes/route-context.ts';
 
 const overwatchSchema = z.strictObject({
   id: z.string(),
@@ -47,22 +48,23 @@ const memberSchema = z.strictObject({
 const agentStatuses = { healthy: 'online', stale: 'offline', left: 'offline', revoked: 'offline', unknown: 'pending' } as const;
 
 /** Uptime, and the mean rate of DNS queries in the last minutes. */
-export function nodeFigures({ clock, recentQueries }: RouteContext) {
+export function nodeFigures({ clock, recentQueries }: OverwatchContext) {
   const startedAt = clock.now();
   return () => {
-    const { seconds, queries } = recentQueries?.() ?? { seconds: 0, queries: 0 };
+    const { seconds, queries } = recentQueries();
     const uptime = Math.max(0, Math.floor((clock.now() - startedAt) / 1_000));
     return { uptime_seconds: uptime, queries_per_sec: seconds === 0 ? 0 : queries / seconds };
   };
 }
 
-export function nodesRoutes(api: Api, context: RouteContext): void {
+export function nodesRoutes(api: Api, context: OverwatchContext): void {
   const { engine, log, version, readiness, generatedAt } = context;
   const { state } = engine;
   const figures = nodeFigures(context);
 
   const overwatches = z.strictObject({ nodes: z.array(overwatchSchema), total: z.int(), generated_at: timestamp });
-  api.get('/nodes/overwatch', { config: viewerAccess, schema: { querystring: noQuery, response: responses(overwatches) } }, () => {
+  const overwatchRoute = { summary: 'Get this overwatch (route of the original)', querystring: noQuery, response: responses(overwatches) };
+  api.get('/nodes/overwatch', { config: viewerAccess, schema: overwatchRoute }, () => {
     const { dns, health } = readiness();
     const { identity, dnssec } = state.configuration?.configuration.overwatch ?? {};
     const node = {
@@ -79,7 +81,8 @@ export function nodesRoutes(api: Api, context: RouteContext): void {
   });
 
   const agents = z.strictObject({ nodes: z.array(agentSchema), total: z.int(), generated_at: timestamp });
-  api.get('/nodes/agent', { config: viewerAccess, schema: { querystring: noQuery, response: responses(agents) } }, () => {
+  const agentRoute = { summary: 'List agents (route of the original)', querystring: noQuery, response: responses(agents) };
+  api.get('/nodes/agent', { config: viewerAccess, schema: agentRoute }, () => {
     const nodes = Array.from(state.trust.values(), (pin) => {
       const heardAt = state.liveness.get(pin.agent)?.heardAt;
       return {
@@ -101,8 +104,9 @@ export function nodesRoutes(api: Api, context: RouteContext): void {
     total: z.int(),
     generated_at: timestamp,
   });
-  api.get('/gossip/nodes', { config: viewerAccess, schema: { querystring: noQuery, response: responses(members) } }, () => {
-    const nodes = (context.agents?.gossip.members() ?? []).map(({ name, address, port, state: memberState, meta }) => ({
+  const nodesRoute = { summary: 'List gossip members (route of the original)', querystring: noQuery, response: responses(members) };
+  api.get('/gossip/nodes', { config: viewerAccess, schema: nodesRoute }, () => {
+    const nodes = (context.gossip?.members() ?? []).map(({ name, address, port, state: memberState, meta }) => ({
       id: name,
       name,
       address,

@@ -1,14 +1,14 @@
 /** Figures of this node, now and at earlier moments, in the format of the original. */
 import { z } from 'zod';
-import { identityOf } from '../../../api/http/authentication.ts';
-import type { Api } from '../../../api/http/server.ts';
-import { noQuery, responses, viewerAccess } from '../../../api/http/shapes.ts';
-import { momentText, readPeriod } from '../../../api/routes/moment-parameter.ts';
-import type { RouteContext } from '../../../api/routes/route-context.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
-import { figuresOf, figuresSchema, pastFiguresSchema } from '../../../history/figures.ts';
-import { timeOf } from '../../../history/find-position.ts';
-import { nodeFigures } from './node-routes.ts';
+import { timestamp } from '../../history/answer-shapes.ts';
+import { figuresOf, figuresSchema, pastFiguresSchema } from '../../history/figures.ts';
+import { timeOf } from '../../history/find-position.ts';
+import { identityOf } from '../http/authentication.ts';
+import type { Api } from '../http/server.ts';
+import { noQuery, responses, viewerAccess } from '../http/shapes.ts';
+import { momentText, readPeriod } from '../routes/moment-parameter.ts';
+import type { OverwatchContext } from '../routes/route-context.ts';
+import { nodeFigures } from './nodes.ts';
 
 const hourMs = 3_600_000;
 
@@ -33,12 +33,17 @@ const historyQuery = z.strictObject({
     .describe('Number of moments, evenly spaced.'),
 });
 
-export function nodeMetricsRoutes(api: Api, context: RouteContext): void {
+export function nodeMetricsRoutes(api: Api, context: OverwatchContext): void {
   const { engine, history, log, generatedAt } = context;
   const figures = nodeFigures(context);
 
   const overview = z.strictObject({ overview: overviewSchema });
-  api.get('/metrics/overview', { config: viewerAccess, schema: { querystring: noQuery, response: responses(overview) } }, () => {
+  const overviewRoute = {
+    summary: 'Get figures of this node (route of the original)',
+    querystring: noQuery,
+    response: responses(overview),
+  };
+  api.get('/metrics/overview', { config: viewerAccess, schema: overviewRoute }, () => {
     const { state } = engine;
     return {
       overview: {
@@ -46,14 +51,18 @@ export function nodeMetricsRoutes(api: Api, context: RouteContext): void {
         ...figures(),
         ...figuresOf(state),
         dnssec_enabled: state.configuration?.configuration.overwatch.dnssec.enabled ?? false,
-        gossip_enabled: context.agents !== undefined,
+        gossip_enabled: context.gossip !== undefined,
       },
     };
   });
 
   const points = z.array(pastFiguresSchema).describe('Oldest first. Moments when the node was not running are left out.');
   const answer = z.strictObject({ history: points, generated_at: timestamp });
-  const schema = { querystring: historyQuery, response: responses(answer) };
+  const schema = {
+    summary: 'Get figures of this node at earlier moments (route of the original)',
+    querystring: historyQuery,
+    response: responses(answer),
+  };
   api.get('/metrics/history', { config: { ...viewerAccess, takesTurns: true }, schema }, async (request) => {
     const { start_time: from, end_time: to, points: count } = request.query;
     const [first, last] = await readPeriod({ from, to, length: hourMs }, context);

@@ -1,0 +1,67 @@
+/** The routes of an overwatch that belong to no single feature: its state, changes of it, and its past. */
+
+import { openSnapshotFolder } from '../engine/snapshots.ts';
+import { nearestSnapshot } from '../history/nearest-snapshot.ts';
+import type { SnapshotPlace } from '../history/open-history.ts';
+import { openHistory } from '../history/open-history.ts';
+import { auditLogRoutes } from './compat/audit-logs.ts';
+import { compatDomainRoutes } from './compat/domain-backends.ts';
+import { compatLatencyRoutes } from './compat/latency.ts';
+import { nodeMetricsRoutes } from './compat/node-metrics.ts';
+import { nodesRoutes } from './compat/nodes.ts';
+import { routingAlgorithmRoutes } from './compat/routing-algorithms.ts';
+import { routingDecisionRoutes } from './compat/routing-decisions.ts';
+import { compatRoutingRoutes } from './compat/routing-test.ts';
+import { compatServerRoutes } from './compat/servers.ts';
+import { settingsRoutes } from './compat/settings.ts';
+import { bundleRoutes } from './routes/bundle.ts';
+import { commandRoutes } from './routes/commands.ts';
+import { domainAndRegionRoutes } from './routes/domains-and-regions.ts';
+import { historyRoutes } from './routes/history.ts';
+import { readinessRoute } from './routes/node.ts';
+import { overrideRoutes } from './routes/overrides.ts';
+import type { OverwatchContext, Routes } from './routes/route-context.ts';
+import { serverRoutes } from './routes/servers.ts';
+import { serviceRoutes } from './routes/services.ts';
+
+interface OverwatchSources extends Pick<OverwatchContext, 'geography' | 'dnsNames' | 'gossip' | 'recentQueries'> {
+  /** Snapshots of the state, which make questions about the past faster. Undefined: none. */
+  readonly snapshots: SnapshotPlace | undefined;
+}
+
+const subjects = [
+  readinessRoute,
+  overrideRoutes,
+  serviceRoutes,
+  historyRoutes,
+  bundleRoutes,
+  serverRoutes,
+  domainAndRegionRoutes,
+  commandRoutes,
+  compatServerRoutes,
+  compatDomainRoutes,
+  compatLatencyRoutes,
+  compatRoutingRoutes,
+  auditLogRoutes,
+  nodesRoutes,
+  routingDecisionRoutes,
+  routingAlgorithmRoutes,
+  nodeMetricsRoutes,
+  settingsRoutes,
+];
+
+export function overwatchRoutes({ snapshots, ...sources }: OverwatchSources): Routes {
+  return (api, shared) => {
+    const { log, scans } = shared;
+    const history = openHistory(log, { snapshots, countryDatabase: () => sources.geography.database });
+    api.addHook('onClose', () => history.close());
+    const folder = snapshots && openSnapshotFolder(snapshots.folder, snapshots.key, () => {});
+    const context: OverwatchContext = {
+      ...shared,
+      ...sources,
+      restore: folder && nearestSnapshot(folder, log),
+      history: (identity, socket, ask) => scans.run(identity, socket, (pause) => ask(history.queries(pause))),
+    };
+    for (const register of subjects) register(api, context);
+  };
+}

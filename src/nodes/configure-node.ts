@@ -1,0 +1,34 @@
+/** The first commands of every start, also in a simulation. */
+
+import type { CommandEnvelope } from '../commands/command.ts';
+import { isRejection } from '../commands/command.ts';
+import { logReplaced, replacedIn } from '../configuration/reload.ts';
+import type { Engine } from '../engine/engine.ts';
+import { CodedError } from '../errors/program-error.ts';
+import type { Event } from '../events/event.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
+import type { Logger } from '../platform/logger.ts';
+import { allServers } from '../projections/registry.ts';
+import { reportExcludedServers } from './upgrade.ts';
+/** Applies the configuration, and records the start: required before any answer or check. */
+export async function configureNode(
+  engine: Engine,
+  configuration: Configuration,
+  { version, logger }: { readonly version: string; readonly logger: Logger },
+): Promise<void> {
+  const actor = { kind: 'system', name: configuration.mode } as const;
+  const added = allServers(engine.state.registry).filter(({ source }) => source !== 'static');
+  const isUpgrade = engine.state.version !== version;
+  const events = await executeAtStart(engine, { actor, command: { kind: 'applyConfiguration', configuration, force: true } });
+  logReplaced(logger, replacedIn(events));
+  if (isUpgrade || events.length > 0) reportExcludedServers(added, engine.state, logger);
+  // Agents do not become stale because of the node's own downtime.
+  await executeAtStart(engine, { actor, command: { kind: 'startNode', version } });
+}
+
+/** Executes a command that the start requires; a rejection ends it. */
+async function executeAtStart(engine: Engine, envelope: CommandEnvelope): Promise<readonly Event[]> {
+  const outcome = await engine.execute(envelope, { mayBuffer: true });
+  if (isRejection(outcome)) throw new CodedError(outcome.rejected, outcome.error, outcome.remedy);
+  return outcome.events;
+}

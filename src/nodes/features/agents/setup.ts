@@ -1,0 +1,39 @@
+/** The agents of an overwatch, and the gossip that connects them. Without gossip, routes and metrics show those of the log. */
+
+import type { Agents } from '../../../agent-sessions/agents.ts';
+import { openAgents } from '../../../agent-sessions/agents.ts';
+import { gossipMetrics } from '../../../metrics/gossip.ts';
+import type { Node } from '../../node.ts';
+import { clusterRoutes } from './cluster-routes.ts';
+import { gossipKeyRoutes } from './gossip-key-routes.ts';
+import { agentMetrics } from './metrics.ts';
+import { agentRoutes } from './routes.ts';
+import { openTailscaleMembers } from './tailscale-members.ts';
+
+/** Undefined: gossip is disabled. */
+export async function setupAgents(node: Node): Promise<Agents['gossip'] | undefined> {
+  const agents = await joinGossip(node);
+  node.routes((api, context) => {
+    for (const register of [agentRoutes, clusterRoutes, gossipKeyRoutes]) register(api, { ...context, agents });
+  });
+  node.metrics((exposition) => agentMetrics(exposition, { state: node.engine.state, clock: node.world.clock, agents }));
+  node.metrics((exposition) => gossipMetrics(exposition, agents));
+  return agents?.gossip;
+}
+
+/** No message is processed before the node starts. */
+async function joinGossip(node: Node): Promise<Agents | undefined> {
+  const { configuration, engine, world, folder, version, logger, secrets } = node;
+  const { gossip } = configuration.overwatch;
+  if (gossip === undefined) return undefined;
+  if (gossip.legacy_agents === 'accept')
+    logger.warn({ setting: 'overwatch.gossip.legacy_agents' }, 'accepting unauthenticated legacy agents');
+  const tailscale = await openTailscaleMembers({ configuration, clock: world.clock, logger });
+  node.onStop(() => tailscale?.stop());
+  const settings = { configuration: tailscale?.configuration ?? configuration, secrets: () => secrets.current };
+  const agents = await openAgents({ engine, world, ...settings, folder, version, logger });
+  node.onStop(() => agents.stop());
+  tailscale?.begin(() => agents.gossip);
+  node.onStart(() => agents.begin());
+  return agents;
+}

@@ -1,0 +1,23 @@
+/** Evidence about a node: digests of its answers, the head of its log, and a copy of security events. */
+
+import { join } from 'node:path';
+import type { Node } from '../../node.ts';
+import { createAttester } from './answer-digests.ts';
+import { createLogHead } from './log-head.ts';
+import { logHeadMetrics } from './metrics.ts';
+import { createSecurityEvents } from './security-events.ts';
+
+export function setupAudit(node: Node): void {
+  const { engine, world, logger } = node;
+  const attester = createAttester(world.clock);
+  node.onChange(attester.listener);
+  node.onStart(() => attester.start(engine), attester.stop);
+
+  const securityEvents = createSecurityEvents({ folder: join(node.folder, 'security'), warn: (sentence) => logger.warn(sentence) });
+  node.onChange(securityEvents.listener);
+  node.afterStop(securityEvents.close);
+
+  const logHead = createLogHead(world.clock, world.log, logger);
+  node.onStart(logHead.start, logHead.stop);
+  node.metrics((exposition) => logHeadMetrics(exposition, logHead.published));
+}

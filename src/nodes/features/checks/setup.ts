@@ -1,0 +1,37 @@
+/** Health checks of the servers, from this node and from vantage points, and the statuses that result. */
+
+import { concurrentChecksWithinFileLimit } from '../../../platform/file-limit.ts';
+import type { Node } from '../../node.ts';
+import { backendRoutes } from './backend-routes.ts';
+import { afterServersChanged, createHealthReadiness, prepareChecks } from './checking.ts';
+import { checkMetrics, overrideMetrics, serverHealthMetrics } from './metrics.ts';
+import { healthRoutes } from './routes.ts';
+
+export interface ServerChecks {
+  /** Whether answers depend on current results. */
+  readonly isReady: () => boolean;
+}
+
+export function setupChecks(node: Node): ServerChecks {
+  const { engine, world, logger, secrets } = node;
+  const maxConcurrent = concurrentChecksWithinFileLimit(node.configuration.overwatch.validation.max_concurrent, logger);
+  const { checker, vantagePoints, targets, assign, reloadFiles, discardedResults } = prepareChecks(node, {
+    maxConcurrent,
+    secrets,
+    logger,
+  });
+  const isReady = createHealthReadiness({ engine, clock: world.clock, targets });
+  node.onChange(afterServersChanged(assign));
+  node.onReload((applied) => {
+    if (applied) reloadFiles();
+  });
+  node.onStart(assign, checker.stop);
+  node.onStart(vantagePoints.start, vantagePoints.stop);
+  node.readiness('health', isReady);
+  node.routes((api, context) => healthRoutes(api, context, vantagePoints.status));
+  node.routes((api, context) => backendRoutes(api, { ...context, checkNow: checker.checkNow }));
+  node.metrics((exposition) => checkMetrics(exposition, engine.state, discardedResults));
+  node.metrics((exposition) => serverHealthMetrics(exposition, engine.state));
+  node.metrics((exposition) => overrideMetrics(exposition, engine.state));
+  return { isReady };
+}

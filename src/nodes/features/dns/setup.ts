@@ -1,0 +1,77 @@
+/** Authoritative DNS, in two steps: the answer table, which other features need first, and then its listeners. */
+
+import { join } from 'node:path';
+import { oldQueryLine } from '../../../compatibility/old-outputs.ts';
+import { translate } from '../../../compatibility/translation.ts';
+import type { TableReaders } from '../../../dns/server/table-readers.ts';
+import { createTableReaders } from '../../../dns/server/table-readers.ts';
+import { startTableServer, threadsFor } from '../../../dns/server/table-server.ts';
+import { openKeyFile } from '../../../platform/secrets-folder.ts';
+import type { Node } from '../../node.ts';
+import type { Signing } from '../dnssec/signing.ts';
+import type { Countries } from '../geography/setup.ts';
+import { answerLog } from './answer-log.ts';
+import { cookieSecretsOf, rateLimitOf } from './dns-settings.ts';
+import { dnsMetrics } from './metrics.ts';
+import type { AnswerPublisher } from './published-answers.ts';
+import { answerPublisher, answersOf } from './published-answers.ts';
+import { trafficRoutes } from './routes.ts';
+
+export interface Answers {
+  readonly readers: TableReaders;
+  readonly publisher: AnswerPublisher;
+}
+
+/** Opens the answer table with all records signed, and keeps it current. Changes in the meantime are published afterwards. */
+export async function setupAnswers(
+  node: Node,
+  { countries, dnssec }: { readonly countries: Countries; readonly dnssec: Signing },
+): Promise<Answers> {
+  const { state } = node.engine;
+  const publisher = answerPublisher(state, countries.geography);
+  countries.onChange(publisher.updateClients);
+  node.onChange(publisher.listener);
+  node.onChange(dnssec.listener);
+  const answers = answersOf(state, dnssec.signed, countries.geography);
+  await dnssec.signAll(answers);
+  const readers = createTableReaders(answers, threadsFor(node.configuration.dns.workers));
+  node.onStop(() => {
+    publisher.stop();
+    readers.writer.stop();
+  });
+  publisher.begin(readers.writer);
+  node.onChange(answerLog(node.logger, readers.writer.answerOf));
+  node.onStart(() => dnssec.begin(readers.writer));
+
+  const storedSecrets = openKeyFile(join(node.folder, 'secrets', 'dns-cookies.key'), 'delete it; clients then get new DNS cookies');
+  const applySettings = () => {
+    readers.setCookieSecrets(cookieSecretsOf(state, node.secrets, storedSecrets));
+    readers.setRateLimit(rateLimitOf(state));
+  };
+  applySettings();
+  node.onReload(applySettings);
+  return { readers, publisher };
+}
+
+/** Returns the port. */
+export async function setupDns(node: Node, { readers, publisher }: Answers): Promise<number> {
+  const { configuration, engine, world, logger, recentQueries } = node;
+  const { listen_address: listenAddress, query_log: queryLog, dnstap } = configuration.dns;
+  const formatters = { log: (fields: object) => translate(fields, oldQueryLine) as object };
+  const dns = await startTableServer({
+    listenAddress,
+    readers,
+    onAddresses: publisher.replaceZones,
+    clock: world.clock,
+    random: world.random,
+    logger: configuration.compatibility === undefined ? logger : logger.child({}, { formatters }),
+    sample: queryLog.enabled ? queryLog.sample : 0,
+    dnstap: dnstap && { ...dnstap, identity: world.log.node, version: `opengslb ${node.version}` },
+  });
+  node.onStop(() => dns.close());
+  node.onStop(recentQueries.follow(dns.numbers));
+  node.readiness('dns', () => dns.pool.isAnswering());
+  node.routes((api, context) => trafficRoutes(api, context, recentQueries.mix));
+  node.metrics((exposition) => dnsMetrics(exposition, dns.numbers, engine.state));
+  return dns.port;
+}

@@ -1,0 +1,29 @@
+/** The regions of clients, with a country database that follows its file. */
+import type { Geography } from '../../../geography/geography.ts';
+import { createGeography } from '../../../geography/geography.ts';
+import type { Node } from '../../node.ts';
+import { watchCountryDatabase } from './country-database.ts';
+import { geoRoutes } from './routes.ts';
+
+export interface Countries {
+  readonly geography: Geography;
+  /** Called after another database was loaded or removed. */
+  onChange(listener: () => void): void;
+}
+
+export async function setupGeography(node: Node): Promise<Countries> {
+  const { engine, world, logger } = node;
+  const geography = createGeography(engine.state);
+  const listeners: (() => void)[] = [];
+  const onChange = () => {
+    for (const listener of listeners) listener();
+  };
+  const database = watchCountryDatabase({ engine, geography, clock: world.clock, logger, onChange });
+  node.onStop(database.stop);
+  node.onReload((applied) => {
+    if (applied) void database.update();
+  });
+  node.routes((api, context) => geoRoutes(api, context, geography));
+  await database.prepare();
+  return { geography, onChange: (listener) => void listeners.push(listener) };
+}

@@ -1,0 +1,69 @@
+/** The monitors of a datacenter: their checks, which run while this node has the lease, and notifications about them. */
+import type { Configuration } from '../../../events/settings/configuration.ts';
+import { durationMs } from '../../../events/values/duration.ts';
+import type { LeaseStatus } from '../../../leases/lease-keeper.ts';
+import type { Notifier } from '../../../notifications/notifier.ts';
+import { concurrentChecksWithinFileLimit } from '../../../platform/file-limit.ts';
+import type { Node } from '../../node.ts';
+import type { DatabaseMonitors } from './database-monitors.ts';
+import { followDatabaseMonitors } from './database-monitors.ts';
+import type { DatacenterLease } from './datacenter-lease.ts';
+import { holdDatacenterLease } from './datacenter-lease.ts';
+import { createMaintenance } from './maintenance.ts';
+import { monitorMetrics, startDelayMetric } from './metrics.ts';
+import { prepareMonitoring } from './monitoring.ts';
+import { sendNotifications } from './notifications.ts';
+import type { MonitorAccess } from './routes.ts';
+import { monitorRoutes } from './routes.ts';
+import type { Secrets } from './scheduled-monitors.ts';
+import { logMonitors } from './status-changes.ts';
+
+type MonitorSection = NonNullable<Configuration['monitor']>;
+
+export async function setupMonitors(node: Node, settings: MonitorSection): Promise<Pick<MonitorAccess, 'lease'>> {
+  const { engine, world, logger } = node;
+  let keeper: DatacenterLease | undefined;
+  let notifier: Notifier | undefined;
+  let database: DatabaseMonitors | undefined;
+  let checkStarted = (_lateMs: number): void => {};
+  const lease = (): LeaseStatus => keeper?.status() ?? { state: 'unknown' };
+  const webhooks = () => notifier?.webhooks() ?? [];
+  const isInMaintenance = createMaintenance(world.clock);
+  node.metrics((exposition) => {
+    checkStarted = startDelayMetric(exposition);
+    return monitorMetrics(exposition, { engine, isActive: () => 'term' in lease(), isInMaintenance, webhooks });
+  });
+  node.onChange(logMonitors(engine.state.monitors, logger));
+
+  const secrets: Secrets = { get: (digest) => node.secrets.current.get(digest) ?? database?.secrets().get(digest) };
+  const maxConcurrent = concurrentChecksWithinFileLimit(settings.max_concurrent, logger);
+  const { runner, runNow, assign } = prepareMonitoring(node, { maxConcurrent, secrets, checkStarted });
+  database = await openDatabaseMonitors(node, settings, assign);
+  assign();
+
+  const testWebhook = async (name: string) => notifier?.test(name);
+  node.routes((api, context) => monitorRoutes(api, context, { lease, isInMaintenance, runNow, webhooks, testWebhook }));
+  node.onStart(async () => {
+    keeper = await holdDatacenterLease(node, settings, runner.setTerm);
+    // Before the lease is released: the results of running checks still count.
+    node.onStop(() => runner.stop());
+    notifier = sendNotifications(node, { lease: keeper, datacenter: settings.datacenter, isInMaintenance });
+  });
+  return { lease };
+}
+
+/** Undefined: all monitors are in the configuration. */
+async function openDatabaseMonitors(node: Node, settings: MonitorSection, onNewSecrets: () => void): Promise<DatabaseMonitors | undefined> {
+  const { postgres } = node.configuration;
+  if (!settings.from_database || postgres === undefined) {
+    // Those of an earlier configuration.
+    const actor = { kind: 'system', name: 'monitor' } as const;
+    await node.engine.execute({ actor, command: { kind: 'defineMonitors', monitors: [] } }, { mayBuffer: true });
+    return undefined;
+  }
+  const [datacenter, reloadMs] = [Number(settings.datacenter), durationMs(settings.reload_interval)];
+  const database = await followDatabaseMonitors(node, { onNewSecrets, url: postgres.url, datacenter, reloadMs });
+  node.onStop(() => database.stop());
+  node.onReload(() => database.reload());
+  return database;
+}

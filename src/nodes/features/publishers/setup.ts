@@ -1,0 +1,48 @@
+/** Publishes the answers in other systems: as records in zones of other providers, and as a document for Traefik. */
+
+import { join } from 'node:path';
+import { systemClock } from '../../../platform/clock.ts';
+import type { TraefikPublisher } from '../../../publishers/traefik/traefik-publisher.ts';
+import { openTraefikPublisher } from '../../../publishers/traefik/traefik-publisher.ts';
+import type { Node } from '../../node.ts';
+import { publisherMetrics } from './metrics.ts';
+import type { RecordPublisherOptions } from './record-publishers.ts';
+import { prepareRecordPublishers } from './record-publishers.ts';
+import { publisherRoutes } from './routes.ts';
+import { traefikMetrics } from './traefik-metrics.ts';
+
+interface PublisherSources extends Pick<RecordPublisherOptions, 'answerOf' | 'isReady' | 'permission'> {
+  readonly traefik: TraefikPublisher | undefined;
+}
+
+/** After the leases, so that running requests end before another node may write. */
+export function setupPublishers(node: Node, { traefik, ...sources }: PublisherSources): void {
+  const { listener, configure, stop, status, reconcilers, statistics } = prepareRecordPublishers({ ...node, ...sources });
+  node.onChange(listener);
+  node.onStart(configure, stop);
+  node.onReload((applied) => {
+    if (applied) configure();
+  });
+  node.routes((api) => publisherRoutes(api, { reconcilers, status: () => [...(traefik ? [traefik.status()] : []), ...status()] }));
+  node.metrics((exposition) => publisherMetrics(exposition, statistics));
+}
+
+/** Serves the saved document until `setupTraefik`. Undefined: it is not configured. */
+export async function openTraefik({
+  configuration,
+  folder,
+  logger,
+  onStop,
+}: Pick<Node, 'configuration' | 'folder' | 'logger' | 'onStop'>): Promise<TraefikPublisher | undefined> {
+  const settings = configuration.publishers.traefik;
+  if (settings === undefined) return undefined;
+  const traefik = await openTraefikPublisher({ settings, path: join(folder, 'publishers', 'traefik.json'), clock: systemClock(), logger });
+  onStop(traefik.close);
+  return traefik;
+}
+
+export function setupTraefik(node: Node, traefik: TraefikPublisher | undefined): void {
+  if (traefik === undefined) return;
+  node.onChange(traefik.begin(node.engine.state));
+  node.metrics((exposition) => traefikMetrics(exposition, traefik.statistics));
+}

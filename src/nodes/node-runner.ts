@@ -1,0 +1,203 @@
+/**
+ * Runs a node. The caller sets up its features between the steps:
+ *
+ *     open        secrets, log and engine
+ *     configure   applies the configuration, which features read from the state
+ *     serve       binds the ports of metrics and API, then starts the features: a taken port ends the start before their work begins
+ *
+ * Everything is closed in the reverse order, but the engine and the log last, so that they record the end of the others.
+ */
+
+import assert from 'node:assert/strict';
+import { hostname } from 'node:os';
+import { join } from 'node:path';
+import type { Readiness, Routes } from '../api/routes/route-context.ts';
+import type { Reload, ReloadOutcome } from '../configuration/reload.ts';
+import { createReload } from '../configuration/reload.ts';
+import { redactSecrets } from '../configuration/secrets.ts';
+import type { Engine } from '../engine/engine.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
+import { listenMetrics } from '../metrics/listen.ts';
+import { createMetrics } from '../metrics/metrics.ts';
+import { limitRetainedMemory } from '../native/free-memory.ts';
+import { systemClock } from '../platform/clock.ts';
+import type { Closer } from '../platform/close-all.ts';
+import { closeAll } from '../platform/close-all.ts';
+import type { Logger } from '../platform/logger.ts';
+import { openSecretsFolder } from '../platform/secrets-folder.ts';
+import type { SupervisorOptions } from '../platform/supervisor.ts';
+import { openSupervisor } from '../platform/supervisor.ts';
+import { configureNode } from './configure-node.ts';
+import type { Node } from './node.ts';
+import { checkAfterCrash, closeToOtherUsers, openOwnLog } from './own-log.ts';
+import { recoverEngine } from './recovered-engine.ts';
+import { restoreReason } from './restores.ts';
+import { serveApi } from './serve-api.ts';
+
+export interface NodeOptions {
+  /** Configuration with secrets. */
+  readonly configuration: Configuration;
+  /** Path of the configuration file, which a reload reads again. Undefined: the configuration is from the environment. */
+  readonly path: string | undefined;
+  readonly version: string;
+  readonly logger: Logger;
+  /** Dropped log lines since the start. Default: none. */
+  readonly lostLines?: () => number;
+  /** Variables of the service supervisor. Default: none. */
+  readonly environment?: SupervisorOptions['environment'];
+}
+
+interface DataFolder {
+  readonly folder: string;
+  /** Undefined: the host name. */
+  readonly nodeId: string | undefined;
+  /** First position that the log must keep. */
+  readonly firstNeeded: () => number;
+}
+
+export interface RunningNode {
+  readonly engine: Engine;
+  /** Ports of the API and of the metrics; null: disabled. */
+  readonly apiPort: number | null;
+  readonly metricsPort: number | null;
+  /** Applies the current configuration file. */
+  readonly reload: Reload;
+  /** Resolves when the work that follows a start has ended, such as the first snapshot. */
+  readonly atRest: () => Promise<void>;
+  /** Closes everything in order, and records the stop. */
+  stop(reason: string): Promise<void>;
+}
+
+interface OpenNode {
+  readonly node: Node;
+  configure(): Promise<void>;
+  serve(): Promise<RunningNode>;
+  /** Notifies the service supervisor. */
+  reportReady(status: string): void;
+}
+
+interface NodeRunner extends Pick<Node, 'onStop'> {
+  open(data: DataFolder): Promise<OpenNode>;
+}
+
+/** Functions that close the opened parts, in the order of opening. */
+interface Closers {
+  readonly features: Closer[];
+  readonly engine: Closer[];
+}
+
+/** Rejects with an error that has a sentence and a remedy; everything is closed then. */
+export async function runNode<T>(options: NodeOptions, start: (runner: NodeRunner) => Promise<T>): Promise<T> {
+  const closers: Closers = { features: [], engine: [] };
+  try {
+    return await start({ onStop: (stop) => void closers.features.push(stop), open: (data) => openNode(options, data, closers) });
+  } catch (error) {
+    await closeAll([...closers.engine, ...closers.features], options.logger);
+    throw error;
+  }
+}
+
+async function openNode(options: NodeOptions, { folder, nodeId, firstNeeded }: DataFolder, closers: Closers): Promise<OpenNode> {
+  const { path, version, logger, lostLines, environment = {} } = options;
+  // Regions and domains take most of the memory and are part of the state, so no function below keeps them.
+  const configuration = { ...options.configuration, regions: [], domains: [] };
+  const { redactionKey } = openSecretsFolder(join(folder, 'secrets'));
+  const redacted = redactSecrets(options.configuration, redactionKey);
+  let first: Configuration | undefined = redacted.configuration;
+  const secrets = { current: redacted.secrets };
+
+  // Uses its own clock, so that watchdog pings do not wait for the log to open.
+  const supervisor = await openSupervisor({ environment, clock: systemClock(), logger });
+  closers.engine.push(() => supervisor.close());
+  await limitRetainedMemory();
+  closeToOtherUsers(join(folder, 'log'), logger);
+  await checkAfterCrash(join(folder, 'log'), logger);
+  const log = await openOwnLog({ directory: join(folder, 'log'), node: nodeId ?? hostname(), nodeIsExplicit: nodeId !== undefined });
+  closers.engine.push(() => log.close());
+  const isCompatible = configuration.compatibility !== undefined;
+  const parts = { folder, redactionKey, version, isCompatible, logger, supervisor, firstNeeded, engineClosers: closers.engine };
+  const { engine, world, listeners, snapshots, recentQueries, atRest } = await recoverEngine(log, parts);
+
+  // That release had no monitor nodes.
+  const compatibility = configuration.mode === 'overwatch' ? configuration.compatibility : undefined;
+  const metrics = configuration.metrics.enabled ? createMetrics({ engine, log, version, lostLines, compatibility }) : undefined;
+  const routes: Routes[] = [];
+  const conditions: Record<keyof Readiness, (() => boolean)[]> = { dns: [], health: [] };
+  const preparers: Parameters<Node['beforeReload']>[0][] = [];
+  const reloaders: Parameters<Node['onReload']>[0][] = [];
+  const starters: Parameters<Node['onStart']>[] = [];
+  const node: Node = {
+    configuration,
+    version,
+    engine,
+    world,
+    logger,
+    folder,
+    redactionKey,
+    secrets,
+    snapshots,
+    recentQueries,
+    onChange: (listener) => void listeners.push(listener),
+    routes: (register) => void routes.push(register),
+    metrics: (register) => metrics?.add(register),
+    readiness: (name, isReady) => void conditions[name].push(isReady),
+    beforeReload: (prepare) => void preparers.push(prepare),
+    onReload: (apply) => void reloaders.push(apply),
+    onStart: (...starter) => void starters.push(starter),
+    onStop: (stop) => void closers.features.push(stop),
+    afterStop: (close) => void closers.engine.push(close),
+  };
+
+  async function beforeApplying(next: Configuration): Promise<void> {
+    for (const prepare of preparers) await prepare(next);
+  }
+  const onOutcome = ({ applied }: ReloadOutcome) => metrics?.countReload(applied);
+  const reloadFile: Reload =
+    path === undefined
+      ? async () => ({ applied: true, position: null, replaced: [], needRestart: [], variables: [] })
+      : createReload({ path, engine, redactionKey, logger, started: configuration, secrets, beforeApplying, onOutcome });
+  const reload: Reload = (request) =>
+    supervisor.whileReloading(async () => {
+      const outcome = await reloadFile(request);
+      await Promise.all(reloaders.map((apply) => apply(outcome.applied)));
+      return outcome;
+    });
+  const readiness = (): Readiness => ({
+    dns: conditions.dns.every((holds) => holds()),
+    health: conditions.health.every((holds) => holds()),
+  });
+
+  return {
+    node,
+    async configure() {
+      assert(first !== undefined, 'a node is configured once');
+      await beforeApplying(first);
+      await configureNode(engine, first, { version, logger });
+      first = undefined;
+      if (metrics !== undefined) node.onChange(metrics.listener);
+    },
+    async serve() {
+      const metricsListener = metrics && (await listenMetrics(metrics, configuration.metrics.address));
+      node.onStop(() => metricsListener?.close());
+      const apiPort = configuration.api.enabled ? await serveApi(node, { routes, reload, readiness, compatibility }) : null;
+      for (const [start, stop] of starters) {
+        if (stop !== undefined) node.onStop(stop);
+        await start();
+      }
+      return {
+        engine,
+        apiPort,
+        metricsPort: metricsListener?.port ?? null,
+        reload,
+        atRest,
+        async stop(reason) {
+          if (reason !== restoreReason) supervisor.stopping();
+          await closeAll(closers.features, logger);
+          const actor = { kind: 'system', name: configuration.mode } as const;
+          await closeAll([...closers.engine, () => engine.execute({ actor, command: { kind: 'stopNode', reason } })], logger);
+        },
+      };
+    },
+    reportReady: (status) => supervisor.ready(status),
+  };
+}

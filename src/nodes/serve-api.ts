@@ -1,0 +1,53 @@
+/** The API of a node, with the routes of its features. A reload replaces the settings of who may use it. */
+
+import { isDeepStrictEqual } from 'node:util';
+import type { ApiOptions } from '../api/api.ts';
+import { createApi } from '../api/api.ts';
+import type { AccessSettings } from '../api/http/authentication.ts';
+import { builtDashboard } from '../api/http/dashboard-pages.ts';
+import { listenApi } from '../api/http/server.ts';
+import { createRecentChanges } from '../api/stream/changes.ts';
+import type { ActiveSecrets } from '../configuration/reload.ts';
+import type { ActiveConfiguration } from '../projections/configuration.ts';
+import type { State } from '../projections/state.ts';
+import type { Node } from './node.ts';
+
+/** Returns the port. */
+export function serveApi(node: Node, options: Pick<ApiOptions, 'routes' | 'reload' | 'readiness' | 'compatibility'>): Promise<number> {
+  const { configuration, version, engine, world, logger, secrets } = node;
+  let access = accessOf(engine.state, secrets);
+  node.onReload(() => {
+    access = accessOf(engine.state, secrets, access);
+  });
+  const { api: settings } = configuration;
+  const mode = configuration.mode === 'monitor' ? 'monitor' : 'overwatch';
+  const recentChanges = mode === 'overwatch' ? createRecentChanges(engine.state) : undefined;
+  if (recentChanges !== undefined) node.onChange(recentChanges.listener);
+  const api = createApi({
+    ...options,
+    mode,
+    engine,
+    log: world.log,
+    clock: world.clock,
+    logger,
+    tls: settings.tls,
+    version,
+    recentChanges,
+    dashboard: builtDashboard,
+    access: () => access,
+  });
+  node.onStop(() => api.close());
+  return listenApi(api, settings.address);
+}
+
+/** Returns `before` if nothing changed: another object ends the open event streams. */
+function accessOf({ configuration }: Pick<State, 'configuration'>, secrets: ActiveSecrets, before?: AccessSettings): AccessSettings {
+  const { allowed_networks, trust_proxy_headers, tokens } = (configuration as ActiveConfiguration).configuration.api;
+  // A digest without its secret must not be accepted as a token: events contain it.
+  const withSecrets = tokens.flatMap((token) => {
+    const secret = secrets.current.get(token.token);
+    return secret === undefined ? [] : [{ ...token, token: secret }];
+  });
+  const access = { allowed_networks, trust_proxy_headers, tokens: withSecrets };
+  return before !== undefined && isDeepStrictEqual(access, before) ? before : access;
+}

@@ -1,0 +1,41 @@
+/** The metrics of an overwatch's features, without a node. Parts that a test does not give are idle, or left out. */
+
+import type { Agents } from '../../src/agent-sessions/agents.ts';
+import type { KeySync } from '../../src/dns/dnssec/key-sync/key-sync.ts';
+import type { Keys } from '../../src/dns/dnssec/keys/keys.ts';
+import type { DnsStatistics } from '../../src/dns/protocol/statistics.ts';
+import { gossipMetrics } from '../../src/metrics/gossip.ts';
+import type { Metrics, MetricsOptions } from '../../src/metrics/metrics.ts';
+import { createMetrics } from '../../src/metrics/metrics.ts';
+import { agentMetrics } from '../../src/nodes/features/agents/metrics.ts';
+import { logHeadMetrics } from '../../src/nodes/features/audit/metrics.ts';
+import { checkMetrics, overrideMetrics, serverHealthMetrics } from '../../src/nodes/features/checks/metrics.ts';
+import { dnsMetrics } from '../../src/nodes/features/dns/metrics.ts';
+import { keyMetrics } from '../../src/nodes/features/dnssec/metrics.ts';
+import type { Clock } from '../../src/platform/clock.ts';
+
+/** Of a node without keys or peers. */
+export const noKeys = { signingOf: () => undefined, withoutKey: () => [], parentChecks: {} } as unknown as Keys;
+const noPeers = { peers: () => [], unknownPeerRequests: () => 0 } as unknown as KeySync;
+
+interface Parts extends MetricsOptions {
+  readonly clock: Clock;
+  readonly dns?: DnsStatistics;
+  readonly agents?: Agents;
+  readonly keys?: Keys;
+  readonly discardedResults?: () => number;
+}
+
+export function overwatchMetrics({ clock, dns, agents, keys = noKeys, discardedResults = () => 0, ...options }: Parts): Metrics {
+  const { state } = options.engine;
+  const metrics = createMetrics(options);
+  metrics.add((exposition) => logHeadMetrics(exposition, () => undefined));
+  metrics.add((exposition) => dns && dnsMetrics(exposition, dns, state));
+  metrics.add((exposition) => checkMetrics(exposition, state, discardedResults));
+  metrics.add((exposition) => serverHealthMetrics(exposition, state));
+  metrics.add((exposition) => overrideMetrics(exposition, state));
+  metrics.add((exposition) => agentMetrics(exposition, { state, clock, agents }));
+  metrics.add((exposition) => keyMetrics(exposition, { state, clock, keys, keySync: noPeers }));
+  metrics.add((exposition) => gossipMetrics(exposition, agents));
+  return metrics;
+}
