@@ -8,7 +8,8 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import { api, freePort, program, until } from '../e2e/overwatch-process.ts';
+import { api, freePort, program } from '../e2e/overwatch-process.ts';
+import { until } from '../support/until.ts';
 import { benchAddress } from './load/addresses.ts';
 import { costOf, startChild } from './load/child.ts';
 

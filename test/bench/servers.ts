@@ -9,7 +9,8 @@
  * BENCH_SECONDS is the duration of each case. `npm run bench servers 1000` measures only this number of servers.
  */
 import { setTimeout } from 'node:timers/promises';
-import { api, freePort, until } from '../e2e/overwatch-process.ts';
+import { api, freePort } from '../e2e/overwatch-process.ts';
+import { until } from '../support/until.ts';
 import { benchAddress } from './load/addresses.ts';
 import { type Child, costOf, startChild } from './load/child.ts';
 import { latencyText, probeDns } from './load/dns-latency.ts';
@@ -75,7 +76,7 @@ for (const { name, servers: serverCount, intervalMs } of cases) {
     const overwatch = await startLoadedOverwatch({ servers, services, check });
     try {
       const isReady = async () => ((await api<{ ready: boolean }>(`${overwatch.apiUrl}/ready`)).status === 200 ? true : undefined);
-      await until('every server was checked once', isReady, 120_000);
+      await until('every server was checked once', isReady, { withinMs: 120_000 });
       const probe = probeDns(overwatch.dnsPort, services[0] as string);
       const measured = await measure(overwatch.pid, webServers);
       print('overwatch', measured, `DNS ${latencyText(await probe.end())}`);

@@ -10,6 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { AgentStatus } from '../../src/nodes/agent/control-messages.ts';
 import { requestAgentStatus } from '../../src/nodes/agent/control-socket.ts';
+import { until } from '../support/until.ts';
 import {
   acknowledgment,
   collectOutput,
@@ -18,7 +19,6 @@ import {
   program,
   type RunningOverwatch,
   startOverwatchProcess,
-  until,
 } from './overwatch-process.ts';
 
 /** A wildcard, which agents claim like other names. */
@@ -115,7 +115,7 @@ export async function openAgentStage(): Promise<AgentStage> {
       const ended = collectOutput(child).finally(() => running.delete(child));
       await until(`${host.name} watches`, () => {
         assert.equal(child.exitCode, null, `it ended early: ${output}`);
-        return output.includes('"agent started"') || undefined;
+        return output.includes('"agent started"');
       });
       return {
         pid: child.pid as number,

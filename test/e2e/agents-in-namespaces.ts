@@ -12,8 +12,9 @@ import type { DnsAnswer, DnsFailure } from '../../src/demo/client-log.ts';
 import { createResolver } from '../../src/demo/resolver.ts';
 import { service } from '../../src/demo/servers.ts';
 import { systemClock } from '../../src/platform/clock.ts';
+import { until } from '../support/until.ts';
 import { buildNetwork, machine, type Network } from './network-namespaces.ts';
-import { program, until } from './overwatch-process.ts';
+import { program } from './overwatch-process.ts';
 
 const clientAddress = '10.20.0.100';
 const ports: AgentPorts = { web: 80, dns: 53, api: 8080, gossip: 7946 };
@@ -63,7 +64,7 @@ async function partition(): Promise<PartitionSeen> {
     await act();
     const actedAt = clock.now();
     const look = () => (witnesses.every(({ newestSince }, index) => newestSince(actedAt) === wanted[index]) ? true : undefined);
-    await until(`${action}: ${JSON.stringify(wanted)}`, look, 45_000).catch((error: Error) => {
+    await until(`${action}: ${JSON.stringify(wanted)}`, look, { withinMs: 45_000 }).catch((error: Error) => {
       throw new Error(`${error.message}; answers: ${JSON.stringify(answers())}, after ${clock.now() - startedAt} ms`);
     });
     stages.push({ action, tookMs: clock.now() - actedAt, answers: answers() });
@@ -122,10 +123,11 @@ async function firewalls(): Promise<readonly (string | null)[]> {
   };
   const witness = startWitness(overwatch);
   try {
-    for (const web of [web1, web2]) await until(`${web.name} reports the problem`, async () => (await problemOf(web)) ?? undefined, 30_000);
+    for (const web of [web1, web2])
+      await until(`${web.name} reports the problem`, async () => (await problemOf(web)) ?? undefined, { withinMs: 30_000 });
     // Longer than the time after which an agent without heartbeats is stale.
     const settledAt = clock.now() + 10_000;
-    await until('all answer', () => (witness.newestSince(settledAt) === hosts(webs) ? true : undefined), 30_000);
+    await until('all answer', () => witness.newestSince(settledAt) === hosts(webs), { withinMs: 30_000 });
     await untilAgents(overwatch, { web1: 'healthy', web2: 'healthy', web3: 'healthy' });
     return await Promise.all(webs.map(problemOf));
   } finally {
@@ -171,9 +173,7 @@ function startWitness({ name, address }: Machine) {
 async function untilAgents(overwatch: Machine, wanted: Readonly<Record<string, string>>): Promise<void> {
   await until(`${overwatch.name} reports ${JSON.stringify(wanted)}`, async () => {
     const { agents } = await apiOf<{ agents: { agent_id: string; status: string }[] }>(overwatch, '/overwatch/agents');
-    return Object.entries(wanted).every(([id, status]) => agents.some((agent) => agent.agent_id === id && agent.status === status))
-      ? true
-      : undefined;
+    return Object.entries(wanted).every(([id, status]) => agents.some((agent) => agent.agent_id === id && agent.status === status));
   });
 }
 
@@ -182,7 +182,7 @@ async function untilServers(overwatch: Machine, status: string): Promise<void> {
   type Answers = { candidates: { servers: { health: { status: string } }[] }[] };
   await until(`${overwatch.name} reports all servers as ${status}`, async () => {
     const { candidates } = await apiOf<Answers>(overwatch, `/services/${service}/answers`);
-    return candidates.every(({ servers }) => servers.every(({ health }) => health.status === status)) ? true : undefined;
+    return candidates.every(({ servers }) => servers.every(({ health }) => health.status === status));
   });
 }
 

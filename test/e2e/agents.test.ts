@@ -9,8 +9,9 @@ import { createClient } from '../../src/demo/client.ts';
 import { createClientLog, isRequest } from '../../src/demo/client-log.ts';
 import { requestAgentStatus } from '../../src/nodes/agent/control-socket.ts';
 import { systemClock } from '../../src/platform/clock.ts';
+import { until } from '../support/until.ts';
 import { type AgentHost, type AgentStage, openAgentStage, type RunningAgent, service, staleAfterMs, ttlSeconds } from './agent-process.ts';
-import { api, type RunningOverwatch, resolve, runProgram, startWebServer, until, type WebServer } from './overwatch-process.ts';
+import { api, type RunningOverwatch, resolve, runProgram, startWebServer, type WebServer } from './overwatch-process.ts';
 
 const hosts: readonly AgentHost[] = [
   { name: 'web-1', address: '127.0.0.71' },
@@ -51,8 +52,7 @@ describe('agents', () => {
   const agents = new Map<AgentHost, RunningAgent>();
 
   const agentOf = (host: AgentHost) => agents.get(host) as RunningAgent;
-  const answers = (expected: string) =>
-    until(`DNS answers ${expected}`, async () => ((await resolve(stage.dnsPort)) === expected ? true : undefined));
+  const answers = (expected: string) => until(`DNS answers ${expected}`, async () => (await resolve(stage.dnsPort)) === expected);
   const startAgent = async (host: AgentHost) => void agents.set(host, await stage.startAgent(host));
   const healthOf = async ({ address }: AgentHost): Promise<ServerHealth | undefined> => {
     const { body } = await api<{ candidates: readonly Candidate[] }>(`${overwatch.apiUrl}/services/${service}/answers`);
@@ -77,10 +77,10 @@ describe('agents', () => {
     const client = createClient({ service, port: stage.webPort, dns, clock: systemClock(), log, witness: false });
     client.start();
     try {
-      await until('the client receives responses', () => (log.entries.filter(isRequest).length >= 20 ? true : undefined));
+      await until('the client receives responses', () => log.entries.filter(isRequest).length >= 20);
       await action();
       const sofar = log.entries.length;
-      await until('the client continues to receive responses', () => (log.entries.length >= sofar + 40 ? true : undefined));
+      await until('the client continues to receive responses', () => log.entries.length >= sofar + 40);
     } finally {
       await client.stop();
     }
@@ -112,7 +112,7 @@ describe('agents', () => {
     await answers(all);
     const [known] = (await agentOf(web1).status()).overwatches;
     assert.deepEqual([known?.name, known?.reached], ['overwatch-1', true]);
-    await until('web-1 is acknowledged', async () => (await agentOf(web1).status()).overwatches[0]?.current || undefined);
+    await until('web-1 is acknowledged', async () => (await agentOf(web1).status()).overwatches[0]?.current);
   });
 
   test('drain while the drain file exists, without a failed request', async () => {
@@ -140,7 +140,7 @@ describe('agents', () => {
       await startAgent(web2);
       const again = await agentOf(web2).status();
       assert(again.boot > boot, `boot ${again.boot} after ${boot}`);
-      await until('the restarted agent is acknowledged', async () => (await agentOf(web2).status()).overwatches[0]?.current || undefined);
+      await until('the restarted agent is acknowledged', async () => (await agentOf(web2).status()).overwatches[0]?.current);
       assert.equal(await resolve(stage.dnsPort), without(web2));
       const status = await runProgram('agent', 'status', '--json', ...config);
       assert.deepEqual(JSON.parse(status.stdout).drains, [{ by: 'socket', service, reason: 'kernel update' }]);
@@ -162,7 +162,7 @@ describe('agents', () => {
       assert(tookMs >= 2 * ttlSeconds * 1_000, `drained for ${tookMs} ms`);
       assert(tookMs < 2 * ttlSeconds * 1_000 + 8_000, `stopped after ${tookMs} ms`);
       await webs.get(web3)?.close();
-      await until('the overwatch recorded that web-3 left', async () => (await eventsOf('agent.left')).data.length > 0 || undefined);
+      await until('the overwatch recorded that web-3 left', async () => (await eventsOf('agent.left')).data.length > 0);
       webs.set(web3, await startWebServer(web3.address, stage.webPort));
       await startAgent(web3);
       await answers(all);
@@ -172,7 +172,7 @@ describe('agents', () => {
   test('stop immediately at a second signal', async () => {
     const agent = agentOf(web3);
     agent.signal('SIGTERM');
-    await until('it drains', () => agent.output().includes('"draining before stop"') || undefined);
+    await until('it drains', () => agent.output().includes('"draining before stop"'));
     const signalledAt = Date.now();
     agent.signal('SIGTERM');
     const { code } = await agent.ended;
@@ -187,7 +187,7 @@ describe('agents', () => {
     const killedAt = Date.now();
     process.kill(pid, 'SIGKILL');
     await agentOf(web1).ended;
-    await until('web-1 is stale', async () => (/ is stale$/.test((await healthOf(web1))?.reason ?? '') ? true : undefined));
+    await until('web-1 is stale', async () => / is stale$/.test((await healthOf(web1))?.reason ?? ''));
     const tookMs = Date.now() - killedAt;
     // Measured from the last heartbeat, which may be almost one interval old; a health check has to succeed afterwards.
     assert(tookMs >= staleAfterMs - 1_100 && tookMs < staleAfterMs + 1_000, `took ${tookMs} ms`);
@@ -195,7 +195,7 @@ describe('agents', () => {
     assert.deepEqual([health?.status, health?.decided_by], ['healthy', 'validation']);
     assert.equal(await resolve(stage.dnsPort), all);
     await startAgent(web1);
-    await until('web-1 sends heartbeats again', async () => ((await healthOf(web1))?.reason === 'passing' ? true : undefined));
+    await until('web-1 sends heartbeats again', async () => (await healthOf(web1))?.reason === 'passing');
   });
 
   test('reconnect after a restart of the overwatch, which changes no answer', async () => {
@@ -208,7 +208,7 @@ describe('agents', () => {
       seen.add(await resolve(stage.dnsPort));
       const { data } = await eventsOf<{ readonly heartbeats: readonly { readonly agent: string }[] }>('heartbeat.received', from);
       const senders = new Set(data.flatMap(({ heartbeats }) => heartbeats.map(({ agent }) => agent)));
-      return hosts.every(({ name }) => senders.has(name)) || undefined;
+      return hosts.every(({ name }) => senders.has(name));
     });
     assert.deepEqual([...seen], [all]);
   });
@@ -216,7 +216,7 @@ describe('agents', () => {
   test('are rejected with a wrong token, which is recorded and changes no answer', async () => {
     const unknownAgent = { name: 'web-4', address: '127.0.0.74' };
     const agent = await stage.startAgent(unknownAgent, { token: 'this is not the token of the service' });
-    await until('the agent logs the rejection', () => agent.output().includes('enrollment rejected by overwatch') || undefined);
+    await until('the agent logs the rejection', () => agent.output().includes('enrollment rejected by overwatch'));
     const rejected = await until('the rejection is recorded', async () => {
       const { data } = await eventsOf<{ readonly agent: string }>('agent.rejected');
       return data.find((rejection) => rejection.agent === unknownAgent.name);
@@ -260,7 +260,7 @@ describe('agents', () => {
       const host = hosts[round % hosts.length] as AgentHost;
       const asked = performance.now();
       await requestAgentStatus(stage.socketOf(host), { command: 'drain-on', service: null, reason: `round ${round}` });
-      while ((await resolve(stage.dnsPort)) !== without(host)) assert(performance.now() - asked < 5_000, 'DNS did not change');
+      await until('DNS changes', async () => (await resolve(stage.dnsPort)) === without(host), { withinMs: 5_000, pause: 0 });
       took.push(performance.now() - asked);
       await requestAgentStatus(stage.socketOf(host), { command: 'drain-off', service: null });
       await answers(all);

@@ -14,7 +14,8 @@ import { workerUrl } from '../../src/platform/worker-url.ts';
 import type { AttackCounts, AttackSettings } from '../support/api-attack-thread.ts';
 import { a, checked, times } from '../support/given.ts';
 import { ask, bearer } from '../support/running-api.ts';
-import { acknowledgment, type RunningOverwatch, resolve, startOverwatchProcess, until } from './overwatch-process.ts';
+import { until } from '../support/until.ts';
+import { acknowledgment, type RunningOverwatch, resolve, startOverwatchProcess } from './overwatch-process.ts';
 
 /** The defaults of a Kubernetes probe: the container is restarted after three consecutive failures. */
 const [probeMsMax, failuresMax] = [1_000, 2];
@@ -69,7 +70,7 @@ it('answers probes, commands and DNS queries in time', async () => {
     const [message] = (await once(attack, 'message')) as [AttackCounts];
     return message;
   };
-  await until('all attacks run', async () => Object.values(await counts()).every((count) => count > 0) || undefined);
+  await until('all attacks run', async () => Object.values(await counts()).every((count) => count > 0));
   const failures = { live: 0, ready: 0 };
   for (let round = 0; round < rounds; round += 1) {
     for (const probe of ['live', 'ready'] as const) {

@@ -5,9 +5,10 @@ import { mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { until } from '../support/until.ts';
 import { type AgentStage, openAgentStage } from './agent-process.ts';
 import { saying, startMonitorProcess, stop } from './monitor-process.ts';
-import { api, freePort, type RunningOverwatch, resolve, runProgram, startWebServer, until, type WebServer } from './overwatch-process.ts';
+import { api, freePort, type RunningOverwatch, resolve, runProgram, startWebServer, type WebServer } from './overwatch-process.ts';
 
 interface Result {
   readonly position: number;
@@ -48,7 +49,7 @@ describe('an overwatch', () => {
   async function assertAsSaved(): Promise<void> {
     assert.deepEqual(dnskeys(), keys);
     assert.match((await reasons()).join(), /^during \d+$/);
-    await until('the agent is connected again', async () => (await count('heartbeat.received', saved.position + 1)) > 0 || undefined);
+    await until('the agent is connected again', async () => (await count('heartbeat.received', saved.position + 1)) > 0);
     assert.equal(await count('agent.pinned'), 1);
     assert.equal(await resolve(stage.dnsPort), host.address);
   }
@@ -61,7 +62,7 @@ describe('an overwatch', () => {
     web = await startWebServer(host.address, stage.webPort);
     overwatch = await stage.startOverwatch();
     await stage.startAgent(host);
-    await until('the agent adds its server', async () => (await resolve(stage.dnsPort)) === host.address || undefined);
+    await until('the agent adds its server', async () => (await resolve(stage.dnsPort)) === host.address);
     keys = dnskeys();
     assert.match(keys.join(), /257 3 13 /);
   });
@@ -91,7 +92,7 @@ describe('an overwatch', () => {
   });
 
   test('restarts with the backup in the same process, and keeps its previous data', async () => {
-    await until('a later override is set', async () => (await override('later')).status < 300 || undefined);
+    await until('a later override is set', async () => (await override('later')).status < 300);
     const { restarted, previousData } = await run(...restore());
     assert(restarted);
     await assertAsSaved();

@@ -6,8 +6,9 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { unsignedAcknowledgment } from '../../src/commands/configuration/validate.ts';
 import { repository } from '../house/source.ts';
+import { until } from '../support/until.ts';
 import { type Operator, operatorAt, writeSettings } from './operator.ts';
-import { type RunningOverwatch, startOverwatchProcess, until } from './overwatch-process.ts';
+import { type RunningOverwatch, startOverwatchProcess } from './overwatch-process.ts';
 
 const service = 'app.example.com';
 const secretOf = (name: string) => `token-of-${name}-0123456789`;
@@ -164,7 +165,7 @@ describe('the command line with API tokens', () => {
 
     // When the human override expires, the tool override applies; when a person clears, both are cleared.
     assert.equal((await as('olga').run(...set('192.0.2.7', 'up'), '--expires-in', '1s')).code, 0);
-    await until('the human override expired', async () => (await answer()) === '192.0.2.8' || undefined);
+    await until('the human override expired', async () => (await answer()) === '192.0.2.8');
     assert.equal((await as('olga').run('overrides', 'clear', service, '192.0.2.7')).code, 0);
     assert.equal(await answer(), '192.0.2.7 192.0.2.8');
     assert.equal((await as('olga').run(...set('192.0.2.8', 'up'))).code, 0);

@@ -8,8 +8,9 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { program as programTree, withAllBelow } from '../../src/cli/program.ts';
 import { repository } from '../house/source.ts';
+import { until } from '../support/until.ts';
 import { exampleLines } from '../unit/cli/commands/example-lines.ts';
-import { type Finished, freePort, program, type RunningOverwatch, startOverwatchProcess, until } from './overwatch-process.ts';
+import { type Finished, freePort, program, type RunningOverwatch, startOverwatchProcess } from './overwatch-process.ts';
 
 const acknowledgment =
   'I understand that disabling DNSSEC removes cryptographic authentication of DNS responses and allows DNS spoofing attacks against my zones';
@@ -190,7 +191,7 @@ describe('the command line', () => {
     });
     const done = once(tail, 'close');
     await run('overrides', 'set', 'app.example.com', '192.0.2.7', 'drain', '--reason', 'seen as it comes', '--api', urls[0] as string);
-    await until('the event is printed', () => seen.includes('seen as it comes') || undefined);
+    await until('the event is printed', () => seen.includes('seen as it comes'));
     tail.kill('SIGINT');
     await done;
     await run('overrides', 'clear', 'app.example.com', '192.0.2.7', '--api', urls[0] as string);

@@ -6,8 +6,9 @@ import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
 import { consume, isChange } from '../support/running-stream.ts';
+import { until } from '../support/until.ts';
 import { openAgentStage } from './agent-process.ts';
-import { collectOutput, freePort, makeFolder, program, resolve, startOverwatchProcess, until } from './overwatch-process.ts';
+import { collectOutput, freePort, makeFolder, program, resolve, startOverwatchProcess } from './overwatch-process.ts';
 
 const release = '2026-12-17';
 
@@ -23,7 +24,7 @@ async function failingOverwatch(context: TestContext, compatibility: string) {
   await appendFile(configFile, `metrics: { enabled: true, address: "${metrics}" }\n`);
   const node = await startOverwatchProcess(configFile, { env: { OPENGSLB_COMPATIBILITY: compatibility } });
   context.after(() => node.end('SIGKILL').then(remove));
-  await until('the server is down', async () => (await resolve(node.dnsPort)) === 'SERVFAIL' || undefined);
+  await until('the server is down', async () => (await resolve(node.dnsPort)) === 'SERVFAIL');
   return { ...node, metrics, api: ['--api', node.apiUrl.replace('/api/v1', '')] };
 }
 

@@ -11,9 +11,9 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { stringify } from 'yaml';
 import { editToken, startCloudflareApi } from '../support/cloudflare-api.ts';
+import { until } from '../support/until.ts';
 import { type DockerHost, makeImages, startDockerHost } from './docker-hosts.ts';
 import { buildNetwork, machine } from './network-namespaces.ts';
-import { until } from './overwatch-process.ts';
 
 const run = promisify(execFile);
 const root = fileURLToPath(new URL('../../', import.meta.url));
@@ -120,11 +120,11 @@ async function reaches(hosts: readonly Host[], answered: readonly Host[] = hosts
   const wanted = answered.map(({ address }) => address).join(' ');
   for (const host of hosts) {
     const line = at(host, command('dig @'));
-    await until(`${line} returns ${wanted}`, async () => (sorted(await client(line).catch(String)) === wanted ? true : undefined), limitMs);
+    await until(`${line} returns ${wanted}`, async () => sorted(await client(line).catch(String)) === wanted, { withinMs: limitMs });
   }
   for (const host of answered) {
     const line = at(host, command('curl --fail --resolve'));
-    const page = await until(`${line} succeeds`, () => client(line).catch(() => undefined), limitMs);
+    const page = await until(`${line} succeeds`, () => client(line).catch(() => undefined), { withinMs: limitMs });
     assert.match(page, /^[0-9a-f]{12}$/);
   }
 }
@@ -137,7 +137,7 @@ async function main(): Promise<void> {
   const recordsAre = (answered: readonly Host[]) => {
     const wanted = answered.map(({ address }) => `*.example.com A ${address}`).join();
     const records = () => api.recordsOf('example.com').filter((record) => record.startsWith('*.example.com A '));
-    return until(`Cloudflare has ${wanted}`, () => (records().join() === wanted ? true : undefined), limitMs);
+    return until(`Cloudflare has ${wanted}`, () => records().join() === wanted, { withinMs: limitMs });
   };
   const hosts = await prepareHosts(url);
   report('three hosts have Docker');

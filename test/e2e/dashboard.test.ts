@@ -6,6 +6,7 @@ import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import type { Browser, Page } from 'playwright-core';
 import type { Overview } from '../../src/history/overview.ts';
+import { until } from '../support/until.ts';
 import { openPage, startBrowser, withBrowser } from './browser.ts';
 import {
   api,
@@ -14,7 +15,6 @@ import {
   type RunningOverwatch,
   startOverwatchProcess,
   startWebServer,
-  until,
   type WebServer,
 } from './overwatch-process.ts';
 

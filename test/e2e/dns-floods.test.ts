@@ -13,8 +13,9 @@ import { after, before, describe, it } from 'node:test';
 import { Worker } from 'node:worker_threads';
 import { workerUrl } from '../../src/platform/worker-url.ts';
 import { type Flood, type FloodSettings, floodCell, floodCells, floods } from '../support/dns-flood-thread.ts';
+import { until } from '../support/until.ts';
 import { query } from '../unit/dns/authority/demo.ts';
-import { acknowledgment, freePort, type RunningOverwatch, startOverwatchProcess, until } from './overwatch-process.ts';
+import { acknowledgment, freePort, type RunningOverwatch, startOverwatchProcess } from './overwatch-process.ts';
 
 /** Rates that two shared cores can generate. The server handles far more: see docs/dns.md. */
 const perSecond: Readonly<Record<Flood, number>> = { garbage: 10_000, responses: 10_000, edns: 5_000, connections: 500 };
@@ -193,7 +194,7 @@ describe('other clients get every answer during a flood', { skip: process.platfo
       const sent = () => Atomics.load(cells, floodCell.sent);
       const wanted = flood === 'connections' ? 1_000 : packetsWanted;
       const isDone = () => sent() >= wanted && Object.values(honest.figures).every(({ answered }) => answered >= answersWanted);
-      await until('enough datagrams are sent and answered', () => (isDone() ? true : undefined), 60_000);
+      await until('enough datagrams are sent and answered', () => isDone(), { withinMs: 60_000 });
       Atomics.store(cells, floodCell.stop, 1);
       await ended;
       const figures = await honest.stop();

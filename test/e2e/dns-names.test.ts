@@ -4,6 +4,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { startRecursiveResolver } from '../support/recursive-resolver.ts';
+import { until } from '../support/until.ts';
 import {
   api,
   freePort,
@@ -13,7 +14,6 @@ import {
   runProgram,
   startOverwatchProcess,
   startWebServer,
-  until,
 } from './overwatch-process.ts';
 
 const [one, two, three, broken] = ['127.0.0.71', '127.0.0.72', '127.0.0.73', '127.0.0.74'] as const;
@@ -39,12 +39,12 @@ test('follows the addresses of a DNS name, also without its resolver', { timeout
   context.after(() => overwatch?.end('SIGKILL'));
   const start = async () => (overwatch = await startOverwatchProcess(made.configFile));
   const answers = ({ dnsPort }: RunningOverwatch, ...expected: readonly string[]) =>
-    until(`DNS answers ${expected.join(' ')}`, async () => (await resolve(dnsPort)) === expected.join(' ') || undefined);
+    until(`DNS answers ${expected.join(' ')}`, async () => (await resolve(dnsPort)) === expected.join(' '));
 
   const first = await start();
   await answers(first, one, two);
   await until('the alias at the apex has the same answer', async () => {
-    return (await resolve(first.dnsPort, 'demo.local')) === `${one} ${two}` || undefined;
+    return (await resolve(first.dnsPort, 'demo.local')) === `${one} ${two}`;
   });
 
   const override = await api(`${first.apiUrl}/overrides/app.demo.local/${two}`, 'PUT', { action: 'drain', reason: 'a new kernel' });

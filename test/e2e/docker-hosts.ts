@@ -8,7 +8,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Machine } from '../../src/demo/agents/machines.ts';
-import { until } from './overwatch-process.ts';
+import { until } from '../support/until.ts';
 
 const run = promisify(execFile);
 const groupPrefix = 'opengslb-test-';

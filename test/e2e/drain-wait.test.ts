@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { Resolver } from 'node:dns/promises';
 import { after, before, test } from 'node:test';
+import { until } from '../support/until.ts';
 import { type Operator, operatorAt, type RunningCommand, writeSettings } from './operator.ts';
-import { api, until } from './overwatch-process.ts';
+import { api } from './overwatch-process.ts';
 import { type Trio, threeOverwatches } from './three-overwatches.ts';
 
 /** One with a TTL that expires during the test, and one that does not. */
@@ -39,7 +40,7 @@ const drain = (service: string, address: string) => ['drain', service, address, 
 /** Starts a drain that waits for the long TTL. */
 async function waiting(): Promise<RunningCommand> {
   const command = operator.start(...drain(slow, a), '--json');
-  await until('the drain waits for caches', () => (command.output().includes('"withdrawn"') ? true : undefined));
+  await until('the drain waits for caches', () => command.output().includes('"withdrawn"'));
   return command;
 }
 const endDrain = () => operator.run('drain', slow, a, '--end');

@@ -11,7 +11,8 @@ import { after, before, describe, it } from 'node:test';
 import { types } from '../../src/dns/protocol/codes.ts';
 import { type ParentZone, startParentZone } from '../support/parent-zone.ts';
 import { missing, startUnbound, type Unbound } from '../support/unbound.ts';
-import { api, freePort, type RunningOverwatch, resolve, runProgram, startOverwatchProcess, until } from './overwatch-process.ts';
+import { until } from '../support/until.ts';
+import { api, freePort, type RunningOverwatch, resolve, runProgram, startOverwatchProcess } from './overwatch-process.ts';
 
 const skip = missing('nsd') || missing('unbound') || missing('ldns-signzone', 'ldnsutils');
 const [parent, zone] = ['test', 'shared.test'];
@@ -77,11 +78,13 @@ describe('a third overwatch that starts without keys', { skip }, () => {
       found = await Promise.all(members.map(statusOf));
       return found.every((status) => stagesIn(status) === stages) ? true : undefined;
     };
-    await until(`all are ${stages}`, look, 40_000).catch((error: Error) => assert.fail(`${error.message}: ${JSON.stringify(found)}`));
+    await until(`all are ${stages}`, look, { withinMs: 40_000 }).catch((error: Error) =>
+      assert.fail(`${error.message}: ${JSON.stringify(found)}`),
+    );
   }
   const roundsMore = (count: number) => {
     const from = rounds;
-    return until(`${count} rounds of queries`, () => (rounds >= from + count || wrong.length > 0 ? true : undefined));
+    return until(`${count} rounds of queries`, () => rounds >= from + count || wrong.length > 0);
   };
 
   async function askOnce(number: number): Promise<void> {
@@ -126,7 +129,7 @@ describe('a third overwatch that starts without keys', { skip }, () => {
     alone = await startUnbound({ folder, name: 'alone', anchor, stubs: stubs([three()]) });
     warm = await startUnbound({ folder, name: 'warm', anchor, stubs: stubs([three()]), caches: true });
     all = await startUnbound({ folder, name: 'all', anchor, stubs: stubs(members) });
-    await until('the parent serves the DS record', async () => ((await all.ask(`app.${zone}`, types.A)).isSecure ? true : undefined));
+    await until('the parent serves the DS record', async () => (await all.ask(`app.${zone}`, types.A)).isSecure);
   });
   after(async () => {
     isOver = true;
@@ -169,7 +172,7 @@ describe('a third overwatch that starts without keys', { skip }, () => {
     await write(three());
     assert.equal((await api(`${three().running?.apiUrl}/config/reload`, 'POST')).status, 200);
     await allAre(await stagesOf(one()));
-    await until('it answers', async () => ((await resolve(three().dnsPort, `app.${zone}`)) === '192.0.2.1' ? true : undefined));
+    await until('it answers', async () => (await resolve(three().dnsPort, `app.${zone}`)) === '192.0.2.1');
     hasKey = true;
     await roundsMore(3);
     assert.deepEqual(wrong, []);

@@ -12,8 +12,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { decode } from 'dns-packet';
+import { until } from '../support/until.ts';
 import { query, subnetOption } from '../unit/dns/authority/demo.ts';
-import { api, type RunningOverwatch, runProgram, startOverwatchProcess, until } from './overwatch-process.ts';
+import { api, type RunningOverwatch, runProgram, startOverwatchProcess } from './overwatch-process.ts';
 
 const name = 'app.example.com';
 
@@ -136,7 +137,7 @@ describe('an overwatch with geolocation', () => {
 
   it('gives all clients the remaining servers when a region has none', async () => {
     assert.equal((await api(`${node.apiUrl}/overrides/${name}/192.0.2.1`, 'PUT', { action: 'down', reason: 'test' })).status, 200);
-    await until('DNS follows', async () => ((await ask({ subnet: [24, 10, 1, 2] })) === '192.0.2.2 /0' ? true : undefined));
+    await until('DNS follows', async () => (await ask({ subnet: [24, 10, 1, 2] })) === '192.0.2.2 /0');
   });
 });
 
@@ -186,9 +187,9 @@ api: { enabled: true, address: "127.0.0.1:0" }
 
   it('sends them to the other allowed region, and then returns a signed NODATA to them alone', async () => {
     await remove('192.0.2.1');
-    await until('DNS follows', async () => ((await ask(west)) === '192.0.2.2 /16' ? true : undefined));
+    await until('DNS follows', async () => (await ask(west)) === '192.0.2.2 /16');
     await remove('192.0.2.2');
-    await until('DNS follows', async () => ((await ask(west)) === '/16' ? true : undefined));
+    await until('DNS follows', async () => (await ask(west)) === '/16');
     assert.deepEqual([await ask(north), await askByTcp(node.dnsPort, west), await ask(asia)], ['/16', '/16', '192.0.2.3 /16']);
     assert.match(await command('status'), /^critical +app\.example\.com: clients of west, north receive no address/m);
     const explanation = await command('explain', name, '--client', '10.1.7.0/24');

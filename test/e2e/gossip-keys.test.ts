@@ -5,8 +5,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { makeKey } from '../support/gossip-members.ts';
+import { until } from '../support/until.ts';
 import { type AgentHost, type AgentStage, openAgentStage, type RunningAgent } from './agent-process.ts';
-import { type RunningOverwatch, resolve, runProgram, startWebServer, until, type WebServer } from './overwatch-process.ts';
+import { type RunningOverwatch, resolve, runProgram, startWebServer, type WebServer } from './overwatch-process.ts';
 
 const host: AgentHost = { name: 'web-1', address: '127.0.0.75' };
 
@@ -43,7 +44,7 @@ describe('the gossip key', { timeout: 120_000 }, () => {
     until('the overwatch acknowledged the claims of the agent', async () => {
       const { overwatches } = await agent.status();
       const isAcknowledged = overwatches.some(({ current, acknowledged }) => current && acknowledged > 0);
-      return isAcknowledged && (await resolve(stage.dnsPort)) === host.address ? true : undefined;
+      return isAcknowledged && (await resolve(stage.dnsPort)) === host.address;
     });
 
   test('survives kill -9 of both nodes after a rotation, although their configurations contain the old key', async () => {

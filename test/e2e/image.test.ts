@@ -11,8 +11,9 @@ import { dirname, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { parse } from 'yaml';
+import { until } from '../support/until.ts';
 import { followDockerfile, type Image } from './image-steps.ts';
-import { freePort, type RunningOverwatch, resolve, startOverwatchProcess, until } from './overwatch-process.ts';
+import { freePort, type RunningOverwatch, resolve, startOverwatchProcess } from './overwatch-process.ts';
 
 const repository = fileURLToPath(new URL('../../', import.meta.url));
 
@@ -216,12 +217,14 @@ describe('the image', { skip: process.platform !== 'linux' && 'it is one for Lin
 
   /** Waits until the last line of the client matches. */
   function clientPrints(words: RegExp): Promise<RegExpExecArray> {
-    return until(`the client prints ${words}`, () => words.exec(clientOutput.trimEnd().split('\n').at(-1) ?? '') ?? undefined, 30_000);
+    return until(`the client prints ${words}`, () => words.exec(clientOutput.trimEnd().split('\n').at(-1) ?? '') ?? undefined, {
+      withinMs: 30_000,
+    });
   }
 
   /** Waits until DNS returns exactly these addresses. */
   async function answered(addresses: readonly string[]): Promise<void> {
     const wanted = addresses.join(' ');
-    await until(`DNS answers with ${wanted}`, async () => ((await resolve(dnsPort)) === wanted ? true : undefined), 30_000);
+    await until(`DNS answers with ${wanted}`, async () => (await resolve(dnsPort)) === wanted, { withinMs: 30_000 });
   }
 });

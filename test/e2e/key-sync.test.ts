@@ -12,7 +12,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { decode, encode, type OptAnswer } from 'dns-packet';
-import { api, freePort, program, type RunningOverwatch, startOverwatchProcess, until } from './overwatch-process.ts';
+import { until } from '../support/until.ts';
+import { api, freePort, program, type RunningOverwatch, startOverwatchProcess } from './overwatch-process.ts';
 
 interface Member {
   readonly name: string;
@@ -158,7 +159,7 @@ describe('key sync between three overwatches', () => {
     const { body } = await api<{ successor: number }>(`${one().running?.apiUrl}/dnssec/rotate`, 'POST', { zone });
     const both = await stagesOf(one());
     assert.match(both, new RegExp(`^\\d+ active, ${body.successor} published$`));
-    await until('the second overwatch imported the key', async () => ((await stagesOf(two())) === both ? true : undefined));
+    await until('the second overwatch imported the key', async () => (await stagesOf(two())) === both);
     await start(three());
     assert.equal(await stagesOf(three()), both);
     assert.deepEqual(await signers(three()), await signers(one()));

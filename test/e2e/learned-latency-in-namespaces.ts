@@ -10,7 +10,8 @@ import { serversOf } from '../../src/demo/latency/configurations.ts';
 import type { Site } from '../../src/demo/latency/delaying-router.ts';
 import { type MeasuredLatencies, openLatencyEnvironment } from '../../src/demo/latency/environment.ts';
 import { type Place, pathOfMap, places, type RegionName, regionNames, regions } from '../../src/demo/latency/places.ts';
-import { program, until } from './overwatch-process.ts';
+import { until } from '../support/until.ts';
+import { program } from './overwatch-process.ts';
 
 const families = [4, 6] as const;
 const [clientsPerPlace, answersPerClient] = [100, 5];
@@ -105,16 +106,16 @@ try {
     return found.every(([, each]) => isEnough(each)) ? Object.fromEntries(found) : undefined;
   };
   const isMeasured = (latencies: MeasuredLatencies) => regionNames.every((region) => latencies[region] !== undefined);
-  await until('every region measured every place', () => measured(places, isMeasured), 120_000);
+  await until('every region measured every place', () => measured(places, isMeasured), { withinMs: 120_000 });
   answers.clear();
-  await until('every client has its answers', () => (hasAllAnswers() ? true : undefined));
+  await until('every client has its answers', () => hasAllAnswers());
   const learned = { latencies: await measured(places, isMeasured), clients: clientsSeen(), exploredShare: exploredShare() };
 
   isLonger = true;
   const changedAt = performance.now();
   const isMoved = () =>
     lastOfLondon.length === answersOfLondon && lastOfLondon.filter((region) => region === 'us').length >= 0.95 * answersOfLondon;
-  await until('clients in london get us', () => (isMoved() ? true : undefined));
+  await until('clients in london get us', () => isMoved());
   const changedAfterMs = performance.now() - changedAt;
   const changed = await until('eu measures the longer path', () => measured([london], ({ eu = 0 }) => Math.abs(eu - longerRttMs) < 5));
   process.stdout.write(`${JSON.stringify({ ...learned, changedAfterMs, changed })}\n`);

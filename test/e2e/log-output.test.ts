@@ -4,7 +4,8 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFile } from 'node:fs/promises';
 import { test } from 'node:test';
-import { freePort, makeFolder, program, resolve, startWebServer, until } from './overwatch-process.ts';
+import { until } from '../support/until.ts';
+import { freePort, makeFolder, program, resolve, startWebServer } from './overwatch-process.ts';
 
 type Loss = 'ends' | 'stops reading';
 
@@ -17,7 +18,7 @@ async function startUnread(configFile: string, loss: Loss) {
   });
   await until('it serves', () => {
     assert.equal(child.exitCode, null, text);
-    return text.includes('serving') || undefined;
+    return text.includes('serving');
   });
   if (loss === 'ends') child.stdout.destroy();
   else child.stdout.pause();
@@ -37,7 +38,7 @@ for (const loss of ['ends', 'stops reading'] as const) {
     const servers = [await startWebServer(first, port), await startWebServer(second, port)];
     const stop = await startUnread(configFile, loss);
     try {
-      const answers = (expected: string) => until(expected, async () => ((await resolve(dnsPort)) === expected ? true : undefined), 30_000);
+      const answers = (expected: string) => until(expected, async () => (await resolve(dnsPort)) === expected, { withinMs: 30_000 });
       await answers(`${first} ${second}`);
       await servers[1]?.close();
       await answers(first);

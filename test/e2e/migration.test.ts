@@ -12,16 +12,8 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { startGossip } from '../../src/gossip/host/start-gossip.ts';
 import { readMetadata, writeMetadata } from '../../src/identity/member-metadata.ts';
-import {
-  api,
-  freePort,
-  program,
-  type RunningOverwatch,
-  resolve,
-  startOverwatchProcess,
-  startWebServer,
-  until,
-} from './overwatch-process.ts';
+import { until } from '../support/until.ts';
+import { api, freePort, program, type RunningOverwatch, resolve, startOverwatchProcess, startWebServer } from './overwatch-process.ts';
 
 const service = 'app.demo.local';
 const key = Buffer.alloc(32, 5).toString('base64');
@@ -181,15 +173,13 @@ agent:
   let overwatch: RunningOverwatch | undefined;
   let stopWatching: ReturnType<typeof watchAnswers> | undefined;
   const environment = { OPENGSLB_API: `http://127.0.0.1:${apiPort}` };
-  const answered = (expected: string) => until(expected, async () => ((await resolve(dnsPort, service)) === expected ? true : undefined));
+  const answered = (expected: string) => until(expected, async () => (await resolve(dnsPort, service)) === expected);
   /** Whether the server of a host belongs to a new agent. */
   const ownedBy = (host: Host, isNew: boolean) =>
     until(`${host.name} has the ${isNew ? 'new' : 'old'} agent`, async () => {
       const { body } = await api<{ backends: { address: string; agent_id: string }[] }>(`${overwatch?.apiUrl}/overwatch/backends`);
-      return (
-        body.backends.some(
-          ({ address, agent_id: agent }) => address === host.address && agent === (isNew ? host.name : `demo-${host.name}`),
-        ) || undefined
+      return body.backends.some(
+        ({ address, agent_id: agent }) => address === host.address && agent === (isNew ? host.name : `demo-${host.name}`),
       );
     });
 
@@ -235,7 +225,7 @@ agent:
       overwatch = await startOverwatchProcess(site.at('etc/opengslb/config.yaml'));
       closers.push(() => overwatch?.end('SIGKILL'));
       const ready = `${overwatch.apiUrl}/ready`;
-      await until('the overwatch is ready', async () => (await fetch(ready)).ok || undefined);
+      await until('the overwatch is ready', async () => (await fetch(ready)).ok);
     },
     'opengslb status': async (line) => assert.match(await site.type(line, environment), /app\.demo\.local/),
     'dig @192.0.2.54 app.example.com': async () => {

@@ -12,8 +12,9 @@ import { migrateTables } from '../../src/nodes/features/monitors/database-tables
 import { openPostgres, type Postgres } from '../../src/platform/postgres.ts';
 import { type PostgresServer, postgresMissing, startPostgres } from '../support/postgres-server.ts';
 import { startCheckedServer } from '../support/running-monitor.ts';
+import { until } from '../support/until.ts';
 import { type MonitorProcess, saying, startMonitorProcess, stop } from './monitor-process.ts';
-import { freePort, until } from './overwatch-process.ts';
+import { freePort } from './overwatch-process.ts';
 
 /** In every half second, one of them is due: that is how late a check may start, so a node that continues always runs some. */
 const monitors = 10;
@@ -60,7 +61,7 @@ test('three nodes write one result for each scheduled time', { skip: postgresMis
   stopped.child.kill('SIGCONT');
   await saying(stopped, 'lease lost');
   await saying(stopped, rejected);
-  await until('all of its results are delivered', async () => (await metric(stopped, 'export_waiting_events')) === 0 || undefined);
+  await until('all of its results are delivered', async () => (await metric(stopped, 'export_waiting_events')) === 0);
   assert.equal(await metric(stopped, 'export_rejected_total'), rejectedBy([stopped]));
 
   await disconnect(context, replica, postgres);
@@ -69,7 +70,7 @@ test('three nodes write one result for each scheduled time', { skip: postgresMis
   await primary.kill();
   const outage = Date.now();
   const checked = web.requests.length;
-  await until('checks continue', () => web.requests.length > checked + 3 * monitors || undefined);
+  await until('checks continue', () => web.requests.length > checked + 3 * monitors);
   replica.promote();
   await resultsSince(postgres, Date.now());
 
@@ -123,7 +124,7 @@ async function resultsSince({ query }: Postgres, since: number): Promise<void> {
     const [row] = await query<{ count: number }>('select count(distinct monitor)::int from opengslb_results where scheduled_at > $1', [
       new Date(since),
     ]).catch(() => []);
-    return row?.count === monitors || undefined;
+    return row?.count === monitors;
   });
 }
 
@@ -141,13 +142,13 @@ async function disconnect(context: TestContext, replica: PostgresServer, postgre
   const [written] = await postgres.query<{ lsn: string }>('select pg_current_wal_lsn()::text as lsn');
   await until('the replica is current', async () => {
     const [row] = await query<{ current: boolean }>('select pg_last_wal_replay_lsn() >= $1::pg_lsn as current', [written?.lsn]);
-    return row?.current || undefined;
+    return row?.current;
   });
   await query("alter system set primary_conninfo = ''");
   await query('select pg_reload_conf()');
   await until('the replica is disconnected', async () => {
     const rows = await postgres.query('select from pg_stat_replication');
-    return rows.length === 0 || undefined;
+    return rows.length === 0;
   });
 }
 

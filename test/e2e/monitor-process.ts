@@ -2,7 +2,8 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { TestContext } from 'node:test';
-import { program, until } from './overwatch-process.ts';
+import { until } from '../support/until.ts';
+import { program } from './overwatch-process.ts';
 
 export interface MonitorProcess {
   readonly child: ChildProcess;
@@ -51,4 +52,4 @@ export async function stop({ child }: MonitorProcess, signal: NodeJS.Signals): P
 }
 
 /** Waits until it has logged this message. */
-export const saying = ({ messages }: MonitorProcess, text: string) => until(text, () => messages.includes(text) || undefined);
+export const saying = ({ messages }: MonitorProcess, text: string) => until(text, () => messages.includes(text));

@@ -11,10 +11,11 @@ import { program as programTree, withAllBelow } from '../../src/cli/program.ts';
 import { openPostgres } from '../../src/platform/postgres.ts';
 import { type PostgresServer, postgresMissing, startPostgres } from '../support/postgres-server.ts';
 import { startCheckedServer } from '../support/running-monitor.ts';
+import { until } from '../support/until.ts';
 import { startReceiver } from '../support/webhook-receiver.ts';
 import { exampleLines } from '../unit/cli/commands/example-lines.ts';
 import { followProcess, saying, startMonitorProcess, stop } from './monitor-process.ts';
-import { api, collectOutput, freePort, program, runProgram, until } from './overwatch-process.ts';
+import { api, collectOutput, freePort, program, runProgram } from './overwatch-process.ts';
 
 describe('monitor nodes', { skip: postgresMissing, timeout: 240_000 }, () => {
   let server: PostgresServer;
@@ -95,7 +96,7 @@ describe('monitor nodes', { skip: postgresMissing, timeout: 240_000 }, () => {
       'select distinct datacenter, monitor_id from api_heartbeats join opengslb_results on monitor = monitor_id::text where ok';
     await until('both datacenters have a result of both monitors', async () => {
       const results = await query(successful).catch(() => []);
-      return results.length === 4 || undefined;
+      return results.length === 4;
     });
   });
 
@@ -163,12 +164,12 @@ describe('monitor nodes', { skip: postgresMissing, timeout: 240_000 }, () => {
     const standby = startMonitorProcess(context, ['--config', b.path]);
     await saying(standby, 'serving');
     assert.ok(!standby.messages.includes(acquired));
-    await until('five checks ran', () => (web.requests.length >= 5 ? true : undefined));
+    await until('five checks ran', () => web.requests.length >= 5);
 
     await stop(active, 'SIGKILL');
     await saying(standby, acquired);
     const killedAt = web.requests.length;
-    await until('the other node runs the checks', () => (web.requests.length >= killedAt + 10 ? true : undefined));
+    await until('the other node runs the checks', () => web.requests.length >= killedAt + 10);
     const returned = startMonitorProcess(context, ['--config', a.path]);
     await saying(returned, 'serving');
     const listed = await runProgram('monitors', 'list', '--api', a.url, '--api', b.url, '--json');
@@ -229,7 +230,7 @@ describe('monitor nodes', { skip: postgresMissing, timeout: 240_000 }, () => {
     const changes = () => active.messages.filter((message) => message === 'monitor status changed').length;
     const before = changes();
     shop.close();
-    await until('the active node detects the failure', () => changes() > before || undefined);
+    await until('the active node detects the failure', () => changes() > before);
     // It has not notified yet.
     active.child.kill('SIGSTOP');
     await told('shop down', 'shop up', 'shop down');

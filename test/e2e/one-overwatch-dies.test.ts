@@ -6,7 +6,8 @@ import assert from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { after, before, type TestContext, test } from 'node:test';
-import { freePort, startWebServer, until, type WebServer } from './overwatch-process.ts';
+import { until } from '../support/until.ts';
+import { freePort, startWebServer, type WebServer } from './overwatch-process.ts';
 import { type Lookup, lookup, lookupTimeoutMs, percentile, seededChance } from './stub-resolver.ts';
 import { type Trio, threeOverwatches } from './three-overwatches.ts';
 
@@ -98,7 +99,7 @@ const answersOf = (index: number) => {
 const agreed = (expected: string, ...members: readonly number[]) =>
   until(`overwatches ${members.join(', ')} answer ${expected}`, async () => {
     const answers = await Promise.all(members.map(answersOf));
-    return answers.every(({ addresses }) => addresses === expected) || undefined;
+    return answers.every(({ addresses }) => addresses === expected);
   });
 
 test('no lookup fails when one of three overwatches stops or is unreachable, and it serves again after its restart', async (test) => {
@@ -108,27 +109,27 @@ test('no lookup fails when one of three overwatches stops or is unreachable, and
   const { address, dnsPort } = dying;
   // Until each server was checked once, the first healthy one is the only answer for a moment.
   for (const { name, url } of trio.members) {
-    await until(`${name} has checked every server`, async () => (await fetch(`${url}/api/v1/ready`)).ok || undefined);
+    await until(`${name} has checked every server`, async () => (await fetch(`${url}/api/v1/ready`)).ok);
   }
   await agreed(all, 0, 1, 2);
 
   const load = askWithoutPause(seed);
   const blackHole = createSocket('udp4');
   try {
-    await until('the clients send lookups', () => load.seen().length > 1_000 || undefined);
+    await until('the clients send lookups', () => load.seen().length > 1_000);
     for (const member of trio.members)
       assert(attempts(load.seen(), 'answered', member.address) > 200, `${member.name} received too few queries`);
     report(test, 'three running', load.seen());
 
     load.nextPhase();
     await dying.kill();
-    await until('lookups hit the stopped overwatch', () => attempts(load.seen(), 'refused', address) > 300 || undefined);
+    await until('lookups hit the stopped overwatch', () => attempts(load.seen(), 'refused', address) > 300);
     report(test, 'one stopped, its host sends ICMP errors', load.seen());
 
     // The port is bound but never read: packets are lost, as on the way to a host that is down.
     await once(blackHole.bind(dnsPort, address), 'listening');
     load.nextPhase();
-    await until('lookups hit the unreachable overwatch', () => attempts(load.seen(), 'silent', address) > 100 || undefined, 30_000);
+    await until('lookups hit the unreachable overwatch', () => attempts(load.seen(), 'silent', address) > 100, { withinMs: 30_000 });
     const { median, p99 } = report(test, 'one unreachable', load.seen());
     assert(median < lookupTimeoutMs / 2, 'most lookups are not delayed');
     assert(p99 >= lookupTimeoutMs - 10 && p99 < 2 * lookupTimeoutMs, `p99 is one timeout, not two: ${p99}`);
@@ -143,7 +144,7 @@ test('no lookup fails when one of three overwatches stops or is unreachable, and
     await agreed(withoutLast, 0, 1, 2);
 
     load.nextPhase();
-    await until('the restarted overwatch receives queries', () => attempts(load.seen(), 'answered', address) > 300 || undefined);
+    await until('the restarted overwatch receives queries', () => attempts(load.seen(), 'answered', address) > 300);
     report(test, 'three running again', load.seen());
   } finally {
     const [alive, killed, silent, changing, again] = await load.stop();

@@ -13,6 +13,7 @@ import { after, describe, type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { parse } from 'yaml';
+import { until } from '../support/until.ts';
 import { saying, startMonitorProcess } from './monitor-process.ts';
 import {
   freePort,
@@ -21,7 +22,6 @@ import {
   resolve,
   startOverwatchProcess,
   startWebServer,
-  until,
   type WebServer,
 } from './overwatch-process.ts';
 

@@ -13,6 +13,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { decode, encode, type RecordType } from 'dns-packet';
 import { freePort as freePortOn } from '../../src/demo/ports.ts';
+import { until } from '../support/until.ts';
 
 export const program = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
 
@@ -95,7 +96,7 @@ export async function startOverwatchProcess(
     assert.equal(child.exitCode, null, `exited early: ${output.stderr}`);
     return output.stdout.split('\n').find((line) => line.includes('"serving"'));
   };
-  const serving = await until('the overwatch serves', look, limitMs).catch((error: unknown) => {
+  const serving = await until('the overwatch serves', look, { withinMs: limitMs }).catch((error: unknown) => {
     // The process is killed, because the test process would wait for its output forever.
     child.kill('SIGKILL');
     throw error;
@@ -114,17 +115,6 @@ export async function startOverwatchProcess(
 }
 
 const portIn = (words: string) => Number(/\d+$/.exec(words)?.[0]);
-
-/** Waits for a condition; fails after `limitMs`. */
-export async function until<T>(what: string, look: () => T | undefined | Promise<T | undefined>, limitMs = 60_000): Promise<T> {
-  const deadline = Date.now() + limitMs;
-  for (;;) {
-    const seen = await look();
-    if (seen !== undefined) return seen;
-    assert(Date.now() < deadline, `timeout after ${limitMs} ms: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
-}
 
 export interface WebServer {
   readonly address: string;

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { chmod, readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
+import { until } from '../support/until.ts';
 import {
   api,
   freePort,
@@ -12,7 +13,6 @@ import {
   runProgram,
   startOverwatchProcess,
   startWebServer,
-  until,
   type WebServer,
 } from './overwatch-process.ts';
 
@@ -46,7 +46,7 @@ describe('an overwatch', () => {
   });
 
   const answered = (overwatch: RunningOverwatch, expected: string) =>
-    until(`DNS answers ${expected}`, async () => (await resolve(overwatch.dnsPort)) === expected || undefined);
+    until(`DNS answers ${expected}`, async () => (await resolve(overwatch.dnsPort)) === expected);
 
   test('removes a failed server from DNS, and adds it again after its recovery', async () => {
     const overwatch = await start();
@@ -112,9 +112,7 @@ describe('an overwatch', () => {
       const already = overwatch.output().length;
       return writeFile(made.configFile, text).then(() => {
         process.kill(overwatch.pid, 'SIGHUP');
-        return until(`the output matches ${expectedOutput}`, () =>
-          expectedOutput.test(overwatch.output().slice(already)) ? true : undefined,
-        );
+        return until(`the output matches ${expectedOutput}`, () => expectedOutput.test(overwatch.output().slice(already)));
       });
     };
     try {

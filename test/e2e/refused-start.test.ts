@@ -6,8 +6,9 @@ import { appendFile, cp, readdir, readFile, rm, truncate, writeFile } from 'node
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { ClassicLevel } from 'classic-level';
+import { until } from '../support/until.ts';
 import { canMount, smallDisk } from '../torture/small-disk.ts';
-import { api, freePort, makeFolder, program, type RunningOverwatch, resolve, startOverwatchProcess, until } from './overwatch-process.ts';
+import { api, freePort, makeFolder, program, type RunningOverwatch, resolve, startOverwatchProcess } from './overwatch-process.ts';
 
 let made: Awaited<ReturnType<typeof makeFolder>>;
 let data: string;
@@ -243,7 +244,7 @@ test('starts with an existing log on a full or read-only disk, and writes again 
     disk.makeWritable();
     await disk.empty();
     const running = node as RunningOverwatch;
-    await until('a command is executed', async () => (await set(running)).status === 200 || undefined, 60_000);
+    await until('a command is executed', async () => (await set(running)).status === 200, { withinMs: 60_000 });
     await running.end('SIGKILL');
     node = await startOverwatchProcess(made.configFile);
     assert.equal(await reasonOf(node), 'later');

@@ -18,7 +18,8 @@ import { after, before, describe, it } from 'node:test';
 import { types } from '../../src/dns/protocol/codes.ts';
 import { type ParentZone, startParentZone } from '../support/parent-zone.ts';
 import { missing, startUnbound, type Unbound } from '../support/unbound.ts';
-import { api, freePort, type RunningOverwatch, runProgram, startOverwatchProcess, until } from './overwatch-process.ts';
+import { until } from '../support/until.ts';
+import { api, freePort, type RunningOverwatch, runProgram, startOverwatchProcess } from './overwatch-process.ts';
 
 const skip = missing('nsd') || missing('unbound') || missing('ldns-signzone', 'ldnsutils') || missing('dig', 'dnsutils');
 const parent = 'test';
@@ -78,7 +79,7 @@ describe('a key rotation', { skip }, () => {
     return holds || undefined;
   };
   const reaches = (zone: ZoneName, stages: string) =>
-    until(`${zone} is ${stages}`, () => whenSecure(shown(zone).stages === stages), 30_000);
+    until(`${zone} is ${stages}`, () => whenSecure(shown(zone).stages === stages), { withinMs: 30_000 });
   const enoughRounds = (zone: ZoneName, stages: string) =>
     until(`queries for ${zone} while it is ${stages}`, () => whenSecure((rounds.get(zone)?.get(stages) ?? 0) >= 2));
 
@@ -151,7 +152,7 @@ describe('a key rotation', { skip }, () => {
     };
     await until('every server of the parent serves the first DS record', async () => {
       const reply = await Promise.all(Object.values(resolvers).map((resolver) => resolver.ask(`app.${never}`, types.A)));
-      return reply.every(({ isSecure }) => isSecure) ? true : undefined;
+      return reply.every(({ isSecure }) => isSecure);
     });
   });
   const others: Unbound[] = [];
@@ -192,7 +193,7 @@ describe('a key rotation', { skip }, () => {
     ds[late] = both.filter((record) => !ds[late].includes(record));
     await parentZone.publish(ds, 0);
     const looksBefore = await looks();
-    await until('the parent was checked several more times', async () => ((await looks()) > looksBefore + 5 ? true : undefined));
+    await until('the parent was checked several more times', async () => (await looks()) > looksBefore + 5);
     const between = shown(late);
     assert.equal(between.stages, 'active announced');
     assert.match(between.parent?.message ?? '', new RegExp(`^127.0.0.1:${parentZone.ports[1]} publishes the DS of key \\d+$`));

@@ -1,4 +1,5 @@
 /** Runs the built demo for tests as a user does, and finds what it leaves behind. */
+
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -8,6 +9,7 @@ import { join } from 'node:path';
 import { after, before } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { until } from '../support/until.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 export const program = join(root, 'dist', 'cli', 'main.js');
@@ -75,11 +77,8 @@ export function processesOf(temporary: string): Map<number, string> {
 }
 
 export async function untilNoneIsLeft(temporary: string): Promise<void> {
-  const until = Date.now() + 10_000;
-  while (processesOf(temporary).size > 0) {
-    assert.ok(Date.now() < until, `still running: ${[...processesOf(temporary).values()].join('; ')}`);
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
+  const left = () => [...processesOf(temporary).values()];
+  await until('no process is left', () => left().length === 0, { withinMs: 10_000, instead: left });
 }
 
 export function assertNothingLeft(temporary: string): void {

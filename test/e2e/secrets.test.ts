@@ -11,7 +11,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { makeCertificate } from '../../src/identity/certificate.ts';
-import { freePort, type RunningOverwatch, runProgram, startOverwatchProcess, until } from './overwatch-process.ts';
+import { until } from '../support/until.ts';
+import { freePort, type RunningOverwatch, runProgram, startOverwatchProcess } from './overwatch-process.ts';
 
 const zone = 'demo.local';
 const service = `app.${zone}`;
@@ -114,7 +115,7 @@ describe('the secrets of an overwatch', () => {
     outputs.push(['metrics', await (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text()]);
 
     const secrets = await collectSecrets();
-    await until('the reload is logged', () => (overwatch.output().includes('reload') ? true : undefined));
+    await until('the reload is logged', () => overwatch.output().includes('reload'));
     const { stdout, stderr } = await overwatch.end('SIGTERM');
     outputs.push(['log output', stdout + stderr]);
     const exported = await runProgram('log', 'export', data());

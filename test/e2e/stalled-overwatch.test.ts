@@ -4,7 +4,8 @@ import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { after, test } from 'node:test';
-import { api, freePort, makeFolder, resolve, startOverwatchProcess, until } from './overwatch-process.ts';
+import { until } from '../support/until.ts';
+import { api, freePort, makeFolder, resolve, startOverwatchProcess } from './overwatch-process.ts';
 
 interface HealthOfServer {
   readonly healthy: boolean;
@@ -40,11 +41,11 @@ test('a paused overwatch marks no healthy server as unhealthy', async () => {
     await new Promise((resolve) => setTimeout(resolve, 1_200));
     process.kill(overwatch.pid, 'SIGCONT');
     isPaused = false;
-    await until('health checks succeed again', async () => ((await health())?.consecutive_successes ?? 0) >= pause || undefined);
+    await until('health checks succeed again', async () => ((await health())?.consecutive_successes ?? 0) >= pause);
     assert.equal((await health())?.last_error, undefined, `after pause ${pause}`);
     assert.equal(await resolve(overwatch.dnsPort), '127.0.0.42');
     checkIsUnderWay = new Promise((resolve) => (requested = resolve));
     isPaused = true;
   }
-  await until('the stall is logged', () => overwatch.output().includes('process stalled: health check results discarded') || undefined);
+  await until('the stall is logged', () => overwatch.output().includes('process stalled: health check results discarded'));
 });

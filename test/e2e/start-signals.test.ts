@@ -4,7 +4,8 @@ import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { collectOutput, makeFolder, program, until } from './overwatch-process.ts';
+import { until } from '../support/until.ts';
+import { collectOutput, makeFolder, program } from './overwatch-process.ts';
 
 const skip = process.platform !== 'linux' && 'only Linux says which signals a process catches';
 
@@ -26,7 +27,7 @@ async function startAndSignal(signal: NodeJS.Signals) {
   });
   await until('the process handles SIGHUP', () => {
     const caught = /^SigCgt:\s*([0-9a-f]+)$/m.exec(readFileSync(`/proc/${child.pid}/status`, 'utf8'))?.[1] ?? '0';
-    return (BigInt(`0x${caught}`) & 1n) === 1n || undefined;
+    return (BigInt(`0x${caught}`) & 1n) === 1n;
   });
   assert(!existsSync(join(made.folder, 'data')));
   child.kill(signal);
@@ -41,7 +42,7 @@ test('SIGTERM ends a start', { skip }, async () => {
 
 test('SIGHUP during a start causes a reload afterwards', { skip }, async () => {
   const { child, ended, text } = await startAndSignal('SIGHUP');
-  await until('the reload', () => text().includes('configuration reloaded') || undefined);
+  await until('the reload', () => text().includes('configuration reloaded'));
   child.kill('SIGTERM');
   assert.equal((await ended).code, 0);
 });

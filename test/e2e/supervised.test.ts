@@ -11,8 +11,9 @@ import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { readConfiguration } from '../../src/configuration/read.ts';
 import { openSupervisorSocket, type SupervisorSocket } from '../support/supervisor-socket.ts';
+import { until } from '../support/until.ts';
 import { startMonitorProcess, stop } from './monitor-process.ts';
-import { api, makeFolder, program, type RunningOverwatch, resolve, startOverwatchProcess, until } from './overwatch-process.ts';
+import { api, makeFolder, program, type RunningOverwatch, resolve, startOverwatchProcess } from './overwatch-process.ts';
 
 const linuxOnly = { skip: process.platform !== 'linux' && 'only Linux has such supervisors' };
 
@@ -55,7 +56,7 @@ describe('an overwatch under a supervisor', linuxOnly, () => {
   test('sends watchdog pings', async () => {
     const pings = () => lines().filter((line) => line === 'WATCHDOG=1').length;
     const first = pings();
-    await until('three more watchdog pings', () => (pings() >= first + 3 ? true : undefined));
+    await until('three more watchdog pings', () => pings() >= first + 3);
   });
 
   test('reports the start of a reload with the monotonic clock of systemd, and its end', async () => {
@@ -66,7 +67,7 @@ describe('an overwatch under a supervisor', linuxOnly, () => {
     const [, moment] = /^MONOTONIC_USEC=(\d+)$/.exec(lines()[reloadStart + 1] ?? '') ?? [];
     assert(BigInt(moment ?? 0) >= before && BigInt(moment ?? 0) <= process.hrtime.bigint() / 1_000n, moment);
     assert(reloadEnd > reloadStart);
-    await until('the reload is logged', () => (overwatch.output().includes('configuration reloaded') ? true : undefined));
+    await until('the reload is logged', () => overwatch.output().includes('configuration reloaded'));
   });
 
   test('reports a stop before it exits', async () => {
@@ -102,7 +103,7 @@ test('a monitor node reports its start, a reload and its stop', linuxOnly, async
     );
     const node = startMonitorProcess(context, ['--config', config], { NOTIFY_SOCKET: join(folder, 'notify'), WATCHDOG_USEC: '200000' });
     const lines = () => systemd.received().flatMap((message) => message.split('\n'));
-    const reports = (line: string, count = 1) => until(line, () => lines().filter((each) => each === line).length >= count || undefined);
+    const reports = (line: string, count = 1) => until(line, () => lines().filter((each) => each === line).length >= count);
     await reports('READY=1');
     await reports('WATCHDOG=1', 3);
     node.child.kill('SIGHUP');

@@ -7,17 +7,8 @@ import { spawnSync } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import {
-  api,
-  freePort,
-  makeFolder,
-  program,
-  resolve,
-  startOverwatchProcess,
-  startWebServer,
-  until,
-  type WebServer,
-} from './overwatch-process.ts';
+import { until } from '../support/until.ts';
+import { api, freePort, makeFolder, program, resolve, startOverwatchProcess, startWebServer, type WebServer } from './overwatch-process.ts';
 
 const noStrace = spawnSync('strace', ['true']).status === 0 ? false : 'strace is not here, or may not trace';
 const address = '127.0.9.21';
@@ -75,12 +66,12 @@ test('every command is written, then synced once, and only then acknowledged', {
   const traced = ['strace', '-D', '-f', '-s', '8192', '-o', trace, '-e', 'trace=fdatasync,fsync,write,writev', process.execPath, program];
   const node = await startOverwatchProcess(made.configFile, { command: traced });
   try {
-    await until('DNS answers', async () => (await resolve(node.dnsPort)) === address || undefined);
+    await until('DNS answers', async () => (await resolve(node.dnsPort)) === address);
     const synced = async () => (await api<{ last: number }>(`${node.apiUrl}/events?from=-1`)).body.last;
     for (let index = 0; index < commands; index++) {
       if (index === commands >> 1) {
         const before = await synced();
-        await until('observations are synced without commands', async () => (await synced()) >= before + 3 || undefined);
+        await until('observations are synced without commands', async () => (await synced()) >= before + 3);
       }
       const set = await api(`${node.apiUrl}/overrides/app.demo.local/${address}`, 'PUT', { action: 'up', reason: proof(index) });
       assert.equal(set.status, 200);

@@ -4,7 +4,8 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { formatTime } from '../../src/events/format-time.ts';
-import { freePort, makeFolder, resolve, runProgram, startOverwatchProcess, startWebServer, until } from './overwatch-process.ts';
+import { until } from '../support/until.ts';
+import { freePort, makeFolder, resolve, runProgram, startOverwatchProcess, startWebServer } from './overwatch-process.ts';
 
 const [failing, healthy] = ['127.0.0.51', '127.0.0.52'] as const;
 const undo: (() => Promise<unknown>)[] = [];
@@ -32,11 +33,11 @@ before(async () => {
   stop = () => overwatch.end('SIGTERM');
   undo.push(stop);
   apiFlags = ['--api', overwatch.apiUrl.replace('/api/v1', '')];
-  const answered = (expected: string) => until(expected, async () => (await resolve(overwatch.dnsPort)) === expected || undefined);
+  const answered = (expected: string) => until(expected, async () => (await resolve(overwatch.dnsPort)) === expected);
   // Before the first checks, unknown servers answer as well.
   await until('both are healthy', async () => {
     const { stdout } = await runProgram('explain', 'app.demo.local', ...apiFlags);
-    return stdout.match(/active: healthy/g)?.length === 2 || undefined;
+    return stdout.match(/active: healthy/g)?.length === 2;
   });
   await answered(`${failing} ${healthy}`);
   bothAt = formatTime(Date.now());

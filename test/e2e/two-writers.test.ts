@@ -10,6 +10,7 @@ import { test } from 'node:test';
 import { stringify } from 'yaml';
 import { type Relay, startRelay } from '../integration/publishers/nameserver-relay.ts';
 import { postgresMissing, startPostgres } from '../support/postgres-server.ts';
+import { until } from '../support/until.ts';
 import { startUpdateServer, tsig, updatePrograms, zone } from '../support/update-servers.ts';
 import {
   acknowledgment,
@@ -19,7 +20,6 @@ import {
   resolve,
   startOverwatchProcess,
   startWebServer,
-  until,
 } from './overwatch-process.ts';
 
 const name = `app.${zone}`;
@@ -138,11 +138,9 @@ test('the zone has the newest answers whichever writer fails', { skip, timeout: 
       return active.length === 1 ? active[0] : undefined;
     });
   const has = (...addresses: readonly string[]) =>
-    until(`the zone has ${addresses}`, async () => (await resolve(bind.port, name)) === addresses.join(' ') || undefined);
+    until(`the zone has ${addresses}`, async () => (await resolve(bind.port, name)) === addresses.join(' '));
   const hasRecorded = (writer: Writer, ...addresses: readonly string[]) =>
-    until('the write is an event', async () =>
-      (await publicationsOf(writer)).at(-1)?.data.changes[0]?.after.join() === addresses.join() ? true : undefined,
-    );
+    until('the write is an event', async () => (await publicationsOf(writer)).at(-1)?.data.changes[0]?.after.join() === addresses.join());
 
   await has(first, second, third);
   const polling = poll(bind.port);
@@ -171,12 +169,10 @@ test('the zone has the newest answers whichever writer fails', { skip, timeout: 
   await hasRecorded(killed, second, third);
 
   postgres.freeze();
-  await until('no node is the writer', async () => (await Promise.all(writers.map(isWriter))).every((is) => !is) || undefined);
+  await until('no node is the writer', async () => (await Promise.all(writers.map(isWriter))).every((is) => !is));
   await setServers(first);
-  await until(
-    'both nodes answer with the other server',
-    async () =>
-      (await Promise.all(writers.map(({ process }) => resolve(process.dnsPort, name)))).every((answer) => answer === first) || undefined,
+  await until('both nodes answer with the other server', async () =>
+    (await Promise.all(writers.map(({ process }) => resolve(process.dnsPort, name)))).every((answer) => answer === first),
   );
   assert.equal(await resolve(bind.port, name), `${second} ${third}`);
   postgres.thaw();

@@ -10,8 +10,9 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { unsignedAcknowledgment } from '../../src/commands/configuration/validate.ts';
 import { algorithms } from '../../src/projections/routing/algorithms.ts';
+import { until } from '../support/until.ts';
 import { type DnsClient, type DnsSnapshot, dnsClientOf, type Question, questionText } from './dns-snapshot.ts';
-import { api, freePort, type RunningOverwatch, startOverwatchProcess, startWebServer, until, type WebServer } from './overwatch-process.ts';
+import { api, freePort, type RunningOverwatch, startOverwatchProcess, startWebServer, type WebServer } from './overwatch-process.ts';
 
 const own = '127.0.0.60';
 const [up1, up2, up3] = ['127.0.0.61', '127.0.0.62', '127.0.0.63'] as const;
@@ -164,7 +165,7 @@ describe('answers stay unchanged', () => {
   const answered = (name: string, expected: readonly string[]) =>
     until(`${name} is answered with ${expected.join(' or ')}`, async () => {
       const seen = await answersTo(fqdn(name));
-      return seen.join() === [...expected].sort().join() || undefined;
+      return seen.join() === [...expected].sort().join();
     });
 
   const lastPosition = async () => (await api<{ last: number }>(`${apiUrl()}/events?from=-1`)).body.last;
@@ -180,7 +181,7 @@ describe('answers stay unchanged', () => {
       const { body } = await api<Page>(`${apiUrl()}/events?from=${from}&type=validation.recorded&limit=1000`);
       from = body.next;
       for (const { data } of body.events) left.delete(`${data.service} ${data.address}`);
-      return left.size === 0 || undefined;
+      return left.size === 0;
     });
   }
 
@@ -248,7 +249,7 @@ describe('answers stay unchanged', () => {
     await until(`the output matches ${expectedOutput}`, () => {
       const output = running.output().slice(already);
       assert(!output.includes('configuration reload rejected'), output);
-      return expectedOutput.test(output) || undefined;
+      return expectedOutput.test(output);
     });
   };
 
@@ -309,7 +310,7 @@ describe('answers stay unchanged', () => {
     await unchangedBy(async () => {
       await writeFile(configFile, changed);
       await reload(/"position":\d+.*configuration reloaded/);
-      await until('the other domain has its new answer', async () => (await answersTo(other)).includes(up2) || undefined);
+      await until('the other domain has its new answer', async () => (await answersTo(other)).includes(up2));
     }, 100);
     assert((await serials()) > before, 'the zone changed');
   });

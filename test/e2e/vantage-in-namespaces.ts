@@ -10,8 +10,9 @@ import { stringify } from 'yaml';
 import type { Machine } from '../../src/demo/agents/machines.ts';
 import { createResolver } from '../../src/demo/resolver.ts';
 import { systemClock } from '../../src/platform/clock.ts';
+import { until } from '../support/until.ts';
 import { buildNetwork, machine } from './network-namespaces.ts';
-import { acknowledgment, collectOutput, program, until } from './overwatch-process.ts';
+import { acknowledgment, collectOutput, program } from './overwatch-process.ts';
 
 export interface VantageSeen {
   /** The DNS answer after each action. */

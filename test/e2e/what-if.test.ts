@@ -6,7 +6,8 @@ import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { api, freePort, makeFolder, resolve, runProgram, startOverwatchProcess, startWebServer, until } from './overwatch-process.ts';
+import { until } from '../support/until.ts';
+import { api, freePort, makeFolder, resolve, runProgram, startOverwatchProcess, startWebServer } from './overwatch-process.ts';
 
 const addresses = ['127.0.0.41', '127.0.0.42'] as const;
 const [, failing] = addresses;
@@ -67,7 +68,7 @@ async function play(policy: Policy): Promise<Run> {
     return body.events.filter(({ at, data }) => at >= since && data.address === failing && data.ok === ok).length;
   };
   const reached = (since: number, ok: boolean) =>
-    until(`${checksEach} checks with the result ${ok}`, async () => (await checksSince(since, ok)) >= checksEach || undefined);
+    until(`${checksEach} checks with the result ${ok}`, async () => (await checksSince(since, ok)) >= checksEach);
 
   await reached(0, true);
   const failedAt = Date.now();

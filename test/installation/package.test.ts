@@ -13,7 +13,8 @@ import { after, before, describe, test } from 'node:test';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { ownNetwork } from '../../scripts/own-network.mjs';
 import { minimumNode } from '../../src/platform/version.ts';
-import { collectOutput, until } from '../e2e/overwatch-process.ts';
+import { collectOutput } from '../e2e/overwatch-process.ts';
+import { until } from '../support/until.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'opengslb-package-'));

@@ -24,9 +24,10 @@ import {
   weightedService,
 } from '../support/attacked-overwatch.ts';
 import { startFalseOverwatch } from '../support/false-overwatch.ts';
-import { until } from '../support/gossip-members.ts';
+import { gossipWaiting } from '../support/gossip-members.ts';
 import { claimsOf, type HostilePeer, type PeerWords, startHostilePeer } from '../support/hostile-peer.ts';
 import { startRelay } from '../support/recording-relay.ts';
+import { until } from '../support/until.ts';
 
 const hourMs = 3_600_000;
 /** The address to which attackers try to direct clients. */
@@ -67,6 +68,7 @@ async function bootsOf(wanted: string): Promise<number> {
 /** The message was recorded and counted, and neither clients nor other agents were affected. */
 async function wasRefused(agent: string, reason: string, about: 'a message' | 'a claim' = 'a message'): Promise<void> {
   await until(`agent.rejected says that ${agent} was ${reason}`, async () => (await overwatch.rejections(agent, reason)) > 0, {
+    ...gossipWaiting,
     instead: async () => (await overwatch.events('agent.rejected')).map(({ data }) => data),
   });
   const counted = await overwatch.metric('overwatch_agent_rejections_total', { reason });
@@ -159,10 +161,10 @@ describe('malicious agent', () => {
     await withPeer({ agent: 'revoked-one' }, async (peer) => {
       const { key } = welcomed(await peer.introduce({ boot: 1, sequence: 1 }));
       peer.send(peer.heartbeat(key, { boot: 1, sequence: 2 }, claimsOf(loot)));
-      await until('it is in DNS', async () => (await overwatch.answer()).includes(loot));
+      await until('it is in DNS', async () => (await overwatch.answer()).includes(loot), gossipWaiting);
       const revoked = await api(`${overwatch.apiUrl}/overwatch/agents/revoked-one/revoke`, 'POST', { reason: 'it was broken into' });
       assert.equal(revoked.status, 200, JSON.stringify(revoked.body));
-      await until('DNS does without it', async () => !(await overwatch.answer()).includes(loot));
+      await until('DNS does without it', async () => !(await overwatch.answer()).includes(loot), gossipWaiting);
       peer.send(peer.heartbeat(key, { boot: 1, sequence: 3 }, claimsOf(loot)));
       await wasRefused('revoked-one', 'revoked');
       assert.equal(await peer.introduce({ boot: 2, sequence: 1 }), 'revoked');
@@ -175,9 +177,9 @@ describe('malicious agent', () => {
       const old = peer.heartbeat(key, { boot: 7, sequence: 2 }, claimsOf('127.0.0.14'));
       const changed = peer.heartbeat(key, { boot: 7, sequence: 3 }, { ...claimsOf('127.0.0.14'), backends: [] });
       peer.send(old);
-      await until('its backend is in DNS', async () => (await overwatch.answer()).includes('127.0.0.14'));
+      await until('its backend is in DNS', async () => (await overwatch.answer()).includes('127.0.0.14'), gossipWaiting);
       peer.send(changed);
-      await until('its backend is gone', async () => !(await overwatch.answer()).includes('127.0.0.14'));
+      await until('its backend is gone', async () => !(await overwatch.answer()).includes('127.0.0.14'), gossipWaiting);
       for (let count = 0; count < 50; count += 1) peer.send(old);
       await wasRefused('web-3', 'replayed');
 
@@ -213,8 +215,10 @@ describe('stolen agent host', () => {
       await withPeer({ agent }, async (peer) => {
         const { key } = welcomed(await peer.introduce({ boot: 1, sequence: 1 }));
         peer.send(peer.heartbeat(key, { boot: 1, sequence: 2 }, withdrawn(address, 9_999)));
-        await until('its drain is in the log', async () =>
-          (await overwatch.events('drain.started')).some(({ data }) => data.agent === agent),
+        await until(
+          'its drain is in the log',
+          async () => (await overwatch.events('drain.started')).some(({ data }) => data.agent === agent),
+          gossipWaiting,
         );
         await honest.wasUndisturbed();
       });
@@ -241,10 +245,14 @@ describe('stolen agent host', () => {
         const claims = { ...claimsOf(loot), backends: backends.map((backend) => ({ ...backend, weight: sequence })) };
         peer.send(peer.heartbeat(key, { boot: 1, sequence }, claims), true);
       };
-      await until('it is over its budget', async () => {
-        flood();
-        return (await overwatch.rejections('thief-5', 'over-budget')) > 0;
-      });
+      await until(
+        'it is over its budget',
+        async () => {
+          flood();
+          return (await overwatch.rejections('thief-5', 'over-budget')) > 0;
+        },
+        gossipWaiting,
+      );
       const before = await overwatch.metric('log_position');
       for (let count = 0; count < 50; count += 1) flood();
       await honest.wasUndisturbed();
@@ -269,7 +277,7 @@ describe('stolen agent host', () => {
       await withPeer({ agent: 'thief-4', ...words }, async (second) => {
         await steal(second, 101);
         const registered = async () => (await overwatch.events('server.registered')).filter(({ data }) => data.service === weightedService);
-        await until('all are servers', async () => (await registered()).length === 41);
+        await until('all are servers', async () => (await registered()).length === 41, gossipWaiting);
         let stolen = 0;
         for (let count = 0; count < 1_000; count += 1) if ((await overwatch.answer(weightedService)) !== standing) stolen += 1;
         assert(stolen > 400 && stolen < 600, `${stolen} of 1000`);
@@ -291,7 +299,7 @@ describe('clock differences', () => {
         const { key } = welcomed(await peer.introduce({ boot, sequence: 1 }));
         const address = offMs > 0 ? '127.0.0.15' : '127.0.0.16';
         peer.send(peer.heartbeat(key, { boot, sequence: 2 }, claimsOf(address)));
-        await until('its backend is in DNS', async () => (await overwatch.answer()).includes(address));
+        await until('its backend is in DNS', async () => (await overwatch.answer()).includes(address), gossipWaiting);
         // The agent's clock is corrected, and its next start has a higher boot number.
         welcomed(await peer.introduce({ boot: boot + 1, sequence: 1 }));
         await honest.wasUndisturbed();
@@ -314,8 +322,8 @@ describe('messages captured from an agent', () => {
     const place = await makeAgent({ name: 'watched', key: overwatch.key, overwatchNode: relay.place });
     try {
       const first = await place.start();
-      await until('it is heard', async () => (await bootsOf('watched')) === 1);
-      await until('some of it was captured', () => relay.captured.length > 4);
+      await until('it is heard', async () => (await bootsOf('watched')) === 1, gossipWaiting);
+      await until('some of it was captured', () => relay.captured.length > 4, gossipWaiting);
       const captured = relay.captured.slice();
       const resend = () => {
         for (const datagram of captured) relay.send(datagram);
@@ -325,7 +333,7 @@ describe('messages captured from an agent', () => {
       await first.end('SIGKILL');
 
       const second = await place.start();
-      await until('its second start is heard', async () => (await bootsOf('watched')) === 2, { withinMs: 30_000 });
+      await until('its second start is heard', async () => (await bootsOf('watched')) === 2, { ...gossipWaiting, withinMs: 30_000 });
       resend();
       await wasRefused('watched', 'too-old-boot');
       await second.end('SIGKILL');
@@ -346,9 +354,9 @@ describe('false overwatch with the gossip key and without tokens', () => {
       const place = await makeAgent({ name: 'careful', key: overwatch.key, overwatchNode: impostor.place });
       const agent = await place.start();
       try {
-        await until('the agent was welcomed by it', () => impostor.welcomes() > 0);
+        await until('the agent was welcomed by it', () => impostor.welcomes() > 0, gossipWaiting);
         // The agent retries, so it had time to send claims.
-        await until('the agent tries again', () => impostor.welcomes() > 1, { withinMs: 30_000 });
+        await until('the agent tries again', () => impostor.welcomes() > 1, { ...gossipWaiting, withinMs: 30_000 });
         assert.match(agent.output(), /false-overwatch/);
         assert.deepEqual(impostor.told(), [], 'the false overwatch received claims');
         assert(!existsSync(join(place.folder, 'state', 'overwatches.json')), 'the false overwatch was pinned');

@@ -16,8 +16,9 @@ import {
   makeAgent,
   startAttackedOverwatch,
 } from '../support/attacked-overwatch.ts';
-import { until } from '../support/gossip-members.ts';
+import { gossipWaiting } from '../support/gossip-members.ts';
 import { datagramOf, frameOf, openStranger, writeStream } from '../support/hostile-peer.ts';
+import { until } from '../support/until.ts';
 
 const backends = { restarted: '127.0.0.21', new: '127.0.0.22' } as const;
 type Name = keyof typeof backends;
@@ -84,23 +85,34 @@ async function fillMemberList(): Promise<void> {
   });
   const frame = frameOf({ type: 'pushPull', join: false, userState: nothing, nodes }, overwatch.key);
   await writeStream(overwatch.gossipPort, frame, attacker);
-  await until('the member list is full', async () => (await overwatch.metric('gossip_members_total')) >= 19_900, { withinMs: 60_000 });
+  await until('the member list is full', async () => (await overwatch.metric('gossip_members_total')) >= 19_900, {
+    ...gossipWaiting,
+    withinMs: 60_000,
+  });
 }
 
 it('does not keep out a restarted agent or a new one', { timeout: 400_000 }, async () => {
   const first = await startAgent('restarted');
-  await until('the agent is in DNS', () => answers('restarted'), { withinMs: 90_000 });
+  await until('the agent is in DNS', () => answers('restarted'), { ...gossipWaiting, withinMs: 90_000 });
   await first.end('SIGTERM');
-  await until('it left', async () => !(await answers('restarted')), { withinMs: 90_000 });
+  await until('it left', async () => !(await answers('restarted')), { ...gossipWaiting, withinMs: 90_000 });
 
   claimNames();
   await fillMemberList();
   const before = await heartbeats('restarted');
   for (const name of names) {
     await startAgent(name);
-    await until(`${name} is in DNS during the attack`, () => answers(name), { withinMs: 90_000, instead: () => agents.at(-1)?.output() });
+    await until(`${name} is in DNS during the attack`, () => answers(name), {
+      ...gossipWaiting,
+      withinMs: 90_000,
+      instead: () => agents.at(-1)?.output(),
+    });
   }
-  await until('heartbeats of both arrive', async () => (await heartbeats('restarted')) > before + 3 && (await heartbeats('new')) > 3);
+  await until(
+    'heartbeats of both arrive',
+    async () => (await heartbeats('restarted')) > before + 3 && (await heartbeats('new')) > 3,
+    gossipWaiting,
+  );
   const { body } = await api<{ agents: { agent_id: string; status: string }[] }>(`${overwatch.apiUrl}/overwatch/agents`);
   assert.deepEqual(new Map(body.agents.map(({ agent_id: id, status }) => [id, status])), new Map(names.map((name) => [name, 'healthy'])));
 });

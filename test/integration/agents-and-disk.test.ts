@@ -9,7 +9,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { EventOf } from '../../src/events/event.ts';
-import { acknowledgment, api, freePort, type RunningOverwatch, resolve, startOverwatchProcess, until } from '../e2e/overwatch-process.ts';
+import { acknowledgment, api, freePort, type RunningOverwatch, resolve, startOverwatchProcess } from '../e2e/overwatch-process.ts';
+import { until } from '../support/until.ts';
 import { canMount, type SmallDisk, smallDisk } from '../torture/small-disk.ts';
 import { claimsOf, gossipKey, type HandDrivenAgent, handDrivenAgent } from './hand-driven-agent.ts';
 
@@ -76,7 +77,7 @@ async function talk(agent: HandDrivenAgent, acknowledgements: number): Promise<v
   await until('acknowledgements', () => {
     const answered = acknowledgedBy(agent).length - before;
     for (; said < answered + 3; said += 1) agent.heartbeat({ claims: claim({ weight: agent.mark().sequence + 1 }), intervalMs: 60_000 });
-    return answered >= acknowledgements ? true : undefined;
+    return answered >= acknowledgements;
   });
 }
 
@@ -114,7 +115,7 @@ test('a drain during a disk failure changes DNS immediately, and is acknowledged
   const overwatch = await place.start();
   const agent = await welcomed(test, place);
   const answered = (expected: string) =>
-    until(`DNS answers ${expected}`, async () => ((await resolve(overwatch.dnsPort, service)) === expected ? true : undefined));
+    until(`DNS answers ${expected}`, async () => (await resolve(overwatch.dnsPort, service)) === expected);
   agent.heartbeat({ claims: claim(), intervalMs: 60_000 });
   await answered('127.0.1.1 127.0.1.2');
   await agent.acknowledged(agent.mark());
@@ -124,7 +125,7 @@ test('a drain during a disk failure changes DNS immediately, and is acknowledged
   const said = () => agent.heartbeat({ claims: claim({ weight: agent.mark().sequence + 100 }), intervalMs: 60_000 });
   await until('the disk refuses', () => {
     said();
-    return overwatch.output().includes('log not writable') ? true : undefined;
+    return overwatch.output().includes('log not writable');
   });
   const known = acknowledgedBy(agent).length;
   agent.heartbeat({ claims: claim({ draining: 'a new kernel' }), intervalMs: 60_000 });
@@ -137,7 +138,7 @@ test('a drain during a disk failure changes DNS immediately, and is acknowledged
   assert.equal(acknowledgedBy(agent).length, known, 'nothing is acknowledged before it is on the disk');
 
   await disk.empty();
-  await until('the log is written again', () => (overwatch.output().includes('log writable again') ? true : undefined), 60_000);
+  await until('the log is written again', () => overwatch.output().includes('log writable again'), { withinMs: 60_000 });
   agent.heartbeat({ claims: claim({ draining: 'a new kernel' }), intervalMs: 60_000 });
   await agent.acknowledged(agent.mark());
   const { body } = await api<{ events: EventOf<'drain.started'>[] }>(`${overwatch.apiUrl}/events?type=drain.started&limit=10`);

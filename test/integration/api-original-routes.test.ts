@@ -6,7 +6,8 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { writeMetadata } from '../../src/identity/member-metadata.ts';
 import { a, app, b, checked, oneDomain, order, server_networks, settingOverride } from '../support/given.ts';
-import { isErrorShaped, type RunOptions, runApi, waitFor } from '../support/running-api.ts';
+import { isErrorShaped, type RunOptions, runApi } from '../support/running-api.ts';
+import { until } from '../support/until.ts';
 
 /** The field of a list or object in the response; undefined: the response itself. */
 type Place = string | undefined;
@@ -140,7 +141,7 @@ async function running(test: TestContext) {
   });
   api.engine.observe(checked(a, 'ok'));
   api.engine.observe(checked(b, 'ok'));
-  await waitFor(() => api.engine.waiting.observations === 0);
+  await until(() => api.engine.waiting.observations === 0, { pause: 0 });
   await api.engine.execute(order(settingOverride(a, 'up', { port: 80 })));
   const pin = { agent: 'web-1', fingerprint: '1'.repeat(64), certificate: 'AA==', region: 'eu', services: [app], legacy: false };
   await api.engine.execute(order({ kind: 'pinAgent', ...pin, address: '192.0.2.9:7946' }));

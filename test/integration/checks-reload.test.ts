@@ -11,8 +11,8 @@ import { readConfiguration } from '../../src/configuration/read.ts';
 import { startAgent } from '../../src/nodes/agent/agent.ts';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { healthOf } from '../../src/projections/health.ts';
-import { until } from '../e2e/overwatch-process.ts';
 import { app } from '../support/given.ts';
+import { until } from '../support/until.ts';
 import { answerWith, ok, tlsServer } from './check-servers.ts';
 
 const fixture = (name: string) => fileURLToPath(new URL(`../fixtures/tls/${name}`, import.meta.url));
@@ -38,11 +38,11 @@ async function checkReload(context: TestContext, start: (port: number, health_ch
   const ca_path = join(folder, 'ca.crt');
   copyFileSync(fixture('expired.crt'), ca_path);
   const { error, reload } = (node = await start(server.port, { type: 'https', ca_path, interval: '100ms', timeout: '100ms' }, folder));
-  await until('a check fails', () => error() === 'certificate self-signed' || undefined);
+  await until('a check fails', () => error() === 'certificate self-signed');
 
   copyFileSync(fixture('valid.crt'), ca_path);
   assert.equal(await reload(), true);
-  await until('a check succeeds', () => error() === null || undefined);
+  await until('a check succeeds', () => error() === null);
   rmSync(ca_path);
   assert.equal(await reload(), false);
 }

@@ -1,7 +1,7 @@
 /** Health checks while this process is blocked, with real sockets and timers. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { until } from '../e2e/overwatch-process.ts';
+import { until } from '../support/until.ts';
 import { closedPort, target, tcpServer } from './check-servers.ts';
 import { run } from './run-check.ts';
 
@@ -19,7 +19,7 @@ test('a timeout reports whether the process stalled', async (context) => {
   };
   for (const blockedMs of [250, 1_500]) assert.equal(await timeOut(blockedMs), true, `blocked for ${blockedMs} ms`);
   // On a busy machine this process may really stall.
-  await until('a timeout without a stall', async () => !(await timeOut(0)) || undefined);
+  await until('a timeout without a stall', async () => !(await timeOut(0)));
 });
 
 test('another failure reports whether the process stalled', async () => {

@@ -6,8 +6,8 @@ import { healthCheck } from '../../src/events/settings/health-check.ts';
 import { createChecks } from '../../src/health/check-kinds.ts';
 import { watchBackends } from '../../src/nodes/agent/watched-backends.ts';
 import { systemClock } from '../../src/platform/clock.ts';
-import { until } from '../e2e/overwatch-process.ts';
 import { type DockerEngine, engineMissing, startDockerEngine } from '../support/docker-engine.ts';
+import { until } from '../support/until.ts';
 
 const { warp } = createChecks();
 const target = { type: 'warp', address: '127.0.0.1', port: 80, timeoutMs: 20_000 } as const;
@@ -57,7 +57,7 @@ describe('WARP check', { skip: engineMissing }, () => {
       failed: () => {},
     });
     try {
-      await until('both are checked', () => watched.list().every(({ healthy }) => healthy !== null) || undefined);
+      await until('both are checked', () => watched.list().every(({ healthy }) => healthy !== null));
       assert.deepEqual(
         watched.list().map(({ healthy }) => healthy),
         [true, false],

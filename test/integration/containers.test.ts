@@ -11,9 +11,10 @@ import { type Agent, startAgent } from '../../src/nodes/agent/agent.ts';
 import { type Overwatch, startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { effectiveStatusOf } from '../../src/projections/effective-status.ts';
 import { serverOf } from '../../src/projections/registry.ts';
-import { freePort, until } from '../e2e/overwatch-process.ts';
+import { freePort } from '../e2e/overwatch-process.ts';
 import { type DockerEngine, engineMissing, startDockerEngine } from '../support/docker-engine.ts';
 import { configurationOf } from '../support/given.ts';
+import { until } from '../support/until.ts';
 
 const [app, api] = ['app.example.com', 'api.example.com'] as const;
 const [token, encryption_key] = ['a token of all services', randomBytes(32).toString('base64')];
@@ -35,7 +36,7 @@ describe('containers', { skip: engineMissing }, () => {
     return server === undefined ? undefined : effectiveStatusOf(state, server);
   };
   const becomes = (service: string, port: number, expected: string | undefined) =>
-    until(`${service} at port ${port} is ${expected}`, () => statusOf(service, port)?.status === expected || undefined);
+    until(`${service} at port ${port} is ${expected}`, () => statusOf(service, port)?.status === expected);
   const container = (name: string) => agent.status().docker?.containers.find((one) => one.name === name);
 
   const backend = (service: string, at: number) => agent.status().backends.find((one) => one.service === service && one.port === at);
@@ -124,7 +125,7 @@ describe('containers', { skip: engineMissing }, () => {
     assert.match(problem.remedy, /opengslb\.port/);
     assert.equal(lines.filter(({ msg, container: name }) => msg === 'container is not a backend' && name === 'silent').length, 1);
     await engine.docker('rm', '--force', 'silent');
-    await until('it is forgotten', () => container('silent') === undefined || undefined);
+    await until('it is forgotten', () => container('silent') === undefined);
   });
 
   test('containers of one service are several backends, which end when a container is paused or stopped', async () => {
@@ -180,7 +181,7 @@ describe('containers', { skip: engineMissing }, () => {
     await until('the agent misses the engine', () => agent.status().docker?.problem ?? undefined);
     assert.equal(statusOf(app, port)?.status, 'healthy');
     await engine.start();
-    await until('the agent has the engine again', () => agent.status().docker?.problem === null || undefined);
+    await until('the agent has the engine again', () => agent.status().docker?.problem === null);
     assert.equal(server()?.position, before.position, 'it was not registered again');
     await start('late', latePort, `opengslb.service=${api}`, `opengslb.port=${latePort}`);
     await becomes(api, latePort, 'healthy');
@@ -192,13 +193,13 @@ describe('containers', { skip: engineMissing }, () => {
     await becomes(api, restartable, 'healthy');
     await engine.docker('exec', 'ill', 'sh', '-c', 'echo no database > /tmp/sick');
     const reason = 'health check of the container failed: no database';
-    await until('it drains with the reason', () => statusOf(api, restartable)?.reason === reason || undefined);
+    await until('it drains with the reason', () => statusOf(api, restartable)?.reason === reason);
     assert.equal(statusOf(api, restartable)?.status, 'draining');
 
     await until('the limit is reached', () => lines.find(({ msg }) => msg === 'restart limit of container reached'));
     assert.deepEqual(container('ill')?.restarts, { count: 2, exhausted: true });
     const reported = () => overwatch.engine.state.claims.get('web-1')?.host?.restarts ?? [];
-    await until('the overwatch has both restarts', () => reported().length === 2 || undefined);
+    await until('the overwatch has both restarts', () => reported().length === 2);
     assert.deepEqual(
       reported().map((restart) => [restart.container, restart.reason]),
       [

@@ -8,9 +8,9 @@ import { pino } from 'pino';
 import { stringify } from 'yaml';
 import { readConfiguration } from '../../src/configuration/read.ts';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
-import { until } from '../e2e/overwatch-process.ts';
 import { app } from '../support/given.ts';
 import { mmdbFile } from '../support/mmdb-file.ts';
+import { until } from '../support/until.ts';
 
 const whole = mmdbFile({ '192.0.2.0/24': { country: { iso_code: 'DE' } } });
 const actor = { kind: 'human', name: 'ada' } as const;
@@ -60,6 +60,6 @@ for (const [what, damaged] of [
     writeFileSync(database, whole);
     configure(20);
     assert.equal((await overwatch.reload({ actor, force: false })).applied, true);
-    await until('the database is loaded', async () => ((await readiness()).message === undefined ? true : undefined));
+    await until('the database is loaded', async () => (await readiness()).message === undefined);
   });
 }

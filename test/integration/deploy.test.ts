@@ -6,8 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import type { Deployment, Service } from '../../src/deployment/services.ts';
-import { collectOutput, program, until } from '../e2e/overwatch-process.ts';
+import { collectOutput, program } from '../e2e/overwatch-process.ts';
 import { type DockerEngine, engineMissing, startDockerEngine } from '../support/docker-engine.ts';
+import { until } from '../support/until.ts';
 
 const runsTypeScript = 'typescript' in process.features && process.features.typescript !== false;
 
@@ -108,7 +109,7 @@ describe('opengslb deploy', { skip: engineMissing }, () => {
   test('rejects a second deployment of the same name while one runs', async () => {
     const [first, second] = [await write({ slow: neverReady }), await write({ slow: sleeping }, 'second.mjs')];
     const running = run([first, '--socket', engine.socket]);
-    await until('the first one has started a container', async () => (await names()).includes('slow.next') || undefined);
+    await until('the first one has started a container', async () => (await names()).includes('slow.next'));
     const rejected = await run([second, '--socket', engine.socket]);
     assert.match(rejected.stderr, /another process deploys test/);
     assert.equal(rejected.code, 1);
@@ -151,10 +152,7 @@ describe('opengslb deploy', { skip: engineMissing }, () => {
     assert.equal((await deploy({ app: { ...ready, ports } })).code, 0);
     const before = await idOf('app');
     const deploying = deploy({ app: { ...neverReady, health: { ...health, retries: 100 }, ports } });
-    await until(
-      'the new container runs',
-      async () => (await engine.docker('ps', '--format', '{{.Names}}')).includes('app.next') || undefined,
-    );
+    await until('the new container runs', async () => (await engine.docker('ps', '--format', '{{.Names}}')).includes('app.next'));
     running?.kill('SIGHUP');
     assert.match((await deploying).stderr, /deployment cancelled/);
     assert.deepEqual([await idOf('app'), await names()], [before, ['app', 'foreign']]);

@@ -15,7 +15,8 @@ import { readConfiguration } from '../../src/configuration/read.ts';
 import type { Event } from '../../src/events/event.ts';
 import { startAgent } from '../../src/nodes/agent/agent.ts';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
-import { api, freePort, resolve, until } from '../e2e/overwatch-process.ts';
+import { api, freePort, resolve } from '../e2e/overwatch-process.ts';
+import { until } from '../support/until.ts';
 import { gossipKey } from './hand-driven-agent.ts';
 
 const [wildcard, app] = ['*.example.com', 'app.example.com'] as const;
@@ -99,7 +100,7 @@ test('an agent adds a service below a wildcard, and removes it', async (context)
       const { status, body } = await answersOf();
       return status === 200 && body.candidates[0]?.tier === tier ? body : undefined;
     });
-  await until('the proxy answers', async () => ((await resolve(overwatch.dnsPort, app)) === proxy ? true : undefined));
+  await until('the proxy answers', async () => (await resolve(overwatch.dnsPort, app)) === proxy);
   assert.equal((await answersOf()).status, 404);
 
   await writeAgent(proxies, [app, '127.0.0.2', web.port]);
@@ -138,6 +139,6 @@ test('an agent adds a service below a wildcard, and removes it', async (context)
 
   await writeAgent(proxies);
   assert.equal(await agent.reload(), true);
-  await until('the domain is removed', async () => ((await answersOf()).status === 404 ? true : undefined));
+  await until('the domain is removed', async () => (await answersOf()).status === 404);
   assert.equal(await resolve(overwatch.dnsPort, app), proxy, 'the wildcard still answers');
 });

@@ -9,9 +9,9 @@ import { createAddressLookups } from '../../src/dns/resolution/address-lookup.ts
 import { resolutionLimits } from '../../src/dns/resolution/limits.ts';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { serversIn, serversOf } from '../../src/projections/registry.ts';
-import { until } from '../e2e/overwatch-process.ts';
 import { app, configurationOf } from '../support/given.ts';
 import { type NameAnswers, startRecursiveResolver } from '../support/recursive-resolver.ts';
+import { until } from '../support/until.ts';
 
 async function resolverWith(context: TestContext, names: Readonly<Record<string, NameAnswers>>) {
   const resolver = await startRecursiveResolver(0, new Map(Object.entries(names)));
@@ -83,7 +83,7 @@ test('an overwatch finds the servers of a thousand names', { timeout: 120_000 },
   });
   const { registry } = overwatch.engine.state;
   const expected = 2_000 + resolutionLimits.addressesMax;
-  await until('all names are resolved', () => serversIn(registry) === expected || undefined);
+  await until('all names are resolved', () => serversIn(registry) === expected);
   assert.equal([...serversOf(registry, app)].length, 1_000 + resolutionLimits.addressesMax);
   const queried = resolver.queries.filter((query) => query.startsWith('A name-'));
   assert.equal(new Set(queried).size, 1_000);

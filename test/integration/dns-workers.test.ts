@@ -13,6 +13,7 @@ import { startTableServer, threadsFor } from '../../src/dns/server/table-server.
 import { plainUdp } from '../../src/native/udp-batch-plain.ts';
 import { systemClock, virtualClock } from '../../src/platform/clock.ts';
 import { openStage, passing, type Stage, steady, zonesWith } from '../support/dns-stage.ts';
+import { until } from '../support/until.ts';
 import { query } from '../unit/dns/authority/demo.ts';
 
 /** Minimum duration of load. */
@@ -24,12 +25,7 @@ async function stage(t: TestContext, ...given: Parameters<typeof openStage>): Pr
   return opened;
 }
 
-/** Waits for a condition, one turn of the event loop after another. */
-async function until(condition: () => boolean, withinMs = 20_000): Promise<void> {
-  for (const start = Date.now(); !condition(); await new Promise((resolve) => setImmediate(resolve))) {
-    assert.ok(Date.now() - start < withinMs, `never: ${condition}`);
-  }
-}
+const eachTurn = { withinMs: 20_000, pause: 0 };
 
 /** Sends `count` queries from separate sockets, and returns the responses within `withinMs`. */
 async function askAll(port: number, count: number, packet = (id: number) => query(steady, { id })): Promise<Buffer[]> {
@@ -85,7 +81,7 @@ for (const udp of [undefined, plainUdp]) {
     it('continue while the main thread is blocked', async (t) => {
       const { server, clients } = await stage(t, 1, options);
       const asking = await clients(1);
-      await until(() => asking.figures().answered > 100);
+      await until(() => asking.figures().answered > 100, eachTurn);
       const before = asking.figures();
       const blockedUntil = Date.now() + 2_000;
       while (Date.now() < blockedUntil);
@@ -101,7 +97,7 @@ for (const udp of [undefined, plainUdp]) {
     it('are replaced after a crash, which is logged once', async (t) => {
       const { server, lines } = await stage(t, 1, options);
       await server.pool.crash(0);
-      await until(() => server.pool.serving === 1);
+      await until(() => server.pool.serving === 1, eachTurn);
       assert.equal((await askAll(server.port, 1)).length, 1);
       assert.equal(server.pool.crashes, 1);
       assert.equal(lines.filter((line) => line.includes('DNS worker crashed')).length, 1);
@@ -119,7 +115,7 @@ for (const udp of [undefined, plainUdp]) {
     it('stop under load within the time limit, and release their port', async (t) => {
       const { server, clients } = await stage(t, 2, options);
       const asking = await clients(1, { giveUpMs: 100 });
-      await until(() => asking.figures().answered > 100);
+      await until(() => asking.figures().answered > 100, eachTurn);
       const startedAt = Date.now();
       await server.close();
       const tookMs = Date.now() - startedAt;
@@ -181,7 +177,7 @@ describe('crashed worker', () => {
       await server.pool.crash(0);
       await clock.moveTo(clock.now() + waitMs);
     }
-    await until(() => server.pool.serving === 1);
+    await until(() => server.pool.serving === 1, eachTurn);
     const waits = lines.map((line) => JSON.parse(line).againInMs as number | undefined).filter((waitMs) => waitMs !== undefined);
     assert.deepEqual(waits, [0, 100, 200, 0]);
   });
@@ -189,12 +185,12 @@ describe('crashed worker', () => {
   it('loses only the queries that it was processing', async (t) => {
     const { server, clients } = await stage(t, 2);
     const asking = await clients(1, { sockets: 24 });
-    await until(() => asking.figures().answered > 100);
+    await until(() => asking.figures().answered > 100, eachTurn);
     const crashes = 6;
     for (let crash = 0; crash < crashes; crash += 1) {
       const { answered } = asking.figures();
       await server.pool.crash(Math.random() < 0.5 ? 0 : 1);
-      await until(() => asking.figures().answered > answered + 200 && server.pool.serving === 2);
+      await until(() => asking.figures().answered > answered + 200 && server.pool.serving === 2, eachTurn);
     }
     const { answered, lost, wrong } = await asking.stop();
     t.diagnostic(`${answered} answered, ${lost} lost with ${crashes} threads`);
@@ -239,7 +235,7 @@ describe('workers under load', () => {
     const { clients, server } = await stage(t, 1);
     const asking = await clients(1, { sockets: 2 });
     const flood = await clients(1, { kind: 'garbage', sockets: 2 });
-    await until(() => asking.figures().answered > 1_000 && flood.figures().asked > 20_000, 60_000);
+    await until(() => asking.figures().answered > 1_000 && flood.figures().asked > 20_000, { ...eachTurn, withinMs: 60_000 });
     const { asked } = await flood.stop();
     const { answered, lost, wrong } = await asking.stop();
     t.diagnostic(`${asked} packets of garbage, ${answered} answers`);
@@ -253,7 +249,7 @@ describe('query log', () => {
     await askAll(server.port, 1, (id) => query('STEADY.example.com', { id }));
     await askAll(server.port, 1, (id) => query('no\nne.example.com', { id }));
     const logged = () => lines.map((line) => JSON.parse(line) as Record<string, unknown>).filter(({ msg }) => msg === 'query');
-    await until(() => logged().length === 2);
+    await until(() => logged().length === 2, eachTurn);
     const [first = {}, second = {}] = logged();
     const { number, position } = readers.writer.publication;
     const { name, type, rcode, addresses, selection, publication, position: at, transport, worker, client } = first;

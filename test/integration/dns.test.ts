@@ -15,6 +15,7 @@ import { startTableServer } from '../../src/dns/server/table-server.ts';
 import { systemClock, virtualClock } from '../../src/platform/clock.ts';
 import type { Respond } from '../support/reference-server.ts';
 import { type DnsServerOptions, startDnsServer } from '../support/reference-server.ts';
+import { until } from '../support/until.ts';
 import { createVariantSelector } from '../support/variant-selector.ts';
 import { cookieOption, demoTable, query } from '../unit/dns/authority/demo.ts';
 
@@ -36,12 +37,7 @@ async function start(t: TestContext, options: Partial<DnsServerOptions> = {}) {
   return { server, counter, clients, dropped };
 }
 
-/** Waits for a condition, one turn of the event loop after another. */
-async function until(condition: () => boolean): Promise<void> {
-  for (const start = Date.now(); !condition(); await new Promise((resolve) => setImmediate(resolve))) {
-    assert.ok(Date.now() - start < 10_000, `never: ${condition}`);
-  }
-}
+const eachTurn = { withinMs: 10_000, pause: 0 };
 
 async function udpReply(port: number, packet: Buffer, host = '127.0.0.1'): Promise<Buffer> {
   const socket = createSocket(host.includes(':') ? 'udp6' : 'udp4');
@@ -89,7 +85,7 @@ describe('DNS server', () => {
     const udp = await udpReply(server.port, query('app.demo.local', { id: 1 }));
     const peer = await tcpPeer(t, server.port);
     peer.socket.write(framed(query('app.demo.local', { id: 2 })));
-    await until(() => peer.replies.length === 1);
+    await until(() => peer.replies.length === 1, eachTurn);
     assert.equal(udp.readUInt16BE(0), 1);
     assert.equal(peer.replies[0]?.readUInt16BE(0), 2);
     assert.deepEqual([...clients], ['udp 127.0.0.1', 'tcp 127.0.0.1']);
@@ -105,7 +101,7 @@ describe('DNS server', () => {
     assert.equal(udp.readUInt16BE(2) & 0x0200, 0x0200);
     const peer = await tcpPeer(t, server.port);
     peer.socket.write(framed(query('big.demo.local', text)));
-    await until(() => peer.replies.length === 1);
+    await until(() => peer.replies.length === 1, eachTurn);
     assert.ok((peer.replies[0]?.length ?? 0) > 2000);
   });
 
@@ -124,7 +120,7 @@ describe('DNS server', () => {
     const socket = createSocket('udp4');
     t.after(() => socket.close());
     socket.send(query('app.demo.local'), server.port, '127.0.0.1');
-    await until(() => dropped('unsent-replies') === 1);
+    await until(() => dropped('unsent-replies') === 1, eachTurn);
   });
 
   it('returns SERVFAIL if the responder throws, and continues', async (t) => {
@@ -147,7 +143,7 @@ describe('DNS server', () => {
     await udpReply(server.port, query('app.demo.local'));
     const peer = await tcpPeer(t, server.port);
     peer.socket.write(framed(query('app.demo.local')));
-    await until(() => peer.replies.length === 1);
+    await until(() => peer.replies.length === 1, eachTurn);
     assert.deepEqual([...clients], ['udp 127.0.0.1', 'tcp 127.0.0.1']);
     if (hasIpv6) await udpReply(server.port, query('app.demo.local'), '::1');
   });
@@ -189,7 +185,7 @@ describe('a DNS cookie', () => {
     const peer = await tcpPeer(t, server.port);
     const overTcp = async (packet: Buffer) => {
       peer.socket.write(framed(packet));
-      await until(() => peer.replies.length > 0);
+      await until(() => peer.replies.length > 0, eachTurn);
       return peer.replies.shift() as Buffer;
     };
     const overUdp = (packet: Buffer) => udpReply(server.port, packet);
@@ -247,7 +243,7 @@ describe('TCP client', () => {
     const stream = Buffer.concat(Array.from({ length: count }, (_, id) => framed(query('mail.demo.local', { id }))));
     const cuts = [0, 1, 3, 60, 61, stream.length];
     for (const [index, from] of cuts.entries()) peer.socket.write(stream.subarray(from, cuts[index + 1]));
-    await until(() => peer.replies.length === count);
+    await until(() => peer.replies.length === count, eachTurn);
     assert.deepEqual(
       peer.replies.map((reply) => reply.readUInt16BE(0)),
       Array.from({ length: count }, (_, id) => id),
@@ -266,9 +262,9 @@ describe('TCP client', () => {
     const socket = createSocket('udp4');
     t.after(() => socket.close());
     peer.socket.write(Buffer.concat(Array.from({ length: 2000 }, () => framed(query('app.demo.local')))));
-    await until(() => order.length > 0);
+    await until(() => order.length > 0, eachTurn);
     socket.send(query('app.demo.local'), server.port, '127.0.0.1');
-    await until(() => peer.replies.length === 2000);
+    await until(() => peer.replies.length === 2000, eachTurn);
     assert.ok(order.includes('udp') && order.at(-1) === 'tcp', 'a UDP query was answered in between');
   });
 
@@ -277,7 +273,7 @@ describe('TCP client', () => {
     const peer = await tcpPeer(t, server.port);
     const count = 2 * dnsLimits.tcpQueriesPerTurn;
     peer.socket.end(Buffer.concat(Array.from({ length: count }, () => framed(query('app.demo.local')))));
-    await until(peer.closed);
+    await until(peer.closed, eachTurn);
     assert.equal(peer.replies.length, count);
   });
 
@@ -286,7 +282,7 @@ describe('TCP client', () => {
     const peers = await Promise.all([1, 2, 3].map(() => tcpPeer(t, server.port)));
     for (let round = 1; round <= 20; round += 1) {
       for (const { socket } of peers) socket.write(framed(query('mail.demo.local', { id: round })));
-      await until(() => peers.every(({ replies }) => replies.length === round));
+      await until(() => peers.every(({ replies }) => replies.length === round), eachTurn);
       assert.ok(peers.every(({ replies }) => replies.at(-1)?.readUInt16BE(0) === round));
     }
     assert.ok(peers.every(({ closed }) => !closed()));
@@ -296,7 +292,7 @@ describe('TCP client', () => {
     const { server, dropped } = await start(t);
     const peer = await tcpPeer(t, server.port);
     peer.socket.end(framed(query('app.demo.local')).subarray(0, 9));
-    await until(() => dropped('unfinished') === 1);
+    await until(() => dropped('unfinished') === 1, eachTurn);
   });
 
   it('is disconnected when it is idle, and not while it sends queries', async (t) => {
@@ -305,13 +301,13 @@ describe('TCP client', () => {
     const [idle, busy] = [await tcpPeer(t, server.port), await tcpPeer(t, server.port)];
     for (const at of [6_000, 12_000]) {
       busy.socket.write(framed(query('app.demo.local')));
-      await until(() => busy.replies.length === at / 6_000);
+      await until(() => busy.replies.length === at / 6_000, eachTurn);
       await clock.moveTo(at);
     }
-    await until(idle.closed);
+    await until(idle.closed, eachTurn);
     assert.equal(busy.closed(), false);
     await clock.moveTo(16_000);
-    await until(busy.closed);
+    await until(busy.closed, eachTurn);
     assert.deepEqual(counter.totals().dropped, []);
   });
 
@@ -321,17 +317,17 @@ describe('TCP client', () => {
     const [slow, other] = [await tcpPeer(t, server.port), await tcpPeer(t, server.port)];
     const bytes = framed(query('app.demo.local'));
     slow.socket.write(Buffer.concat([bytes, bytes.subarray(0, 5)]));
-    await until(() => slow.replies.length === 1);
+    await until(() => slow.replies.length === 1, eachTurn);
     for (let step = 1; step < 10; step += 1) {
       await clock.moveTo(step * 1_000);
       slow.socket.write(bytes.subarray(4 + step, 5 + step));
       // Everything that was sent before this query has arrived when it is answered.
       other.socket.write(bytes);
-      await until(() => other.replies.length === step);
+      await until(() => other.replies.length === step, eachTurn);
     }
     assert.equal(slow.closed(), false);
     await clock.moveTo(10_000);
-    await until(slow.closed);
+    await until(slow.closed, eachTurn);
     assert.equal(dropped('slow'), 1);
     assert.equal(other.closed(), false);
   });
@@ -340,7 +336,7 @@ describe('TCP client', () => {
     const { server, dropped } = await start(t);
     const peer = await tcpPeer(t, server.port);
     peer.socket.write(Buffer.from([0xff, 0xff, 1]));
-    await until(peer.closed);
+    await until(peer.closed, eachTurn);
     assert.equal(dropped('oversized'), 1);
   });
 
@@ -355,7 +351,7 @@ describe('TCP client', () => {
     // As many as fit into kernel buffers, and one or two more.
     assert.ok(answered() < count / 4, `${answered()} of ${count} replies were made`);
     await clock.moveTo(10_000);
-    await until(() => dropped('slow') === 1);
+    await until(() => dropped('slow') === 1, eachTurn);
   });
 
   it('gets all responses if it reads again', async (t) => {
@@ -370,7 +366,7 @@ describe('TCP client', () => {
     peer.socket.on('data', (chunk) => {
       bytes += chunk.length;
     });
-    await until(() => bytes === count * (2 + 60_000));
+    await until(() => bytes === count * (2 + 60_000), eachTurn);
   });
 
   it('that sends faster than it is answered has to buffer its queries itself', async (t) => {
@@ -384,7 +380,7 @@ describe('TCP client', () => {
     const peer = await tcpPeer(t, server.port);
     const megabyte = Buffer.concat(Array.from({ length: 31_000 }, () => framed(query('app.demo.local'))));
     for (let count = 0; count < 30; count += 1) peer.socket.write(megabyte);
-    await until(() => answered > 30_000);
+    await until(() => answered > 30_000, eachTurn);
     // 1 MB of queries is answered. Kernel buffers contain some more, and the server almost nothing.
     assert.ok(peer.socket.writableLength > 15_000_000, `only ${peer.socket.writableLength} bytes wait`);
   });
@@ -405,9 +401,9 @@ describe('TCP client', () => {
     };
     const { server } = await start(t, { clock: counted });
     const peer = await tcpPeer(t, server.port);
-    await until(() => deadlines.size === 1);
+    await until(() => deadlines.size === 1, eachTurn);
     peer.socket.destroy();
-    await until(() => deadlines.size === 0);
+    await until(() => deadlines.size === 0, eachTurn);
   });
 
   for (const [limit, reason] of [
@@ -420,7 +416,7 @@ describe('TCP client', () => {
       const ask = async (peer: Peer) => {
         const before = peer.replies.length;
         peer.socket.write(framed(query('app.demo.local')));
-        await until(() => peer.replies.length > before);
+        await until(() => peer.replies.length > before, eachTurn);
       };
       const [first, second] = [await tcpPeer(t, server.port), await tcpPeer(t, server.port)];
       await ask(first);
@@ -430,7 +426,7 @@ describe('TCP client', () => {
       await ask(first);
       const third = await tcpPeer(t, server.port);
       await ask(third);
-      await until(second.closed);
+      await until(second.closed, eachTurn);
       await ask(first);
       assert.deepEqual([first.closed(), third.closed(), dropped(reason)], [false, false, 1]);
     });
@@ -444,12 +440,12 @@ describe('TCP client', () => {
     deaf.socket.write(Buffer.concat(Array.from({ length: 2000 }, () => framed(query('app.demo.local')))));
     await standstill(answered);
     peer.socket.write(framed(query('app.demo.local')));
-    await until(() => peer.replies.length === 1);
+    await until(() => peer.replies.length === 1, eachTurn);
     let closed = false;
     const closing = server.close().then(() => {
       closed = true;
     });
-    await until(peer.closed);
+    await until(peer.closed, eachTurn);
     assert.equal(closed, false);
     await clock.moveTo(dnsLimits.closeMs);
     await closing;
@@ -471,7 +467,7 @@ function largeReplies(): { readonly respond: Respond; readonly answered: () => n
 
 /** Waits until a count has started to increase and then remains unchanged for many turns of the event loop. */
 async function standstill(count: () => number): Promise<void> {
-  await until(() => count() > 1);
+  await until(() => count() > 1, eachTurn);
   for (let before = -1; before !== count(); ) {
     before = count();
     for (let turn = 0; turn < 200; turn += 1) await new Promise((resolve) => setImmediate(resolve));

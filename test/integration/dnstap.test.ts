@@ -9,9 +9,9 @@ import { type TestContext, test } from 'node:test';
 import { encode } from 'dns-packet';
 import { pino } from 'pino';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
-import { until } from '../e2e/overwatch-process.ts';
 import { configurationOf } from '../support/given.ts';
 import { missing } from '../support/unbound.ts';
+import { until } from '../support/until.ts';
 import { askTcp, askUdp } from './nsd-server.ts';
 
 const skip = missing('fstrm_capture', 'fstrm-bin') || missing('dnstap-ldns');
@@ -52,7 +52,7 @@ test('a receiver gets each response once, over UDP and TCP', { skip }, async (co
   const receiver = spawn('fstrm_capture', ['-t', 'protobuf:dnstap.Dnstap', '-u', socket, '-w', file], { stdio: 'ignore' });
   context.after(() => receiver.kill('SIGKILL'));
   // The node connects again by itself, because the receiver was started later.
-  await until('a connected receiver', async () => (await scrape()).includes('opengslb_dnstap_connected 1') || undefined);
+  await until('a connected receiver', async () => (await scrape()).includes('opengslb_dnstap_connected 1'));
   for (let id = 1; id <= 20; id += 1) await askUdp(overwatch.dnsPort, query(id));
   await askUdp(overwatch.dnsPort, query(21, 'missing.example.com'));
   await askTcp(overwatch.dnsPort, query(22));
@@ -78,6 +78,6 @@ test('a receiver gets each response once, over UDP and TCP', { skip }, async (co
 test('responses without a receiver are counted, and DNS is answered', { skip }, async (context) => {
   const { overwatch, scrape } = await running(context);
   for (let id = 1; id <= 5; id += 1) await askUdp(overwatch.dnsPort, query(id));
-  await until('counted responses', async () => (await scrape()).includes('opengslb_dnstap_dropped_total 5') || undefined);
+  await until('counted responses', async () => (await scrape()).includes('opengslb_dnstap_dropped_total 5'));
   assert.deepEqual(await scrape(), ['opengslb_dnstap_connected 0', 'opengslb_dnstap_dropped_total 5']);
 });

@@ -7,7 +7,8 @@ import { after, before, describe, it } from 'node:test';
 import type { NewEvent } from '../../src/events/event.ts';
 import { program } from '../e2e/overwatch-process.ts';
 import { a, app, b, c, configurationOf, oneDomain, order, pinned } from '../support/given.ts';
-import { type RunningApi, runApi, waitFor } from '../support/running-api.ts';
+import { type RunningApi, runApi } from '../support/running-api.ts';
+import { until } from '../support/until.ts';
 
 const servers = [
   { address: a, region: 'eu' },
@@ -146,7 +147,7 @@ describe('opengslb geo test', { timeout: 60_000 }, () => {
     });
     const agents = ['eu', 'us'].map((region) => pinned(`web-${region}`, { region }));
     for (const event of [...agents, measured('web-eu', 12_300), measured('web-us', 95_000)]) node.engine.observe(event);
-    await waitFor(() => node.engine.waiting.observations === 0);
+    await until(() => node.engine.waiting.observations === 0, { pause: 0 });
     const located = async (address: string) => (await run(node, 'geo', 'test', address)).out;
     assert.equal(await located('10.1.2.3'), '10.1.2.3: region eu (network 10.0.0.0/8)\n');
     assert.equal(await located('198.51.100.7'), '198.51.100.7: region us (default region)\n');

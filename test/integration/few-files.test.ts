@@ -8,7 +8,8 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { openAgentStage } from '../e2e/agent-process.ts';
 import { followProcess, saying } from '../e2e/monitor-process.ts';
-import { api, collectOutput, freePort, program, resolve, startOverwatchProcess, startWebServer, until } from '../e2e/overwatch-process.ts';
+import { api, collectOutput, freePort, program, resolve, startOverwatchProcess, startWebServer } from '../e2e/overwatch-process.ts';
+import { until } from '../support/until.ts';
 
 const limited = (files = 200) => ['-c', `ulimit -n ${files}; exec "$@"`, 'sh', process.execPath, program];
 const hanging = Array.from({ length: 250 }, (_, index) => `127.0.1.${index + 1}`);
@@ -31,7 +32,7 @@ async function openStage(context: TestContext) {
     await writeFile(path, JSON.stringify(configuration), { mode: 0o600 });
     return path;
   };
-  return { stage, port, write, isBusy: () => until('checks hang', () => sockets.size >= 50 || undefined) };
+  return { stage, port, write, isBusy: () => until('checks hang', () => sockets.size >= 50) };
 }
 
 test('loads every command with 40 files', () => {

@@ -17,8 +17,9 @@ import { encodeMap } from '../../src/gossip/wire/msgpack.ts';
 import { compressType } from '../../src/gossip/wire/wire.ts';
 import { wireLimits } from '../../src/gossip/wire/wire-limits.ts';
 import { type AttackedOverwatch, type HonestAgent, startAttackedOverwatch, startHonestAgent } from '../support/attacked-overwatch.ts';
-import { makeKey, startTestMember, until } from '../support/gossip-members.ts';
+import { gossipWaiting, makeKey, startTestMember } from '../support/gossip-members.ts';
 import { datagramOf, frameOf, openStranger, ringOf, writeStream } from '../support/hostile-peer.ts';
+import { until } from '../support/until.ts';
 
 /** An address without a member. */
 const strange = '127.0.0.66';
@@ -60,7 +61,7 @@ const rejected = (reason: string) => overwatch.metric('gossip_rejected_total', {
 const dropped = (reason: string) => overwatch.metric('gossip_dropped_total', { reason });
 
 async function counted(what: string, count: () => Promise<number>, least: number): Promise<void> {
-  await until(`${what} is counted`, async () => (await count()) >= least, { instead: count, withinMs: 40_000 });
+  await until(`${what} is counted`, async () => (await count()) >= least, { ...gossipWaiting, instead: count, withinMs: 40_000 });
 }
 
 /** Sends datagrams at a rate as steady as this process can. Returns the actual rate per second. */
@@ -252,7 +253,10 @@ describe('an attacker that sends alive messages for many names', () => {
   });
   const flooded = async (spoken: number) => {
     for (let round = 0; round < 3; round += 1) await writeStream(overwatch.gossipPort, frameOf(names(spoken, round), overwatch.key));
-    await until('they were taken', async () => (await overwatch.metric('gossip_members_total')) > 1_000, { withinMs: 60_000 });
+    await until('they were taken', async () => (await overwatch.metric('gossip_members_total')) > 1_000, {
+      ...gossipWaiting,
+      withinMs: 60_000,
+    });
     assert((await overwatch.metric('gossip_members_total')) <= swimLimits.members);
   };
 

@@ -5,7 +5,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { suspicionLimits, timingPresets } from '../../src/gossip/swim/timing.ts';
-import { failuresOf, makeKey, startTestMember, type TestMember, until } from '../support/gossip-members.ts';
+import { failuresOf, gossipWaiting, makeKey, startTestMember, type TestMember } from '../support/gossip-members.ts';
+import { until } from '../support/until.ts';
 import { type SerfAgent, serfEvent, serfLeaveIntent, serfMissing, serfVersions, startSerf } from './serf-agent.ts';
 
 /** Duration without any suspicion: several probes by each member, and one periodic exchange. */
@@ -43,8 +44,15 @@ describe('serf', { skip: serfMissing, timeout: 240_000 }, () => {
     // There are two clusters so far, which serf merges.
     assert.match(await first.ask('join', second.place), /Successfully joined/);
     for (const name of members) {
-      await until(`both of ours see ${name}`, () => sees(guest, name) === 'alive' && sees(host, name) === 'alive', { instead: guest.told });
-      await until(`both serfs see ${name}`, async () => (await first.status(name)) === 'alive' && (await second.status(name)) === 'alive');
+      await until(`both of ours see ${name}`, () => sees(guest, name) === 'alive' && sees(host, name) === 'alive', {
+        ...gossipWaiting,
+        instead: guest.told,
+      });
+      await until(
+        `both serfs see ${name}`,
+        async () => (await first.status(name)) === 'alive' && (await second.status(name)) === 'alive',
+        gossipWaiting,
+      );
     }
   });
 
@@ -52,16 +60,24 @@ describe('serf', { skip: serfMissing, timeout: 240_000 }, () => {
     const heard = (member: TestMember) => member.texts().some((text) => text.includes('from-serf') && text.includes('a payload of serf'));
     const took = (agent: SerfAgent, name: string) => agent.log().includes(`Received event: user-event: ${name}\n`);
     // A broadcast is sent twice in a cluster of four, so it may miss a member. Then it is repeated.
-    await until('ours hear an event of serf', async () => {
-      await first.ask('event', '-coalesce=false', 'from-serf', 'a payload of serf');
-      return heard(guest) && heard(host);
-    });
+    await until(
+      'ours hear an event of serf',
+      async () => {
+        await first.ask('event', '-coalesce=false', 'from-serf', 'a payload of serf');
+        return heard(guest) && heard(host);
+      },
+      gossipWaiting,
+    );
     let time = 100;
-    await until('both serfs take a broadcast of ours', () => {
-      time += 1;
-      guest.gossip.broadcast(serfEvent('by-gossip', 'x'.repeat(200), time), 'event');
-      return took(first, 'by-gossip') && took(second, 'by-gossip');
-    });
+    await until(
+      'both serfs take a broadcast of ours',
+      () => {
+        time += 1;
+        guest.gossip.broadcast(serfEvent('by-gossip', 'x'.repeat(200), time), 'event');
+        return took(first, 'by-gossip') && took(second, 'by-gossip');
+      },
+      gossipWaiting,
+    );
     guest.gossip.send('serf-1', serfEvent('by-datagram', 'short', time + 1));
     guest.gossip.send('serf-1', serfEvent('by-tcp', 'y'.repeat(3_000), time + 2), { reliable: true });
     host.gossip.send('serf-2', serfEvent('by-tcp-compressed', 'z'.repeat(9_000), time + 3), { reliable: true });
@@ -70,13 +86,13 @@ describe('serf', { skip: serfMissing, timeout: 240_000 }, () => {
       [first, 'by-tcp'],
       [second, 'by-tcp-compressed'],
     ] as const)
-      await until(`${taker.name} takes ${name}`, () => took(taker, name), { instead: taker.log });
+      await until(`${taker.name} takes ${name}`, () => took(taker, name), { ...gossipWaiting, instead: taker.log });
   });
 
   it('forms a stable cluster for a minute', async () => {
     const begun = performance.now();
     const [toldGuest, toldHost] = [guest.told().length, host.told().length];
-    await until('the minute is over', () => performance.now() - begun > calmMs, { withinMs: calmMs + 5_000 });
+    await until('the minute is over', () => performance.now() - begun > calmMs, { ...gossipWaiting, withinMs: calmMs + 5_000 });
     assert.deepEqual([guest.told().slice(toldGuest), host.told().slice(toldHost)], [[], []]);
     for (const agent of [first, second]) {
       assert.doesNotMatch(agent.log(), /Suspect|has failed|\[ERR\]|\[WARN\] memberlist|conflict/i);
@@ -106,16 +122,19 @@ describe('serf', { skip: serfMissing, timeout: 240_000 }, () => {
         await until(
           `both serfs ${action}`,
           () => [first, second].every((agent) => agent.log().split(`serf: Received ${action}-key query`).length > 1),
-          { instead: first.log },
+          { ...gossipWaiting, instead: first.log },
         );
         const mark = time + 3;
-        await until('messages still arrive', () => first.log().includes(`user-event: under-rotation-${mark}\n`), { instead: first.log });
+        await until('messages still arrive', () => first.log().includes(`user-event: under-rotation-${mark}\n`), {
+          ...gossipWaiting,
+          instead: first.log,
+        });
       }
     } finally {
       clearInterval(traffic);
     }
     const sentLast = time;
-    await until('the last arrives', () => first.log().includes(`user-event: under-rotation-${sentLast}\n`));
+    await until('the last arrives', () => first.log().includes(`user-event: under-rotation-${sentLast}\n`), gossipWaiting);
     for (let sent = 10_001; sent <= sentLast; sent += 1)
       assert.ok(first.log().includes(`under-rotation-${sent}\n`), `message ${sent} was lost`);
     assert.equal(guest.told().filter((told) => told.startsWith('failed')).length, 0);
@@ -126,9 +145,9 @@ describe('serf', { skip: serfMissing, timeout: 240_000 }, () => {
 
   it('is suspected while it is stopped, and refutes', async () => {
     second.child.kill('SIGSTOP');
-    await until('one of ours suspects it', () => [guest, host].some((member) => member.told().includes('suspected serf-2')));
+    await until('one of ours suspects it', () => [guest, host].some((member) => member.told().includes('suspected serf-2')), gossipWaiting);
     second.child.kill('SIGCONT');
-    await until('it is cleared for both', () => sees(guest, 'serf-2') === 'alive' && sees(host, 'serf-2') === 'alive');
+    await until('it is cleared for both', () => sees(guest, 'serf-2') === 'alive' && sees(host, 'serf-2') === 'alive', gossipWaiting);
     assert.equal(guest.told().includes('failed serf-2') || host.told().includes('failed serf-2'), false);
   });
 
@@ -137,15 +156,23 @@ describe('serf', { skip: serfMissing, timeout: 240_000 }, () => {
     const mute = await startTestMember({ key, name: 'mute', bind: '127.0.0.25:0', thread: false, applicationVersions: serfVersions });
     try {
       await mute.gossip.join([first.place]);
-      await until('both serfs see it', async () => (await first.status('mute')) === 'alive' && (await second.status('mute')) === 'alive');
+      await until(
+        'both serfs see it',
+        async () => (await first.status('mute')) === 'alive' && (await second.status('mute')) === 'alive',
+        gossipWaiting,
+      );
       const isSuspected = () => [first, second].some((agent) => agent.log().includes('Suspect mute has failed'));
       for (const blocked = performance.now(); !isSuspected() && performance.now() - blocked < 15_000; ) block(50);
       assert.ok(isSuspected(), first.log());
-      await until('it refutes', async () => (await mute.gossip.counters()).swim.refutes > 0);
-      await until('all members believe it', async () => {
-        const [views, status] = [[guest, host].map((member) => sees(member, 'mute')), await first.status('mute')];
-        return [...views, status].every((state) => state === 'alive');
-      });
+      await until('it refutes', async () => (await mute.gossip.counters()).swim.refutes > 0, gossipWaiting);
+      await until(
+        'all members believe it',
+        async () => {
+          const [views, status] = [[guest, host].map((member) => sees(member, 'mute')), await first.status('mute')];
+          return [...views, status].every((state) => state === 'alive');
+        },
+        gossipWaiting,
+      );
       assert.ok((await mute.gossip.counters()).swim.stalls > 0, 'it has detected its stall');
       assert.deepEqual(
         mute.told().filter((told) => /^(suspected|failed)/.test(told)),
@@ -160,22 +187,31 @@ describe('serf', { skip: serfMissing, timeout: 240_000 }, () => {
 
   it('is declared dead in time after it is killed', async () => {
     await second.kill();
-    const tookMs = await until('ours see that it failed', () => sees(guest, 'serf-2') === 'dead' && sees(host, 'serf-2') === 'dead', {
+    const killedAt = performance.now();
+    await until('ours see that it failed', () => sees(guest, 'serf-2') === 'dead' && sees(host, 'serf-2') === 'dead', {
+      ...gossipWaiting,
       withinMs: failureBoundMs,
       instead: guest.told,
     });
+    const tookMs = performance.now() - killedAt;
     assert.ok(tookMs > 1_000, `no member is declared dead without a suspicion, but it took ${tookMs} ms`);
     assert.ok(guest.told().includes('suspected serf-2') && guest.told().includes('failed serf-2'));
   });
 
   it('detects a killed member and a leave', async () => {
     await host.gossip.close();
-    await until('serf sees that we failed', async () => (await first.status('host')) === 'failed', { withinMs: failureBoundMs });
+    await until('serf sees that we failed', async () => (await first.status('host')) === 'failed', {
+      ...gossipWaiting,
+      withinMs: failureBoundMs,
+    });
 
     guest.gossip.send('serf-1', serfLeaveIntent('guest', 20_000), { reliable: true });
-    await until('serf knows that we want to leave', async () => (await first.status('guest')) === 'leaving', { instead: first.log });
+    await until('serf knows that we want to leave', async () => (await first.status('guest')) === 'leaving', {
+      ...gossipWaiting,
+      instead: first.log,
+    });
     assert.equal(await guest.gossip.leave(5_000), true);
-    await until('serf sees that we left', async () => (await first.status('guest')) === 'left', { instead: first.log });
+    await until('serf sees that we left', async () => (await first.status('guest')) === 'left', { ...gossipWaiting, instead: first.log });
   });
 });
 

@@ -11,7 +11,8 @@ import {
 } from '../../src/gossip/transport/transport-limits.ts';
 import { keyRing, parseKey } from '../../src/gossip/wire/key-ring.ts';
 import type { Message } from '../../src/gossip/wire/messages.ts';
-import { makeKey, until } from '../support/gossip-members.ts';
+import { gossipWaiting, makeKey } from '../support/gossip-members.ts';
+import { until } from '../support/until.ts';
 
 interface Running {
   readonly streams: Streams;
@@ -58,16 +59,16 @@ describe('streams', { timeout: 30_000 }, () => {
     );
     t.after(() => clients.forEach((client) => void client.destroy()));
     clients[0]?.write(beginning);
-    await until('the first is held', () => counts.streams.receivedBytes === beginning.length);
+    await until('the first is held', () => counts.streams.receivedBytes === beginning.length, gossipWaiting);
     clients[1]?.write(beginning);
-    await until('the second is closed', () => ended.length > 0);
+    await until('the second is closed', () => ended.length > 0, gossipWaiting);
     assert.deepEqual([ended, counts.dropped['stream-bytes']], [[1], 1]);
     clients[0]?.end();
-    await until('the first was cut short', () => counts.rejected.truncated === 1);
+    await until('the first was cut short', () => counts.rejected.truncated === 1, gossipWaiting);
     // The buffers of both are released.
     const third = connect(port, '127.0.0.1').on('error', () => {});
     third.write(beginning);
-    await until('a third is held', () => counts.streams.receivedBytes >= 3 * 60_000);
+    await until('a third is held', () => counts.streams.receivedBytes >= 3 * 60_000, gossipWaiting);
     assert.equal(counts.dropped['stream-bytes'], 1);
     third.destroy();
   });
@@ -78,7 +79,7 @@ describe('streams', { timeout: 30_000 }, () => {
     const message: Message = { type: 'ping', seqNo: 1, node: '' };
     for (const stream of [1, 2, 3]) streams.open({ stream, to, message, timeoutMs: 10_000, expectsReply: true });
     assert.deepEqual(failures, [], 'no error is reported during a request');
-    await until('the third failed, and two were heard', () => failures.length === 1 && requests.length === 2);
+    await until('the third failed, and two were heard', () => failures.length === 1 && requests.length === 2, gossipWaiting);
     assert.deepEqual([failures, counts.dropped['streams-out']], [['too many open streams; try again'], 1]);
   });
 
@@ -89,7 +90,11 @@ describe('streams', { timeout: 30_000 }, () => {
     for (let stream = 1; stream <= 5; stream += 1) {
       const message: Message = { type: 'ping', seqNo: stream, node: '' };
       streams.open({ stream, to: { address: '127.0.0.1', port }, message, timeoutMs: 10_000, expectsReply: true });
-      await until('it is answered and over', async () => responses.length + failures.length === stream && (await open()) === 0);
+      await until(
+        'it is answered and over',
+        async () => responses.length + failures.length === stream && (await open()) === 0,
+        gossipWaiting,
+      );
     }
     assert.deepEqual([responses.length, failures], [5, []]);
   });
@@ -98,7 +103,7 @@ describe('streams', { timeout: 30_000 }, () => {
     const { streams, port, requests, counts, failures } = await run(t, {}, false);
     const message: Message = { type: 'user', bytes: new Uint8Array(3_000_000).fill(7) };
     streams.open({ stream: 1, to: { address: '127.0.0.1', port }, message, timeoutMs: 10_000, expectsReply: false });
-    await until('it is heard', () => requests.length === 1);
+    await until('it is heard', () => requests.length === 1, gossipWaiting);
     assert.deepEqual(requests, [message]);
     assert.deepEqual([counts.streams.sent, counts.streams.received, failures], [1, 1, []]);
   });

@@ -7,7 +7,8 @@ import type { MemberSettings } from '../../src/gossip/host/gossip-commands.ts';
 import { ownVsn } from '../../src/gossip/swim/swim-interface.ts';
 import { timingPresets } from '../../src/gossip/swim/timing.ts';
 import { transportLimits } from '../../src/gossip/transport/transport-limits.ts';
-import { makeKey, startTestMember, until } from '../support/gossip-members.ts';
+import { gossipWaiting, makeKey, startTestMember } from '../support/gossip-members.ts';
+import { until } from '../support/until.ts';
 
 const settings: MemberSettings = {
   name: 'one',
@@ -70,15 +71,23 @@ describe('a busy owner', { timeout: 30_000 }, () => {
     const [busy, other] = [await startTestMember({ key, name: 'busy', limits }), await startTestMember({ key, name: 'other' })];
     try {
       await other.gossip.join([busy.place]);
-      await until('they see each other', () => other.view('busy')?.state === 'alive' && busy.view('other')?.state === 'alive');
+      await until(
+        'they see each other',
+        () => other.view('busy')?.state === 'alive' && busy.view('other')?.state === 'alive',
+        gossipWaiting,
+      );
       const sent = 200;
       // This thread owns both members, so it cannot receive the messages while it sends them.
       for (let index = 0; index < sent; index += 1) other.gossip.send('busy', new TextEncoder().encode(`${index}`));
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_000);
-      await until('all are accounted for', async () => {
-        const { received, dropped } = await busy.gossip.counters();
-        return received.user === sent && dropped['inbox-full'] > 0 && busy.texts().length + dropped['inbox-full'] === sent;
-      });
+      await until(
+        'all are accounted for',
+        async () => {
+          const { received, dropped } = await busy.gossip.counters();
+          return received.user === sent && dropped['inbox-full'] > 0 && busy.texts().length + dropped['inbox-full'] === sent;
+        },
+        gossipWaiting,
+      );
       const { dropped } = await busy.gossip.counters();
       assert.ok(busy.texts().length >= limits.inboxMessages && dropped['inbox-full'] >= sent - 3 * limits.inboxMessages);
     } finally {

@@ -9,7 +9,8 @@ import { networkInterfaces } from 'node:os';
 import { after, describe, it } from 'node:test';
 import type { GossipOptions } from '../../src/gossip/host/gossip.ts';
 import { startGossip } from '../../src/gossip/host/start-gossip.ts';
-import { failuresOf, makeKey, startTestMember, type TestMember, until } from '../support/gossip-members.ts';
+import { failuresOf, gossipWaiting, makeKey, startTestMember, type TestMember } from '../support/gossip-members.ts';
+import { until } from '../support/until.ts';
 
 const hasIpv6 = Object.values(networkInterfaces()).some((of) => of?.some(({ address }) => address === '::1'));
 
@@ -32,6 +33,7 @@ async function startThree(options: Partial<GossipOptions> = {}): Promise<{ key: 
   assert.deepEqual(failuresOf(await b.gossip.join([a.place])), [undefined]);
   assert.deepEqual(failuresOf(await c.gossip.join([a.place])), [undefined]);
   await until('all members see each other', () => [a, b, c].every((one) => seen(one) === 'a alive, b alive, c alive'), {
+    ...gossipWaiting,
     instead: () => [a, b, c].map(seen),
   });
   return { key, a, b, c };
@@ -67,7 +69,9 @@ for (const thread of [true, false]) {
         { at: c, text: long },
       ];
       const missing = () => expected.filter(({ at, text }) => !at.texts().includes(text)).map(({ text }) => text.slice(0, 20));
-      await until('each message arrives', () => missing().length === 0, { instead: missing }).finally(() => clearInterval(again));
+      await until('each message arrives', () => missing().length === 0, { ...gossipWaiting, instead: missing }).finally(() =>
+        clearInterval(again),
+      );
       assert.deepEqual(a.messages.find(({ bytes: of }) => Buffer.from(of).toString() === 'by address')?.from, b.gossip.advertised);
       const { swim, sent, received } = await b.gossip.counters();
       assert.equal(sent.user, 2);
@@ -77,7 +81,7 @@ for (const thread of [true, false]) {
     it('updates its metadata', async () => {
       const { a, b } = await startThree({ thread });
       await a.gossip.updateMeta(bytes('new'));
-      await until('b receives of it', () => Buffer.from(b.view('a')?.meta ?? []).toString() === 'new');
+      await until('b receives of it', () => Buffer.from(b.view('a')?.meta ?? []).toString() === 'new', gossipWaiting);
       assert.ok(b.told().includes('updated a'));
       assert.equal(Buffer.from(a.view('a')?.meta ?? []).toString(), 'new');
     });
@@ -87,24 +91,28 @@ for (const thread of [true, false]) {
       assert.equal(await c.gossip.leave(5_000), true);
       assert.equal(await c.gossip.leave(5_000), true, 'a repeated leave has the same result');
       await c.gossip.close();
-      await until('both see that it left', () => seen(a) === 'a alive, b alive, c left' && seen(b) === 'a alive, b alive, c left');
+      await until(
+        'both see that it left',
+        () => seen(a) === 'a alive, b alive, c left' && seen(b) === 'a alive, b alive, c left',
+        gossipWaiting,
+      );
       assert.equal(a.told().includes('failed c'), false);
 
       const again = await start({ key, name: 'c', thread });
       await again.gossip.join([b.place]);
-      await until('both see it again', () => a.view('c')?.state === 'alive' && b.view('c')?.state === 'alive');
+      await until('both see it again', () => a.view('c')?.state === 'alive' && b.view('c')?.state === 'alive', gossipWaiting);
       assert.equal(a.view('c')?.port, again.gossip.port);
     });
 
     it('rejoins after a restart with a lower incarnation', async () => {
       const { key, a, b } = await startThree({ thread });
       for (const meta of ['1', '2', '3']) await b.gossip.updateMeta(bytes(meta));
-      await until('a knows a high incarnation', () => (a.view('b')?.incarnation ?? 0) >= 4);
+      await until('a knows a high incarnation', () => (a.view('b')?.incarnation ?? 0) >= 4, gossipWaiting);
       const place = b.place;
       await b.gossip.close();
       const again = await start({ key, name: 'b', bind: place, thread, meta: bytes('restarted') });
       assert.deepEqual(failuresOf(await again.gossip.join([a.place])), [undefined]);
-      await until('a believes the new one', () => Buffer.from(a.view('b')?.meta ?? []).toString() === 'restarted');
+      await until('a believes the new one', () => Buffer.from(a.view('b')?.meta ?? []).toString() === 'restarted', gossipWaiting);
       assert.ok((a.view('b')?.incarnation ?? 0) > 4);
       assert.ok((await again.gossip.counters()).swim.refutes > 0);
     });
@@ -113,7 +121,10 @@ for (const thread of [true, false]) {
       const { a, b, c } = await startThree({ thread, timing: { probeIntervalMs: 200, probeTimeoutMs: 80 } });
       await c.gossip.close();
       // Each member is probed within 2 rounds, a probe takes one, and a suspicion 3 to 18 rounds.
-      await until('both see that it failed', () => a.view('c')?.state === 'dead' && b.view('c')?.state === 'dead', { withinMs: 6_000 });
+      await until('both see that it failed', () => a.view('c')?.state === 'dead' && b.view('c')?.state === 'dead', {
+        ...gossipWaiting,
+        withinMs: 6_000,
+      });
       assert.deepEqual(
         a.told().filter((told) => told.endsWith(' c')),
         ['joined c', 'suspected c', 'failed c'],
@@ -162,7 +173,7 @@ describe('joining', { timeout: 60_000 }, () => {
     half.once('close', () => {
       isEnded = true;
     });
-    await until('the half frame is given up', () => isEnded, { withinMs: 3_000 });
+    await until('the half frame is given up', () => isEnded, { ...gossipWaiting, withinMs: 3_000 });
     assert.equal((await one.gossip.counters()).dropped['stream-late'], 1);
   });
 
@@ -171,7 +182,7 @@ describe('joining', { timeout: 60_000 }, () => {
     const [one, other] = await Promise.all([start({ key, name: 'one' }), start({ key, name: 'other' })]);
     const address = `localhost:${other.gossip.port}`;
     assert.deepEqual(failuresOf(await one.gossip.join([address])), [undefined]);
-    await until('both see each other', () => seen(one) === 'one alive, other alive' && seen(other) === seen(one));
+    await until('both see each other', () => seen(one) === 'one alive, other alive' && seen(other) === seen(one), gossipWaiting);
   });
 
   it('works over IPv6, and over IPv4 on a dual-stack socket', { skip: hasIpv6 ? false : 'no IPv6 on this machine' }, async () => {
@@ -187,7 +198,7 @@ describe('joining', { timeout: 60_000 }, () => {
     both.gossip.send('six', bytes('by IPv6'));
     both.gossip.send('six', bytes('by IPv6, reliably'), { reliable: true });
     four.gossip.send('both', bytes('back'));
-    await until('all is heard', () => four.texts().length === 1 && six.texts().length === 2 && both.texts().length === 1);
+    await until('all is heard', () => four.texts().length === 1 && six.texts().length === 2 && both.texts().length === 1, gossipWaiting);
     assert.deepEqual(
       both.messages.map(({ from }) => from),
       [four.gossip.advertised],
@@ -204,7 +215,7 @@ describe('joining', { timeout: 60_000 }, () => {
     await late.gossip.close();
     assert.notEqual((await one.gossip.join([place], { remember: true }))[0]?.failure, undefined);
     const again = await start({ key, name: 'late', bind: place });
-    await until('it is found', () => one.view('late')?.state === 'alive' && again.view('one')?.state === 'alive');
+    await until('it is found', () => one.view('late')?.state === 'alive' && again.view('one')?.state === 'alive', gossipWaiting);
   });
 });
 
@@ -220,7 +231,7 @@ describe('a busy main thread', { timeout: 60_000 }, () => {
     // This thread owns all three members, and is blocked for 5 s.
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5_000);
     a.gossip.send('b', bytes('after'));
-    await until('all is there', () => ['before', 'before, too', 'after'].every((text) => b.texts().includes(text)));
+    await until('all is there', () => ['before', 'before, too', 'after'].every((text) => b.texts().includes(text)), gossipWaiting);
     for (const member of [a, b, c]) {
       const { swim } = await member.gossip.counters();
       assert.deepEqual([swim.suspicions, swim.refutes, swim.stalls], [0, 0, 0], member.gossip.name);
@@ -243,7 +254,7 @@ describe('keys', { timeout: 60_000 }, () => {
     let [sent, step] = [0, 'install'];
     const traffic = setInterval(() => a.gossip.send('b', bytes(`${++sent}`), { reliable: true }), 10);
     try {
-      const arrives = (mark: number) => until(`message ${mark} arrives after ${step}`, () => b.texts().includes(`${mark}`));
+      const arrives = (mark: number) => until(`message ${mark} arrives after ${step}`, () => b.texts().includes(`${mark}`), gossipWaiting);
       for (const action of ['install', 'use', 'remove'] as const) {
         step = action;
         for (const { gossip } of [a, b, c]) {
@@ -255,7 +266,10 @@ describe('keys', { timeout: 60_000 }, () => {
     } finally {
       clearInterval(traffic);
     }
-    await until('all have arrived', () => new Set(b.texts()).size === sent, { instead: () => [sent, new Set(b.texts()).size] });
+    await until('all have arrived', () => new Set(b.texts()).size === sent, {
+      ...gossipWaiting,
+      instead: () => [sent, new Set(b.texts()).size],
+    });
     const views = await a.gossip.keys.list();
     assert.deepEqual(
       views.map(({ primary }) => primary),
@@ -345,13 +359,17 @@ describe('invalid input', { timeout: 60_000 }, () => {
     const stream = connect(a.gossip.port, '127.0.0.1');
     stream.on('error', () => {});
     stream.write('GET / HTTP/1.1\r\n\r\n');
-    await until('all of it was counted', async () => {
-      const { rejected, dropped } = await a.gossip.counters();
-      const kinds = [rejected.short, rejected['unknown-version'] + rejected.undecryptable, rejected.labelled, rejected['not-encrypted']];
-      return kinds.every((count) => count > 0) && dropped.garbage > 300;
-    });
+    await until(
+      'all of it was counted',
+      async () => {
+        const { rejected, dropped } = await a.gossip.counters();
+        const kinds = [rejected.short, rejected['unknown-version'] + rejected.undecryptable, rejected.labelled, rejected['not-encrypted']];
+        return kinds.every((count) => count > 0) && dropped.garbage > 300;
+      },
+      gossipWaiting,
+    );
     b.gossip.send('a', bytes('still there'));
-    await until('members are heard', () => a.texts().includes('still there'));
+    await until('members are heard', () => a.texts().includes('still there'), gossipWaiting);
     assert.equal(seen(a), 'a alive, b alive, c alive');
   });
 
@@ -366,8 +384,8 @@ describe('invalid input', { timeout: 60_000 }, () => {
         closed += 1;
       });
     }
-    await until('two are refused', async () => (await gossip.counters()).dropped['streams-in'] === 2);
-    await until('the others end as late', () => closed === 5);
+    await until('two are refused', async () => (await gossip.counters()).dropped['streams-in'] === 2, gossipWaiting);
+    await until('the others end as late', () => closed === 5, gossipWaiting);
     assert.equal((await gossip.counters()).dropped['stream-late'], 3);
     const other = await start({ key, name: 'other' });
     assert.deepEqual(failuresOf(await other.gossip.join([place])), [undefined]);

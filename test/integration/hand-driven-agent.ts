@@ -22,7 +22,7 @@ import {
 import { makeCertificate, type OwnCertificate } from '../../src/identity/certificate.ts';
 import { createEnrollment, createHello, verifyAcceptance } from '../../src/identity/handshake.ts';
 import { memberNameOf, writeMetadata } from '../../src/identity/member-metadata.ts';
-import { until } from '../e2e/overwatch-process.ts';
+import { until } from '../support/until.ts';
 
 export const gossipKey = Buffer.alloc(32, 7).toString('base64');
 

@@ -11,8 +11,8 @@ import { engineLimits } from '../../src/discovery/docker/engine-client.ts';
 import { openAgentContainers } from '../../src/nodes/agent/agent-containers.ts';
 import type { AgentSettings } from '../../src/nodes/agent/agent-settings.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
-import { until } from '../e2e/overwatch-process.ts';
 import { configurationOf } from '../support/given.ts';
+import { until } from '../support/until.ts';
 
 interface Described {
   readonly labels?: Readonly<Record<string, string>>;
@@ -95,7 +95,7 @@ test('events that are too long or no JSON do not end the connection', async (con
   send('no JSON\n');
   send(`${JSON.stringify({ Actor: { ID: 'app', Attributes: { label: 'x'.repeat(engineLimits.lineBytesMax) } } })}\n`);
   change({ app: {}, shop: {} }, 'shop');
-  await until('the next event is received', () => services().length === 2 || undefined);
+  await until('the next event is received', () => services().length === 2);
   assert.deepEqual(messages, ['container engine connected']);
 });
 
@@ -106,7 +106,7 @@ test('logs the problems of a container once, and not all if there are thousands'
   await found.ready;
   for (const state of ['restarting', 'running', 'restarting', 'running']) {
     change({ loop: { ...loop, state } }, 'loop');
-    await until(`it is ${state}`, () => found.status()?.containers[0]?.state === state || undefined);
+    await until(`it is ${state}`, () => found.status()?.containers[0]?.state === state);
   }
   assert.equal(messages.filter((message) => message === 'container is not a backend').length, 10);
 });

@@ -12,8 +12,9 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { pino } from 'pino';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
-import { api, resolve, until } from '../e2e/overwatch-process.ts';
+import { api, resolve } from '../e2e/overwatch-process.ts';
 import { app, configurationOf } from '../support/given.ts';
+import { until } from '../support/until.ts';
 
 const [fast, slow] = ['127.0.0.21', '127.0.0.22'];
 
@@ -58,7 +59,7 @@ test('DNS returns the servers that respond fastest to health checks', async (con
     const all = await Promise.all(Array.from({ length: 10 }, () => resolve(overwatch.dnsPort, app)));
     return [...new Set(all)].sort().join(' ');
   };
-  const answersBecome = (expected: string) => until(`answers are ${expected}`, async () => (await answers()) === expected || undefined);
+  const answersBecome = (expected: string) => until(`answers are ${expected}`, async () => (await answers()) === expected);
   const explanations = async () => {
     const url = `http://127.0.0.1:${overwatch.apiPort}/api/v1/services/${app}/answers`;
     const { body } = await api<{ candidates: readonly { explanation: string }[] }>(url);

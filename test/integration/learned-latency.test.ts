@@ -12,8 +12,9 @@ import { test } from 'node:test';
 import { decode } from 'dns-packet';
 import { pino } from 'pino';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
-import { api, freePort, until } from '../e2e/overwatch-process.ts';
+import { api, freePort } from '../e2e/overwatch-process.ts';
 import { app, configurationOf } from '../support/given.ts';
+import { until } from '../support/until.ts';
 import { query, subnetOption } from '../unit/dns/authority/demo.ts';
 import { gossipKey, handDrivenAgent } from './hand-driven-agent.ts';
 
@@ -65,7 +66,7 @@ test('learned latency decides where clients connect', async (context) => {
     await rm(folder, { recursive: true });
   });
   const answeredBy = (address: string) =>
-    until(`clients get ${address}`, async () => (((await ask(overwatch.dnsPort, 10)).counts[address] ?? 0) >= 8 ? true : undefined));
+    until(`clients get ${address}`, async () => ((await ask(overwatch.dnsPort, 10)).counts[address] ?? 0) >= 8);
 
   await answeredBy(servers.eu);
   const report = async (name: string, region: string, rttUs: number) => {
@@ -87,7 +88,7 @@ test('learned latency decides where clients connect', async (context) => {
   await until('the false latency is received', async () => {
     const url = `http://127.0.0.1:${overwatch.apiPort}/api/v1/overwatch/latency`;
     const { entries } = (await api<{ entries: readonly { backend: string }[] }>(url)).body;
-    return entries.some(({ backend }) => backend === 'liar') || undefined;
+    return entries.some(({ backend }) => backend === 'liar');
   });
 
   const explorations = async () => {

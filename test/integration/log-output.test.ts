@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, test } from 'node:test';
 import { openLogOutput } from '../../src/platform/logger.ts';
-import { until } from '../e2e/overwatch-process.ts';
+import { until } from '../support/until.ts';
 import { canMount, smallDisk } from '../torture/small-disk.ts';
 
 const { O_APPEND, O_CREAT, O_NONBLOCK, O_RDONLY, O_WRONLY } = constants;
@@ -63,7 +63,7 @@ describe('log output', () => {
     let text = '';
     await until('all lines', () => {
       text += pipe.read();
-      return numbers(text).length === 500 || undefined;
+      return numbers(text).length === 500;
     });
     assert.deepEqual(
       numbers(text),
@@ -83,7 +83,7 @@ describe('log output', () => {
     let text = '';
     await until('the resumption', () => {
       text += pipe.read();
-      return text.includes('resumed') || undefined;
+      return text.includes('resumed');
     });
     write(1);
     text += pipe.read();
@@ -102,7 +102,7 @@ describe('log output', () => {
     let text = '';
     await until('the resumption', () => {
       text += pipe.read();
-      return text.includes('resumed') || undefined;
+      return text.includes('resumed');
     });
     assert.equal(numbers(text)[0], '2');
     assert.equal(numbers(text).at(-1), `resumed ${output.lost}`);
@@ -125,12 +125,12 @@ describe('log output', () => {
       const file = join(folder, 'disk', 'log');
       const { output, write } = openOutput(openSync(file, O_CREAT | O_WRONLY | O_APPEND));
       write(1);
-      await until('the first line', () => readFileSync(file, 'utf8') !== '' || undefined);
+      await until('the first line', () => readFileSync(file, 'utf8') !== '');
       await disk.fill();
       write(2_000);
       assert(output.lost > 0);
       await disk.empty();
-      await until('the resumption', () => readFileSync(file, 'utf8').includes('resumed') || undefined);
+      await until('the resumption', () => readFileSync(file, 'utf8').includes('resumed'));
       const kept = Array.from({ length: 2_001 - output.lost }, (_, index) => String(index + 1));
       assert.deepEqual(numbers(readFileSync(file, 'utf8')), [...kept, `resumed ${output.lost}`]);
     } finally {

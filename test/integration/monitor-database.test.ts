@@ -6,9 +6,9 @@ import { after, before, describe, test } from 'node:test';
 import { openPostgresLeases } from '../../src/leases/postgres-leases.ts';
 import { migrateTables } from '../../src/nodes/features/monitors/database-tables.ts';
 import { openPostgres, type Postgres } from '../../src/platform/postgres.ts';
-import { until } from '../e2e/overwatch-process.ts';
 import { type PostgresServer, postgresMissing, startPostgres } from '../support/postgres-server.ts';
 import { monitorFolder, type RunningMonitor, runMonitor, startCheckedServer } from '../support/running-monitor.ts';
+import { until } from '../support/until.ts';
 
 describe('monitors from a database', { skip: postgresMissing, timeout: 180_000 }, () => {
   let server: PostgresServer;
@@ -57,7 +57,7 @@ describe('monitors from a database', { skip: postgresMissing, timeout: 180_000 }
     const skipped = node.lines.find(({ msg }) => msg === 'monitor in the database skipped');
     assert.deepEqual([skipped?.monitor, /^url: /.test(String(skipped?.reason))], ['2', true]);
     await postgres.query('delete from datacenter_monitors where monitor_id > 1');
-    await until('they are removed', () => idsOf(node).length === 1 || undefined);
+    await until('they are removed', () => idsOf(node).length === 1);
   });
 
   test('a running agent of UptimeOAgent is reported while it holds its lock', async (context) => {
@@ -101,7 +101,7 @@ describe('monitors from a database', { skip: postgresMissing, timeout: 180_000 }
     })();
     try {
       await add(4, `${web.url}/four`);
-      await until('the new monitor is loaded', () => idsOf(node).includes('4') || undefined);
+      await until('the new monitor is loaded', () => idsOf(node).includes('4'));
     } finally {
       isLoaded = true;
       await changes;

@@ -4,8 +4,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { openLevelLog } from '../../src/log/level-log.ts';
-import { until } from '../e2e/overwatch-process.ts';
 import { monitorFolder, runMonitor, startCheckedServer } from '../support/running-monitor.ts';
+import { until } from '../support/until.ts';
 
 const actor = { kind: 'system', name: 'test' } as const;
 
@@ -35,7 +35,7 @@ test('a restart records missed checks, and repeats none', { timeout: 120_000 }, 
   await until('the monitor runs', () => web.requests[0]);
   await first.stop('restart');
   const last = first.engine.state.monitors.get('shop')?.scheduledUntil ?? 0;
-  await until('three checks are missed', () => (Date.now() > last + 4_000 ? true : undefined));
+  await until('three checks are missed', () => Date.now() > last + 4_000);
   const second = await runMonitor(context, folder, input);
   const before = web.requests.length;
   await until('the monitor runs again', () => web.requests[before]);

@@ -1,4 +1,5 @@
 /** NSD with the given zones on loopback, and a client for both servers. */
+
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
@@ -7,6 +8,7 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '../e2e/overwatch-process.ts';
+import { until } from '../support/until.ts';
 import { query } from '../unit/dns/authority/demo.ts';
 
 // Debian installs it in a folder that is only in root's path.
@@ -38,12 +40,16 @@ export async function startNsd(zones: ReadonlyMap<string, string>): Promise<Nsd>
   };
   const [first = '.'] = zones.keys();
   // The first queries may arrive before it listens. REFUSED means that no zone is loaded.
-  for (const begun = Date.now(); Date.now() - begun < 20_000 && child.exitCode === null; ) {
+  const answers = async () => {
+    if (child.exitCode !== null) throw new Error(`nsd ended: ${said}`);
     const reply = await askUdp(port, query(first, { type: 6 }), 300).catch(() => undefined);
-    if (reply !== undefined && (reply.readUInt8(3) & 0xf) === 0) return { port, close };
-  }
-  await close();
-  throw new Error(`nsd does not answer: ${said}`);
+    return reply !== undefined && (reply.readUInt8(3) & 0xf) === 0;
+  };
+  await until('nsd answers', answers, { withinMs: 20_000, pause: 0, instead: () => said }).catch(async (error: unknown) => {
+    await close();
+    throw error;
+  });
+  return { port, close };
 }
 
 async function ended(child: ChildProcess): Promise<void> {

@@ -15,8 +15,9 @@ import type { Event, EventOf } from '../../src/events/event.ts';
 import { makeCertificate } from '../../src/identity/certificate.ts';
 import { signRotation } from '../../src/identity/proofs.ts';
 import { type Overwatch, startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
-import { api, freePort, resolve, until } from '../e2e/overwatch-process.ts';
+import { api, freePort, resolve } from '../e2e/overwatch-process.ts';
 import { configurationOf } from '../support/given.ts';
+import { until } from '../support/until.ts';
 import { claimsOf, gossipKey, type HandDrivenAgent, type HandOptions, handDrivenAgent } from './hand-driven-agent.ts';
 
 const [app, other] = ['app.example.com', 'other.example.com'] as const;
@@ -70,7 +71,7 @@ async function welcomed(test: TestContext, options: Partial<HandOptions> = {}): 
 
 const answers = (name: string = app) => resolve(overwatch.dnsPort, name);
 const answered = (expected: string, name: string = app) =>
-  until(`${name} answers ${expected}`, async () => ((await answers(name)) === expected ? true : undefined));
+  until(`${name} answers ${expected}`, async () => (await answers(name)) === expected);
 const url = (path: string) => `http://127.0.0.1:${overwatch.apiPort}/api/v1${path}`;
 
 async function events<T extends Event['type']>(type: T): Promise<readonly EventOf<T>[]> {
@@ -87,7 +88,7 @@ async function metric(series: string): Promise<number | undefined> {
 /** The rejection was recorded with its reason, and counted. */
 async function rejected(name: string, reason: string): Promise<void> {
   await until(`${name} is rejected: ${reason}`, async () =>
-    (await events('agent.rejected')).some(({ data }) => data.agent === name && data.reason === reason) ? true : undefined,
+    (await events('agent.rejected')).some(({ data }) => data.agent === name && data.reason === reason),
   );
   assert(((await metric(`opengslb_overwatch_agent_rejections_total{reason="${reason}"}`)) ?? 0) >= 1);
 }
@@ -147,7 +148,7 @@ describe('enrolled agent', () => {
     web.heartbeat({ claims: claimsOf([{ address: '127.0.1.2', port }]), intervalMs: 60_000 });
     await web.acknowledged(web.mark());
     const checks = async () => (await events('validation.recorded')).filter(({ data }) => data.address === '127.0.1.2').length;
-    await until('it was checked', async () => ((await checks()) > 3 ? true : undefined));
+    await until('it was checked', async () => (await checks()) > 3);
     assert.equal(await answers(), 'SERVFAIL', 'even if it is the only server');
     web.heartbeat({
       claims: claimsOf([
@@ -182,7 +183,7 @@ describe('enrolled agent', () => {
     const again = async (more: Parameters<typeof start>[0]) => {
       await overwatch.stop('it is started again');
       overwatch = await start(more);
-      await until('it is there', () => (web.gossip.members().some(({ name }) => name === 'overwatch-1') ? true : undefined));
+      await until('it is there', () => web.gossip.members().some(({ name }) => name === 'overwatch-1'));
     };
     await again({ agent_tokens: { [app]: token } });
     assert.equal(await answers(other), 'SERVFAIL', 'claims with the token end with it');
@@ -201,7 +202,7 @@ describe('enrolled agent', () => {
     await answered('127.0.1.1 127.0.1.2');
     going.leave();
     await answered('127.0.1.2');
-    await until('the event is on the disk', async () => ((await events('agent.left')).length === 1 ? true : undefined));
+    await until('the event is on the disk', async () => (await events('agent.left')).length === 1);
   });
 
   test('shares one event with others for unchanged heartbeats', async (test) => {
@@ -228,14 +229,14 @@ describe('restart of the overwatch', () => {
     web.heartbeat({ claims: claimsOf([{ address: '127.0.1.1' }, { address: '127.0.1.2', healthy: false }]), intervalMs: 60_000 });
     await web.acknowledged(web.mark());
     const old = web.heartbeat({ intervalMs: 60_000 });
-    await until('the heartbeat is folded', () => (sequenceOf('web-1') === web.mark().sequence ? true : undefined));
+    await until('the heartbeat is folded', () => sequenceOf('web-1') === web.mark().sequence);
     await overwatch.stop('a restart');
     overwatch = await start();
     assert.equal(await answers(), '127.0.1.1');
     assert.equal((await events('agent.pinned')).length, 1);
     await until('the overwatch joined the agent', async () => {
       const { body } = await api<{ connected: boolean }>(url('/overwatch/agents/web-1'));
-      return body.connected ? true : undefined;
+      return body.connected;
     });
 
     web.send(old);
@@ -295,7 +296,7 @@ describe('overwatch rejects, records and counts', () => {
     await web.acknowledged(web.mark());
     for (let count = 0; count < 20; count += 1) web.send(first);
     const counted = () => metric('opengslb_overwatch_agent_rejections_total{reason="replayed"}');
-    await until('all are counted', async () => ((await counted()) === 20 ? true : undefined));
+    await until('all are counted', async () => (await counted()) === 20);
     await rejected('web-1', 'replayed');
     assert.deepEqual(
       (await events('agent.rejected')).map(({ data }) => [data.reason, data.count]),

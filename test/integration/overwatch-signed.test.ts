@@ -6,12 +6,12 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { setImmediate as turn } from 'node:timers/promises';
 import { decode } from 'dns-packet';
 import { pino } from 'pino';
 import { type Overwatch, startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { type Anchors, validated } from '../support/dnssec-validator.ts';
 import { configurationOf, order, settingOverride, someone } from '../support/given.ts';
+import { until } from '../support/until.ts';
 import { query } from '../unit/dns/authority/demo.ts';
 
 const service = 'app.example.com';
@@ -70,13 +70,6 @@ describe('overwatch with default DNSSEC settings', () => {
   const validation = async (name: string, type?: number) => validated(await ask(name, type), anchors(), Date.now());
   const addresses = async () =>
     (decode(await ask(service)).answers ?? []).flatMap((record) => (record.type === 'A' ? [record.data] : [])).sort();
-  const until = async <T>(what: string, look: () => Promise<T | undefined>): Promise<T> => {
-    for (const begun = Date.now(); ; await turn()) {
-      const found = await look();
-      if (found !== undefined) return found;
-      assert.ok(Date.now() - begun < 10_000, `never: ${what}`);
-    }
-  };
   const whole = async () => ({
     loadBalanced: await validation(service),
     'no such type': await validation(service, 28),
@@ -121,7 +114,7 @@ describe('overwatch with default DNSSEC settings', () => {
     };
     await askBoth();
     const reloaded = overwatch.reload({ actor: someone, force: false });
-    await until('the new zone is signed', askBoth);
+    await until('the new zone is signed', askBoth, { withinMs: 10_000, pause: 0 });
     assert.equal((await reloaded).applied, true);
     assert.deepEqual(
       [...heard].filter((one) => one !== 'SERVFAIL').sort(),
@@ -138,10 +131,14 @@ describe('overwatch with default DNSSEC settings', () => {
       body: JSON.stringify({ zone: 'example.com' }),
     });
     assert.equal(rotate.status, 200);
-    await until('both keys are shown', async () => {
-      const keys = (decode(await ask('example.com', 48)).answers ?? []).filter(({ type }) => type === 'DNSKEY');
-      return keys.length === 2 || undefined;
-    });
+    await until(
+      'both keys are shown',
+      async () => {
+        const keys = (decode(await ask('example.com', 48)).answers ?? []).filter(({ type }) => type === 'DNSKEY');
+        return keys.length === 2;
+      },
+      { withinMs: 10_000, pause: 0 },
+    );
     assert.deepEqual(await whole(), proven);
   });
 

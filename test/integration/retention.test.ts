@@ -21,6 +21,7 @@ import { digest } from '../../src/projections/digest.ts';
 import { evolve } from '../../src/projections/evolve.ts';
 import { initialState } from '../../src/projections/state.ts';
 import { a, app, applying, b, c, checked, configured, oneDomain, order, restated, settingOverride, times } from '../support/given.ts';
+import { until } from '../support/until.ts';
 
 const start = Date.UTC(2026, 9, 1);
 const hourMs = 3_600_000;
@@ -39,14 +40,9 @@ beforeEach(async () => {
 afterEach(() => rm(folder, { recursive: true }));
 
 const unexpected = (error: unknown) => assert.fail(String(error));
-const settled = () => new Promise<void>((resolve) => setImmediate(resolve));
 const openLog = () => openLevelLog({ directory: join(folder, 'log'), node: 'ow-1', writeBufferBytes: 64 * 1024 });
 
-async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-  for (const began = performance.now(); !(await holds()); await settled()) {
-    assert.ok(performance.now() - began < 30_000, `never came about: ${what}`);
-  }
-}
+const eachTurn = { withinMs: 30_000, pause: 0 };
 
 async function bytesOnDisk(): Promise<number> {
   const path = join(folder, 'log');
@@ -91,7 +87,7 @@ async function runNode(limits: RetentionLimits): Promise<RunningNode> {
     reports,
     async observe(facts) {
       for (const fact of facts) engine.observe(fact);
-      await until('everything is appended', () => engine.waiting.observations === 0);
+      await until('everything is appended', () => engine.waiting.observations === 0, eachTurn);
     },
     async stop() {
       keeper.stop();
@@ -124,16 +120,16 @@ describe('log retention', () => {
       const result = hour % 7 === 0 ? 'failed' : 'ok';
       await node.observe([...times(40, checked(a, result)), ...times(20, checked(c, 'ok'))]);
       const checkpointBy = clock.now() - dayMs - hourMs;
-      await until('a checkpoint a day', () => (engine.state.checkpoint?.at ?? start) >= checkpointBy);
+      await until('a checkpoint a day', () => (engine.state.checkpoint?.at ?? start) >= checkpointBy, eachTurn);
       if (hour === 32 * 24) afterRetention = await bytesOnDisk();
     }
     const goesBefore = clock.now() - 30 * dayMs;
-    await until('what is older goes', () => log.oldest.at > goesBefore - dayMs - 2 * hourMs);
+    await until('what is older goes', () => log.oldest.at > goesBefore - dayMs - 2 * hourMs, eachTurn);
     const told = () => reports.reduce((sum, { events }) => sum + events, 0);
-    await until('all of it is gone, and told', () => told() === log.oldest.position - 1);
+    await until('all of it is gone, and told', () => told() === log.oldest.position - 1, eachTurn);
     assert.ok(log.oldest.at <= goesBefore, 'no newer events are deleted');
     // LevelDB deletes its files some time after the events in them.
-    await until('the log needs no more disk space than before', async () => (await bytesOnDisk()) < 1.2 * afterRetention);
+    await until('the log needs no more disk space than before', async () => (await bytesOnDisk()) < 1.2 * afterRetention, eachTurn);
     for (const name of await readdir(join(folder, 'snapshots'))) assert.ok(Number.parseInt(name, 10) >= log.oldest.position, name);
 
     await assert.rejects(log.read({ from: 1 })[Symbol.asyncIterator]().next(), (error: Error) => {
@@ -160,12 +156,12 @@ describe('log retention', () => {
         checked(a, 'ok', { totalUs: ((wave * 5_000 + index) * 2_654_435_761) % 2 ** 32 }),
       );
       await node.observe(facts);
-      await until('there is room again', async () => (await log.size()) <= 1.5 * bytesMax);
+      await until('there is room again', async () => (await log.size()) <= 1.5 * bytesMax, eachTurn);
       most = Math.max(most, await bytesOnDisk());
     }
     assert.ok(reports.length > 2, `events were deleted ${reports.length} times`);
     assert.ok(most < 3 * bytesMax, `${most} bytes at most`);
-    await until('the newest checkpoint is held', () => (engine.state.checkpoint?.position ?? 0) >= log.oldest.position);
+    await until('the newest checkpoint is held', () => (engine.state.checkpoint?.position ?? 0) >= log.oldest.position, eachTurn);
     await node.stop();
     assert.ok(log.oldest.position > engine.state.position / 2);
     const again = await fromLogAlone(engine);
@@ -202,7 +198,7 @@ it('an overwatch that was stopped for long deletes old events, logs this, and ap
   const { configuration } = readConfiguration({ path, environment: {} });
   const overwatch = await startOverwatch({ path, configuration, version: '1.2.3', logger });
   const told = () => lines.map((line) => JSON.parse(line)).find(({ oldest }) => oldest !== undefined);
-  await until('it says what went', () => told() !== undefined).finally(() => overwatch.stop('the test is over'));
+  await until('it says what went', () => told() !== undefined, eachTurn).finally(() => overwatch.stop('the test is over'));
   const { events, oldest } = told();
   assert.deepEqual([events, oldest], [4, { position: 5, at: now - 5 * dayMs }]);
   await withLog(async (log) => {

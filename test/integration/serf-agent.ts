@@ -6,7 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '../../src/demo/ports.ts';
 import { encodeMap } from '../../src/gossip/wire/msgpack.ts';
-import { until } from '../support/gossip-members.ts';
+import { gossipWaiting } from '../support/gossip-members.ts';
+import { until } from '../support/until.ts';
 
 /** Why serf cannot be used, or false. It is required where all tests must run. */
 export const serfMissing: string | false =
@@ -71,7 +72,7 @@ export async function startSerf(name: string, address: string, key: string, word
       rmSync(folder, { recursive: true });
     },
   };
-  await until('serf runs', () => /agent: Serf agent starting/.test(log()), { instead: log });
+  await until('serf runs', () => /agent: Serf agent starting/.test(log()), { ...gossipWaiting, instead: log });
   return agent;
 }
 

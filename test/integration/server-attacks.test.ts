@@ -12,9 +12,9 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it, type TestContext } from 'node:test';
 import { pino } from 'pino';
 import { type Overwatch, startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
-import { until } from '../e2e/overwatch-process.ts';
 import { app, configurationOf } from '../support/given.ts';
 import { ask, bearer } from '../support/running-api.ts';
+import { until } from '../support/until.ts';
 
 const tokens = [{ name: 'olga', role: 'operator', kind: 'human', token: 'olga-0123456789abcdef' }] as const;
 const headers = bearer(tokens[0].token);
@@ -93,7 +93,7 @@ describe('operator that registers servers', () => {
       const original = { address, port, metadata: { service: app } };
       assert.equal((await ask(api, 'POST', '/servers', { headers, body: original })).status, 422, address);
     }
-    await until('the listed server was checked', async () => (listed.asked.length > 2 ? true : undefined));
+    await until('the listed server was checked', async () => listed.asked.length > 2);
     assert.equal(victim.asked.length, 0);
   });
 
@@ -102,7 +102,7 @@ describe('operator that registers servers', () => {
     const api = await start(listed.port);
     const registered = await ask(api, 'POST', servers, { headers, body: { address: '127.0.0.17', port: own.port } });
     assert.equal(registered.status, 201);
-    await until('both were checked', async () => (listed.asked.length > 0 && own.asked.length > 0 ? true : undefined));
+    await until('both were checked', async () => listed.asked.length > 0 && own.asked.length > 0);
     const [toListed, toOwn] = [listed.asked[0], own.asked[0]];
     assert.deepEqual([toListed?.path, toListed?.headers.authorization, toListed?.headers.host], [secretPath, secretHeader, 'app.internal']);
     assert.deepEqual([toOwn?.path, toOwn?.headers.authorization, toOwn?.headers.host], ['/health?full=true', undefined, 'app.internal']);
@@ -112,7 +112,7 @@ describe('operator that registers servers', () => {
     const [listed, own] = [await webServer(test, '127.0.0.2'), await webServer(test, '127.0.0.17')];
     const api = await start(listed.port, { send_secrets_to: 'all' });
     await ask(api, 'POST', servers, { headers, body: { address: '127.0.0.17', port: own.port } });
-    await until('it was checked', async () => (own.asked.length > 0 ? true : undefined));
+    await until('it was checked', async () => own.asked.length > 0);
     assert.deepEqual([own.asked[0]?.path, own.asked[0]?.headers.authorization], [secretPath, secretHeader]);
   });
 

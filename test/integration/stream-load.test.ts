@@ -15,6 +15,7 @@ import { openLevelLog } from '../../src/log/level-log.ts';
 import { systemClock } from '../../src/platform/clock.ts';
 import { a, b, checked, oneDomain, unchecked, updated } from '../support/given.ts';
 import { type Frame, isEvent, type RunningStream, runStream } from '../support/running-stream.ts';
+import { until } from '../support/until.ts';
 
 const eventsPerSecond = 2_000;
 const seconds = 3;
@@ -41,12 +42,7 @@ function read(port: number, query: string, address: string): Promise<Reader> {
   return new Promise((resolve, reject) => socket.on('open', () => resolve({ socket, positions, closed })).on('error', reject));
 }
 
-async function waitFor(what: string, holds: () => boolean): Promise<void> {
-  for (const until = Date.now() + 30_000; !holds(); ) {
-    assert(Date.now() < until, `waited in vain: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 10));
-  }
-}
+const waiting = { withinMs: 30_000, pause: 10 };
 
 const positionsOf = (frames: readonly Frame[]) => frames.filter(isEvent).map(({ position }) => position);
 const range = (from: number, to: number) => Array.from({ length: to - from + 1 }, (_, index) => from + index);
@@ -55,7 +51,7 @@ const reached = (position: number) => (frames: readonly Frame[]) => positionsOf(
 async function observed({ engine, log }: RunningStream, ...facts: readonly NewEvent[]): Promise<void> {
   const expected = log.end.position + facts.length;
   for (const fact of facts) engine.observe(fact);
-  await waitFor('they are appended', () => log.end.position >= expected);
+  await until('they are appended', () => log.end.position >= expected, waiting);
   await log.sync();
 }
 
@@ -75,7 +71,7 @@ async function load({ engine, log }: RunningStream): Promise<{ readonly small: n
     }
     await new Promise((resolve) => setTimeout(resolve, tickMs));
   }
-  await waitFor('everything is appended', () => log.synced.position === before + counts.small + counts.large);
+  await until('everything is appended', () => log.synced.position === before + counts.small + counts.large, waiting);
   return counts;
 }
 
@@ -120,11 +116,11 @@ test('fifty consumers, ten of which do not read', { timeout: 120_000 }, async (t
   const last = running.log.synced.position;
   const everything = Array.from({ length: last - first + 1 }, (_, index) => first + index);
   for (const reader of whole) {
-    await waitFor('a fast consumer has everything', () => reader.positions.at(-1) === last);
+    await until('a fast consumer has everything', () => reader.positions.at(-1) === last, waiting);
     assert.deepEqual(reader.positions, everything);
   }
   for (const reader of filtered) {
-    await waitFor('a filtered consumer has its events', () => reader.positions.length >= counts.small);
+    await until('a filtered consumer has its events', () => reader.positions.length >= counts.small, waiting);
     assert.equal(reader.positions.length, counts.small);
     assert(reader.positions.every((position, index) => index === 0 || position > (reader.positions[index - 1] as number)));
   }
@@ -141,7 +137,7 @@ test('fifty consumers, ten of which do not read', { timeout: 120_000 }, async (t
     assert.equal(reader.positions.at(-1), Number(reason) - 1, 'the reason is the position after the last received one');
     assert(Number(reason) <= last, 'it was disconnected during the load');
     const rest = await read(running.port, `from=${reason}`, '127.0.0.9');
-    await waitFor('the rest is there', () => rest.positions.at(-1) === last);
+    await until('the rest is there', () => rest.positions.at(-1) === last, waiting);
     assert.deepEqual([...reader.positions, ...rest.positions], everything, 'no gap and no duplicate');
     rest.socket.close();
     await rest.closed;

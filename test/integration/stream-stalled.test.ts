@@ -15,7 +15,7 @@ import { type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import WebSocket from 'ws';
 import { apiLimits } from '../../src/api/http/limits.ts';
-import { until } from '../e2e/overwatch-process.ts';
+import { until } from '../support/until.ts';
 
 const eventsPerSecond = 5_000;
 const mebibyte = 1024 * 1024;
@@ -115,7 +115,7 @@ async function lastPosition({ port }: Node): Promise<number> {
 async function continueAt(node: Node, position: number): Promise<void> {
   const rest = await accepted(node, `from=${position}`);
   const last = await lastPosition(node);
-  await until('the client has caught up', () => rest.next > last || undefined, limitMs);
+  await until('the client has caught up', () => rest.next > last, { withinMs: limitMs });
   assert.equal(rest.first, position);
   rest.socket.terminate();
 }
@@ -136,7 +136,7 @@ function readSlowly({ port }: Node): () => void {
 /** Waits until the node has recorded more than the buffers of a client can contain. */
 async function stall(node: Node): Promise<void> {
   const end = (await lastPosition(node)) + eventsOfStall;
-  await until('the events are recorded', async () => (await lastPosition(node)) >= end || undefined, limitMs);
+  await until('the events are recorded', async () => (await lastPosition(node)) >= end, { withinMs: limitMs });
 }
 
 test('clients that stop reading cost no more than their limit, and continue without a gap', { timeout: 600_000 }, async (t) => {

@@ -14,9 +14,10 @@ import { readTailnet } from '../../src/discovery/tailscale.ts';
 import { type Agent, startAgent } from '../../src/nodes/agent/agent.ts';
 import { type Overwatch, startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { hostOf } from '../../src/projections/agent-host.ts';
-import { freePort, until } from '../e2e/overwatch-process.ts';
+import { freePort } from '../e2e/overwatch-process.ts';
 import { configurationOf } from '../support/given.ts';
 import { startTailscaled, type Tailscaled, tailscaleStatus } from '../support/tailscaled.ts';
+import { until } from '../support/until.ts';
 import { gossipKey } from './hand-driven-agent.ts';
 
 const service = 'app.example.com';
@@ -97,7 +98,7 @@ describe('two overwatches and an agent in a tailnet', () => {
     const { metricsPort } = await startOverwatchAt('127.0.0.3');
     await until('the second overwatch has joined the first', async () => {
       const text = await (await fetch(`http://127.0.0.3:${metricsPort}/metrics`)).text();
-      return /^opengslb_gossip_members_total 2$/m.test(text) || undefined;
+      return /^opengslb_gossip_members_total 2$/m.test(text);
     });
 
     const path = join(folder, 'agent.yaml');
@@ -126,7 +127,7 @@ describe('two overwatches and an agent in a tailnet', () => {
     // The agent listens at another port, so this host could have an overwatch too.
     const own = `127.0.0.1:${port}`;
     const expect = (what: string, expected: readonly unknown[]) =>
-      until(what, () => JSON.stringify(connections()) === JSON.stringify(expected) || undefined);
+      until(what, () => JSON.stringify(connections()) === JSON.stringify(expected));
     await expect('the first overwatch accepts the agent', [
       [own, false],
       [`127.0.0.2:${port}`, true],

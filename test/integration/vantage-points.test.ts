@@ -15,6 +15,7 @@ import { createVantagePoints } from '../../src/nodes/features/checks/vantage-poi
 import { virtualClock } from '../../src/platform/clock.ts';
 import { app, oneDomain } from '../support/given.ts';
 import { bearer, runApi, start } from '../support/running-api.ts';
+import { until } from '../support/until.ts';
 
 const secret = 'a-token-for-probes';
 const tokens: readonly Token[] = [{ name: 'overwatch-1', role: 'probe', kind: 'tool', token: secret }];
@@ -182,7 +183,7 @@ describe('a vantage point has no vote', () => {
       isFaulty = false;
       points.start();
       await clock.moveTo(start + 15_000);
-      while (points.status()[0]?.error !== null) await new Promise((resolve) => setImmediate(resolve));
+      await until(() => points.status()[0]?.error === null, { pause: 0 });
       assert.equal(requests, 2);
     });
   }
@@ -193,12 +194,12 @@ describe('a vantage point has no vote', () => {
     const { clock, points } = open(test, [pointAt('va', port)]);
     points.start();
     const requests = async (count: number) => {
-      while (held.length < count) await new Promise((resolve) => setImmediate(resolve));
+      await until(() => held.length >= count, { pause: 0 });
     };
     await requests(1);
     await clock.moveTo(start + 1_000);
     held[0]?.writeHead(503).end();
-    while (points.status()[0]?.error === null) await new Promise((resolve) => setImmediate(resolve));
+    await until(() => points.status()[0]?.error !== null, { pause: 0 });
     await clock.moveTo(start + 15_000);
     await requests(2);
   });
@@ -207,7 +208,7 @@ describe('a vantage point has no vote', () => {
     const { port } = await runApi(test, { configuration, tokens });
     const { points } = open(test, [pointAt('va', port, { token: 'another-token-for-probes' })]);
     points.start();
-    while (points.status()[0]?.error === null) await new Promise((resolve) => setImmediate(resolve));
+    await until(() => points.status()[0]?.error !== null, { pause: 0 });
     assert.equal(points.status()[0]?.error, 'HTTP status 401: unknown API token');
   });
 });

@@ -8,7 +8,8 @@ import { dirname, join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { stringify } from 'yaml';
-import { collectOutput, type Finished, startWebServer, until, type WebServer } from '../e2e/overwatch-process.ts';
+import { collectOutput, type Finished, startWebServer, type WebServer } from '../e2e/overwatch-process.ts';
+import { until } from '../support/until.ts';
 import { configurationOf, type Listener, type NodeName, portOf, type Settings, tokens, webPortOf } from './configurations.ts';
 import { moduleOf, type Program } from './programs.ts';
 import { type Question, query } from './query.ts';
@@ -144,12 +145,14 @@ export async function openSite(site: number): Promise<Site> {
   };
 }
 
-/** Waits until `read` returns the expected value. Fails with the difference after two minutes. */
+/** Waits until `read` returns the expected value. Fails with the last value after two minutes. */
 export async function becomes<T>(read: () => Promise<T>, expected: T): Promise<void> {
-  const deadline = performance.now() + 120_000;
-  let found = await read();
-  while (!isDeepStrictEqual(found, expected) && performance.now() < deadline) found = await pause(100).then(read);
-  assert.deepEqual(found, expected);
+  let found: T | undefined;
+  const isExpected = async () => {
+    found = await read();
+    return isDeepStrictEqual(found, expected);
+  };
+  await until(`${read} returns ${JSON.stringify(expected)}`, isExpected, { withinMs: 120_000, pause: 100, instead: () => found });
 }
 
 /** An answer with these hosts of 127.0.1.0/24, as `query` returns it. */

@@ -12,8 +12,9 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { EventOf, EventType } from '../../src/events/event.ts';
-import { acknowledgment, api, freePort, program, resolve, startOverwatchProcess, until } from '../e2e/overwatch-process.ts';
+import { acknowledgment, api, freePort, program, resolve, startOverwatchProcess } from '../e2e/overwatch-process.ts';
 import { makeKey } from './gossip-members.ts';
+import { until } from './until.ts';
 
 export const service = 'app.demo.local';
 export const otherService = 'api.demo.local';
@@ -202,7 +203,7 @@ export async function startHonestAgent(overwatch: AttackedOverwatch): Promise<Ho
   const place = await makeAgent({ name: 'honest', key: overwatch.key, overwatchNode: overwatch.place, backend });
   const agent = await place.start();
   const both = `${honestBackend} ${standing}`;
-  await until('the honest agent is in DNS', async () => ((await overwatch.answer()) === both ? true : undefined), 30_000);
+  await until('the honest agent is in DNS', async () => (await overwatch.answer()) === both, { withinMs: 30_000 });
 
   const others = new Map<string, number>();
   let isWatching = true;
@@ -220,7 +221,7 @@ export async function startHonestAgent(overwatch: AttackedOverwatch): Promise<Ho
       // And it is heard now, whatever is said of the time between.
       const heard = () => overwatch.metric('overwatch_agent_messages_received_total', { type: 'heartbeat' });
       const before = await heard();
-      await until('the honest agent is heard again', async () => ((await heard()) > before ? true : undefined));
+      await until('the honest agent is heard again', async () => (await heard()) > before);
     },
     async close() {
       isWatching = false;

@@ -8,7 +8,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { until } from '../e2e/overwatch-process.ts';
+import { until } from './until.ts';
 
 const programs = { dockerd: 'docker.io', docker: 'docker.io', busybox: 'busybox-static', unshare: 'util-linux' };
 const missing = Object.entries(programs).find(([program]) => spawnSync('which', [program]).status !== 0);

@@ -4,7 +4,8 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePort, until } from '../e2e/overwatch-process.ts';
+import { freePort } from '../e2e/overwatch-process.ts';
+import { until } from './until.ts';
 
 /** Why tests with etcd are skipped, or false. They are required where all tests must run. */
 export const etcdMissing: string | false =

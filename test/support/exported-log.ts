@@ -17,7 +17,7 @@ import type { EventLog } from '../../src/log/log.ts';
 import { migrateTables } from '../../src/nodes/features/monitors/database-tables.ts';
 import { systemClock } from '../../src/platform/clock.ts';
 import type { Postgres } from '../../src/platform/postgres.ts';
-import { until } from '../e2e/overwatch-process.ts';
+import { until } from './until.ts';
 
 const datacenter = '1';
 const lease = 'datacenter:1';
@@ -109,7 +109,7 @@ export function startExport(test: Pick<TestContext, 'after'>, options: ExportOpt
     gaps,
     async finished(limitMs = 60_000) {
       const isFinished = () => follower.firstNeeded() > log.synced.position || undefined;
-      await until('all events are delivered', isFinished, limitMs).catch((timeout) => {
+      await until('all events are delivered', isFinished, { withinMs: limitMs }).catch((timeout) => {
         throw new Error(`${timeout.message}; ${JSON.stringify(follower.statistics())}`);
       });
     },

@@ -1,6 +1,5 @@
 /** Members of a real gossip on loopback, with everything that they were told kept for a test to look at. */
 import { randomBytes } from 'node:crypto';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Gossip, GossipOptions, JoinOutcome, MemberUpdate, UserMessage } from '../../src/gossip/host/gossip.ts';
 import { startGossip } from '../../src/gossip/host/start-gossip.ts';
 import type { Member } from '../../src/gossip/swim/swim-interface.ts';
@@ -54,17 +53,5 @@ export function failuresOf(outcomes: readonly JoinOutcome[]): readonly (string |
   return outcomes.map(({ failure }) => failure);
 }
 
-/** Waits until it holds, and fails with `what` and what there is instead when `withinMs` is over. Returns how long it took. */
-export async function until(
-  what: string,
-  holds: () => boolean | Promise<boolean>,
-  { withinMs = 15_000, instead = () => '' as unknown }: { readonly withinMs?: number; readonly instead?: () => unknown } = {},
-): Promise<number> {
-  const begun = performance.now();
-  while (!(await holds())) {
-    if (performance.now() - begun > withinMs) throw new Error(`not within ${withinMs} ms: ${what}; ${JSON.stringify(instead())}`);
-    await nextTurn();
-    await new Promise((resolve) => setTimeout(resolve, 5));
-  }
-  return performance.now() - begun;
-}
+/** For `until`: members agree within seconds. */
+export const gossipWaiting = { withinMs: 15_000, pause: 5 };

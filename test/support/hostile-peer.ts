@@ -31,7 +31,8 @@ import {
 } from '../../src/identity/handshake.ts';
 import { memberNameOf } from '../../src/identity/member-metadata.ts';
 import { type AttackedOverwatch, service, tokens } from './attacked-overwatch.ts';
-import { startTestMember, type TestMember, until } from './gossip-members.ts';
+import { gossipWaiting, startTestMember, type TestMember } from './gossip-members.ts';
+import { until } from './until.ts';
 
 export function ringOf(key: string): KeyRing {
   const parsed = parseKey(key);
@@ -139,7 +140,7 @@ export async function startHostilePeer(
     const agentNonce = new Uint8Array(randomBytes(16));
     send(encodePlain(createHello(agent, agentNonce)));
     const answer = () => heard('challenge').find(({ message }) => Buffer.compare(message.agentNonce, agentNonce) === 0);
-    await until('the overwatch presents itself', () => answer() !== undefined);
+    await until('the overwatch presents itself', () => answer() !== undefined, gossipWaiting);
     const { message } = answer() as NonNullable<ReturnType<typeof answer>>;
     const outcome = createEnrollment(self, message, { agentNonce, mark, pinned: undefined, now: Date.now() });
     assert('bytes' in outcome, JSON.stringify(outcome));
@@ -159,7 +160,7 @@ export async function startHostilePeer(
       const isAnswer = ({ message }: { message: MessageOf<'accept'> | MessageOf<'reject'> }) =>
         Buffer.compare(message.agentNonce, agentNonce) === 0;
       const answer = () => heard('accept').find(isAnswer) ?? heard('reject').find(isAnswer);
-      await until('the overwatch answers', () => answer() !== undefined);
+      await until('the overwatch answers', () => answer() !== undefined, gossipWaiting);
       const { message, decoded } = answer() as NonNullable<ReturnType<typeof answer>>;
       if (message.type === 'reject') return message.reason;
       const judged = verifyAcceptance(self, said, decoded);

@@ -9,7 +9,7 @@ import { virtualClock } from '../../src/platform/clock.ts';
 import { evolveMonitors, type MonitorState, type Monitors } from '../../src/projections/monitors.ts';
 import { at, configurationOf, events } from './given.ts';
 import { monitorChecked, monitorDefined, monitorRemoved } from './given-monitors.ts';
-import { waitFor } from './running-api.ts';
+import { until } from './until.ts';
 
 const lease = 'datacenter:va';
 export const webhookSecret = 'a secret of the webhook';
@@ -84,10 +84,13 @@ export function datacenter(context: TestContext, start = Date.UTC(2026, 0, 1)) {
       remove: (id: string) => record(monitorRemoved(id)),
       /** Waits until at least so many requests ended. */
       ended: (count: number, index = 0) =>
-        waitFor(() => {
-          const status = notifier.webhooks()[index];
-          return status !== undefined && status.accepted + status.failed >= count;
-        }),
+        until(
+          () => {
+            const status = notifier.webhooks()[index];
+            return status !== undefined && status.accepted + status.failed >= count;
+          },
+          { pause: 0 },
+        ),
     };
   }
   return { clock, store, lines, startNode, pass: (seconds: number) => clock.moveTo(clock.now() + seconds * 1_000) };

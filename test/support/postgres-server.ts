@@ -8,7 +8,8 @@ import { appendFileSync, chmodSync, mkdtempSync, readdirSync, readFileSync, rmSy
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { openPostgres, type Postgres } from '../../src/platform/postgres.ts';
-import { freePort, until } from '../e2e/overwatch-process.ts';
+import { freePort } from '../e2e/overwatch-process.ts';
+import { until } from './until.ts';
 
 // Debian keeps the programs of each version in a folder that is in no path.
 const debianFolder = '/usr/lib/postgresql';
@@ -106,7 +107,7 @@ async function serve(folder: string, settings: readonly string[]): Promise<Postg
     output = '';
     await until('PostgreSQL accepts connections', () => {
       if (child.exitCode !== null) throw new Error(`PostgreSQL does not start: ${output}`);
-      return /ready to accept (read-only )?connections/.test(output) || undefined;
+      return /ready to accept (read-only )?connections/.test(output);
     });
   }
 

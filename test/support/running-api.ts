@@ -255,12 +255,3 @@ export function isErrorShaped({ status, body }: Answer): boolean {
   const parsed = errorBody.safeParse(body);
   return parsed.success && parsed.data.code === status;
 }
-
-/** Lets the disk and the engine do their work until this holds, for a minute at most. */
-export async function waitFor(condition: () => boolean): Promise<void> {
-  const deadline = performance.now() + 60_000;
-  while (!condition()) {
-    if (performance.now() > deadline) throw new Error(`not within a minute: ${condition}`);
-    await new Promise((resolve) => setImmediate(resolve));
-  }
-}

@@ -3,7 +3,8 @@ import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { request } from 'node:http';
 import { delimiter } from 'node:path';
-import { freePort, until } from '../e2e/overwatch-process.ts';
+import { freePort } from '../e2e/overwatch-process.ts';
+import { until } from './until.ts';
 
 /** The folder of `OPENGSLB_TRAEFIK` precedes those of `PATH`. */
 const environment = { ...process.env, PATH: [process.env.OPENGSLB_TRAEFIK ?? [], process.env.PATH ?? []].flat().join(delimiter) };

@@ -9,7 +9,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import { publishers } from '../../src/events/settings/publishers.ts';
-import { freePort, until } from '../e2e/overwatch-process.ts';
+import { freePort } from '../e2e/overwatch-process.ts';
+import { until } from './until.ts';
 
 // Debian installs them in a folder that is only in root's path.
 const environment = { ...process.env, PATH: `${process.env.PATH}:/usr/sbin` };
@@ -143,7 +144,7 @@ export async function startUpdateServer(name: keyof typeof programs, edit = (tex
   try {
     await until(`${name} answers`, async () => {
       if (child.exitCode !== null) throw new Error(`${name} does not start: ${output}`);
-      return records(zone, 'SOA').length > 0 || undefined;
+      return records(zone, 'SOA').length > 0;
     });
   } catch (error) {
     await close();

@@ -10,7 +10,8 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { program, type RunningOverwatch, resolve, runProgram, startOverwatchProcess, until } from '../e2e/overwatch-process.ts';
+import { program, type RunningOverwatch, resolve, runProgram, startOverwatchProcess } from '../e2e/overwatch-process.ts';
+import { until } from '../support/until.ts';
 import { type ApiClient, apiClient, eventsFrom, type ShownEvent } from './api-client.ts';
 import { type Draws, drawsFrom } from './chance.ts';
 import { isAnswered, type Target } from './commands.ts';
@@ -262,7 +263,7 @@ async function quiet(play: Play): Promise<void> {
     const { body } = await api.ask('GET', '/health/servers');
     const shown = (body as { readonly servers: readonly ShownHealth[] }).servers;
     const up = new Set(shown.filter((one) => one.consecutive_successes > 0).map(({ service, address }) => `${service} ${address}`));
-    return wanted.every(({ service, address }) => up.has(`${service} ${address}`)) || undefined;
+    return wanted.every(({ service, address }) => up.has(`${service} ${address}`));
   });
   for (const target of registered) ledger.noteUp(target);
   for (const [service, answer] of await firstAnswers(node)) {

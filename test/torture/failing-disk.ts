@@ -20,9 +20,9 @@ import {
   runProgram,
   startOverwatchProcess,
   startWebServer,
-  until,
   type WebServer,
 } from '../e2e/overwatch-process.ts';
+import { until } from '../support/until.ts';
 import { apiClient, eventsFrom, type ShownEvent } from './api-client.ts';
 import { assertNoGap, factsByKey } from './ledger.ts';
 import { moment } from './load.ts';
@@ -63,13 +63,13 @@ export async function failDisk({ seconds }: { readonly seconds: number }): Promi
     node = await startOverwatchProcess(made.configFile);
     const { dnsPort } = node;
     const answered = (expected: string) =>
-      until(`DNS answers ${expected}`, async () => (await resolve(dnsPort)) === expected || undefined, 20_000);
+      until(`DNS answers ${expected}`, async () => (await resolve(dnsPort)) === expected, { withinMs: 20_000 });
     await answered(all);
     const results: Told = { executed: [], refused: [] };
     const load = Promise.all([askDns(node, over.signal), command(node, results, over.signal)]);
     // Errors of the load are handled when it is awaited.
     load.catch(() => over.abort());
-    await until('commands are executed', () => results.executed.length > 20 || undefined);
+    await until('commands are executed', () => results.executed.length > 20);
 
     await disk.fill();
     const begun = performance.now();
@@ -87,9 +87,9 @@ export async function failDisk({ seconds }: { readonly seconds: number }): Promi
     disk.makeWritable();
     await disk.empty();
     const { output } = node;
-    await until('the log is written again', () => output().includes('log writable again') || undefined, 60_000);
+    await until('the log is written again', () => output().includes('log writable again'), { withinMs: 60_000 });
     const secondsWithoutDisk = (performance.now() - begun) / 1000;
-    await until('commands are executed again', () => results.executed.length > executedBefore + 10 || undefined);
+    await until('commands are executed again', () => results.executed.length > executedBefore + 10);
     assert.equal(await metric(metricsPort, 'opengslb_observations_dropped_total'), 0);
     assert.equal(await metric(metricsPort, 'opengslb_log_unsynced_events', (value) => value === 0), 0);
     over.abort();
@@ -150,12 +150,12 @@ async function command({ apiUrl }: RunningOverwatch, results: Told, over: AbortS
 /** Waits until commands are rejected and the node logs the error of the disk. */
 async function refusing(results: Told, { output }: RunningOverwatch, reason: RegExp): Promise<void> {
   const already = results.refused.length;
-  await until('commands are rejected', () => results.refused.length > already + 5 || undefined, 60_000);
+  await until('commands are rejected', () => results.refused.length > already + 5, { withinMs: 60_000 });
   const isTold = () =>
     output()
       .split('\n')
       .some((line) => line.includes('log not writable, the node continues') && reason.test(line));
-  await until(`the node logs ${reason}`, () => isTold() || undefined, 60_000);
+  await until(`the node logs ${reason}`, () => isTold(), { withinMs: 60_000 });
 }
 
 type Answered = (expected: string) => Promise<unknown>;

@@ -6,7 +6,8 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdirSync, watch } from 'node:fs';
 import { join } from 'node:path';
-import { type RunningOverwatch, resolve, until } from '../e2e/overwatch-process.ts';
+import { type RunningOverwatch, resolve } from '../e2e/overwatch-process.ts';
+import { until } from '../support/until.ts';
 import { type ApiClient, apiClient, type ShownEvent } from './api-client.ts';
 import { type Draws, drawsFrom } from './chance.ts';
 import { nextCommand, type Target } from './commands.ts';
@@ -112,7 +113,7 @@ async function snapshotBegun(dataFolder: string, node: RunningOverwatch): Promis
   const ended = new AbortController();
   try {
     const begun = once(watch(folder, { signal: ended.signal }), 'change');
-    const stopped = until('the node stops', () => (ended.signal.aborted || /"stopped"/.test(node.output()) ? true : undefined), 30_000);
+    const stopped = until('the node stops', () => ended.signal.aborted || /"stopped"/.test(node.output()), { withinMs: 30_000 });
     await Promise.race([begun, stopped]);
   } finally {
     ended.abort();

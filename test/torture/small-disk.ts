@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { open, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { until } from '../e2e/overwatch-process.ts';
+import { until } from '../support/until.ts';
 
 const run = (...words: readonly [string, ...string[]]) => spawnSync(words[0], words.slice(1));
 
@@ -54,7 +54,7 @@ export function smallDisk(place: string, megabytes: number): SmallDisk {
     },
     empty: () => rm(filler, { force: true }),
     async makeReadOnly() {
-      await until('no process writes on the disk', () => run('mount', '-o', 'remount,ro', place).status === 0 || undefined, 60_000);
+      await until('no process writes on the disk', () => run('mount', '-o', 'remount,ro', place).status === 0, { withinMs: 60_000 });
     },
     makeWritable: () => mount('-o', 'remount,rw', place),
     close() {

@@ -11,7 +11,8 @@ import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { openAgentStage } from '../e2e/agent-process.ts';
-import { api, freePort, resolve, startWebServer, until } from '../e2e/overwatch-process.ts';
+import { api, freePort, resolve, startWebServer } from '../e2e/overwatch-process.ts';
+import { until } from '../support/until.ts';
 
 const host = { name: 'web-1', address: '127.0.9.1' };
 const serviceName = 'opengslb-agent';
@@ -44,19 +45,19 @@ export async function tryWindowsService(packages: string, say: (sentence: string
     const config = `Z:${await stage.writeConfig(host, { ownPort: await freePort(host.address) })}`;
     await opengslb('service', 'install', '--config', config);
     await wine.run('sc.exe', 'start', serviceName);
-    await until('DNS answers with the backend', async () => (await resolve(stage.dnsPort)) === host.address || undefined);
+    await until('DNS answers with the backend', async () => (await resolve(stage.dnsPort)) === host.address);
     assert.match(await status(), /accepted by 1 of 1 overwatches/);
     say('the service reports to the overwatch');
 
     process.kill(await nodeProcess(basename(stage.folder)), 'SIGKILL');
-    await until('the agent is restarted', async () => (await starts()) === 2 || undefined);
-    await until('the overwatch accepts it', async () => /accepted by 1 of 1/.test(await status()) || undefined);
+    await until('the agent is restarted', async () => (await starts()) === 2);
+    await until('the overwatch accepts it', async () => /accepted by 1 of 1/.test(await status()));
     say('the agent was restarted after a crash');
 
     await wine.run('sc.exe', 'stop', serviceName);
     const events = () => api<{ events: readonly object[] }>(`${overwatch.apiUrl}/events?from=1&type=agent.left`);
-    await until('the overwatch has received the leave', async () => (await events()).body.events.length === 1 || undefined);
-    await until('the service has stopped', async () => /1 +STOPPED/.test(await wine.run('sc.exe', 'query', serviceName)) || undefined);
+    await until('the overwatch has received the leave', async () => (await events()).body.events.length === 1);
+    await until('the service has stopped', async () => /1 +STOPPED/.test(await wine.run('sc.exe', 'query', serviceName)));
     const lines = await log();
     const messages = lines.filter((line) => !line.startsWith('opengslb: ')).map((line) => (JSON.parse(line) as { msg: string }).msg);
     assert.equal(messages.at(-1), 'stopped');

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { mkdir } from 'node:fs/promises';
-import { until } from '../e2e/overwatch-process.ts';
+import { until } from '../support/until.ts';
 import { type Clients, nowMs } from './clients.ts';
 import { type Figures, figuresOf, type Played } from './figures.ts';
 import { boundSeconds, scenarios } from './scenarios.ts';
@@ -28,7 +28,7 @@ async function play(scenario: string, seed: number, folder: string, failureThres
     played.push({ title, startedMs, out, absent, failsFor });
     await act?.(world);
     const isOver = () => haveAsked(world.clients, [www, db, ...names], startedMs, requests) || undefined;
-    await Promise.race([world.broken, until(`${requests} requests of each client`, isOver, stepWithinMs)]);
+    await Promise.race([world.broken, until(`${requests} requests of each client`, isOver, { withinMs: stepWithinMs })]);
   }
   report('waiting for the last requests');
   await world.clients.stop();

@@ -9,8 +9,9 @@ import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { Machine } from '../../src/demo/agents/machines.ts';
 import { buildNetwork, type Cable, type Traffic } from '../e2e/network-namespaces.ts';
-import { program as opengslb, until } from '../e2e/overwatch-process.ts';
+import { program as opengslb } from '../e2e/overwatch-process.ts';
 import { startParentZone } from '../support/parent-zone.ts';
+import { until } from '../support/until.ts';
 import { type Clients, startClients } from './clients.ts';
 import { agentText, nameservers, overwatchText } from './configurations.ts';
 import { createFlood } from './flood.ts';
@@ -187,7 +188,7 @@ function isServed({ requests }: Clients, client: string): boolean {
 
 /** Waits for a condition, and fails if a program exits unexpectedly. */
 async function whole(programs: Programs, what: string, holds: () => boolean): Promise<void> {
-  await Promise.race([programs.broken, until(what, () => holds() || undefined, readyWithinMs)]);
+  await Promise.race([programs.broken, until(what, () => holds(), { withinMs: readyWithinMs })]);
 }
 
 /** The wall clock follows the file. The monotonic clock is real. */

@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { encode } from 'dns-packet';
-import { until } from '../../e2e/overwatch-process.ts';
+import { until } from '../../support/until.ts';
 import { exchange } from './exchange.ts';
 
 export interface BenchServer {
@@ -53,9 +53,9 @@ export async function startAnswering(
       async () => {
         if (child.exitCode !== null || child.signalCode !== null) throw new Error(`${name} exited early: ${said.trim()}`);
         const reply = await exchange(port, encode({ type: 'query', id: 1, questions: [{ type: 'A', name: asked }] }), 200);
-        return reply !== undefined && (reply.readUInt8(3) & 15) === 0 ? true : undefined;
+        return reply !== undefined && (reply.readUInt8(3) & 15) === 0;
       },
-      60_000,
+      { withinMs: 60_000 },
     );
   } catch (error) {
     await endChild(child);

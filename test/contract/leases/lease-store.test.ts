@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { LeaseStore } from '../../../src/leases/lease-store.ts';
-import { until } from '../../e2e/overwatch-process.ts';
+import { until } from '../../support/until.ts';
 import { places } from './store-servers.ts';
 
 const [shortMs, longMs] = [1_000, 60_000];
@@ -52,7 +52,7 @@ for (const [name, skip, openPlace] of places) {
     test('extends an expired lease for its last holder', async () => {
       const { request } = makeLease();
       const { term } = await request(0, shortMs);
-      await until('it has expired', async () => !(await stores[0]!.writeNote(term, 'held')) || undefined);
+      await until('it has expired', async () => !(await stores[0]!.writeNote(term, 'held')));
       assert.deepEqual((await request(0)).term, term);
       assert.equal((await request(1)).isHolder, false);
     });
@@ -103,7 +103,7 @@ for (const [name, skip, openPlace] of places) {
         names.map((name, index) => makeLease(name).request(index % 2 === 0 ? 0 : 1, name.endsWith('expired') ? shortMs : longMs)),
       );
       await stores[0]!.release(released!.term);
-      await until('it has expired', async () => !(await stores[0]!.writeNote(expired!.term, 'held')) || undefined);
+      await until('it has expired', async () => !(await stores[0]!.writeNote(expired!.term, 'held')));
       const list = async (prefix: string) => (await stores[2]!.list(prefix)).toSorted((a, b) => a.token - b.token || a.beganAt - b.beganAt);
       const terms = [held, below, percent].map((answer) => answer!.term);
       assert.deepEqual(new Set(await list('listed')), new Set(terms));

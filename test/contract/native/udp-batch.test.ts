@@ -21,6 +21,7 @@ import {
 } from '../../../src/native/udp-batch.ts';
 import { linuxUdp } from '../../../src/native/udp-batch-linux.ts';
 import { workerUrl } from '../../../src/platform/worker-url.ts';
+import { until } from '../../support/until.ts';
 import type { EchoOrders } from './echo-thread.ts';
 
 const unavailableReason = await whyNoBatches();
@@ -72,7 +73,7 @@ async function serve(sockets: readonly UdpSocket[], options: UdpBatchOptions = s
     return ended;
   };
   opened.push(stop);
-  await Promise.race([ended, until(() => Atomics.load(control, 1) > 0)]);
+  await Promise.race([ended, until(() => Atomics.load(control, 1) > 0, withPauses)]);
   return {
     counted: (name) => counters[udpCounterAt[name]] ?? 0,
     turns: () => Atomics.load(control, 1),
@@ -122,10 +123,8 @@ async function client(host = '127.0.0.1'): Promise<Client> {
   return { port: socket.address().port, replies, send, has, ask, close };
 }
 
-/** Polls with pauses, so that the threads of the test get the processor. */
-async function until(isSo: () => boolean): Promise<void> {
-  while (!isSo()) await new Promise<void>((resolve) => setTimeout(resolve, 2));
-}
+/** The threads of the test need the processor. */
+const withPauses = { pause: 2 };
 
 const loopback6 = [...Array.from({ length: 15 }, () => 0), 1];
 const withSize = (letter: string, size: number) => Uint8Array.of(letter.charCodeAt(0), size >> 8, size & 0xff);
@@ -140,7 +139,7 @@ for (const [kind, skip] of udps) {
       assert.deepEqual({ ...asker.replies[0]!.peer, size: 0 }, { address: '127.0.0.1', family: 'IPv4', port: socket!.port, size: 0 });
       const expected = { family: 4, port: asker.port, address: [127, 0, 0, 1], length: 3, isTruncated: false };
       assert.deepEqual(JSON.parse(await asker.ask('who', socket!)), expected);
-      await until(() => server.counted('sent') === 2);
+      await until(() => server.counted('sent') === 2, withPauses);
       assert.equal(await server.stop(), undefined);
       assert.equal(server.counted('received'), 2);
       assert.equal(server.counted('batches'), 2);
@@ -166,7 +165,7 @@ for (const [kind, skip] of udps) {
       for (const asker of askers) for (const text of texts(asker)) await asker.send(text, socket!);
       for (const asker of askers) await asker.has(100);
       for (const asker of askers) assert.deepEqual(asker.replies.map(({ text }) => text).sort(), texts(asker).sort());
-      await until(() => server.counted('sent') === 800);
+      await until(() => server.counted('sent') === 800, withPauses);
       assert.equal(server.counted('received'), 800);
     });
 
@@ -205,7 +204,7 @@ for (const [kind, skip] of udps) {
       );
       assert.equal(server.counted('truncated'), 2);
       await asker.send('', socket!);
-      await until(() => server.counted('received') === 5);
+      await until(() => server.counted('received') === 5, withPauses);
     });
 
     test('sends replies of any length up to the slot size', async () => {
@@ -222,7 +221,7 @@ for (const [kind, skip] of udps) {
       for (const text of ['nothing', 'e 1', 'quiet', 'nothing', 'e 2', 'quiet']) await asker.send(text, socket!);
       assert.equal(await asker.ask('e 3', socket!), 'e 1');
       await asker.has(3);
-      await until(() => server.counted('sent') === 3);
+      await until(() => server.counted('sent') === 3, withPauses);
       assert.deepEqual(
         asker.replies.map(({ text }) => text),
         ['e 1', 'e 2', 'e 3'],
@@ -238,7 +237,7 @@ for (const [kind, skip] of udps) {
       for (const text of ['e 1', withSize('l', 65_530), 'e 2', withSize('l', 65_530), 'e 3']) await asker.send(text, socket!);
       await asker.has(3);
       assert.deepEqual(asker.replies.map(({ text }) => text).sort(), ['e 1', 'e 2', 'e 3']);
-      await until(() => server.counted('refused') === 2 && server.counted('sent') === 3);
+      await until(() => server.counted('refused') === 2 && server.counted('sent') === 3, withPauses);
     });
 
     test('ignores ICMP errors of closed peers', async () => {
@@ -251,17 +250,17 @@ for (const [kind, skip] of udps) {
         await peer.close();
       }
       for (let number = 0; number < 20; number++) assert.equal(await asker.ask(`e ${number}`, socket!), `e ${number}`);
-      await until(() => server.counted('received') === 25 && server.counted('sent') === 25);
+      await until(() => server.counted('received') === 25 && server.counted('sent') === 25, withPauses);
     });
 
     test('counts a datagram from port 0 and does not reply', { skip: process.getuid?.() !== 0 && 'only root sends such' }, async () => {
       const [socket] = await open(await loadUdp(kind));
       const server = await serve([socket!]);
       sendWithoutPort(socket!.port);
-      await until(() => server.counted('unanswerable') === 1);
+      await until(() => server.counted('unanswerable') === 1, withPauses);
       const asker = await client();
       assert.equal(await asker.ask('e', socket!), 'e');
-      await until(() => server.counted('sent') === 1);
+      await until(() => server.counted('sent') === 1, withPauses);
       assert.equal(server.counted('refused'), 0);
     });
 
@@ -278,7 +277,7 @@ for (const [kind, skip] of udps) {
     test('calls shouldContinue regularly without datagrams, and stops when it returns false', async () => {
       const [socket] = await open(await loadUdp(kind));
       const server = await serve([socket!], { ...shape, timeoutMs: 5 });
-      await until(() => server.turns() >= 5);
+      await until(() => server.turns() >= 5, withPauses);
       assert.equal(await server.stop(), undefined);
       assert.equal(server.counted('batches'), 0);
     });
@@ -286,7 +285,7 @@ for (const [kind, skip] of udps) {
     test('calls shouldContinue regularly with several sockets', async () => {
       const udp = await loadUdp(kind);
       const server = await serve([...(await open(udp)), ...(await open(udp))], { ...shape, timeoutMs: 5 });
-      await until(() => server.turns() >= 5);
+      await until(() => server.turns() >= 5, withPauses);
       assert.equal(await server.stop(), undefined);
     });
 
@@ -352,7 +351,7 @@ describe('kernel batches', { skip: unavailableReason ?? false, timeout: 60_000 }
       asker.replies.map(({ text }) => text),
       expected,
     );
-    await until(() => server.counted('sent') === expected.length);
+    await until(() => server.counted('sent') === expected.length, withPauses);
     assert.equal(server.largest(), shape.slots);
     assert.equal(server.counted('batches'), Math.ceil(texts.length / shape.slots));
     assert.equal(server.counted('received'), texts.length);
@@ -364,7 +363,7 @@ describe('kernel batches', { skip: unavailableReason ?? false, timeout: 60_000 }
     const servers = await Promise.all(sockets.map((socket) => serve([socket])));
     const askers = await Promise.all(Array.from({ length: 64 }, () => client()));
     for (const asker of askers) assert.equal(await asker.ask('e', sockets[0]!), 'e');
-    await until(() => servers.reduce((sum, server) => sum + server.counted('sent'), 0) === 64);
+    await until(() => servers.reduce((sum, server) => sum + server.counted('sent'), 0) === 64, withPauses);
     for (const server of servers) assert.ok(server.counted('received') > 0);
   });
 
@@ -387,7 +386,7 @@ describe('kernel batches', { skip: unavailableReason ?? false, timeout: 60_000 }
     assert.match(String(await crashed.ended), /the datagram said so/);
     const successor = await serve([socket!]);
     await asker.has(20);
-    await until(() => successor.counted('sent') === 20);
+    await until(() => successor.counted('sent') === 20, withPauses);
     assert.equal(crashed.counted('received'), 1);
   });
 

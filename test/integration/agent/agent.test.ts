@@ -12,7 +12,7 @@ import { pino } from 'pino';
 import { readConfiguration } from '../../../src/configuration/read.ts';
 import { type Agent, startAgent } from '../../../src/nodes/agent/agent.ts';
 import { requestAgentStatus } from '../../../src/nodes/agent/control-socket.ts';
-import { until } from '../../e2e/overwatch-process.ts';
+import { until } from '../../support/until.ts';
 
 const key = randomBytes(32).toString('base64');
 const token = 'a token of the service';

@@ -13,8 +13,9 @@ import { readConfiguration } from '../../../src/configuration/read.ts';
 import { startAgent } from '../../../src/nodes/agent/agent.ts';
 import { startOverwatch } from '../../../src/nodes/overwatch/overwatch.ts';
 import { healthOf } from '../../../src/projections/health.ts';
-import { api, freePort, resolve, until } from '../../e2e/overwatch-process.ts';
+import { api, freePort, resolve } from '../../e2e/overwatch-process.ts';
 import { configurationOf } from '../../support/given.ts';
+import { until } from '../../support/until.ts';
 
 const app = 'app.example.com';
 const token = 'a token of app, long enough';
@@ -57,7 +58,7 @@ test('a cordoned host receives no new traffic until it is uncordoned, and is des
   let overwatch = await start();
   closers.push(() => overwatch.stop('the test is over'));
   const answered = (expected: string) =>
-    until(`${app} answers ${expected}`, async () => ((await resolve(overwatch.dnsPort, app)) === expected ? true : undefined));
+    until(`${app} answers ${expected}`, async () => (await resolve(overwatch.dnsPort, app)) === expected);
   const url = (path: string) => `http://127.0.0.1:${overwatch.apiPort}/api/v1${path}`;
   const shown = async () => (await api<Shown>(url('/overwatch/agents/web-1'))).body;
 

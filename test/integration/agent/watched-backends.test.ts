@@ -1,4 +1,5 @@
 /** Backends with real health checks over real sockets. */
+
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import type { z } from 'zod';
@@ -6,15 +7,15 @@ import type { configuration as configurationSchema } from '../../../src/events/s
 import { createChecks } from '../../../src/health/check-kinds.ts';
 import { type WatchedBackend, watchBackends } from '../../../src/nodes/agent/watched-backends.ts';
 import { systemClock } from '../../../src/platform/clock.ts';
-import { until as eventually } from '../../e2e/overwatch-process.ts';
 import { configurationOf } from '../../support/given.ts';
+import { until } from '../../support/until.ts';
 import { answerWith, closedPort, ok, tcpServer } from '../check-servers.ts';
 
 type BackendInput = NonNullable<NonNullable<z.input<typeof configurationSchema>['agent']>['backends']>[number];
 
 const failing = 'HTTP/1.1 500 No\r\nContent-Length: 0\r\n\r\n';
 
-/** Checks these backends ten times per second. `until` waits for a condition of the agent's view. */
+/** Checks these backends ten times per second. `afterChange` waits for a condition of the agent's view. */
 function watch(context: TestContext, backends: readonly (Omit<BackendInput, 'address' | 'service'> & { service?: string })[]) {
   const failures: number[] = [];
   let changes = 0;
@@ -45,11 +46,11 @@ function watch(context: TestContext, backends: readonly (Omit<BackendInput, 'add
     },
   });
   context.after(() => watched.stop());
-  const until = async (isSo: (list: readonly WatchedBackend[]) => boolean) => {
+  const afterChange = async (isSo: (list: readonly WatchedBackend[]) => boolean) => {
     while (!isSo(watched.list())) await new Promise<void>((resolve) => (onChange = resolve));
     return watched.list();
   };
-  return { watched, until, failures, changes: () => changes };
+  return { watched, afterChange, failures, changes: () => changes };
 }
 
 test('each backend has its own health check: http, tcp, and a closed port', async (context) => {
@@ -60,12 +61,12 @@ test('each backend has its own health check: http, tcp, and a closed port', asyn
   );
   const mute = await tcpServer(context, () => {});
   const closed = await closedPort();
-  const { until, changes } = watch(context, [
+  const { afterChange, changes } = watch(context, [
     { port: web.port, weight: 7, health_check: { path: '/ready', host: 'inner.example.com', headers: { 'x-check': 'secret' } } },
     { port: mute.port, service: 'other.example.com', health_check: { type: 'tcp' } },
     { port: closed },
   ]);
-  const list = await until((backends) => backends.every(({ healthy }) => healthy !== null));
+  const list = await afterChange((backends) => backends.every(({ healthy }) => healthy !== null));
   assert.deepEqual(
     list.map(({ service, port, weight, healthy, error }) => ({ service, port, weight, healthy, error })),
     [
@@ -99,9 +100,9 @@ test('a backend has its own thresholds: unhealthy after three failures, healthy 
     answerWith(answer)(socket);
   });
   const statuses: { readonly healthy: boolean | null; readonly answers: number }[] = [];
-  const { until, failures } = watch(context, [{ port: web.port, health_check: { failure_threshold: 3, success_threshold: 4 } }]);
+  const { afterChange, failures } = watch(context, [{ port: web.port, health_check: { failure_threshold: 3, success_threshold: 4 } }]);
   for (const healthy of [true, false, true]) {
-    await until(([backend]) => backend?.healthy === healthy);
+    await afterChange(([backend]) => backend?.healthy === healthy);
     statuses.push({ healthy, answers });
   }
   assert.deepEqual(statuses, [
@@ -120,14 +121,14 @@ test('an unhealthy backend is reported once, and one that was never healthy is n
     answerWith(isOpen ? ok : failing)(socket);
   });
   const neverWell = await tcpServer(context, answerWith(failing));
-  const { until, failures, changes } = watch(context, [
+  const { afterChange, failures, changes } = watch(context, [
     { port: dying.port, health_check: { failure_threshold: 3 } },
     { port: neverWell.port },
   ]);
-  await until((backends) => backends.every(({ healthy }) => healthy !== null));
+  await afterChange((backends) => backends.every(({ healthy }) => healthy !== null));
   isOpen = false;
-  await until(([backend]) => backend?.healthy === false);
-  await eventually('it was checked on', () => (refusals > 8 ? true : undefined));
+  await afterChange(([backend]) => backend?.healthy === false);
+  await until('it was checked on', () => refusals > 8);
   assert.deepEqual([failures.length, changes()], [1, 3]);
 });
 

@@ -1,6 +1,7 @@
 /** A process that appends to a log and prints acknowledged positions, until it is killed or its log fails. */
 import { openLevelLog } from '../../../src/log/level-log.ts';
 import { LogError } from '../../../src/log/log.ts';
+import { until } from '../../support/until.ts';
 
 const [directory = '', mode = ''] = process.argv.slice(2);
 const log = await openLevelLog({ directory, node: 'ow-1' });
@@ -29,7 +30,7 @@ async function appendAndSync(): Promise<void> {
 /** Stores a new start of the log, and exits before all older events are deleted. */
 async function dropAndDie(): Promise<void> {
   void log.deleteBefore(log.end.position);
-  while (log.oldest.position === 1) await new Promise((resolve) => setImmediate(resolve));
+  await until(() => log.oldest.position !== 1, { pause: 0 });
   process.kill(process.pid, 'SIGKILL');
 }
 

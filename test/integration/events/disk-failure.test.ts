@@ -12,6 +12,7 @@ import type { EventLog } from '../../../src/log/log.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
 import { digest } from '../../../src/projections/digest.ts';
 import { a, app, applying, b, checked, oneDomain, order, settingOverride } from '../../support/given.ts';
+import { until } from '../../support/until.ts';
 
 const run = (...words: readonly [string, ...string[]]) => spawnSync(words[0], words.slice(1)).status === 0;
 
@@ -28,13 +29,6 @@ after(async () => {
 
 const start = 1_000_000;
 const settled = () => new Promise<void>((resolve) => setImmediate(resolve));
-
-async function until(what: string, holds: () => boolean, then: () => Promise<void>): Promise<void> {
-  for (let tries = 0; !holds(); tries++) {
-    assert.ok(tries < 20_000, `never came about: ${what}`);
-    await then();
-  }
-}
 
 async function digestFromZero(log: EventLog, at: number): Promise<string> {
   const engine = createEngine({ clock: virtualClock(at), random: () => 0, log: { ...log, node: log.node } }, [], (error) =>
@@ -72,7 +66,7 @@ test('DNS follows the health checks while the disk is full and read-only, and th
     for (let index = 0; index < 50; index++) engine.observe(checked(b, 'ok', { error: 'e'.repeat(200), totalUs: moment + index }));
     await settled();
   };
-  await until('a full disk', () => engine.logError !== undefined, observeSome);
+  await until('a full disk', () => engine.logError !== undefined, { pause: observeSome });
   assert.match(troubles[0] ?? '', /The log cannot be written: .*No space left/);
   assert.equal(statusOfA(), 'healthy');
   engine.observe(checked(a, 'failed'));
@@ -83,23 +77,21 @@ test('DNS follows the health checks while the disk is full and read-only, and th
   const syncedWhenFull = log.synced.position;
 
   // The first attempt to open the log again closes its handle, so that the mount can become read-only.
-  await until(
-    'a mount without writers',
-    () => run('mount', '-o', 'remount,ro', folder),
-    async () => {
+  await until('a mount without writers', () => run('mount', '-o', 'remount,ro', folder), {
+    pause: async () => {
       await clock.moveTo((moment += 1_000));
       await settled();
     },
-  );
+  });
   engine.observe(checked(a, 'ok'));
   await clock.moveTo((moment += 40_000));
-  await until('the reason is another', () => /[Rr]ead-only/.test(engine.logError?.message ?? ''), settled);
+  await until('the reason is another', () => /[Rr]ead-only/.test(engine.logError?.message ?? ''), { pause: settled });
   assert.equal(statusOfA(), 'healthy');
   assert.equal(log.synced.position, syncedWhenFull);
 
   assert.ok(run('mount', '-o', 'remount,rw,size=16m', folder));
   await clock.moveTo((moment += 40_000));
-  await until('recovery', () => engine.logError === undefined, settled);
+  await until('recovery', () => engine.logError === undefined, { pause: settled });
   assert.equal(recoveries, 1);
   const outcome = await command(b);
   assert.ok(!isRejection(outcome));

@@ -20,7 +20,8 @@ import { type Batch, type EventLog, type LogEnd, type LogErrorCode, noHash } fro
 import { initialState } from '../../../src/projections/state.ts';
 import { madeUpFact, newerCatalogue, olderCatalogue } from '../../support/catalogues.ts';
 import { restated } from '../../support/given.ts';
-import { until } from '../../support/gossip-members.ts';
+import { gossipWaiting } from '../../support/gossip-members.ts';
+import { until } from '../../support/until.ts';
 
 const appender = fileURLToPath(new URL('appender.ts', import.meta.url));
 const facts = (count: number, reason = 'x'): NewEvent[] =>
@@ -266,7 +267,7 @@ describe('log whose oldest events were deleted', () => {
     const size = await log.size();
     assert.ok(size > 2_000_000 * 0.5, `${size}`);
     // During a compaction, LevelDB needs the space twice.
-    await until('LevelDB deletes old files', async () => Math.abs((await bytesIn(directory)) - size) < size / 4);
+    await until('LevelDB deletes old files', async () => Math.abs((await bytesIn(directory)) - size) < size / 4, gossipWaiting);
     const full = await bytesIn(directory);
     const dropping = log.deleteBefore(1_001);
     for (let index = 0; index < 50; index++) await log.append(facts(1), 2, { sync: index % 2 === 0 });

@@ -4,9 +4,9 @@
  */
 import { execFileSync } from 'node:child_process';
 import { openMemoryLog } from '../../../src/log/memory-log.ts';
-import { until } from '../../e2e/overwatch-process.ts';
 import { allOnce, createDatabase, produceResults, readDelivered, startExport } from '../../support/exported-log.ts';
 import { startPostgres } from '../../support/postgres-server.ts';
+import { until } from '../../support/until.ts';
 
 const nft = (text: string) => execFileSync('nft', ['-f', '-'], { input: `${text}\n` });
 const ending: (() => unknown)[] = [];
@@ -22,7 +22,7 @@ const exporting = startExport(context, { url: server.url, log, timeoutMs: 1_000 
 let cuts = 0;
 for (const side of ['dport', 'sport', 'dport']) {
   const before = exporting.statistics().delivered;
-  await until('results arrive', () => exporting.statistics().delivered > before || undefined);
+  await until('results arrive', () => exporting.statistics().delivered > before);
   // Requests, or answers only: then the database commits what the exporter does not learn.
   nft(`table inet cut {\nchain input {\ntype filter hook input priority 0;\ntcp ${side} ${server.port} drop\n}\n}`);
   await until('the outage is noticed', () => exporting.statistics().error);

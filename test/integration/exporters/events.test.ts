@@ -12,10 +12,10 @@ import { ndjsonSource } from '../../../src/log/ndjson-source.ts';
 import type { Postgres } from '../../../src/platform/postgres.ts';
 import { checkpointOf } from '../../../src/projections/checkpoint.ts';
 import { initialState } from '../../../src/projections/state.ts';
-import { until } from '../../e2e/overwatch-process.ts';
 import { factArbitrary } from '../../support/arbitraries.ts';
 import { type ExportOptions, resultOf, startExport, temporaryFolder } from '../../support/exported-log.ts';
 import { type PostgresServer, postgresMissing, startPostgres } from '../../support/postgres-server.ts';
+import { until } from '../../support/until.ts';
 
 const begin = Date.UTC(2026, 11, 20);
 const hourMs = 3_600_000;

@@ -5,9 +5,9 @@ import type { NewEvent } from '../../../src/events/event.ts';
 import type { EventLog } from '../../../src/log/log.ts';
 import { openMemoryLog } from '../../../src/log/memory-log.ts';
 import type { Postgres } from '../../../src/platform/postgres.ts';
-import { until } from '../../e2e/overwatch-process.ts';
 import { createDatabase, gained, resultOf, startExport } from '../../support/exported-log.ts';
 import { type PostgresServer, postgresMissing, startPostgres } from '../../support/postgres-server.ts';
+import { until } from '../../support/until.ts';
 
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;

@@ -8,11 +8,11 @@ import { parse } from 'yaml';
 import { replay } from '../../../src/engine/replay.ts';
 import { openPostgresSource } from '../../../src/exporters/postgres-source.ts';
 import { startOverwatch } from '../../../src/nodes/overwatch/overwatch.ts';
-import { until } from '../../e2e/overwatch-process.ts';
 import { createDatabase } from '../../support/exported-log.ts';
 import { a, b, configurationOf, oneDomain, order, settingOverride } from '../../support/given.ts';
 import { postgresMissing, startPostgres } from '../../support/postgres-server.ts';
 import { monitorFolder, runMonitor, startCheckedServer } from '../../support/running-monitor.ts';
+import { until } from '../../support/until.ts';
 
 describe('a node with PostgreSQL', { skip: postgresMissing, timeout: 120_000 }, () => {
   test('that runs monitors writes each result and all events once, also those of an outage and of the last moment', async (context) => {
@@ -35,11 +35,11 @@ describe('a node with PostgreSQL', { skip: postgresMissing, timeout: 120_000 }, 
     await server.kill();
     await until('the outage is noticed', () => first.lines.find(({ msg }) => msg === 'Failed to save heartbeat'));
     const checked = web.requests.length;
-    await until('checks continue', () => web.requests.length > checked + 2 || undefined);
+    await until('checks continue', () => web.requests.length > checked + 2);
     await server.start();
     const exposed = async () => (await fetch(`http://127.0.0.1:${first.metricsPort}/metrics`)).text();
     for (const name of ['heartbeats', 'events']) {
-      await until(`${name} continue`, async () => (await exposed()).includes(`opengslb_export_up{exporter="${name}"} 1`) || undefined);
+      await until(`${name} continue`, async () => (await exposed()).includes(`opengslb_export_up{exporter="${name}"} 1`));
     }
     assert.match(await exposed(), /opengslb_export_delivered_total\{exporter="events"\} [1-9]/);
     await first.stop('restart');

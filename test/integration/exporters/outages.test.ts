@@ -9,9 +9,9 @@ import type { EventLog } from '../../../src/log/log.ts';
 import { openMemoryLog } from '../../../src/log/memory-log.ts';
 import type { Postgres } from '../../../src/platform/postgres.ts';
 import { inOwnNetwork, whyNoNamespaces } from '../../e2e/network-namespaces.ts';
-import { until } from '../../e2e/overwatch-process.ts';
 import { allOnce, createDatabase, gained, produceResults, readDelivered, resultOf, startExport } from '../../support/exported-log.ts';
 import { childrenOf, type PostgresServer, postgresMissing, startPostgres } from '../../support/postgres-server.ts';
+import { until } from '../../support/until.ts';
 import { canMount, smallDisk } from '../../torture/small-disk.ts';
 
 const begin = Math.floor(Date.now() / 86_400_000) * 86_400_000 + 1_000;
@@ -33,7 +33,7 @@ async function prepare(test: TestContext, server: PostgresServer): Promise<Stage
 async function killHard({ folder }: PostgresServer): Promise<void> {
   const postmaster = Number.parseInt(readFileSync(join(folder, 'postmaster.pid'), 'utf8'), 10);
   for (const pid of [postmaster, ...childrenOf(postmaster)]) process.kill(pid, 'SIGKILL');
-  await until('the server is gone', () => !existsSync(`/proc/${postmaster}`) || undefined);
+  await until('the server is gone', () => !existsSync(`/proc/${postmaster}`));
 }
 
 describe('an outage of the database', { skip: postgresMissing, timeout: 400_000 }, () => {
@@ -44,7 +44,7 @@ describe('an outage of the database', { skip: postgresMissing, timeout: 400_000 
     const exporting = startExport(context, { url: server.url, log, timeoutMs: 1_000 });
     const advance = async () => {
       const before = exporting.statistics().delivered;
-      await until('results arrive', () => exporting.statistics().delivered > before || undefined);
+      await until('results arrive', () => exporting.statistics().delivered > before);
     };
     await advance();
     await postgres.query(`create function remember() returns trigger language plpgsql as
@@ -88,11 +88,11 @@ describe('an outage of the database', { skip: postgresMissing, timeout: 400_000 
     });
     const production = produceResults(log, begin);
     const exporting = startExport(context, { url: server.url, log });
-    await until('results arrive', () => exporting.statistics().delivered > 100 || undefined);
+    await until('results arrive', () => exporting.statistics().delivered > 100);
     await disk.fill();
     await until('the disk is full', () => exporting.statistics().error);
     const waiting = exporting.statistics();
-    await until('results wait', () => (exporting.statistics().waiting?.events ?? 0) > 500 || undefined);
+    await until('results wait', () => (exporting.statistics().waiting?.events ?? 0) > 500);
     await disk.empty();
     // The server ends itself if it cannot write its log.
     await server.stop();

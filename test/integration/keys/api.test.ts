@@ -9,6 +9,7 @@ import { keysOf } from '../../../src/projections/key-rotation.ts';
 import { program } from '../../e2e/overwatch-process.ts';
 import { app, oneDomain } from '../../support/given.ts';
 import { bearer, runApi, start, startText } from '../../support/running-api.ts';
+import { until } from '../../support/until.ts';
 
 const hour = 3_600_000;
 const silentParent = { overwatch: { dnssec: { parents: [{ zone: 'example.com', servers: ['127.0.0.1:9'] }] } } };
@@ -91,7 +92,7 @@ describe('DNSSEC API', () => {
         .join();
     const reach = async (stages: string, at: number) => {
       await clock.moveTo(at);
-      while (stage() !== stages) await new Promise((resolve) => setImmediate(resolve));
+      await until(() => stage() === stages, { pause: 0 });
     };
     await reach('active,announced', start + hour);
     assert.deepEqual(await tags(), [first, second]);
@@ -204,7 +205,7 @@ describe('opengslb dnssec', () => {
     assert.match(refused.stderr, /rotation of app\.example\.com in progress: key \d+ is published\n.*"opengslb dnssec status"/);
 
     await clock.moveTo(start + hour);
-    while (keysOf(engine.state, app)[1]?.stage !== 'announced') await new Promise((resolve) => setImmediate(resolve));
+    await until(() => keysOf(engine.state, app)[1]?.stage === 'announced', { pause: 0 });
     assert.equal((await run('abort', app, '--reason', 'x')).code, 1);
     const seen = await run('ds-seen', app, '--ds-ttl', '2h', '--json');
     assert.equal(seen.code, 0, seen.stderr);

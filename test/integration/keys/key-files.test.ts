@@ -19,7 +19,8 @@ import { exportLines } from '../../../src/log/export.ts';
 import { SecretsError } from '../../../src/platform/secrets-folder.ts';
 import { keysOf } from '../../../src/projections/key-rotation.ts';
 import { app, oneDomain, someone } from '../../support/given.ts';
-import { hour, type KeyNode, newFolder, runNode, start, until, withDnssec } from './node.ts';
+import { until } from '../../support/until.ts';
+import { eachTurn, hour, type KeyNode, newFolder, runNode, start, withDnssec } from './node.ts';
 
 const placeOf = (folder: string) => join(folder, 'secrets', 'dnssec');
 const only = (folder: string) => {
@@ -75,7 +76,7 @@ describe('first key', () => {
     const node = await runNode(test, { folder: newFolder(test) });
     const two = { ...oneDomain(['192.0.2.1'], {}, { dns: { zones: [app, 'other.example'] } }) };
     await node.give({ kind: 'applyConfiguration', configuration: two, force: true });
-    await until('it has one', () => node.keys.signingOf('other.example') !== undefined);
+    await until('it has one', () => node.keys.signingOf('other.example') !== undefined, eachTurn);
     const acknowledged =
       'I understand that disabling DNSSEC removes cryptographic authentication of DNS responses and allows DNS spoofing attacks against my zones';
     const off = await runNode(test, {
@@ -156,7 +157,7 @@ describe('an error of one zone', () => {
     for (let count = 0; count < 2; count += 1) files.create(['broken.example'], 13);
     const node = await runNode(test, { folder });
     await node.give({ kind: 'applyConfiguration', configuration: two('broken.example'), force: true });
-    await until('the other zone has a key', () => node.keys.signingOf(other) !== undefined);
+    await until('the other zone has a key', () => node.keys.signingOf(other) !== undefined, eachTurn);
     assert.match(node.keys.errorOf('broken.example')?.message ?? '', /^several keys of broken\.example/);
   });
 });

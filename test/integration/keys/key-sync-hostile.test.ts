@@ -17,7 +17,8 @@ import { type OwnIdentity, rotateIdentity } from '../../../src/identity/own-cert
 import { signRotation } from '../../../src/identity/proofs.ts';
 import { keysOf } from '../../../src/projections/key-rotation.ts';
 import { app } from '../../support/given.ts';
-import { newFolder, start, until } from './node.ts';
+import { until } from '../../support/until.ts';
+import { eachTurn, newFolder, start } from './node.ts';
 import { identityIn, runSyncNode, type SyncNode } from './sync-node.ts';
 
 interface Said {
@@ -309,7 +310,7 @@ describe('peer response', () => {
       server.closeAllConnections();
       server.close();
     });
-    await until('it signs', () => node.keys.waiting().length === 0);
+    await until('it signs', () => node.keys.waiting().length === 0, eachTurn);
     assert.match(node.logged.join(''), /peer certificate changed/);
   });
 });

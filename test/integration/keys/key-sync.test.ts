@@ -7,7 +7,8 @@ import { isRejection } from '../../../src/commands/command.ts';
 import type { KeyPeer } from '../../../src/events/settings/overwatch.ts';
 import { keysOf } from '../../../src/projections/key-rotation.ts';
 import { app, someone } from '../../support/given.ts';
-import { day, hour, newFolder, until } from './node.ts';
+import { until } from '../../support/until.ts';
+import { day, eachTurn, hour, newFolder } from './node.ts';
 import { identityIn, runSyncNode, type SyncNode } from './sync-node.ts';
 
 const minute = 60_000;
@@ -61,7 +62,7 @@ async function pass(ms: number, ...nodes: readonly SyncNode[]): Promise<void> {
 }
 
 async function reach(stages: string, node: SyncNode): Promise<void> {
-  await until(`${stages}, not ${stagesOf(node)}`, () => stagesOf(node) === stages);
+  await until(`${stages}, not ${stagesOf(node)}`, () => stagesOf(node) === stages, eachTurn);
 }
 
 describe('key sync', () => {
@@ -102,24 +103,24 @@ describe('key sync', () => {
     two.sync.start();
     await two.pass(1);
     const successes = () => two.sync.peers()[0]?.successes as number;
-    await until('it asks at once', () => successes() === 2);
+    await until('it asks at once', () => successes() === 2, eachTurn);
     const second = await rotate(one);
-    await until('it is at rest', () => two.engine.waiting.commands === 0);
+    await until('it is at rest', () => two.engine.waiting.commands === 0, eachTurn);
     await new Promise((resolve) => setImmediate(resolve));
     await two.pass(10 * minute - 1);
     assert.equal(successes(), 2, 'not before the interval');
     await two.pass(1);
-    await until('the new key came', () => tagsOf(two).includes(second));
-    await until('it is asked', () => successes() === 3);
+    await until('the new key came', () => tagsOf(two).includes(second), eachTurn);
+    await until('it is asked', () => successes() === 3, eachTurn);
     await one.stop();
     const failures = () => two.sync.peers()[0]?.failures as number;
     await new Promise((resolve) => setImmediate(resolve));
     await two.pass(10 * minute);
-    await until('no peer answers', () => failures() === 1);
+    await until('no peer answers', () => failures() === 1, eachTurn);
     for (let expected = 2; expected <= 4; expected += 1) {
       await new Promise((resolve) => setImmediate(resolve));
       await two.pass(1_000 * 2 ** (expected - 2));
-      await until(`attempt ${expected}`, () => failures() === expected);
+      await until(`attempt ${expected}`, () => failures() === expected, eachTurn);
     }
     assert.match(two.sync.peers()[0]?.lastError ?? '', /^request failed: .*ECONNREFUSED/);
     assert.equal(signsWith(two), tagsOf(two)[0], 'it signs with the same key');
@@ -210,10 +211,10 @@ describe('rotation with peers', () => {
     await one.knows();
     const second = await rotate(one);
     await one.pass(hour);
-    await until('announced', () => stagesOf(one).includes('announced'));
+    await until('announced', () => stagesOf(one).includes('announced'), eachTurn);
     await one.give({ kind: 'confirmDs', zone: app, keyTag: null, dsTtlSeconds: 0, evidence: 'kim says so' });
     await one.pass(1);
-    await until('active', () => stagesOf(one).includes('retiring'));
+    await until('active', () => stagesOf(one).includes('retiring'), eachTurn);
     await one.pass(3 * hour);
     await reach(`${second} active`, one);
     await one.knows(two.peer);

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { type Command, isRejection } from '../../../src/commands/command.ts';
 import { app, order, settingOverride } from '../../support/given.ts';
-import { newFolder, until } from './node.ts';
+import { until } from '../../support/until.ts';
+import { eachTurn, newFolder } from './node.ts';
 import { identityIn, runSyncNode, type SyncNode } from './sync-node.ts';
 
 const address = '192.0.2.1';
@@ -46,7 +47,7 @@ it('while it runs, but not if a later command has the same target', async (test)
   await execute(one, { kind: 'setGeoMapping', cidr: '10.0.0.0/8', region: 'eu', comment: null }, 'network');
   await one.pass(31_000);
   await two.pass(30_000);
-  await until('the mapping', () => two.engine.state.geoMappings.length === 1);
+  await until('the mapping', () => two.engine.state.geoMappings.length === 1, eachTurn);
   assert.deepEqual(actionOf(two), ['down: newer']);
 });
 

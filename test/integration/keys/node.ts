@@ -17,6 +17,7 @@ import { type VirtualClock, virtualClock } from '../../../src/platform/clock.ts'
 import { configurationDigest } from '../../../src/projections/configuration.ts';
 import { keysOf } from '../../../src/projections/key-rotation.ts';
 import { app, applying, oneDomain, order } from '../../support/given.ts';
+import { until } from '../../support/until.ts';
 
 export const start = Date.UTC(2026, 10, 21);
 export const hour = 3_600_000;
@@ -128,13 +129,10 @@ export async function runNode(
         .join(', '),
     async pass(ms) {
       await clock.moveTo(clock.now() + ms);
-      await until('the node is idle', () => engine.waiting.commands === 0);
+      await until('the node is idle', () => engine.waiting.commands === 0, eachTurn);
     },
   };
 }
 
-export async function until(what: string, holds: () => boolean): Promise<void> {
-  for (const began = performance.now(); !holds(); await new Promise((resolve) => setImmediate(resolve))) {
-    assert.ok(performance.now() - began < 20_000, `never came about: ${what}`);
-  }
-}
+/** For `until`: the clock is virtual, so only the disk and the sockets take time. */
+export const eachTurn = { withinMs: 20_000, pause: 0 };

@@ -13,12 +13,13 @@ import { dsRdata } from '../../../src/dns/dnssec/signing-key.ts';
 import type { SigningKey } from '../../../src/dns/dnssec/zone-signing.ts';
 import { keysOf } from '../../../src/projections/key-rotation.ts';
 import { app, applying, someone } from '../../support/given.ts';
-import { day, hour, type KeyNode, newFolder, runNode, start, until, withDnssec } from './node.ts';
+import { until } from '../../support/until.ts';
+import { day, eachTurn, hour, type KeyNode, newFolder, runNode, start, withDnssec } from './node.ts';
 import { type ParentServer, startParentServer } from './parent-server.ts';
 
 const minute = 60_000;
 const parentOf = (...servers: readonly ParentServer[]) => [{ zone: 'example.com', servers: servers.map(({ address }) => address) }];
-const stage = (node: KeyNode, stages: string) => until(stages, () => node.stages() === stages);
+const stage = (node: KeyNode, stages: string) => until(stages, () => node.stages() === stages, eachTurn);
 const keyAt = (node: KeyNode, index: number) => {
   const key = keysOf(node.engine.state, app)[index];
   assert(key !== undefined);
@@ -85,11 +86,11 @@ describe('key rotation', () => {
       dsRdata(apexOf(app), node.keys.signingOf(app)?.dnskeySigners[1] as SigningKey),
     );
 
-    await until('the parent was asked', () => node.keys.lastParentCheck(app)?.result === 'waiting');
+    await until('the parent was asked', () => node.keys.lastParentCheck(app)?.result === 'waiting', eachTurn);
     assert.match(node.keys.lastParentCheck(app)?.message ?? '', new RegExp(`publishes the DS of key ${old.keyTag}$`));
     parents[0].records = [oldDs, newDs];
     for (let days = 0; days < 4; days += 1) await node.pass(day);
-    await until('it was asked again and again', () => parents[1].asked.udp > 5);
+    await until('it was asked again and again', () => parents[1].asked.udp > 5, eachTurn);
     assert.equal(node.stages(), '1 active, 2 announced', 'one nameserver of the parent is late, and time alone does not end this stage');
 
     parents[1].records = [newDs];
@@ -140,7 +141,7 @@ describe('key rotation', () => {
     await restart(hour);
     await stage(node, '1 active, 2 announced');
     await restart(30 * day);
-    await until('the parent was asked', () => node.keys.lastParentCheck(app) !== undefined);
+    await until('the parent was asked', () => node.keys.lastParentCheck(app) !== undefined, eachTurn);
     assert.equal(node.keys.lastParentCheck(app)?.result, 'failed', 'no nameserver answers there');
     assert.equal(node.stages(), '1 active, 2 announced');
     await node.give({ kind: 'confirmDs', zone: app, keyTag: null, dsTtlSeconds: 60, evidence: 'kim says so' });
@@ -174,7 +175,7 @@ describe('key rotation', () => {
     parent.ttlSeconds = 86_400;
     await rotate(node);
     await node.pass(hour);
-    await until('the parent was asked', () => node.keys.lastParentCheck(app)?.result === 'waiting');
+    await until('the parent was asked', () => node.keys.lastParentCheck(app)?.result === 'waiting', eachTurn);
     parent.records = [dsRecordOf(keyAt(node, 1), 2)];
     parent.ttlSeconds = 60;
     while (node.stages() === '1 active, 2 announced') await node.pass(minute);
@@ -205,7 +206,7 @@ describe('key rotation', () => {
     assert('rejected' in other && other.rejected === 'rotation-in-progress');
     assert.equal(readdirSync(join(folder, 'secrets', 'dnssec')).length, 2, 'no unused key file remains');
     await node.give({ kind: 'abortRotation', zone: app, reason: 'a mistake', force: false });
-    await until('its file is gone', () => readdirSync(join(folder, 'secrets', 'dnssec')).length === 1);
+    await until('its file is gone', () => readdirSync(join(folder, 'secrets', 'dnssec')).length === 1, eachTurn);
     assert.equal(node.stages(), '1 active');
   });
 

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import type { LeaseStatus } from '../../../src/leases/lease-keeper.ts';
-import { until } from '../../e2e/overwatch-process.ts';
+import { until } from '../../support/until.ts';
 
 /** Either a status or an event. */
 export interface Observation {

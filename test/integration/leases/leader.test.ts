@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
-import { until } from '../../e2e/overwatch-process.ts';
 import { etcdMissing, startEtcd, startEtcdCluster } from '../../support/etcd-server.ts';
 import { claims, heartbeat, pinned, received } from '../../support/given.ts';
 import { postgresMissing, startPostgres } from '../../support/postgres-server.ts';
+import { until } from '../../support/until.ts';
 import { type ElectingNode, openLink, openSite, runNode, type Site, spawnNode, ttlMs } from './electing-nodes.ts';
 
 /** The node whose command ran last for each node, if it was the one of a leader. */
@@ -39,7 +39,7 @@ describe('the leader of overwatches', { timeout: 240_000 }, () => {
     const etcd = { etcd: { endpoints: members.map(({ url }) => url) } };
     const nodes = new Map(names.map((name) => [name, spawnNode(site, name, etcd)]));
     const first = await onlyLeader(site, ...names);
-    await until('the others stopped the work of a leader', () => site.hooks().length === 3 || undefined);
+    await until('the others stopped the work of a leader', () => site.hooks().length === 3);
 
     const killed = nodes.get(first)!;
     killed.kill('SIGKILL');
@@ -52,7 +52,7 @@ describe('the leader of overwatches', { timeout: 240_000 }, () => {
     const paused = nodes.get(second)!;
     paused.kill('SIGSTOP');
     const third = others.find((name) => name !== second)!;
-    await until('the last node is the leader', () => leadersOf(site).includes(third) || undefined);
+    await until('the last node is the leader', () => leadersOf(site).includes(third));
     const continuedAt = Date.now();
     paused.kill('SIGCONT');
     const lost = await until('the paused leader stops its work', () =>
@@ -83,8 +83,8 @@ describe('the leader of overwatches', { timeout: 240_000 }, () => {
     await until('the other one is a standby', () => site.hooks().find(({ name }) => name === 'b'));
 
     link.cut();
-    await until('both are leaders', () => leadersOf(site).length === 2 || undefined);
-    await until('the other one writes records', () => tokensIn(site).at(-1) !== writer || undefined);
+    await until('both are leaders', () => leadersOf(site).length === 2);
+    await until('the other one writes records', () => tokensIn(site).at(-1) !== writer);
     link.restore();
     await onlyLeader(site, 'b');
     // Its permission ended before another node could get the lease.
@@ -108,7 +108,7 @@ describe('the leader of overwatches', { timeout: 240_000 }, () => {
     ]);
     describeHost(b, 90);
     describeHost(c, 80);
-    await until('both are standbys', () => site.hooks().length === 3 || undefined);
+    await until('both are standbys', () => site.hooks().length === 3);
 
     a.engine.observe({ type: 'agent.cordoned', data: { agent: 'a', reason: 'maintenance' } });
     await onlyLeader(site, 'b');
@@ -142,7 +142,7 @@ describe('the leader of overwatches', { timeout: 240_000 }, () => {
     await a.stop('update');
     const again = await runNode(context, settings('a'));
     await until('it continues', () => again.lines.find(({ msg }) => msg === 'last lease continues unconfirmed'));
-    await until('its work runs again', () => site.hooks().length === 3 || undefined);
+    await until('its work runs again', () => site.hooks().length === 3);
     await server.start();
     await until('the other one is a standby', () => site.hooks().find(({ name }) => name === 'b'));
     assert.deepEqual(

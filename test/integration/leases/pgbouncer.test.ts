@@ -5,9 +5,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { openPostgresLeases } from '../../../src/leases/postgres-leases.ts';
-import { freePort, until } from '../../e2e/overwatch-process.ts';
+import { freePort } from '../../e2e/overwatch-process.ts';
 import { postgresMissing, spawnAsPostgres, startPostgres } from '../../support/postgres-server.ts';
 import { missing } from '../../support/unbound.ts';
+import { until } from '../../support/until.ts';
 
 test('leases work through PgBouncer in transaction mode', { skip: postgresMissing || missing('pgbouncer'), timeout: 60_000 }, async () => {
   const server = await startPostgres();
@@ -32,7 +33,7 @@ pool_mode = transaction
   });
   const store = openPostgresLeases({ url: `postgres://postgres@127.0.0.1:${port}/postgres`, timeoutMs: 5_000 });
   try {
-    await until('PgBouncer runs', () => output.includes('process up') || undefined);
+    await until('PgBouncer runs', () => output.includes('process up'));
     const request = { lease: 'va', holder: 'a', ttlMs: 60_000 };
     const { term } = await store.acquire(request);
     assert.deepEqual((await store.acquire(request)).term, term);

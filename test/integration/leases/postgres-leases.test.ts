@@ -5,8 +5,8 @@ import type { LeaseStore, Term } from '../../../src/leases/lease-store.ts';
 import { openPostgresLeases } from '../../../src/leases/postgres-leases.ts';
 import { recordTerms, wasCurrentToken } from '../../../src/leases/term-history.ts';
 import type { Postgres } from '../../../src/platform/postgres.ts';
-import { until } from '../../e2e/overwatch-process.ts';
 import { type PostgresServer, postgresMissing, startPostgres } from '../../support/postgres-server.ts';
+import { until } from '../../support/until.ts';
 
 const timeoutMs = 10_000;
 
@@ -56,13 +56,13 @@ describe('leases in PostgreSQL', { skip: postgresMissing, timeout: 120_000 }, ()
       const replicated = replica.postgres;
       await until('the replica has the first term', async () => {
         const rows = await replicated.query('select from opengslb_leases where lease = $1', ['failover']);
-        return rows.length > 0 || undefined;
+        return rows.length > 0;
       });
       await replicated.query("alter system set primary_conninfo = ''").catch(() => {});
       await replicated.query('select pg_reload_conf()');
       await until('the replica is disconnected', async () => {
         const rows = await postgres.query('select from pg_stat_replication');
-        return rows.length === 0 || undefined;
+        return rows.length === 0;
       });
 
       let newest = first;

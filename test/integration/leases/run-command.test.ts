@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { runCommand } from '../../../src/leases/run-command.ts';
-import { until } from '../../e2e/overwatch-process.ts';
+import { until } from '../../support/until.ts';
 
 describe('a command', () => {
   const run = (script: string, timeoutMs = 20_000) => runCommand(['sh', '-c', script], timeoutMs);

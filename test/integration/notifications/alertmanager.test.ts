@@ -5,8 +5,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { freePort, until } from '../../e2e/overwatch-process.ts';
+import { freePort } from '../../e2e/overwatch-process.ts';
 import { datacenter } from '../../support/notifying-nodes.ts';
+import { until } from '../../support/until.ts';
 
 const program = 'prometheus-alertmanager';
 const isThere = spawnSync(program, ['--version']).error === undefined;

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
 import { datacenter, webhookSecret } from '../../support/notifying-nodes.ts';
-import { waitFor } from '../../support/running-api.ts';
+import { until } from '../../support/until.ts';
 import { isSigned, startReceiver } from '../../support/webhook-receiver.ts';
 
 describe('notifications', () => {
@@ -58,7 +58,7 @@ describe('notifications', () => {
     const first = await startNode('a', [receiver]);
     first.check('failed');
     await pass(6);
-    await waitFor(() => receiver.received.length === 1);
+    await until(() => receiver.received.length === 1, { pause: 0 });
     let isStopped = false;
     void first.stop().then(() => {
       isStopped = true;
@@ -95,7 +95,7 @@ describe('notifications', () => {
     node.check('ok', ['mail']);
     failing.answer = (response) => response.end();
     await pass(300);
-    await waitFor(() => node.notifier.webhooks()[0]?.accepted === 1);
+    await until(() => node.notifier.webhooks()[0]?.accepted === 1, { pause: 0 });
     await pass(60);
     await node.stop();
     assert.deepEqual([failing.story().at(-1), working.story()], ['shop down', ['shop down, mail down', 'mail up']]);

@@ -16,7 +16,7 @@ import type { DesiredRecords } from '../../../src/publishers/records/desired-rec
 import { type Reconciler, startReconciler } from '../../../src/publishers/records/reconciler.ts';
 import { type CloudflareApi, type CloudflareApiOptions, editToken, readToken, startCloudflareApi } from '../../support/cloudflare-api.ts';
 import { a, app, b, c, configurationOf } from '../../support/given.ts';
-import { waitFor } from '../../support/running-api.ts';
+import { until } from '../../support/until.ts';
 
 const zone = 'example.com';
 
@@ -94,7 +94,7 @@ async function start(context: TestContext, options: Partial<CloudflareApiOptions
   const api = await startCloudflareApi(context, { zones: [zone], now: fastClock.now, ...options });
   const [node] = startNodes(context, api, nodeOptions);
   const addresses = (name = app) => api.recordsOf(zone).flatMap((text) => (text.startsWith(`${name} A `) ? [text.split(' ')[2]!] : []));
-  return { api, node: node!, addresses, has: (...values: string[]) => waitFor(() => addresses().join() === values.join()) };
+  return { api, node: node!, addresses, has: (...values: string[]) => until(() => addresses().join() === values.join(), { pause: 0 }) };
 }
 
 describe('records at Cloudflare', () => {
@@ -116,7 +116,7 @@ describe('records at Cloudflare', () => {
     );
     node.want({ [app]: [c], [zone]: [a], '*.example.com': [a] });
     await has(c);
-    await waitFor(() => node.published.length === 2);
+    await until(() => node.published.length === 2, { pause: 0 });
     assert.deepEqual(node.published[1], {
       publisher: 'cloudflare example.com',
       token: null,
@@ -160,7 +160,7 @@ describe('records at Cloudflare', () => {
     });
     node.want({ [app]: [a] });
     await has(a);
-    await waitFor(() => node.reconciler.status().state === 'active');
+    await until(() => node.reconciler.status().state === 'active', { pause: 0 });
     assert(api.recordsOf(zone).includes(`a!b.example.com A ${c}`));
   });
 
@@ -175,7 +175,7 @@ describe('records at Cloudflare', () => {
     const url = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
     const [node] = startNodes(context, { url });
     node!.want({ [app]: [a] });
-    await waitFor(() => node!.reconciler.status().state === 'failing');
+    await until(() => node!.reconciler.status().state === 'failing', { pause: 0 });
     assert.match(node!.reconciler.status().problems[0]!.message, /bad header Bearer TOKEN/);
   });
 
@@ -185,8 +185,8 @@ describe('records at Cloudflare', () => {
     for (let from = 0; from < others.length; from += 200) api.change(zone, { posts: others.slice(from, from + 200) });
     node.want({ [app]: [a], 'invalid.example.com': ['192.0.2.300'], 'z.example.com': [b] });
     await has(a);
-    await waitFor(() => api.recordsOf(zone).includes(`z.example.com A ${b}`));
-    await waitFor(() => node.reconciler.status().state === 'failing');
+    await until(() => api.recordsOf(zone).includes(`z.example.com A ${b}`), { pause: 0 });
+    await until(() => node.reconciler.status().state === 'failing', { pause: 0 });
     assert.match(node.reconciler.status().problems[0]?.message ?? '', /valid IPv4 address/);
   });
 
@@ -195,7 +195,9 @@ describe('records at Cloudflare', () => {
     const story = [[a, b], [b], [a], [a, c], [c], [b, c]];
     for (const values of story) {
       node.want({ [app]: values });
-      await waitFor(() => node.reconciler.statistics().writes + node.reconciler.statistics().failures > 0 && addresses().length > 0);
+      await until(() => node.reconciler.statistics().writes + node.reconciler.statistics().failures > 0 && addresses().length > 0, {
+        pause: 0,
+      });
       await new Promise((resolve) => fastClock.schedule(fastClock.now() + 700, () => resolve(undefined)));
       assert.notEqual(addresses().length, 0);
     }
@@ -244,7 +246,7 @@ describe('requests to Cloudflare', () => {
     const nodes = startNodes(context, api, { zones, clock });
     for (const [round, address] of [a, b].entries()) {
       for (const [at, node] of nodes.entries()) node.want({ [`app.${zones[at]}`]: [address] });
-      await waitFor(() => nodes.every(({ published }) => published.length > round));
+      await until(() => nodes.every(({ published }) => published.length > round), { pause: 0 });
     }
     const starts = api.arrivals;
     assert.ok(starts.length >= 12, `${starts.length} requests`);
@@ -258,7 +260,7 @@ describe('requests to Cloudflare', () => {
     node.want({ [app]: [a] });
     await has(a);
     node.want({ [app]: [b] });
-    await waitFor(() => node.reconciler.status().state === 'failing');
+    await until(() => node.reconciler.status().state === 'failing', { pause: 0 });
     assert.match(node.reconciler.status().problems[0]?.message ?? '', /too many requests/);
     await has(b);
     assert.equal(api.requests.filter((text) => text.endsWith('429')).length, 1);
@@ -280,7 +282,7 @@ describe('requests to Cloudflare', () => {
     test(`report ${name}`, async (context) => {
       const { node } = await start(context, apiOptions, nodeOptions);
       node.want({ [app]: [a] });
-      await waitFor(() => node.reconciler.status().state === 'failing');
+      await until(() => node.reconciler.status().state === 'failing', { pause: 0 });
       const [problem] = node.reconciler.status().problems;
       assert.match(problem?.message ?? '', message);
       assert.match(problem?.remedy ?? '', remedy);
@@ -311,7 +313,7 @@ describe('two nodes', () => {
     assert.equal(second!.reconciler.status().state, 'standby');
     lease.assign('second');
     await has(b);
-    await waitFor(() => second!.published.length > 0);
+    await until(() => second!.published.length > 0, { pause: 0 });
     assert.deepEqual([first.published.length, second!.published.map(({ token }) => token)], [1, [2]]);
   });
 
@@ -331,7 +333,7 @@ describe('two nodes', () => {
     // The second node has read its records back, so its next comparison is a minute away.
     const requests = () => second!.reconciler.statistics().requests;
     const afterWrite = requests();
-    await waitFor(() => requests() > afterWrite);
+    await until(() => requests() > afterWrite, { pause: 0 });
     await deliver();
     const deliveredAt = fastClock.now();
     assert.deepEqual(addresses(), [b]);

@@ -11,9 +11,10 @@ import { pino } from 'pino';
 import { stringify } from 'yaml';
 import { readConfiguration } from '../../../src/configuration/read.ts';
 import { startOverwatch } from '../../../src/nodes/overwatch/overwatch.ts';
-import { program, until } from '../../e2e/overwatch-process.ts';
+import { program } from '../../e2e/overwatch-process.ts';
 import { editToken, startCloudflareApi } from '../../support/cloudflare-api.ts';
 import { app } from '../../support/given.ts';
+import { until } from '../../support/until.ts';
 
 const [first, second] = ['127.0.0.1', '127.0.0.2'];
 
@@ -60,7 +61,7 @@ async function start(context: TestContext, token = editToken) {
   const has = (...addresses: readonly string[]) =>
     until(`the records are ${addresses}`, () => {
       const found = cloudflare.recordsOf('example.com').filter((text) => text.startsWith(`${app} A `));
-      return found.join() === addresses.map((address) => `${app} A ${address}`).join() || undefined;
+      return found.join() === addresses.map((address) => `${app} A ${address}`).join();
     });
   return { cloudflare, overwatch, folder, close, run, has };
 }

@@ -13,10 +13,11 @@ import { pino } from 'pino';
 import { parse } from 'yaml';
 import type { Configuration } from '../../../src/events/settings/configuration.ts';
 import { type Overwatch, startOverwatch } from '../../../src/nodes/overwatch/overwatch.ts';
-import { freePort, until } from '../../e2e/overwatch-process.ts';
+import { freePort } from '../../e2e/overwatch-process.ts';
 import { app, configurationOf, order, settingOverride } from '../../support/given.ts';
 import { type RunningTraefik, startTraefik, traefikMissing } from '../../support/traefik-server.ts';
 import { traefikReaction } from '../../support/traefik-validator.ts';
+import { until } from '../../support/until.ts';
 
 const [one, two] = ['127.0.1.1', '127.0.1.2'] as const;
 const wildcard = '*.example.com';
@@ -103,7 +104,7 @@ async function answering(host = app): Promise<string> {
   return [...answers].sort().join(' ');
 }
 const answered = (expected: string, host = app) =>
-  until(`${host} is answered by ${expected}`, async () => ((await answering(host)) === expected ? true : undefined), 20_000);
+  until(`${host} is answered by ${expected}`, async () => (await answering(host)) === expected, { withinMs: 20_000 });
 
 const override = async (address: string, action: 'drain' | 'up') => {
   const outcome = await overwatch?.engine.execute(order(settingOverride(address, action, { service: app })));

@@ -5,6 +5,7 @@ import fc from 'fast-check';
 import { agentLimits } from '../../../src/agent-sessions/limits.ts';
 import { createMessageDispatcher, type MessageDispatcher } from '../../../src/agent-sessions/message-dispatcher.ts';
 import { encodePlain } from '../../../src/identity/agent-messages.ts';
+import { until } from '../../support/until.ts';
 
 const from = { address: '192.0.2.1', port: 7946 };
 const hello = encodePlain({ type: 'hello', agent: 'web-1', agentNonce: new Uint8Array(16) });
@@ -48,7 +49,7 @@ test('queues new messages behind waiting ones', async () => {
   busyMs = agentLimits.dispatchMs;
   dispatcher.receive(messages(3));
   dispatcher.receive([{ from, bytes: new Uint8Array([0x7b]) }]);
-  while (seen.length < 4) await turn();
+  await until(() => seen.length >= 4, { pause: 0 });
   assert.deepEqual(seen, ['web-1', 'web-1', 'web-1', 'legacy']);
 });
 

@@ -6,6 +6,7 @@ import { openRestartingGossip } from '../../../src/agent-sessions/overwatch-goss
 import type { Gossip, GossipOptions } from '../../../src/gossip/host/gossip.ts';
 import { startGossip } from '../../../src/gossip/host/start-gossip.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
+import { until } from '../../support/until.ts';
 
 const options = { name: 'ow', bind: '127.0.0.1:0', key: Buffer.alloc(32, 7).toString('base64'), preset: 'local', thread: false } as const;
 
@@ -37,7 +38,7 @@ test('joins the given members, restarts a failed gossip until it succeeds, and n
   );
   const [first] = opened;
   assert.equal(restarting.current(), first?.gossip);
-  while (!peer.members().some(({ name }) => name === 'ow')) await new Promise((resolve) => setImmediate(resolve));
+  await until(() => peer.members().some(({ name }) => name === 'ow'), { pause: 0 });
   await peer.close();
   await first?.gossip.close();
   first?.listeners.failed?.(new Error('its thread crashed'));
@@ -45,7 +46,7 @@ test('joins the given members, restarts a failed gossip until it succeeds, and n
   await clock.moveTo(agentLimits.restartDelayMs);
   assert.deepEqual([opened.length, failures], [1, 1], 'the port was in use');
   await clock.moveTo(2 * agentLimits.restartDelayMs);
-  while (!messages.includes('gossip restarted')) await new Promise((resolve) => setImmediate(resolve));
+  await until(() => messages.includes('gossip restarted'), { pause: 0 });
   assert.equal(restarting.current(), opened[1]?.gossip);
   assert.notEqual(restarting.current(), first?.gossip);
 

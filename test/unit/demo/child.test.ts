@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { type Child, siblingFile, startChild } from '../../../src/demo/child.ts';
 import { freePort } from '../../../src/demo/ports.ts';
+import { until } from '../../support/until.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'opengslb-child-'));
 after(() => rmSync(folder, { recursive: true, force: true }));
@@ -67,11 +68,7 @@ test('stops a child in order when its parent is killed', async () => {
   const pid = (await parent.firstMessage) as number;
   process.kill(pid, 0);
   await parent.kill();
-  const until = Date.now() + 10_000;
-  while (isRunning(pid)) {
-    assert.ok(Date.now() < until, 'the child is still running');
-    await new Promise((resolve) => setTimeout(resolve, 10));
-  }
+  await until('the child ends', () => !isRunning(pid), { withinMs: 10_000, pause: 10 });
   assert.equal(readFileSync(marker, 'utf8'), 'in order');
 });
 

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { a, app, b, failing, oneDomain } from '../../../support/given.ts';
-import { assertError, runApi, startText, waitFor } from '../../../support/running-api.ts';
+import { assertError, runApi, startText } from '../../../support/running-api.ts';
+import { until } from '../../../support/until.ts';
 
 const servers = [
   { address: a, region: 'eu', weight: 3 },
@@ -112,7 +113,7 @@ describe('POST /routing/test', () => {
     ] as const) {
       const { ask, engine } = await runApi(test, { configuration: oneDomain([a], { when_all_unhealthy: policy }) });
       for (const event of failing(a)) engine.observe(event);
-      await waitFor(() => engine.waiting.observations === 0);
+      await until(() => engine.waiting.observations === 0, { pause: 0 });
       const { body } = await ask<Result>('POST', '/routing/test', { body: { domain: app, client_ip: '::1' } });
       assert.deepEqual([body.decision, body.selected_backend?.healthy], [decision, healthy]);
     }

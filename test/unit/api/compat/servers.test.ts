@@ -15,7 +15,8 @@ import {
   settingOverride,
   unchecked,
 } from '../../../support/given.ts';
-import { assertError, type RunOptions, runApi, start, startText, waitFor } from '../../../support/running-api.ts';
+import { assertError, type RunOptions, runApi, start, startText } from '../../../support/running-api.ts';
+import { until } from '../../../support/until.ts';
 
 const listedServers = [a, { address: b, region: 'us', port: 81, weight: 0 }, { address: a6, port: 443 }];
 const configuration = oneDomain(listedServers, {}, { overwatch: { server_networks } });
@@ -26,7 +27,7 @@ const noAgent = { agent_id: null, agent_healthy: null, agent_last_seen: null };
 async function running(test: TestContext | undefined, options: Partial<RunOptions> = {}) {
   const api = await runApi(test, { configuration, ...options });
   api.engine.observe(checked(a, 'ok'));
-  await waitFor(() => api.engine.state.position === 5);
+  await until(() => api.engine.state.position === 5, { pause: 0 });
   await api.clock.moveTo(start + 60_000);
   api.engine.observe(checked(b, 'failed', { port: 81 }));
   await api.engine.execute(order(settingOverride(b, 'drain', { port: 81 })));
@@ -317,7 +318,7 @@ describe('POST /overwatch/validate', () => {
     const answer = ask('POST', `/overwatch/validate?address=${a}`).then(() => {
       request.isAnswered = true;
     });
-    await waitFor(() => mock.callCount() > 0);
+    await until(() => mock.callCount() > 0, { pause: 0 });
     return { clock, write, shownError, request, answer };
   }
 
@@ -364,7 +365,7 @@ describe('POST /overwatch/validate', () => {
 it('clears an override on a deregistered server', async (test) => {
   const { ask, engine } = await running(test);
   engine.observe(deregistered(b, { port: 81 }));
-  await waitFor(() => engine.waiting.observations === 0);
+  await until(() => engine.waiting.observations === 0, { pause: 0 });
   assert.equal((await ask('DELETE', overrideOf(b, 81))).status, 200);
   assert.equal((await ask('DELETE', overrideOf(b, 81))).status, 404);
 });

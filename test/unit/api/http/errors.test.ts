@@ -20,7 +20,8 @@ import { listenApi } from '../../../../src/api/http/server.ts';
 import { type RejectionReason, rejectionReasons } from '../../../../src/commands/rejection-reasons.ts';
 import { ListenError } from '../../../../src/platform/listen.ts';
 import { a, app, oneDomain, unchecked } from '../../../support/given.ts';
-import { ask, assertError, type RunningApi, runApi, sendRaw, start, waitFor, withoutFeatures } from '../../../support/running-api.ts';
+import { ask, assertError, type RunningApi, runApi, sendRaw, start, withoutFeatures } from '../../../support/running-api.ts';
+import { until } from '../../../support/until.ts';
 
 describe('a rejected command', () => {
   const statuses: Readonly<Record<RejectionReason, number>> = {
@@ -250,7 +251,7 @@ describe('an API that closes', () => {
     const beginning = 'GET /api/v1/live HTTP/1.1\r\nHost: 127.0.0.1\r\n';
     socket.write(beginning);
     const [taken] = (await arrived) as [Socket];
-    await waitFor(() => taken.bytesRead === beginning.length);
+    await until(() => taken.bytesRead === beginning.length, { pause: 0 });
     return { socket, received, disconnected: once(socket, 'close') };
   }
 
@@ -258,7 +259,7 @@ describe('an API that closes', () => {
     const running = await runApi(test, { configuration });
     const { socket, received, disconnected } = await sendPartialRequest(running);
     const closed = running.api.close();
-    await waitFor(() => !running.api.server.listening);
+    await until(() => !running.api.server.listening, { pause: 0 });
     await running.clock.moveTo(start + apiLimits.closeMs - 1);
     socket.write('\r\n');
     await Promise.all([closed, disconnected]);
@@ -269,7 +270,7 @@ describe('an API that closes', () => {
     const running = await runApi(test, { configuration });
     const { received, disconnected } = await sendPartialRequest(running);
     const closed = running.api.close();
-    await waitFor(() => !running.api.server.listening);
+    await until(() => !running.api.server.listening, { pause: 0 });
     await running.clock.moveTo(start + apiLimits.closeMs);
     await Promise.all([closed, disconnected]);
     assert.deepEqual(received, []);

@@ -4,7 +4,8 @@ import { type TestContext, test } from 'node:test';
 import { isRejection } from '../../../../src/commands/command.ts';
 import { makeCertificate } from '../../../../src/identity/certificate.ts';
 import { a, app, b, believing, checked, hostOf, oneDomain, order, times } from '../../../support/given.ts';
-import { assertError, type RunOptions, runApi, start, waitFor } from '../../../support/running-api.ts';
+import { assertError, type RunOptions, runApi, start } from '../../../support/running-api.ts';
+import { until } from '../../../support/until.ts';
 
 const day = 86_400_000;
 const agent_tokens = { [app]: { token: believing.overwatch.agent_tokens[app], addresses: { 'web-1': [a, b] } } };
@@ -27,7 +28,7 @@ async function running(context: TestContext, readiness = { dns: true, health: tr
   await give({ kind: 'receiveClaims', heartbeat: { agent: 'web-1', boot: 7, sequence: 9, intervalMs: 10_000, claims } });
   for (const result of times(3, checked(a, 'failed'))) api.engine.observe(result);
   api.engine.observe(checked(b, 'ok'));
-  await waitFor(() => api.engine.waiting.observations === 0);
+  await until(() => api.engine.waiting.observations === 0, { pause: 0 });
   return { ...api, fingerprint };
 }
 

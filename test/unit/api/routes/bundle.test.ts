@@ -6,19 +6,20 @@ import { newestMoment } from '../../../../src/history/moment.ts';
 import { stateAt } from '../../../../src/history/past-state.ts';
 import { digest } from '../../../../src/projections/digest.ts';
 import { a, app, b, checked, oneDomain } from '../../../support/given.ts';
-import { assertError, runApi, start, waitFor } from '../../../support/running-api.ts';
+import { assertError, runApi, start } from '../../../support/running-api.ts';
+import { until } from '../../../support/until.ts';
 
 /** Four events at the start, and one a minute later. */
 async function withHistory(test: Parameters<typeof runApi>[0]) {
   const running = await runApi(test, { configuration: oneDomain([a, b]) });
   const { engine, clock, log } = running;
   engine.observe(checked(a, 'ok'));
-  await waitFor(() => engine.state.position === 4);
+  await until(() => engine.state.position === 4, { pause: 0 });
   await clock.moveTo(start + 60_000);
   engine.observe(checked(b, 'failed'));
-  await waitFor(() => engine.state.position === 5);
+  await until(() => engine.state.position === 5, { pause: 0 });
   await clock.moveTo(start + 61_000);
-  await waitFor(() => log.synced.position === 5);
+  await until(() => log.synced.position === 5, { pause: 0 });
   const get = (query: string) => fetch(`http://127.0.0.1:${running.port}/api/v1/bundle${query}`);
   return { ...running, get };
 }

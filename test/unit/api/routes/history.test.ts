@@ -7,7 +7,8 @@ import type { Overview } from '../../../../src/history/overview.ts';
 import type { PastTimeline } from '../../../../src/history/past-timeline.ts';
 import type { WhatIfResult } from '../../../../src/history/what-if-result.ts';
 import { a, app, b, checked, oneDomain, order, settingOverride } from '../../../support/given.ts';
-import { assertError, type RunningApi, runApi, start, waitFor } from '../../../support/running-api.ts';
+import { assertError, type RunningApi, runApi, start } from '../../../support/running-api.ts';
+import { until } from '../../../support/until.ts';
 
 /**
  *     03:12:00   two healthy servers, position 5
@@ -28,14 +29,14 @@ describe('routes about the past', () => {
     });
     const { engine, clock, log } = running;
     engine.observe(checked(a, 'ok'), checked(b, 'ok'));
-    await waitFor(() => engine.state.position === 5);
+    await until(() => engine.state.position === 5, { pause: 0 });
     await clock.moveTo(start + 60_000);
     engine.observe(checked(a, 'failed', { error: 'connection refused' }));
-    await waitFor(() => engine.state.position === 6);
+    await until(() => engine.state.position === 6, { pause: 0 });
     await clock.moveTo(start + 120_000);
     await engine.execute(order(settingOverride(b, 'down', { force: true, reason: 'wrong server' })));
     await clock.moveTo(start + 180_000);
-    await waitFor(() => log.synced.position === 7);
+    await until(() => log.synced.position === 7, { pause: 0 });
   });
   after(() => running.close());
 

@@ -7,7 +7,8 @@ import type { NewEvent } from '../../../../src/events/event.ts';
 import type { MonitorAccess } from '../../../../src/nodes/features/monitors/routes.ts';
 import { configurationOf } from '../../../support/given.ts';
 import { monitor, monitorChecked, monitorMissed, shop } from '../../../support/given-monitors.ts';
-import { type RunningApi, runApi, start, startText, waitFor } from '../../../support/running-api.ts';
+import { type RunningApi, runApi, start, startText } from '../../../support/running-api.ts';
+import { until } from '../../../support/until.ts';
 
 const { monitor: _monitor, scheduledAt: _scheduled, startedAt: _started, token: _token, ...result } = monitorChecked('ok').data;
 const standby: MonitorAccess = {
@@ -32,10 +33,10 @@ async function run(test: TestContext, access = standby): Promise<RunningApi> {
 async function record(running: RunningApi, ...events: readonly [NewEvent, ...NewEvent[]]): Promise<void> {
   const { position } = running.log.synced;
   running.engine.observe(...events);
-  await waitFor(() => running.engine.waiting.observations === 0);
+  await until(() => running.engine.waiting.observations === 0, { pause: 0 });
   // Only synced events are returned.
   await running.clock.moveTo(running.clock.now() + 1_000);
-  await waitFor(() => running.log.synced.position === position + events.length);
+  await until(() => running.log.synced.position === position + events.length, { pause: 0 });
 }
 
 describe('the API of a monitor node', () => {

@@ -5,7 +5,8 @@ import type { Readiness } from '../../../../src/api/routes/route-context.ts';
 import type { Event } from '../../../../src/events/event.ts';
 import { formatTime } from '../../../../src/events/format-time.ts';
 import { a, a6, app, b, checked, configurationOf, oneDomain, order, registered, settingOverride, times } from '../../../support/given.ts';
-import { assertError, type RunningApi, runApi, start, startText, waitFor } from '../../../support/running-api.ts';
+import { assertError, type RunningApi, runApi, start, startText } from '../../../support/running-api.ts';
+import { until } from '../../../support/until.ts';
 
 const minuteLater = '2026-11-21T03:13:00.000Z';
 const strict = { health_check: { failure_threshold: 1 } };
@@ -21,13 +22,13 @@ async function withChecks(test: Parameters<typeof runApi>[0]) {
   const running = await runApi(test, { configuration: mixed });
   const { engine, clock, log } = running;
   engine.observe(checked(a, 'failed', { error: 'connection refused', status: null, firstByteUs: null, totalUs: 200 }));
-  await waitFor(() => engine.state.position === 5);
+  await until(() => engine.state.position === 5, { pause: 0 });
   await clock.moveTo(start + 60_000);
   for (const fact of times(2, checked(a, 'ok', { dnsUs: 50, tlsUs: 1_500, totalUs: 2_650 }))) engine.observe(fact);
   engine.observe(checked(b, 'failed', { port: 81 }));
-  await waitFor(() => engine.state.position === 8);
+  await until(() => engine.state.position === 8, { pause: 0 });
   await clock.moveTo(start + 61_000);
-  await waitFor(() => log.synced.position === 8);
+  await until(() => log.synced.position === 8, { pause: 0 });
   return running;
 }
 
@@ -231,7 +232,7 @@ describe('GET /health', () => {
   it('counts servers by region, including regions outside the configuration', async (test) => {
     const { ask, engine, clock } = await withChecks(test);
     engine.observe(registered('192.0.2.9', { region: 'moon' }));
-    await waitFor(() => engine.state.position === 9);
+    await until(() => engine.state.position === 9, { pause: 0 });
     await clock.moveTo(start + 62_000);
     const regions = [
       { name: 'eu', total_servers: 2, healthy_count: 1, unhealthy_count: 0, health_percent: 50 },
@@ -339,12 +340,12 @@ describe('GET /events', () => {
   it('omits events that are not synced', async (test) => {
     const { ask, engine, log, clock } = await runApi(test, { configuration: mixed });
     engine.observe(checked(a, 'ok'));
-    await waitFor(() => log.end.position === 5);
+    await until(() => log.end.position === 5, { pause: 0 });
     assert.equal(log.synced.position, 4);
     const early = (await ask<Page>('GET', '/events?from=5')).body;
     assert.deepEqual(early, { events: [], next: 5, oldest: 1, last: 4 });
     await clock.moveTo(start + 50);
-    await waitFor(() => log.synced.position === 5);
+    await until(() => log.synced.position === 5, { pause: 0 });
     assert.equal((await ask<Page>('GET', '/events?from=5')).body.events.length, 1);
   });
 

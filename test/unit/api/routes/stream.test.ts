@@ -19,6 +19,7 @@ import {
   unchecked,
 } from '../../../support/given.ts';
 import { type Consumer, consume, type Frame, isChange, isEvent, type RunningStream, runStream } from '../../../support/running-stream.ts';
+import { until } from '../../../support/until.ts';
 
 const start = Date.UTC(2026, 10, 21, 3, 12);
 const configuration = oneDomain([a, b], { answers: 'all' }, unchecked);
@@ -33,7 +34,7 @@ async function observed(
 ): Promise<void> {
   const expected = log.end.position + facts.length;
   for (const fact of facts) engine.observe(fact);
-  while (log.end.position < expected) await new Promise((resolve) => setImmediate(resolve));
+  await until(() => log.end.position >= expected, { pause: 0 });
   await log.sync();
 }
 
@@ -334,7 +335,7 @@ describe('a stream is rejected or closed with a reason for', () => {
     for (let passed = apiLimits.streamTickMs; passed <= 2 * apiLimits.streamSilentMsMax; passed += apiLimits.streamTickMs) {
       const before = pings;
       await clock.moveTo(start + passed);
-      while (pings === before && alive.socket.readyState === alive.socket.OPEN) await new Promise((resolve) => setTimeout(resolve, 1));
+      await until(() => !(pings === before && alive.socket.readyState === alive.socket.OPEN), { pause: 1 });
     }
     silent.socket.resume();
     assert.equal((await silent.closed).code, 1006, 'closed without a close frame');

@@ -7,8 +7,9 @@ import { apiLimits } from '../../../../src/api/http/limits.ts';
 import { createLogScans } from '../../../../src/api/stream/log-scans.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
 import { a, checked, oneDomain, times, unchecked } from '../../../support/given.ts';
-import { ask, assertError, bearer, start, waitFor } from '../../../support/running-api.ts';
+import { ask, assertError, bearer, start } from '../../../support/running-api.ts';
 import { runStream } from '../../../support/running-stream.ts';
+import { until } from '../../../support/until.ts';
 
 const { scansMax, scansPerClientMax } = apiLimits;
 const token = (name: string) => ({ name, role: 'viewer', kind: 'tool', token: `${name}-0123456789abcdef` }) as const;
@@ -37,7 +38,7 @@ test('a client with too many reads is rejected without effect on others, and its
     client.write(`GET /api/v1/events HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: Bearer ${scanner.token}\r\n\r\n`);
     return client;
   });
-  await waitFor(() => held === scansPerClientMax);
+  await until(() => held === scansPerClientMax, { pause: 0 });
   isHolding = false;
   const rejected = await ask(port, 'GET', '/events', headersOf(scanner));
   const counts = `${scansPerClientMax} active, ${scansPerClientMax} of this client (limits: ${scansMax} and ${scansPerClientMax})`;

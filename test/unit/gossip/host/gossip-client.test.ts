@@ -5,6 +5,7 @@ import { openGossipClient, outcomeOf } from '../../../../src/gossip/host/gossip-
 import type { MemberCommand, MemberNotification, MemberRequest } from '../../../../src/gossip/host/gossip-commands.ts';
 import type { Address } from '../../../../src/gossip/swim/address.ts';
 import type { Member } from '../../../../src/gossip/swim/swim-interface.ts';
+import { until } from '../../../support/until.ts';
 import { addressOf, text } from '../swim/swim-member.ts';
 
 const member = (name: string, state: Member['state'] = 'alive'): Member => {
@@ -46,7 +47,7 @@ describe('gossip client', () => {
   it('returns a result for each join address, also for invalid ones', async () => {
     const { gossip, requests, notify } = await open();
     const joining = gossip.join(['192.0.2.1:1', 'no address', '192.0.2.2', '192.0.2.3:3']);
-    while (requests().length === 0) await new Promise(setImmediate);
+    await until(() => requests().length !== 0, { pause: 0 });
     const [request] = requests();
     assert.ok(request?.type === 'join');
     const expected: readonly Address[] = [1, 7946, 3].map((port, index) => ({ address: `192.0.2.${index + 1}`, port }));

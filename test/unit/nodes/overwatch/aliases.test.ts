@@ -1,7 +1,6 @@
 /** Aliases of a domain: DNS answers them like the domain, and everything else knows only the domain. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isRejection } from '../../../../src/commands/command.ts';
 import { configurationProblems } from '../../../../src/commands/configuration/validate.ts';
 import { createTableWriter } from '../../../../src/dns/compiled/table-writer.ts';
@@ -12,6 +11,7 @@ import { answerPublisher, answersOf } from '../../../../src/nodes/features/dns/p
 import { virtualClock } from '../../../../src/platform/clock.ts';
 import { signedZones } from '../../../support/dnssec-keys.ts';
 import { a, applying, b, configurationOf, order, settingOverride, unchecked } from '../../../support/given.ts';
+import { until } from '../../../support/until.ts';
 
 const [www, apex, shop] = ['www.example.com', 'example.com', 'shop.example.net'] as const;
 
@@ -43,7 +43,7 @@ async function serving(first: Configuration) {
   /** The new zones are built in slices: waits until `removed` is no longer served. */
   const applyWithout = async (removed: string, configuration: Configuration) => {
     await execute(applying(configuration, { force: true }));
-    while (answered(removed) !== undefined) await nextTurn();
+    await until(() => answered(removed) === undefined, { pause: 0 });
   };
   return { execute, applyWithout, answered, state: engine.state };
 }

@@ -10,6 +10,7 @@ import { answerPublisher, answersOf } from '../../../../src/nodes/features/dns/p
 import { virtualClock } from '../../../../src/platform/clock.ts';
 import { signedZones } from '../../../support/dnssec-keys.ts';
 import { applying, configurationOf, order, unchecked } from '../../../support/given.ts';
+import { until } from '../../../support/until.ts';
 
 const nameAt = (index: number) => `s${index}.example.com`;
 
@@ -105,7 +106,7 @@ describe('answers that a configuration changes', () => {
   it('are those of the latest of several configurations', async () => {
     const { apply, answered } = await serving(1_000);
     for (const ttl of [60, 70, 80]) await apply(ttl);
-    while (answered(80) < 1_000) await nextTurn();
+    await until(() => answered(80) >= 1_000, { pause: 0 });
   });
 
   it('are not published after a stop', async () => {

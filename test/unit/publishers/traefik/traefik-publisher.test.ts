@@ -11,6 +11,7 @@ import { evolve } from '../../../../src/projections/evolve.ts';
 import { initialState } from '../../../../src/projections/state.ts';
 import { openTraefikPublisher, type TraefikPublisher } from '../../../../src/publishers/traefik/traefik-publisher.ts';
 import { a, app, at, b, checked, configured, events, oneDomain } from '../../../support/given.ts';
+import { until } from '../../../support/until.ts';
 
 let folder: string;
 let publisher: TraefikPublisher;
@@ -100,10 +101,10 @@ test('stores a document when the disk works again', async (context) => {
   // A file where the folder should be.
   await writeFile(join(folder, 'publishers'), '');
   context.mock.timers.tick(2_000);
-  while (warnings.length === 0) await new Promise(setImmediate);
+  await until(() => warnings.length !== 0, { pause: 0 });
   await rm(join(folder, 'publishers'));
   context.mock.timers.tick(30_000);
-  while (!existsSync(path())) await new Promise(setImmediate);
+  await until(() => existsSync(path()), { pause: 0 });
   assert.deepEqual(warnings, ['cannot store Traefik document']);
 });
 
