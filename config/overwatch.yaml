@@ -51,7 +51,7 @@ overwatch:
 
   # Client networks for geolocation routing. The longest matching prefix decides. The client address is the EDNS client
   # subnet, or else the resolver's address. "opengslb geo set" adds networks at run time. Countries and continents of regions
-  # require a database_path: see docs/dns.md.
+  # require a database_path: see docs/routing-by-location.md.
   geolocation:
     default_region: us-east
     custom_mappings:

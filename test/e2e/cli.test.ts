@@ -310,12 +310,12 @@ describe('the command line', () => {
     );
   });
 
-  for (const document of ['cli.md', 'domains-at-run-time.md']) {
+  for (const document of ['cli.md', 'domains-at-run-time.md', 'maintenance.md', 'routing-by-location.md', 'several-overwatches.md']) {
     test(`runs every example of docs/${document} in order`, async () => {
       const text = await readFile(join(repository, 'docs', document), 'utf8');
       const lines = [...text.matchAll(/```sh\n(.*?)```/gs)].flatMap(([, block = '']) => block.trim().split('\n'));
-      assert(lines.length > 10);
-      for (const line of lines.filter((each) => !each.startsWith('opengslb sync'))) {
+      assert(lines.length > 5);
+      for (const line of lines.filter((each) => !/^opengslb (sync|agents (un)?cordon)/.test(each))) {
         assert.match(line, /^opengslb /);
         const { code, stderr } = await runLine(line);
         assert.equal(code, 0, `${line}\n${stderr}`);

@@ -17,7 +17,7 @@ import { until } from '../support/until.ts';
 import { query } from '../unit/dns/authority/demo.ts';
 import { acknowledgment, freePort, type RunningOverwatch, startOverwatchProcess } from './overwatch-process.ts';
 
-/** Rates that two shared cores can generate. The server handles far more: see docs/dns.md. */
+/** Rates that two shared cores can generate. The server handles far more: see docs/performance.md. */
 const perSecond: Readonly<Record<Flood, number>> = { garbage: 10_000, responses: 10_000, edns: 5_000, connections: 500 };
 const answersWanted = 600;
 const packetsWanted = 20_000;

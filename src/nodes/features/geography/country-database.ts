@@ -33,7 +33,7 @@ export const startDelayMaxMs = 3_000;
 /** Providers publish monthly or more often. */
 const outdatedMs = 90 * 86_400_000;
 const outdatedRemedy =
-  'download a current file from its provider and set overwatch.geolocation.database_path to it; see "Countries" in docs/dns.md';
+  'download a current file from its provider and set overwatch.geolocation.database_path to it; see "Countries" in docs/routing-by-location.md';
 
 export function watchCountryDatabase({ engine, geography, clock, logger, onChange }: CountryDatabaseOptions): CountryDatabaseWatcher {
   /** Identifies the file that was last tried. */

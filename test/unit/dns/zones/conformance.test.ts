@@ -1,6 +1,6 @@
 /**
- * Clauses of the RFCs that no other test covers, by RFC, tested on the reference and on the answer table. The table
- * in docs/dns.md lists the tests of each clause, here and elsewhere.
+ * Clauses of the RFCs that no other test covers, by RFC, tested on the reference and on the answer table.
+ * `test/evidence/dns-conformance.ts` lists the tests of each clause, here and elsewhere.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
