@@ -1,6 +1,6 @@
 /**
  * Runs scenarios in a simulated internet with three sites, real resolvers and clients, and prints the clients' results.
- * See docs/world.md. Progress is written to standard error.
+ * See README.md. Progress is written to standard error.
  *
  *     npm run world -- SCENARIO|all|what-if [--json] [--seed N] [--keep]
  *

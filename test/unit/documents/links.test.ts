@@ -32,6 +32,15 @@ test('links between documents lead to existing files and headings', () => {
   assert.deepEqual(broken, []);
 });
 
+test('every page of the manual is in its index', () => {
+  const linkedFrom = (index: string) => [...read(index).matchAll(/\]\(([^)#\s]+)/g)].map(([, path = '']) => join(dirname(index), path));
+  const listed = ['docs/README.md', ...linkedFrom('docs/README.md'), ...linkedFrom('docs/adr/README.md')];
+  assert.deepEqual(
+    documents.filter((path) => path.startsWith('docs/') && !listed.includes(path)),
+    [],
+  );
+});
+
 test('documents for developers refer to existing source files', () => {
   const missing = ['ARCHITECTURE.md', 'CONTRIBUTING.md'].flatMap((document) =>
     [...read(document).matchAll(/`((?:src\/|test\/|scripts\/)?[a-z-]+(?:\/[a-z0-9-]+)+\.(?:test\.)?ts)`/g)]
