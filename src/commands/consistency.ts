@@ -8,6 +8,7 @@
  */
 import type { Configuration } from '../events/settings/configuration.ts';
 import type { Domain } from '../events/settings/domains.ts';
+import { publishedZones } from '../events/settings/publishers.ts';
 import { withoutServers } from '../projections/compact-configuration.ts';
 import type { ActiveConfiguration } from '../projections/configuration.ts';
 import type { Steps } from '../projections/steps.ts';
@@ -39,8 +40,8 @@ export function* inconsistenciesOf({ configuration, named }: ActiveConfiguration
   }));
 }
 
-function publishesNames({ publishers: { cloudflare, dns_update: updates, traefik } }: Configuration): boolean {
-  return cloudflare.length + updates.length > 0 || traefik !== undefined;
+function publishesNames({ publishers }: Configuration): boolean {
+  return publishedZones(publishers).length > 0 || publishers.traefik !== undefined;
 }
 
 const refersToOthers = ({ behind, discover }: Domain) => behind !== undefined || discover === true;

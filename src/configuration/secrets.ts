@@ -73,6 +73,14 @@ export function restoreSecrets(text: string, secrets: Pick<RedactedConfiguration
   return text.replace(/hmac-sha256:[0-9a-f]{64}/g, (digest) => secrets.get(digest) ?? digest);
 }
 
+/** A copy of a configuration, or of some of its sections, with the secrets at `secretPaths` instead of their digests. */
+export function withSecrets<C extends Partial<Configuration>>(redacted: C, secrets: Pick<RedactedConfiguration['secrets'], 'get'>): C {
+  const restored = { ...redacted };
+  const own = new Set<object>([restored]);
+  for (const path of secretLocations(redacted)) replaceAt(restored, path, own, (text) => restoreSecrets(text, secrets));
+  return restored;
+}
+
 function textAt(root: object, path: Path): string {
   return String(path.reduce<unknown>((value, step) => Reflect.get(value as object, step), root));
 }

@@ -1,5 +1,6 @@
 /** Problems of the leases of monitor nodes and overwatches. */
 import type { Configuration } from '../../events/settings/configuration.ts';
+import { dnsProviders } from '../../events/settings/publishers.ts';
 import { type ConfigurationProblem, error, warning } from './problem.ts';
 
 export function* leaseProblems({ mode, monitor, overwatch, postgres, etcd, publishers }: Configuration): Iterable<ConfigurationProblem> {
@@ -23,7 +24,7 @@ export function* leaseProblems({ mode, monitor, overwatch, postgres, etcd, publi
   const remedy = 'add postgres: or etcd:, the same on all overwatches. If there is only this one, set overwatch.lease.store to local';
   if (overwatch.leader !== undefined)
     yield warning(['overwatch', 'leader'], 'without a lease store, every overwatch is the leader', remedy);
-  for (const kind of ['cloudflare', 'dns_update'] as const) {
+  for (const kind of dnsProviders) {
     if ((publishers?.[kind] ?? []).length === 0) continue;
     yield warning(['publishers', kind], 'without a lease store, every overwatch writes the records', remedy);
   }

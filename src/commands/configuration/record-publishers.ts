@@ -1,20 +1,16 @@
 /** Problems of publishers of records: of their settings with each other, and with the domains. */
 import type { Configuration } from '../../events/settings/configuration.ts';
-import type { RecordSettings } from '../../events/settings/publishers.ts';
+import { publishedZones, type RecordSettings } from '../../events/settings/publishers.ts';
 import { redactedSecret } from '../../events/settings/secret-paths.ts';
 import { isInZone } from '../../projections/configuration.ts';
 import { type ConfigurationPath, type ConfigurationProblem, domainNames, error, repeated, unknownDomain, warning } from './problem.ts';
 
 export function* recordProblems({ mode, domains, publishers }: Configuration): Iterable<ConfigurationProblem> {
-  const { cloudflare, dns_update: updates } = publishers;
-  const entries = [
-    ...cloudflare.map((settings, index) => ({ settings, server: '', path: ['publishers', 'cloudflare', index] })),
-    ...updates.map((settings, index) => ({ settings, server: settings.server, path: ['publishers', 'dns_update', index] })),
-  ];
+  const entries = publishedZones(publishers).map((zone) => ({ ...zone, path: ['publishers', zone.provider, zone.index] }));
   if (entries.length === 0) return;
   if (mode !== 'overwatch') yield error(['publishers'], 'only overwatches publish records', 'remove it');
-  const keys = entries.map(({ settings, server, path }) => ({
-    key: `${settings.zone} ${settings.owner} ${server}`,
+  const keys = entries.map(({ provider, settings, path }) => ({
+    key: `${settings.zone} ${settings.owner} ${provider} ${'server' in settings ? settings.server : ''}`,
     path: [...path, 'zone'],
   }));
   for (const { entry, first } of repeated(keys)) {
@@ -28,7 +24,7 @@ export function* recordProblems({ mode, domains, publishers }: Configuration): I
   }
   const known = new Set(domainNames(domains).map(({ key }) => key));
   for (const { settings, path } of entries) yield* nameProblems(settings, path, domains, known);
-  for (const [index, { tsig }] of updates.entries()) {
+  for (const [index, { tsig }] of publishers.dns_update.entries()) {
     // A configuration from the log contains a digest here.
     if (base64.test(tsig.secret) || redactedSecret.test(tsig.secret)) continue;
     const at = ['publishers', 'dns_update', index, 'tsig', 'secret'];

@@ -69,3 +69,27 @@ export const publishers = z.strictObject({
   /** Zones on nameservers with dynamic updates (RFC 2136), such as BIND, Knot DNS and PowerDNS. */
   dns_update: z.array(dnsUpdate).default([]),
 });
+type Publishers = z.output<typeof publishers>;
+
+/** Every publisher except Traefik is a provider of DNS zones. */
+export type DnsProvider = Exclude<keyof Publishers, 'traefik'>;
+export type ZoneSettings<P extends DnsProvider> = NonNullable<Publishers[P]>[number];
+
+/** The paths of the secrets in the settings of a zone. */
+export const providerSecrets: Readonly<Record<DnsProvider, readonly (readonly string[])[]>> = {
+  cloudflare: [['token']],
+  dns_update: [['tsig', 'secret']],
+};
+export const dnsProviders = Object.keys(providerSecrets) as readonly DnsProvider[];
+
+export interface PublishedZone<P extends DnsProvider = DnsProvider> {
+  readonly provider: P;
+  /** Among the zones of its provider. */
+  readonly index: number;
+  readonly settings: ZoneSettings<P>;
+}
+
+/** The zones of all providers. */
+export function publishedZones(all: Partial<Publishers> = {}): readonly PublishedZone[] {
+  return dnsProviders.flatMap((provider) => (all[provider] ?? []).map((settings, index) => ({ provider, index, settings })));
+}

@@ -1,4 +1,7 @@
-/** Paths of secrets in a configuration; `*` is every element or key. Secrets are never part of an event. */
+/** Where a configuration has secrets. They are never part of an event. */
+import { dnsProviders, providerSecrets } from './publishers.ts';
+
+/** Paths of secrets; `*` is every element or key. */
 export const secretPaths = [
   ['overwatch', 'agent_tokens', '*'],
   ['overwatch', 'agent_tokens', '*', 'token'],
@@ -16,8 +19,7 @@ export const secretPaths = [
   ['monitor', 'monitors', '*', 'headers', '*'],
   ['monitor', 'monitors', '*', 'body'],
   ['etcd', 'password'],
-  ['publishers', 'cloudflare', '*', 'token'],
-  ['publishers', 'dns_update', '*', 'tsig', 'secret'],
+  ...dnsProviders.flatMap((provider) => providerSecrets[provider].map((path) => ['publishers', provider, '*', ...path])),
   ['webhooks', '*', 'secret'],
 ] as const;
 

@@ -3,6 +3,7 @@
  * wait for their store.
  */
 import type { Configuration } from '../../../events/settings/configuration.ts';
+import { publishedZones } from '../../../events/settings/publishers.ts';
 import { type Candidate, joinElection } from '../../../leases/election.ts';
 import { createLeaderHooks } from '../../../leases/leader-hooks.ts';
 import type { LeaseKeeper, LeasePermission, LeaseStatus } from '../../../leases/lease-keeper.ts';
@@ -47,7 +48,7 @@ export function holdOverwatchLeases(node: LeasingNode): OverwatchLeases {
   // One after the other: a late release would end the next term.
   const update = () => {
     changing = changing.then(async () => {
-      const isNeeded = publishesRecords(engine.state) && !isAlone;
+      const isNeeded = publishedZones(engine.state.configuration?.configuration.publishers).length > 0 && !isAlone;
       if (isNeeded) writer ??= holdWriter(leases, { state: engine.state, clock: world.clock });
       const ended = isNeeded ? undefined : writer;
       if (!isNeeded) writer = undefined;
@@ -65,11 +66,6 @@ export function holdOverwatchLeases(node: LeasingNode): OverwatchLeases {
     views: () => [elected, writer].flatMap((held) => held?.view() ?? []),
     update,
   };
-}
-
-function publishesRecords({ configuration }: Pick<State, 'configuration'>): boolean {
-  const { cloudflare = [], dns_update: dnsUpdate = [] } = configuration?.configuration.publishers ?? {};
-  return cloudflare.length + dnsUpdate.length > 0;
 }
 
 /** A keeper that starts without delaying the node. */

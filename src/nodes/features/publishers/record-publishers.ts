@@ -1,8 +1,13 @@
 /** Publishes the answers of an overwatch in DNS zones of other providers, as the active configuration requires. */
-
-import { restoreSecrets } from '../../../configuration/secrets.ts';
+import { withSecrets } from '../../../configuration/secrets.ts';
 import type { Listener } from '../../../engine/engine.ts';
-import type { RecordSettings } from '../../../events/settings/publishers.ts';
+import {
+  type DnsProvider,
+  type PublishedZone,
+  publishedZones,
+  type RecordSettings,
+  type ZoneSettings,
+} from '../../../events/settings/publishers.ts';
 import type { LeasePermission } from '../../../leases/lease-keeper.ts';
 import { mayChangeHosts } from '../../../projections/agent-host.ts';
 import type { ServiceAnswer } from '../../../projections/answers.ts';
@@ -45,21 +50,20 @@ interface Publisher {
 export function prepareRecordPublishers(options: RecordPublisherOptions): RecordPublishers {
   const { engine, world, secrets, answerOf, isReady, permission, logger, openTarget } = options;
   const { state } = engine;
-  const openCloudflare = cloudflareTargets(world.clock);
+  const providers: { readonly [P in DnsProvider]: (settings: ZoneSettings<P>) => RecordTarget } = {
+    cloudflare: cloudflareTargets(world.clock),
+    dns_update: (settings) => createDnsUpdateTarget(settings, world),
+  };
+  const openZone = <P extends DnsProvider>({ provider, settings }: PublishedZone<P>) => providers[provider](settings);
   /** By their settings as text. */
   const running = new Map<string, Reconciler>();
   const ending = new Set<Promise<void>>();
 
   function configured(): readonly Publisher[] {
-    const { cloudflare = [], dns_update: dnsUpdate = [] } = state.configuration?.configuration.publishers ?? {};
-    const restore = (text: string) => restoreSecrets(text, secrets.current);
-    return [
-      ...cloudflare.map((settings) => ({ settings, open: () => openCloudflare({ ...settings, token: restore(settings.token) }) })),
-      ...dnsUpdate.map((settings) => ({
-        settings,
-        open: () => createDnsUpdateTarget({ ...settings, tsig: { ...settings.tsig, secret: restore(settings.tsig.secret) } }, world),
-      })),
-    ];
+    const publishers = state.configuration?.configuration.publishers;
+    if (publishers === undefined) return [];
+    const restored = publishedZones(withSecrets({ publishers }, secrets.current).publishers);
+    return publishedZones(publishers).map(({ settings }, index) => ({ settings, open: () => openZone(restored[index] as PublishedZone) }));
   }
 
   function start({ settings, open }: Publisher): Reconciler {
