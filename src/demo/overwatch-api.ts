@@ -1,5 +1,6 @@
 /** Client for the overwatch's REST API, as the demo uses it: overrides and the status of each server. */
 import { z } from 'zod';
+import { requestJson } from '../platform/http-request.ts';
 import { DemoError } from './demo-error.ts';
 
 /** The health status of one server, for display. */
@@ -21,26 +22,19 @@ const server = z.object({ address: z.string(), health: z.object({ status: z.stri
 /** The demo's servers have one port each, so each candidate has one server. */
 const answersBody = z.object({ candidates: z.array(z.object({ servers: z.tuple([server]) })) });
 
-const requestTimeoutMs = 5_000;
+const limits = { timeoutMs: 5_000, bytesMax: 1_048_576 };
 
 export function overwatchApi(origin: string): OverwatchApi {
   const url = `${origin}/api/v1`;
 
   async function command(method: 'PUT' | 'DELETE', path: string, body?: unknown): Promise<void> {
-    const headers = body === undefined ? {} : { 'content-type': 'application/json' };
-    const response = await fetch(`${url}${path}`, {
-      method,
-      headers,
-      body: body === undefined ? null : JSON.stringify(body),
-      signal: AbortSignal.timeout(requestTimeoutMs),
-    }).catch((error: Error) => {
+    const { status, bytes } = await requestJson(`${url}${path}`, { method, body, ...limits }).catch((error: Error) => {
       throw new DemoError('rejected', `the overwatch did not respond to ${method} ${path}`, 'run the demo again', error);
     });
-    if (response.ok) return;
-    const text = await response.text();
+    if (status < 300) return;
     throw new DemoError(
       'rejected',
-      `the overwatch rejected ${method} ${path} with status ${response.status}: ${text}`,
+      `the overwatch rejected ${method} ${path} with status ${status}: ${bytes ?? ''}`,
       'check the reason in the response',
     );
   }
@@ -49,9 +43,9 @@ export function overwatchApi(origin: string): OverwatchApi {
     url,
     async serverStatuses(service) {
       try {
-        const response = await fetch(`${url}/services/${service}/answers`, { signal: AbortSignal.timeout(requestTimeoutMs) });
-        if (!response.ok) return undefined;
-        const { candidates } = answersBody.parse(await response.json());
+        const response = await requestJson(`${url}/services/${service}/answers`, limits);
+        if (response.status !== 200) return undefined;
+        const { candidates } = answersBody.parse(response.json());
         return candidates.map(({ servers: [{ address, health }] }) => ({ address, status: health.status, reason: health.reason }));
       } catch {
         return undefined;

@@ -3,13 +3,11 @@
  * remedy. The API has no stable format, so only the needed fields are validated, and unknown ones are ignored.
  */
 
-import { once } from 'node:events';
-import { type IncomingMessage, request } from 'node:http';
 import { z } from 'zod';
 import { ProgramError } from '../errors/program-error.ts';
 import { canonicalAddress } from '../events/values/scalars.ts';
 import { connectionErrorCode } from '../platform/error-code.ts';
-import { readLimited } from '../platform/read-limited.ts';
+import { requestJson } from '../platform/http-request.ts';
 import { truncateWithEllipsis } from '../platform/truncate-text.ts';
 
 export interface TailnetHost {
@@ -30,8 +28,8 @@ export class TailscaleError extends ProgramError {}
 
 const limits = {
   /** A host takes about 1 KiB. */
-  replyBytesMax: 32 * 1_048_576,
-  requestMs: 5_000,
+  bytesMax: 32 * 1_048_576,
+  timeoutMs: 5_000,
 } as const;
 
 const list = z
@@ -51,19 +49,11 @@ export async function readTailnet(socket: string): Promise<Tailnet> {
 }
 
 async function requestStatus(socketPath: string): Promise<unknown> {
-  const signal = AbortSignal.timeout(limits.requestMs);
-  let code: number | undefined;
-  let body: Buffer | undefined;
-  try {
-    // tailscaled rejects any other host name, against requests from browsers.
-    const headers = { host: 'local-tailscaled.sock' };
-    const sent = request({ socketPath, path: '/localapi/v0/status', headers, agent: false, signal }).end();
-    const [response] = (await once(sent, 'response')) as [IncomingMessage];
-    code = response.statusCode;
-    body = await readLimited(response, limits.replyBytesMax);
-  } catch (error) {
+  // tailscaled rejects any other host name, against requests from browsers.
+  const url = 'http://local-tailscaled.sock/localapi/v0/status';
+  const { status: code, bytes: body } = await requestJson(url, { socketPath, agent: false, ...limits }).catch((error: unknown) => {
     throw connectionError(socketPath, error);
-  }
+  });
   if (code === 403) throw permissionDenied(socketPath);
   if (code !== 200 || body === undefined) {
     const reason = body === undefined ? 'the reply is too large' : truncateWithEllipsis(body.toString().trim(), 200);
@@ -93,8 +83,8 @@ function connectionError(socket: string, cause: unknown): TailscaleError {
     case 'EACCES':
     case 'EPERM':
       return permissionDenied(socket, cause);
-    case 'AbortError':
-      return new TailscaleError(`tailscaled did not reply within ${limits.requestMs / 1_000} s`, 'restart it', cause);
+    case 'TimeoutError':
+      return new TailscaleError(`tailscaled did not reply within ${limits.timeoutMs / 1_000} s`, 'restart it', cause);
     default:
       return new TailscaleError(`cannot read from the socket of tailscaled, ${socket}: ${code}`, unexpectedRemedy, cause);
   }

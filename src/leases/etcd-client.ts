@@ -6,6 +6,7 @@
 import { z } from 'zod';
 import { CodedError } from '../errors/program-error.ts';
 import { errorCode } from '../platform/error-code.ts';
+import { type JsonResponse, requestJson } from '../platform/http-request.ts';
 
 /** Programs match on the code. */
 export type EtcdErrorCode =
@@ -35,6 +36,9 @@ export interface EtcdAnswer<T> {
 /** Sends a request, such as `/v3/kv/txn`, and parses its answer. Rejects with an `EtcdError`. */
 export type EtcdRequest = <Schema extends z.ZodType>(path: string, body: object, schema: Schema) => Promise<EtcdAnswer<z.output<Schema>>>;
 
+/** By default, etcd accepts no value above 1.5 MiB. */
+const answerBytesMax = 16 * 1_048_576;
+
 const problem = z.object({ code: z.int(), message: z.string() });
 
 /** Codes of gRPC. */
@@ -45,15 +49,13 @@ export function createEtcdClient({ endpoints, username, password, timeoutMs }: E
   let current = 0;
   let token: string | undefined;
 
-  async function send(endpoint: string, path: string, body: object): Promise<{ response: Response; content: unknown }> {
-    const response = await fetch(new URL(path, endpoint), {
-      method: 'POST',
-      headers: token === undefined ? {} : { authorization: token },
-      body: JSON.stringify(body),
-      redirect: 'error',
-      signal: AbortSignal.timeout(timeoutMs),
-    });
-    return { response, content: await response.json() };
+  async function send(endpoint: string, path: string, body: object): Promise<{ response: JsonResponse; content: unknown }> {
+    const headers = token === undefined ? {} : { authorization: token };
+    const response = await requestJson(new URL(path, endpoint), { method: 'POST', headers, body, timeoutMs, bytesMax: answerBytesMax });
+    if (response.status >= 300 && response.status < 400) throw new Error('unexpected redirect');
+    const content = response.json();
+    if (content === undefined) throw new Error(response.bytes === undefined ? 'the answer is too large' : 'the answer is not JSON');
+    return { response, content };
   }
 
   /** From the member that answered last. */
@@ -68,7 +70,7 @@ export function createEtcdClient({ endpoints, username, password, timeoutMs }: E
         if (data?.code !== unavailable) return { ...answer, problem: data };
         failures.push(`${endpoint}: ${data.message}`);
       } catch (error) {
-        failures.push(`${endpoint}: ${reasonOf(error)}`);
+        failures.push(`${endpoint}: ${errorCode(error) ?? (error as Error).message}`);
       }
       current = (current + 1) % endpoints.length;
     }
@@ -99,7 +101,7 @@ export function createEtcdClient({ endpoints, username, password, timeoutMs }: E
       const reason = problem?.message ?? `HTTP status ${response.status} with an unknown answer`;
       throw new EtcdError('etcd-request-failed', `etcd rejected ${path}: ${reason}`, 'use etcd 3.4 or newer, and check its log');
     }
-    const date = Date.parse(response.headers.get('date') ?? '');
+    const date = Date.parse(response.headers.date ?? '');
     return { body: parsed.data, date: Number.isNaN(date) ? undefined : date };
   };
 }
@@ -117,11 +119,4 @@ function rejected(reason: string): EtcdError {
     `etcd rejected the login: ${reason}`,
     'check etcd.username and etcd.password, and the role of the user',
   );
-}
-
-function reasonOf(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
-  if (error.name === 'TimeoutError') return 'no answer in time';
-  const cause = error.cause instanceof Error ? error.cause : error;
-  return errorCode(cause) ?? cause.message;
 }

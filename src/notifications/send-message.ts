@@ -7,6 +7,7 @@ import { request as requestHttps } from 'node:https';
 import { isIP, type LookupFunction } from 'node:net';
 import { reasonOf } from '../health/failure-reasons.ts';
 import { resolveName } from '../health/resolve-name.ts';
+import { parseRetryAfter } from '../platform/http-request.ts';
 
 export interface Request {
   /** A secret. */
@@ -40,8 +41,6 @@ export interface SendOptions {
   readonly signal: AbortSignal;
   readonly mayStillSend: () => boolean;
 }
-
-const retryAfterMsMax = 3_600_000;
 
 /** Never rejects. */
 export function sendMessage({ url, headers, body }: Request, { timeoutMs, signal, mayStillSend }: SendOptions): Promise<Outcome> {
@@ -90,19 +89,12 @@ export function sendMessage({ url, headers, body }: Request, { timeoutMs, signal
 function outcomeOf({ statusCode: status = 0, headers }: IncomingMessage): Outcome {
   if (status >= 200 && status < 300) return { kind: 'accepted' };
   const isRejected = (status >= 300 && status < 500) || status === 502 || status === 503;
-  const retryAfterMs = retryAfterOf(headers['retry-after']);
+  const retryAfterMs = parseRetryAfter(headers['retry-after'], Date.now());
   return {
     kind: isRejected ? 'rejected' : 'unclear',
     reason: `the receiver answered ${status}${status >= 300 && status < 400 ? '; redirects are not followed' : ''}`,
     ...(retryAfterMs !== undefined && { retryAfterMs }),
   };
-}
-
-/** Seconds, or a date (RFC 9110 section 10.2.3). */
-function retryAfterOf(value: string | undefined): number | undefined {
-  if (value === undefined) return undefined;
-  const ms = /^\d{1,9}$/.test(value) ? Number(value) * 1_000 : Date.parse(value) - Date.now();
-  return Number.isNaN(ms) ? undefined : Math.min(Math.max(ms, 0), retryAfterMsMax);
 }
 
 /** Without the C library, which blocks a thread for each name. */

@@ -3,13 +3,14 @@
  * every failure is a `NodeError`. The token is sent only to the named node and never follows a redirect.
  */
 
-import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { setTimeout } from 'node:timers/promises';
 import { z } from 'zod';
 import { compatibilityHeader, noCompatibility } from '../../compatibility/mode.ts';
 import { printable, printableLines } from '../../configuration/problem.ts';
 import { durationText } from '../../events/values/duration.ts';
+import { type JsonResponse, openResponse, requestJson } from '../../platform/http-request.ts';
+import { parseJson } from '../../platform/parse-json.ts';
 import { readLimited } from '../../platform/read-limited.ts';
 import { clientLimits } from './limits.ts';
 import { isClosedByNode, NodeError, tlsRequired, unreachable } from './node-error.ts';
@@ -44,27 +45,13 @@ export interface ClientOptions {
 }
 
 export function createClient({ endpoint, token, timeoutMs }: ClientOptions): NodeClient {
-  const authorization: Record<string, string> = token === undefined ? {} : { authorization: `Bearer ${token}` };
+  const commonHeaders = {
+    accept: 'application/json',
+    [compatibilityHeader]: noCompatibility,
+    ...(token !== undefined && { authorization: `Bearer ${token}` }),
+  };
 
-  /** Returns the response when its headers arrived. */
-  async function send(options: Omit<ApiRequest<z.ZodType>, 'shape'>, limits: { signal?: AbortSignal; timeout?: number }) {
-    const { method = 'GET', path, query = {}, body, key } = options;
-    const headers = {
-      accept: 'application/json',
-      [compatibilityHeader]: noCompatibility,
-      ...authorization,
-      ...(body !== undefined && { 'content-type': 'application/json' }),
-      ...(key !== undefined && { 'idempotency-key': key }),
-    };
-    const url = new URL(`${endpoint}/api/v1${path}${queryText(query)}`);
-    // `fetch` would take longer to load than all other modules together.
-    const { request } = url.protocol === 'https:' ? await import('node:https') : await import('node:http');
-    const sent = request(url, { method, headers, ...limits });
-    sent.on('timeout', () => sent.destroy(new DOMException('', 'TimeoutError')));
-    sent.end(body === undefined ? undefined : JSON.stringify(body));
-    const [response] = (await once(sent, 'response')) as [IncomingMessage];
-    return response;
-  }
+  const urlOf = ({ path, query = {} }: Omit<ApiRequest<z.ZodType>, 'shape'>) => `${endpoint}/api/v1${path}${queryText(query)}`;
 
   async function failureOf(error: unknown, withinMs: number): Promise<NodeError> {
     if (isClosedByNode(error)) {
@@ -82,21 +69,16 @@ export function createClient({ endpoint, token, timeoutMs }: ClientOptions): Nod
     }
   }
 
-  async function exchange(options: ApiRequest<z.ZodType>): Promise<Exchanged> {
-    const signal = AbortSignal.timeout(timeoutMs);
-    try {
-      const response = await send(options, { signal });
-      return { status: response.statusCode ?? 0, text: (await readLimited(response, clientLimits.answerBytesMax))?.toString() };
-    } catch (thrown) {
-      throw await failureOf(signal.aborted ? signal.reason : thrown, timeoutMs);
-    }
-  }
-
   /** A rate-limited request was not executed, so it is retried until the timeout. */
-  async function exchangeWithRetries(options: ApiRequest<z.ZodType>): Promise<Exchanged> {
+  async function exchange(options: ApiRequest<z.ZodType>): Promise<JsonResponse> {
+    const { method = 'GET', body, key } = options;
+    const headers = { ...commonHeaders, ...(key !== undefined && { 'idempotency-key': key }) };
+    const request = { method, headers, body, timeoutMs, bytesMax: clientLimits.answerBytesMax };
     const until = performance.now() + timeoutMs;
     for (;;) {
-      const answer = await exchange(options);
+      const answer = await requestJson(urlOf(options), request).catch(async (error) => {
+        throw await failureOf(error, timeoutMs);
+      });
       if (answer.status !== tooManyRequests || performance.now() + clientLimits.retryAfterMs > until) return answer;
       await setTimeout(clientLimits.retryAfterMs);
     }
@@ -106,18 +88,18 @@ export function createClient({ endpoint, token, timeoutMs }: ClientOptions): Nod
     endpoint,
     async download(options) {
       const timeout = Math.max(timeoutMs, clientLimits.downloadPauseMs);
-      const response = await send(options, { timeout }).catch(async (error) => {
+      const response = await openResponse(urlOf(options), { headers: commonHeaders, timeout }).catch(async (error) => {
         throw await failureOf(error, timeout);
       });
       const status = response.statusCode ?? 0;
       if (status === 200) return contentOf(response, timeout);
-      throw rejection(endpoint, status, parsedBody((await readLimited(response, clientLimits.answerBytesMax))?.toString() ?? ''));
+      throw rejection(endpoint, status, parsedBody(await readLimited(response, clientLimits.answerBytesMax)));
     },
     async request(options) {
-      const { status, text } = await exchangeWithRetries(options);
-      if (text === undefined) throw notANode(endpoint, `response larger than ${clientLimits.answerBytesMax / 1024 / 1024} MiB`);
+      const { status, bytes } = await exchange(options);
+      if (bytes === undefined) throw notANode(endpoint, `response larger than ${clientLimits.answerBytesMax / 1024 / 1024} MiB`);
       const isAnswer = (status >= 200 && status < 300) || status === options.alsoStatus;
-      const body = parsedBody(text);
+      const body = parsedBody(bytes);
       if (!isAnswer) throw rejection(endpoint, status, body);
       const parsed = options.shape.safeParse(body);
       if (parsed.success) return parsed.data;
@@ -129,24 +111,15 @@ export function createClient({ endpoint, token, timeoutMs }: ClientOptions): Nod
 
 const tooManyRequests = 429;
 
-interface Exchanged {
-  readonly status: number;
-  /** Undefined: larger than the limit. */
-  readonly text: string | undefined;
-}
-
 function queryText(query: Readonly<Record<string, string | number | boolean | undefined>>): string {
   const written = Object.entries(query).flatMap(([name, value]) => (value === undefined ? [] : [[name, String(value)] as const]));
   return written.length === 0 ? '' : `?${new URLSearchParams(Object.fromEntries(written))}`;
 }
 
-function parsedBody(text: string): unknown {
-  if (text === '') return undefined;
-  try {
-    return JSON.parse(text);
-  } catch {
-    return notJson;
-  }
+function parsedBody(bytes: Buffer | undefined): unknown {
+  if (bytes === undefined || bytes.length === 0) return undefined;
+  const body = parseJson(bytes.toString());
+  return body === undefined ? notJson : body;
 }
 
 const notJson = Symbol('not JSON');

@@ -2,6 +2,7 @@
 
 import { ProgramError } from '../../errors/program-error.ts';
 import { connectionErrorCode } from '../../platform/error-code.ts';
+import { isTimeout } from '../../platform/http-request.ts';
 
 /** `rejected`: the node returned an error. `not-a-node`: the endpoint does not implement this API. */
 export type NodeErrorKind = 'unreachable' | 'rejected' | 'not-a-node';
@@ -60,6 +61,6 @@ export function tlsRequired(endpoint: string): NodeError {
 }
 
 function causeOf(error: unknown, timeoutText: string): readonly [text: string, remedy?: string] {
-  if ((error as Error).name === 'TimeoutError') return [`no response within ${timeoutText}`];
+  if (isTimeout(error)) return [`no response within ${timeoutText}`];
   return causes[connectionErrorCode(error)] ?? [(error as Error).message];
 }

@@ -1,6 +1,7 @@
 /** What the running hosts answer at a time: who leads, and which hosts get requests. Read from outside, as clients and Traefik read it. */
 import { z } from 'zod';
 import type { Clock } from '../../platform/clock.ts';
+import { requestJson } from '../../platform/http-request.ts';
 import { createResolver, type DnsServer } from '../resolver.ts';
 import { type Host, type HostName, type Site, services } from './hosts.ts';
 
@@ -62,8 +63,8 @@ export async function readSituation({ site, running, nameserver, clock }: Situat
 }
 
 async function fetchBody<T>(url: string, schema: z.ZodType<T>): Promise<T> {
-  const response = await fetch(url, { signal: AbortSignal.timeout(requestTimeoutMs) });
-  return schema.parse(await response.json());
+  const response = await requestJson(url, { timeoutMs: requestTimeoutMs, bytesMax: 1_048_576 });
+  return schema.parse(response.json());
 }
 
 async function isLeader({ address }: Host, { ports }: Site): Promise<boolean> {

@@ -2,8 +2,8 @@
  * Requests to a container engine over its Unix socket, with the API of Docker Engine, which Podman has as well. Paths have no API version, so
  * the engine uses its own. Every answer has a limit in size and time.
  */
-import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { z } from 'zod';
+import { type HttpRequest, isTimeout, openResponse, requestJson, timeoutError } from '../../platform/http-request.ts';
 import { parseJson } from '../../platform/parse-json.ts';
 import { readLimited } from '../../platform/read-limited.ts';
 import { connectionError, EngineError } from './engine-error.ts';
@@ -50,6 +50,8 @@ export interface EngineClient {
   ) => AsyncGenerator<z.output<Schema>, void>;
 }
 
+const origin = 'http://localhost';
+
 /** Opens no connection yet: each request has one of its own. */
 export function createEngineClient(socket: string): EngineClient {
   const invalid = (path: string, reason: string) =>
@@ -59,42 +61,15 @@ export function createEngineClient(socket: string): EngineClient {
       'use Docker 20.10 or Podman 4, or newer',
     );
 
-  /** Resolves with the answer as soon as its header has arrived. */
-  async function open({ method = 'GET', path, query = {}, body, signal }: EngineRequest): Promise<IncomingMessage> {
+  const optionsOf = ({ method = 'GET', path, query = {}, body, signal }: EngineRequest): HttpRequest => {
     const parameters = new URLSearchParams(Object.entries(query).map(([name, value]): [string, string] => [name, String(value)]));
-    const content = body === undefined ? undefined : Buffer.from(JSON.stringify(body));
-    const answer = await new Promise<IncomingMessage>((resolve, reject) => {
-      const request = httpRequest({
-        socketPath: socket,
-        method,
-        path: `${path}?${parameters}`,
-        agent: false,
-        headers: {
-          host: 'localhost',
-          ...(content !== undefined && { 'content-type': 'application/json', 'content-length': content.length }),
-        },
-        ...(signal !== undefined && { signal }),
-      });
-      request.once('response', resolve);
-      // Also after the response: a connection that breaks is reported by the body.
-      request.on('error', reject);
-      request.end(content);
-    });
-    const { statusCode: status = 0 } = answer;
-    if (status < 400) return answer;
-    const text = (await readLimited(answer, engineLimits.lineBytesMax))?.toString() ?? '';
-    throw new EngineError(
-      'engine-request-rejected',
-      `container engine rejected ${path}: ${messageOf(text, status)}`,
-      remedyOf(status),
-      status,
-    );
-  }
+    return { socketPath: socket, method, path: `${path}?${parameters}`, agent: false, body, signal };
+  };
 
   /** The error of a failed request. */
-  const failure = (error: unknown, path: string, timeout?: AbortSignal) => {
+  const failure = (error: unknown, path: string) => {
     if (error instanceof EngineError) return error;
-    if (timeout?.aborted === true)
+    if (isTimeout(error))
       return new EngineError(
         'engine-timeout',
         `container engine did not answer ${path} in time`,
@@ -104,16 +79,13 @@ export function createEngineClient(socket: string): EngineClient {
   };
 
   async function bytes({ timeoutMs = engineLimits.timeoutMs, ...request }: EngineRequest): Promise<Buffer> {
-    const timeout = AbortSignal.timeout(timeoutMs);
-    const signal = request.signal === undefined ? timeout : AbortSignal.any([request.signal, timeout]);
     try {
-      const content = await readLimited(await open({ ...request, signal }), engineLimits.answerBytesMax);
-      // The output of a command ends with its connection, so an aborted one looks complete.
-      signal.throwIfAborted();
-      if (content === undefined) throw invalid(request.path, 'it is too large');
-      return content;
+      const answer = await requestJson(origin, { ...optionsOf(request), timeoutMs, bytesMax: engineLimits.answerBytesMax });
+      if (answer.status >= 400) throw rejection(request.path, answer.status, answer.bytes);
+      if (answer.bytes === undefined) throw invalid(request.path, 'it is too large');
+      return answer.bytes;
     } catch (error) {
-      throw failure(error, request.path, timeout);
+      throw failure(error, request.path);
     }
   }
 
@@ -127,10 +99,12 @@ export function createEngineClient(socket: string): EngineClient {
     },
     async *lines({ timeoutMs, ...request }, schema, opened) {
       const timeout = new AbortController();
-      const timer = timeoutMs === undefined ? undefined : setTimeout(() => timeout.abort(), timeoutMs);
+      const timer = timeoutMs === undefined ? undefined : setTimeout(() => timeout.abort(timeoutError()), timeoutMs);
       try {
         const signal = request.signal === undefined ? timeout.signal : AbortSignal.any([request.signal, timeout.signal]);
-        const answer = await open({ ...request, signal });
+        const answer = await openResponse(origin, optionsOf({ ...request, signal }));
+        const { statusCode: status = 0 } = answer;
+        if (status >= 400) throw rejection(request.path, status, await readLimited(answer, engineLimits.lineBytesMax));
         clearTimeout(timer);
         opened?.();
         for await (const line of linesOf(answer)) {
@@ -138,7 +112,7 @@ export function createEngineClient(socket: string): EngineClient {
           if (parsed.success) yield parsed.data;
         }
       } catch (error) {
-        if (request.signal?.aborted !== true) throw failure(error, request.path, timeout.signal);
+        if (request.signal?.aborted !== true) throw failure(timeout.signal.reason ?? error, request.path);
       } finally {
         clearTimeout(timer);
       }
@@ -162,9 +136,10 @@ async function* linesOf(body: AsyncIterable<Buffer>): AsyncGenerator<string> {
   }
 }
 
-function messageOf(text: string, status: number): string {
-  const { data } = z.object({ message: z.string().min(1) }).safeParse(parseJson(text));
-  return data?.message ?? `HTTP status ${status}`;
+function rejection(path: string, status: number, body: Buffer | undefined): EngineError {
+  const { data } = z.object({ message: z.string().min(1) }).safeParse(parseJson(body?.toString() ?? ''));
+  const reason = data?.message ?? `HTTP status ${status}`;
+  return new EngineError('engine-request-rejected', `container engine rejected ${path}: ${reason}`, remedyOf(status), status);
 }
 
 function remedyOf(status: number): string {

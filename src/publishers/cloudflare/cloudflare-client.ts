@@ -4,8 +4,7 @@ import type { CloudflareSettings } from '../../events/settings/publishers.ts';
 import type { LeasePermission } from '../../leases/lease-keeper.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { connectionErrorCode } from '../../platform/error-code.ts';
-import { parseJson } from '../../platform/parse-json.ts';
-import { readLimited } from '../../platform/read-limited.ts';
+import { isTimeout, parseRetryAfter, requestJson } from '../../platform/http-request.ts';
 import { CloudflareError, errorOf, tooManyRequests } from './cloudflare-error.ts';
 import type { RequestLimiter } from './request-limiter.ts';
 
@@ -68,44 +67,27 @@ export function createCloudflareClient({ settings, limiter, clock }: CloudflareC
     if (timeoutMs <= 0)
       throw new CloudflareError('the lease ended before the change', 'none needed: another node writes, or this one later');
     requests += 1;
-    const ending = new AbortController();
-    const abort = () => ending.abort(signal.reason);
-    signal.addEventListener('abort', abort);
-    const timer = setTimeout(() => ending.abort(new DOMException('no answer in time', 'TimeoutError')), timeoutMs);
-    try {
-      return await exchange(path, body, ending.signal);
-    } finally {
-      clearTimeout(timer);
-      signal.removeEventListener('abort', abort);
-    }
-  }
-
-  async function exchange(path: string, body: object | undefined, signal: AbortSignal) {
-    const response = await fetch(`${url.replace(/\/$/, '')}${path}`, {
-      method: body === undefined ? 'GET' : 'POST',
-      headers: { authorization: `Bearer ${token}`, ...(body !== undefined && { 'content-type': 'application/json' }) },
-      ...(body !== undefined && { body: JSON.stringify(body) }),
-      // The token is for this host only.
-      redirect: 'error',
-      signal,
-    });
-    const bytes = response.body === null ? Buffer.alloc(0) : await readLimited(response.body as AsyncIterable<Buffer>, answerBytesMax);
-    return { response, text: bytes?.toString() ?? '' };
+    const method = body === undefined ? 'GET' : 'POST';
+    const headers = { authorization: `Bearer ${token}`, 'user-agent': 'node' };
+    return await requestJson(`${url.replace(/\/$/, '')}${path}`, { method, headers, body, timeoutMs, bytesMax: answerBytesMax, signal });
   }
 
   return {
     requests: () => requests,
     async request(options) {
-      const { response, text } = await send(options).catch((error: unknown) => {
-        throw error instanceof CloudflareError ? error : unreachable(url, error);
+      const { status, headers, json } = await send(options).catch((error: unknown) => {
+        throw error instanceof CloudflareError
+          ? error
+          : unreachable(url, isTimeout(error) ? 'no answer in time' : connectionErrorCode(error));
       });
-      const answer = envelope.safeParse(parseJson(text));
-      if (!response.ok || answer.data?.success === false) {
+      if (status >= 300 && status < 400) throw unreachable(url, 'unexpected redirect');
+      const answer = envelope.safeParse(json());
+      if (status >= 400 || answer.data?.success === false) {
         // A proxy may return the headers of the request.
         const errors = (answer.data?.errors ?? []).map((error) => ({ ...error, message: error.message.replaceAll(token, 'TOKEN') }));
         const isWrite = options.body !== undefined;
-        const error = errorOf({ zone, isWrite, status: response.status, retryAfter: response.headers.get('retry-after'), errors });
-        if (response.status === 429) limiter.block(clock.now() + (error.retryAfterMs ?? 0));
+        const error = errorOf({ zone, isWrite, status, retryAfterMs: parseRetryAfter(headers['retry-after']), errors });
+        if (status === 429) limiter.block(clock.now() + (error.retryAfterMs ?? 0));
         throw error;
       }
       const result = options.result.safeParse(answer.data?.result);
@@ -115,8 +97,6 @@ export function createCloudflareClient({ settings, limiter, clock }: CloudflareC
   };
 }
 
-function unreachable(url: string, error: unknown): CloudflareError {
-  const cause = error instanceof Error && error.cause !== undefined ? error.cause : error;
-  const reason = error instanceof Error && error.name === 'TimeoutError' ? 'no answer in time' : connectionErrorCode(cause);
+function unreachable(url: string, reason: string): CloudflareError {
   return new CloudflareError(`cannot reach ${url}: ${reason}`, 'check that this host can connect to it');
 }

@@ -16,14 +16,12 @@ export interface FailedAnswer {
   readonly zone: string;
   readonly isWrite: boolean;
   readonly status: number;
-  /** The value of `retry-after`. */
-  readonly retryAfter: string | null;
+  readonly retryAfterMs: number | undefined;
   readonly errors: readonly { readonly code: number; readonly message: string }[];
 }
 
 /** The limit is counted over 5 minutes, and a token that exceeds it is blocked for as long. */
 const blockedMsDefault = 300_000;
-const blockedMsMax = 3_600_000;
 
 /** Codes in the answer, whatever its status. */
 const [invalidHeaders, invalidToken, accessTokenRejected, authenticationFailed, quotaExceeded] = [6_003, 1_000, 9_109, 10_000, 81_045];
@@ -38,14 +36,11 @@ const tokenCodes = [invalidHeaders, invalidToken, accessTokenRejected, authentic
  *     another 4xx                            a change is not valid; others may succeed
  *     anything else                          Cloudflare has a problem
  */
-export function errorOf({ zone, isWrite, status, retryAfter, errors }: FailedAnswer): CloudflareError {
+export function errorOf({ zone, isWrite, status, retryAfterMs, errors }: FailedAnswer): CloudflareError {
   const codes = errors.map(({ code }) => code);
   const details = errors.map(({ code, message }) => `${message} (${code})`).join('; ');
   const reason = truncateText(details || `status ${status}`, 300);
-  if (status === 429) {
-    const askedMs = /^\d{1,6}$/.test(retryAfter ?? '') ? Number(retryAfter) * 1_000 : blockedMsDefault;
-    return tooManyRequests(Math.min(askedMs, blockedMsMax));
-  }
+  if (status === 429) return tooManyRequests(retryAfterMs ?? blockedMsDefault);
   if (status === 401 || status === 403 || codes.some((code) => tokenCodes.includes(code))) {
     const remedy = `create an API token with the permission Zone / DNS / Edit for ${zone}, and set it as token of the publisher`;
     const what = isWrite ? `the token may not change records of ${zone}` : `Cloudflare rejected the token for ${zone}`;

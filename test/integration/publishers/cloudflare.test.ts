@@ -331,9 +331,9 @@ describe('two nodes', () => {
     second!.want({ [app]: [c] });
     await has(c);
     // The second node has read its records back, so its next comparison is a minute away.
-    const requests = () => second!.reconciler.statistics().requests;
-    const afterWrite = requests();
-    await until(() => requests() > afterWrite, { pause: 0 });
+    const reads = () => api.requests.filter((request) => request.startsWith('GET')).length;
+    const afterWrite = reads();
+    await until(() => reads() > afterWrite, { pause: 0 });
     await deliver();
     const deliveredAt = fastClock.now();
     assert.deepEqual(addresses(), [b]);

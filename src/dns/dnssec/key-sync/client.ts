@@ -4,12 +4,12 @@
  */
 
 import type { IncomingMessage } from 'node:http';
-import { Agent, request } from 'node:https';
+import { Agent } from 'node:https';
 import type { TLSSocket } from 'node:tls';
 import { ProgramError } from '../../../errors/program-error.ts';
 import type { KeyPeer } from '../../../events/settings/overwatch.ts';
 import type { OwnIdentity } from '../../../identity/own-certificate.ts';
-import { readLimited } from '../../../platform/read-limited.ts';
+import { isTimeout, requestJson } from '../../../platform/http-request.ts';
 import { type RecognizedPeer, recognizePeer, rotationText, tlsIdentity } from './peer-identity.ts';
 import {
   keySyncLimits,
@@ -85,39 +85,28 @@ export function createKeySyncClient(parts: KeySyncClientOptions): KeySyncClient 
 
 /** Returns the body of a successful response. Rejects with a `KeySyncError` in all other cases. */
 async function send(parts: KeySyncClientOptions, agent: Agent, path: string, body: Buffer): Promise<Buffer> {
-  const { peer, identity, timeoutMs, signal: stopSignal } = parts;
-  const timeout = AbortSignal.timeout(timeoutMs);
-  const signal = AbortSignal.any([timeout, stopSignal]);
+  const { peer, identity, timeoutMs, signal } = parts;
   try {
-    const { response, certificate } = await exchange(new URL(path, peer.url), agent, body, identity, signal);
-    checkPeer(parts, response, certificate);
-    return await readAnswer(response);
+    const { status, bytes } = await requestJson(new URL(path, peer.url), {
+      method: 'POST',
+      headers: identity.rotation === null ? {} : { [rotationHeader]: rotationText(identity.rotation) },
+      body,
+      agent,
+      onResponse: (response) => checkPeer(parts, response),
+      maxHeaderSize: keySyncLimits.headBytesMax,
+      bytesMax: keySyncLimits.answerBytesMax,
+      timeoutMs,
+      signal,
+    });
+    if (bytes === undefined) throw new KeySyncError('response too long');
+    if (status === 403) throw new KeySyncError("rejected this node's certificate: add its fingerprint to the peers there");
+    if (status !== 200) throw new KeySyncError(`unexpected status ${status}`);
+    return bytes;
   } catch (error) {
     if (error instanceof KeySyncError) throw error;
-    if (timeout.aborted) throw new KeySyncError(`no response within ${timeoutMs} ms`, error);
+    if (isTimeout(error)) throw new KeySyncError(`no response within ${timeoutMs} ms`, error);
     throw new KeySyncError(`request failed: ${error instanceof Error ? error.message || error.name : String(error)}`, error);
   }
-}
-
-/** A response and the certificate of its sender, which is read at once because a short response may end its connection. */
-interface PeerResponse {
-  readonly response: IncomingMessage;
-  readonly certificate: Uint8Array | undefined;
-}
-
-function exchange(url: URL, agent: Agent, body: Buffer, { rotation }: OwnIdentity, signal: AbortSignal): Promise<PeerResponse> {
-  const headers = {
-    'content-type': 'application/json',
-    'content-length': body.length,
-    ...(rotation !== null && { [rotationHeader]: rotationText(rotation) }),
-  };
-  return new Promise((resolve, reject) => {
-    const asked = request(url, { method: 'POST', agent, headers, signal, maxHeaderSize: keySyncLimits.headBytesMax });
-    asked.on('response', (response) => {
-      resolve({ response, certificate: certificateOn(response.socket as TLSSocket) });
-    });
-    asked.on('error', reject).end(body);
-  });
 }
 
 /** Node returns the peer certificate of a connection only once. */
@@ -129,24 +118,13 @@ function certificateOn(socket: TLSSocket): Uint8Array | undefined {
   return known;
 }
 
-function checkPeer({ peer, onPeer }: KeySyncClientOptions, response: IncomingMessage, certificate: Uint8Array | undefined): void {
+function checkPeer({ peer, onPeer }: KeySyncClientOptions, response: IncomingMessage): void {
+  const certificate = certificateOn(response.socket as TLSSocket);
   const header = response.headers[rotationHeader];
   const recognized = recognizePeer(certificate, typeof header === 'string' ? header : undefined, [peer]);
   if ('unrecognized' in recognized) {
-    response.destroy();
     const fingerprint = recognized.unrecognized.fingerprint ?? 'none';
     throw new KeySyncError(`certificate fingerprint ${fingerprint} does not match the configuration`);
   }
   onPeer?.(recognized);
-}
-
-async function readAnswer(response: IncomingMessage): Promise<Buffer> {
-  const answer = await readLimited(response, keySyncLimits.answerBytesMax);
-  if (answer === undefined) throw new KeySyncError('response too long');
-  if (response.statusCode === 200) return answer;
-  throw new KeySyncError(
-    response.statusCode === 403
-      ? "rejected this node's certificate: add its fingerprint to the peers there"
-      : `unexpected status ${response.statusCode}`,
-  );
 }

@@ -1,0 +1,85 @@
+/**
+ * Sends HTTP requests with JSON, limited in time and size. Redirects are not followed, so a token reaches only the named host. Callers
+ * judge the status, validate the body and word their errors.
+ */
+import { setMaxListeners } from 'node:events';
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
+import type { RequestOptions } from 'node:https';
+import { parseJson } from './parse-json.ts';
+import { readLimited } from './read-limited.ts';
+
+/** Node's options, such as `agent` and `socketPath`. Its `timeout` limits the time without data. */
+export interface HttpRequest extends RequestOptions {
+  /** Sent as JSON. A buffer contains JSON already. */
+  readonly body?: unknown;
+  /** Called before the body arrives, while the connection is certainly open. If it throws, the request fails with that error. */
+  readonly onResponse?: (response: IncomingMessage) => void;
+}
+
+export interface JsonResponse {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  /** Undefined: longer than `bytesMax`. */
+  readonly bytes: Buffer | undefined;
+  /** Undefined: the body is too long, or not JSON. */
+  readonly json: () => unknown;
+}
+
+/** Rejects with a `TimeoutError` if the complete response takes longer than `timeoutMs`, else with the error of the connection. */
+export async function requestJson(
+  url: string | URL,
+  { timeoutMs, bytesMax, signal, ...request }: HttpRequest & { readonly timeoutMs: number; readonly bytesMax: number },
+): Promise<JsonResponse> {
+  // Not `AbortSignal.any`, which leaves memory in a long-lived signal for each request.
+  const ending = new AbortController();
+  const abort = () => ending.abort(signal?.reason);
+  if (signal?.aborted) abort();
+  if (signal !== undefined) setMaxListeners(0, signal);
+  signal?.addEventListener('abort', abort);
+  const timer = setTimeout(() => ending.abort(timeoutError()), timeoutMs);
+  try {
+    const response = await openResponse(url, { ...request, signal: ending.signal });
+    const bytes = await readLimited(response, bytesMax);
+    // A body that ends with its connection looks complete when it is aborted.
+    ending.signal.throwIfAborted();
+    return { status: response.statusCode ?? 0, headers: response.headers, bytes, json: () => parseJson(bytes?.toString() ?? '') };
+  } catch (error) {
+    throw isTimeout(ending.signal.reason) ? ending.signal.reason : error;
+  } finally {
+    clearTimeout(timer);
+    signal?.removeEventListener('abort', abort);
+  }
+}
+
+/** For streams: resolves as soon as the header of the response has arrived. */
+export async function openResponse(url: string | URL, { body, onResponse, ...options }: HttpRequest): Promise<IncomingMessage> {
+  // The command line starts faster without TLS, and `fetch` would take longer to load than all its other modules together.
+  const { request } = new URL(url).protocol === 'https:' ? await import('node:https') : await import('node:http');
+  const content = body === undefined || Buffer.isBuffer(body) ? body : Buffer.from(JSON.stringify(body));
+  const headers = { ...options.headers, ...(content && { 'content-type': 'application/json', 'content-length': content.length }) };
+  return new Promise((resolve, reject) => {
+    const sent = request(url, { ...options, headers }, (response) => {
+      try {
+        onResponse?.(response);
+        resolve(response);
+      } catch (error) {
+        response.destroy();
+        reject(error);
+      }
+    });
+    // Without the option, the event comes from Node's default agent, after 5 s.
+    if (options.timeout !== undefined) sent.on('timeout', () => sent.destroy(timeoutError()));
+    // Also after the response: an error without a listener would stop the process.
+    sent.on('error', reject).end(content);
+  });
+}
+
+export const timeoutError = (): Error => new DOMException('no answer in time', 'TimeoutError');
+
+export const isTimeout = (error: unknown): boolean => error instanceof Error && error.name === 'TimeoutError';
+
+/** `Retry-After` (RFC 9110 section 10.2.3) in milliseconds, at most an hour. A date is read only with `now`. Undefined: missing or invalid. */
+export function parseRetryAfter(value = '', now = Number.NaN): number | undefined {
+  const ms = /^\d{1,9}$/.test(value) ? Number(value) * 1_000 : Date.parse(value) - now;
+  return Number.isNaN(ms) ? undefined : Math.min(Math.max(ms, 0), 3_600_000);
+}
