@@ -6,6 +6,7 @@ import { isRejection } from '../commands/command.ts';
 import { unusedDomains } from '../commands/discovered-domains.ts';
 import { durationMs } from '../events/values/duration.ts';
 import type { Gossip } from '../gossip/host/gossip.ts';
+import { backoffMs } from '../platform/backoff.ts';
 import type { Clock, RandomSource } from '../platform/clock.ts';
 import { isReachable } from '../projections/agent-terms.ts';
 import { claimedServers } from '../projections/claims.ts';
@@ -81,8 +82,8 @@ export function createRejoin({ state, clock, random, isConnected, join }: Rejoin
       first.length = Math.min(first.length, agentLimits.joinsInFlight);
     }
     for (const { agent, failures } of first) {
-      const delayMs = Math.min(agentLimits.joinMostMs, agentLimits.joinFirstMs * 2 ** Math.min(failures, 30));
-      attempts.set(agent, { failures: failures + 1, dueAt: now + Math.round((delayMs / 2) * (1 + random())) });
+      const delayMs = backoffMs({ firstMs: agentLimits.joinFirstMs, maxMs: agentLimits.joinMostMs }, failures, random());
+      attempts.set(agent, { failures: failures + 1, dueAt: now + Math.round(delayMs) });
     }
     return first.map(({ address }) => address);
   }

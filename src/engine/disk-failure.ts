@@ -16,14 +16,14 @@ import { type CommandEnvelope, isRejection } from '../commands/command.ts';
 import { decide } from '../commands/decide.ts';
 import type { Event, NewEvent, NewEventOf } from '../events/event.ts';
 import { LogError } from '../log/log.ts';
+import { backoffMs } from '../platform/backoff.ts';
 import { isRepetition } from '../projections/repetition.ts';
 import type { State } from '../projections/state.ts';
 import { type Outcome, unavailable } from './command-outcomes.ts';
 import type { World } from './world.ts';
 
-/** Delay before the log is reopened after a disk failure. It doubles with each attempt, up to the maximum. */
-const reopenAfterMs = 1_000;
-const reopenAfterMsMax = 30_000;
+/** Delay before the log is reopened after a disk failure. */
+const reopenBackoff = { firstMs: 1_000, maxMs: 30_000 };
 
 export interface DiskFailureOptions {
   readonly state: State;
@@ -62,18 +62,17 @@ export function createDiskFailure({ clock, log }: World, options: DiskFailureOpt
   const gap = createGap();
   let failure: LogError | undefined;
   let reopenIsDue = false;
-  let reopenWaitMs = reopenAfterMs;
+  let reopenings = 0;
   let cancelReopen: (() => void) | undefined;
   let dropped = 0;
 
   function begin(error: LogError): void {
     failure = error;
     if (error.code !== 'log-unavailable') return;
-    cancelReopen = clock.schedule(clock.now() + reopenWaitMs, () => {
+    cancelReopen = clock.schedule(clock.now() + backoffMs(reopenBackoff, reopenings++), () => {
       reopenIsDue = true;
       onReopenDue();
     });
-    reopenWaitMs = Math.min(2 * reopenWaitMs, reopenAfterMsMax);
   }
 
   function drop(event: NewEvent, why: 'repetitions' | 'lost'): void {
@@ -126,7 +125,7 @@ export function createDiskFailure({ clock, log }: World, options: DiskFailureOpt
         return;
       }
       failure = undefined;
-      reopenWaitMs = reopenAfterMs;
+      reopenings = 0;
       onRecovery();
     },
     stop: () => cancelReopen?.(),

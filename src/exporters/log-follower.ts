@@ -10,6 +10,7 @@
  */
 import { describeError } from '../errors/program-error.ts';
 import type { EventLog } from '../log/log.ts';
+import { backoffMs } from '../platform/backoff.ts';
 import type { Clock, RandomSource } from '../platform/clock.ts';
 import type { Logger } from '../platform/logger.ts';
 import type { Checkpoint, Delivery, ExportedEvent, ExportTarget, Gap } from './export-target.ts';
@@ -19,8 +20,7 @@ const eventsMax = 500;
 const charactersMax = 4 * 1024 * 1024;
 /** Delay after a delivery of the newest events, so that the next one has several. */
 const paceMs = 200;
-const retryMsMin = 250;
-const retryMsMax = 15_000;
+const backoff = { firstMs: 250, maxMs: 15_000 };
 const skippedInRowMax = 3;
 /** Maximum time for the newest events at a stop. */
 const stopMsMax = 3_000;
@@ -169,7 +169,7 @@ export function followLog({ log, target, clock, random, logger, onGap }: LogFoll
   }
 
   async function run(): Promise<void> {
-    for (let retryMs = retryMsMin; !signal.aborted; retryMs = Math.min(retryMsMax, retryMs * 2)) {
+    for (let retries = 0; !signal.aborted; retries += 1) {
       const before = checkpoint;
       try {
         await deliverAll();
@@ -182,9 +182,9 @@ export function followLog({ log, target, clock, random, logger, onGap }: LogFoll
         error = reason;
         // A slow target may be in time with fewer events.
         lengthMax = Math.max(1, Math.floor(lengthMax / 2));
-        if (checkpoint !== before) retryMs = retryMsMin;
+        if (checkpoint !== before) retries = 0;
         if (isStopping) return;
-        await pause(retryMs * (0.5 + random() / 2));
+        await pause(backoffMs(backoff, retries, random()));
       }
     }
   }

@@ -8,6 +8,7 @@ import type { Configuration } from '../events/settings/configuration.ts';
 import { durationMs } from '../events/values/duration.ts';
 import { openTcpInfo } from '../native/select-tcp-info.ts';
 import type { TcpInfo, TcpInfoOptions, TcpInfoPoll, TcpInfoStatus } from '../native/tcp-info.ts';
+import { backoffMs } from '../platform/backoff.ts';
 import type { Clock, RandomSource } from '../platform/clock.ts';
 import { createSubnetLatencies, type SubnetLatency } from './subnet-latencies.ts';
 
@@ -78,15 +79,15 @@ export function startLatencyCollector(options: LatencyCollectorOptions): Latency
 
   const run = async (): Promise<void> => {
     const reader = await open({ ports, minConnectionAgeMs: durationMs(settings.min_connection_age) });
-    let waitMs = intervalMs;
+    const backoff = { firstMs: intervalMs, maxMs: Math.max(intervalMs, intervalMsMax) };
+    let failures = 0;
     while (!isStopped) {
       const began = clock.now();
       const poll = await reader.poll();
       pollMs = clock.now() - began;
-      const hasFailed = poll.status.state !== 'ok' && poll.samples.count === 0;
-      waitMs = hasFailed ? Math.min(2 * waitMs, Math.max(intervalMs, intervalMsMax)) : intervalMs;
+      failures = poll.status.state !== 'ok' && poll.samples.count === 0 ? failures + 1 : 0;
       await learn(poll);
-      if (!isStopped) await wait(began + waitMs);
+      if (!isStopped) await wait(began + backoffMs(backoff, failures));
     }
     await reader.close();
   };

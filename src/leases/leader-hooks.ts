@@ -10,6 +10,8 @@
  *
  * A command that fails is repeated: soon at first, then once a minute.
  */
+
+import { backoffMs } from '../platform/backoff.ts';
 import type { Clock } from '../platform/clock.ts';
 import type { Logger } from '../platform/logger.ts';
 import { type Outcome, runCommand } from './run-command.ts';
@@ -37,8 +39,7 @@ export interface LeaderHooks {
 const timeoutMs = 30_000;
 /** After as many failures, another host should be the leader. */
 const attemptsMax = 3;
-const firstDelayMs = 1_000;
-const laterDelayMs = 60_000;
+const backoff = { firstMs: 1_000, maxMs: 60_000 };
 /** Time for which a host that failed follows all others. */
 const failureLastsMs = 600_000;
 
@@ -86,7 +87,7 @@ export function createLeaderHooks({ onGained, onLost, clock, logger, run = runCo
       logger.error({ hook, problem, output, attempt: failures, remedy }, 'leader hook failed');
       if (role === 'leader' && failures >= attemptsMax) failure = { reason: `on_gained failed: ${problem}`, at: clock.now() };
       if (isStopping && role === 'standby' && failures >= attemptsMax) break;
-      if (decided === role) await pause(failures < attemptsMax ? firstDelayMs * 2 ** (failures - 1) : laterDelayMs);
+      if (decided === role) await pause(failures < attemptsMax ? backoffMs(backoff, failures - 1) : backoff.maxMs);
     }
     running = undefined;
   }

@@ -4,6 +4,7 @@
  */
 import { createHmac } from 'node:crypto';
 import type { Configuration } from '../events/settings/configuration.ts';
+import { backoffMs } from '../platform/backoff.ts';
 import type { Clock, RandomSource } from '../platform/clock.ts';
 import type { Logger } from '../platform/logger.ts';
 import { type Outcome, sendMessage } from './send-message.ts';
@@ -45,8 +46,7 @@ export interface WebhookWorld {
 }
 
 const timeoutMs = 10_000;
-const retryMsMin = 5_000;
-const retryMsMax = 300_000;
+const backoff = { firstMs: 5_000, maxMs: 300_000 };
 
 export function createWebhook(initial: WebhookSettings, { clock, random, logger, version, signal }: WebhookWorld): Webhook {
   let [accepted, failed, failedInRow, retryAt] = [0, 0, 0, 0];
@@ -87,9 +87,7 @@ export function createWebhook(initial: WebhookSettings, { clock, random, logger,
       // Once for each outage, not for each attempt.
       if (error === undefined) logger.warn({ ...details, reason: outcome.reason }, 'webhook failed');
       error = outcome.reason;
-      const delayMs = Math.min(retryMsMax, retryMsMin * 2 ** failedInRow) * (0.5 + random() / 2);
-      failedInRow += 1;
-      retryAt = clock.now() + Math.max(delayMs, outcome.retryAfterMs ?? 0);
+      retryAt = clock.now() + Math.max(backoffMs(backoff, failedInRow++, random()), outcome.retryAfterMs ?? 0);
       return outcome;
     },
   };

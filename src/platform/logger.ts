@@ -13,6 +13,7 @@ import { closeSync, constants, fstatSync, openSync, write as writeLater, writeSy
 import { isatty } from 'node:tty';
 import { type Logger, pino } from 'pino';
 import type { Configuration } from '../events/settings/configuration.ts';
+import { backoffMs } from './backoff.ts';
 
 export type { Logger };
 
@@ -62,8 +63,7 @@ function textLine(line: string): string {
 const bufferBytesMaxDefault = 16 * 1024 * 1024;
 /** Maximum size of one write; the capacity of a pipe. */
 const writeBytesMax = 64 * 1024;
-const retryAfterMs = 10;
-const retryAfterMsMax = 1_000;
+const backoff = { firstMs: 10, maxMs: 1_000 };
 /** Maximum time that the exit of the process waits for a slow reader. */
 const flushMsMax = 200;
 
@@ -94,7 +94,7 @@ export function openLogOutput(options: LogOutputOptions): LogOutput {
   let busy = false;
   /** Bytes that another thread is writing. */
   let bytesInThread = 0;
-  let retryMs = retryAfterMs;
+  let retries = 0;
   let lost = 0;
   let lostSinceResumed = 0;
 
@@ -120,12 +120,11 @@ export function openLogOutput(options: LogOutputOptions): LogOutput {
     bytesInThread = 0;
     removeWritten(bytes);
     if (error !== null) {
-      setTimeout(writeBuffer, retryMs).unref();
-      retryMs = Math.min(2 * retryMs, retryAfterMsMax);
+      setTimeout(writeBuffer, backoffMs(backoff, retries++)).unref();
       return;
     }
     busy = false;
-    retryMs = retryAfterMs;
+    retries = 0;
     if (bufferedBytes > 0) writeBuffer();
     else if (lostSinceResumed > 0) {
       const count = lostSinceResumed;

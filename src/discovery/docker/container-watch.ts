@@ -7,6 +7,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
+import { backoffMs } from '../../platform/backoff.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { type Container, inspectedContainer } from './container.ts';
 import { type EngineClient, engineLimits } from './engine-client.ts';
@@ -35,8 +36,7 @@ export interface ContainerWatchOptions {
 }
 
 const compareIntervalMs = 30_000;
-const firstDelayMs = 500;
-const longestDelayMs = 30_000;
+const backoff = { firstMs: 500, maxMs: 30_000 };
 /** The agent reports its other backends although the engine hangs. */
 const readyMaxMs = 10_000;
 /** More waiting containers are covered by one comparison. */
@@ -58,7 +58,7 @@ export function watchContainers({ engine, clock, isRelevant, changed }: Containe
   let working: Promise<void> | undefined;
   let following: Promise<void> = Promise.resolve();
   let connection = new AbortController();
-  let delayMs = firstDelayMs;
+  let retries = 0;
   let cancelTimer = () => {};
   let isStopped = false;
   /** Of a container that the engine describes in an unknown form, in the latest comparison. */
@@ -147,7 +147,7 @@ export function watchContainers({ engine, clock, isRelevant, changed }: Containe
     cancelTimer();
     cancelTimer = clock.schedule(clock.now() + compareIntervalMs, () => {
       // An engine that accepts connections and soon closes them is not contacted twice a second for ever.
-      delayMs = firstDelayMs;
+      retries = 0;
       compare();
     });
     becameReady();
@@ -197,8 +197,7 @@ export function watchContainers({ engine, clock, isRelevant, changed }: Containe
     replace(containers, error);
     becameReady();
     cancelTimer();
-    cancelTimer = clock.schedule(clock.now() + delayMs, connect);
-    delayMs = Math.min(2 * delayMs, longestDelayMs);
+    cancelTimer = clock.schedule(clock.now() + backoffMs(backoff, retries++), connect);
   }
 
   connect();

@@ -8,6 +8,7 @@
  *     n                         less than backoff * 2^(n-1)   wait
  *     n                         more                          restart
  */
+import { backoffMs } from '../../platform/backoff.ts';
 export interface RestartLimits {
   /** Maximum number of restarts in `windowMs`. */
   readonly max: number;
@@ -22,11 +23,15 @@ export type RestartDecision =
   | { readonly decision: 'wait' | 'exhausted'; readonly until: number };
 
 /** `restarts`: times of earlier restarts, in ascending order. */
-export function decideRestart(restarts: readonly number[], { max, windowMs, backoffMs }: RestartLimits, now: number): RestartDecision {
+export function decideRestart(
+  restarts: readonly number[],
+  { max, windowMs, backoffMs: firstMs }: RestartLimits,
+  now: number,
+): RestartDecision {
   const recent = restarts.filter((at) => at + windowMs > now);
   if (recent.length >= max) return { decision: 'exhausted', until: (recent.at(-max) ?? now) + windowMs };
   const last = recent.at(-1);
   if (last === undefined) return { decision: 'restart' };
-  const until = last + backoffMs * 2 ** (recent.length - 1);
+  const until = last + backoffMs({ firstMs, maxMs: Infinity }, recent.length - 1);
   return until > now ? { decision: 'wait', until } : { decision: 'restart' };
 }

@@ -2,6 +2,8 @@
  * Keeps the addresses of DNS names current. Each name is looked up again after the TTL of its addresses, within limits, and once for all
  * servers that have it. Lookups are spread over time, and only a few run at once, so thousands of names do not flood the resolver.
  */
+
+import { backoffMs } from '../../platform/backoff.ts';
 import type { Clock, RandomSource } from '../../platform/clock.ts';
 import type { AddressLookup } from './address-lookup.ts';
 import { resolutionLimits } from './limits.ts';
@@ -111,7 +113,7 @@ export function createNameResolver(options: NameResolverOptions): NameResolver {
     const { refreshMsMin, refreshMsMax, retryMsMax, frequentChanges, frequentMs, changingRefreshMsMin } = resolutionLimits;
     const [oldest = 0] = changedAt;
     const changesOften = changedAt.length === frequentChanges && clock.now() - oldest < frequentMs;
-    const wanted = ttlSeconds === undefined ? Math.min(retryMsMax, refreshMsMin * 2 ** (failures - 1)) : ttlSeconds * 1_000;
+    const wanted = ttlSeconds === undefined ? backoffMs({ firstMs: refreshMsMin, maxMs: retryMsMax }, failures - 1) : ttlSeconds * 1_000;
     const spread = isFirst && ttlSeconds !== undefined ? random() : 1 + random() / 10;
     return Math.max(changesOften ? changingRefreshMsMin : refreshMsMin, Math.min(refreshMsMax, wanted) * spread);
   }

@@ -5,6 +5,7 @@
  */
 import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads';
 import type { UdpSocketHandle } from '../../native/udp-batch.ts';
+import { backoffMs } from '../../platform/backoff.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { workerUrl } from '../../platform/worker-url.ts';
@@ -137,7 +138,8 @@ export async function startWorkerPool(options: WorkerPoolOptions): Promise<Worke
     crashes += 1;
     const wasStable = clock.now() - slot.startedAt >= workerLimits.stableMs;
     slot.failures = wasStable ? 1 : slot.failures + 1;
-    const waitMs = slot.failures === 1 ? 0 : Math.min(workerLimits.retryMs * 2 ** (slot.failures - 2), workerLimits.retryMsMax);
+    const waitMs =
+      slot.failures === 1 ? 0 : backoffMs({ firstMs: workerLimits.retryMs, maxMs: workerLimits.retryMsMax }, slot.failures - 2);
     logger.error({ worker: slot.worker, err: cause, againInMs: waitMs }, 'DNS worker crashed, restarting');
     // If the new worker crashes, `ended` is called again.
     const restart = () => void start(slot).catch(() => {});

@@ -14,6 +14,7 @@ import type { AgentRejectionReason } from '../../events/agents.ts';
 import { type Decoded, encodePlain, type MessageOf } from '../../identity/agent-messages.ts';
 import { createEnrollment, createHello, verifyAcceptance } from '../../identity/handshake.ts';
 import { isEqual } from '../../identity/proofs.ts';
+import { backoffMs } from '../../platform/backoff.ts';
 import { isEnrolled, type Link, type LinkOptions } from './link.ts';
 import { unknownDiscovered } from './service-tokens.ts';
 
@@ -60,7 +61,7 @@ export function createEnroller(links: readonly Link[], options: LinkOptions, res
   const sendHello = (link: Link) => {
     if (link.address === undefined) return;
     const now = clock.now();
-    link.attempt = { nonce: options.nonce(), repeatAt: now + repeatFirstMs, repeatMs: repeatFirstMs, repeatUntil: now + repeatForMs };
+    link.attempt = { nonce: options.nonce(), repeatAt: now + repeatFirstMs, repeats: 0, repeatUntil: now + repeatForMs };
     link.helloAt = now;
     Object.assign(link, { isHelloAnswered: false, isUdpReceived: false });
     transport.send(link.address, encodePlain(createHello(identity().agent, link.attempt.nonce)), 'udp');
@@ -85,8 +86,8 @@ export function createEnroller(links: readonly Link[], options: LinkOptions, res
         report({ kind: 'unanswered', node: link.node });
       }
       for (const { address, attempt } of unanswered().filter(({ attempt: { repeatAt } }) => repeatAt <= now)) {
-        attempt.repeatMs *= 2;
-        attempt.repeatAt = now + attempt.repeatMs;
+        attempt.repeats += 1;
+        attempt.repeatAt = now + backoffMs({ firstMs: repeatFirstMs, maxMs: Infinity }, attempt.repeats);
         transport.send(address, encodePlain(createHello(identity().agent, attempt.nonce)), 'tcp-with-answer');
       }
     },

@@ -60,9 +60,9 @@ export interface LinkOptions {
 /** An enrollment in progress. */
 export interface EnrollmentAttempt {
   readonly nonce: Uint8Array;
-  /** When the `hello` message is repeated, and the delay until the next repetition. */
+  /** When the `hello` message is repeated, and how often it was. */
   repeatAt: number;
-  repeatMs: number;
+  repeats: number;
   readonly repeatUntil: number;
   /** Set after the challenge of the node, with the fingerprint that was pinned under its name at that time. */
   enrollment?: PendingEnrollment;

@@ -11,6 +11,7 @@
  * repetition with an old sequence would be lost if a later heartbeat arrived first.
  */
 import assert from 'node:assert/strict';
+import { backoffMs } from '../../platform/backoff.ts';
 
 /** One message to one overwatch. Sequences increase by one with each message, for all overwatches together. */
 export interface OutgoingHeartbeat<Claims> {
@@ -68,13 +69,13 @@ interface Recipient {
   acknowledged: number;
   isCurrent: boolean;
   dueAt: number;
-  /** Delay of the next repetition. */
-  repeatMs: number;
+  /** Messages with the current claims so far. */
+  repeats: number;
 }
 
 export function createOutbox<Claims>({ boot, claims: initial, intervalMs, repeatAfterMs = 200 }: OutboxOptions<Claims>): Outbox<Claims> {
   const recipients = new Map<string, Recipient>();
-  const firstRepeatMs = Math.min(repeatAfterMs, intervalMs);
+  const backoff = { firstMs: repeatAfterMs, maxMs: intervalMs };
   let claims = initial;
   let sequence = 0;
 
@@ -89,7 +90,7 @@ export function createOutbox<Claims>({ boot, claims: initial, intervalMs, repeat
     recipient.claimsSentAs = undefined;
     recipient.isCurrent = false;
     recipient.dueAt = now;
-    recipient.repeatMs = firstRepeatMs;
+    recipient.repeats = 0;
   };
 
   const send = (overwatch: string, recipient: Recipient, now: number): OutgoingHeartbeat<Claims> => {
@@ -99,8 +100,7 @@ export function createOutbox<Claims>({ boot, claims: initial, intervalMs, repeat
     if (recipient.isCurrent) recipient.dueAt = now + intervalMs;
     else {
       recipient.claimsSentAs ??= heartbeat.sequence;
-      recipient.dueAt = now + recipient.repeatMs;
-      recipient.repeatMs = Math.min(2 * recipient.repeatMs, intervalMs);
+      recipient.dueAt = now + backoffMs(backoff, recipient.repeats++);
     }
     return heartbeat;
   };
@@ -110,7 +110,7 @@ export function createOutbox<Claims>({ boot, claims: initial, intervalMs, repeat
       return claims;
     },
     add(overwatch, now) {
-      const recipient = { claimsSentAs: undefined, sent: 0, sentAt: now, acknowledged: 0, isCurrent: false, dueAt: now, repeatMs: 0 };
+      const recipient = { claimsSentAs: undefined, sent: 0, sentAt: now, acknowledged: 0, isCurrent: false, dueAt: now, repeats: 0 };
       reset(recipient, now);
       recipients.set(overwatch, recipient);
     },

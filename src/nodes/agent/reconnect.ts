@@ -9,6 +9,8 @@
  *     is connected                      none
  *     was disconnected                  after up to `firstMs`, so that not all agents reconnect at the same time
  */
+
+import { backoffMs } from '../../platform/backoff.ts';
 import type { RandomSource } from '../../platform/clock.ts';
 
 export interface ReconnectOptions {
@@ -59,10 +61,7 @@ export function createReconnect({ addresses, firstMs = 1_000, longestMs = 30_000
   addresses.forEach(add);
 
   const backOff = (node: Node, now: number, random: number) => {
-    node.failures += 1;
-    // Limits the exponent: the delay has reached its maximum long before.
-    const longest = Math.min(longestMs, firstMs * 2 ** Math.min(node.failures - 1, 30));
-    node.state = { is: 'waiting', until: now + Math.round((longest / 2) * (1 + random)) };
+    node.state = { is: 'waiting', until: now + Math.round(backoffMs({ firstMs, maxMs: longestMs }, node.failures++, random)) };
   };
 
   return {

@@ -15,6 +15,7 @@
 import type { DataOf } from '../../events/event.ts';
 import type { RecordSettings } from '../../events/settings/publishers.ts';
 import type { LeasePermission } from '../../leases/lease-keeper.ts';
+import { backoffMs } from '../../platform/backoff.ts';
 import type { Clock, RandomSource } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { PublisherProblem, PublisherStatus } from '../publisher-status.ts';
@@ -28,8 +29,7 @@ const takeoverMs = 2_000;
 const collectMs = 200;
 const readBackMs = 5_000;
 const intervalMs = 60_000;
-const retryMsMin = 1_000;
-const retryMsMax = 60_000;
+const backoff = { firstMs: 1_000, maxMs: 60_000 };
 /** Repeated writes after which a problem is reported: lists of a provider may be outdated for some seconds. */
 const repeatsMax = 2;
 /** Addresses of a record set in an event. Another program may have added any number. */
@@ -114,7 +114,7 @@ export function startReconciler(options: ReconcilerOptions): Reconciler {
     const texts = changes.map(({ name, type, after }) => JSON.stringify([name, type, after]));
     repeats = texts.length > 0 && texts.every((text) => written.has(text)) ? repeats + 1 : 0;
     written = new Set(texts);
-    return texts.length === 0 ? intervalMs : Math.min(intervalMs, readBackMs * 2 ** repeats);
+    return texts.length === 0 ? intervalMs : backoffMs({ firstMs: readBackMs, maxMs: intervalMs }, repeats);
   }
 
   async function reconcile(allowed: LeasePermission): Promise<void> {
@@ -163,10 +163,8 @@ export function startReconciler(options: ReconcilerOptions): Reconciler {
     // Once for each outage, not for each attempt.
     if (error === undefined) logger.warn({ publisher: target.name, reason: message, remedy }, 'publisher failed');
     error = { message, remedy };
-    const delayMs = Math.min(retryMsMax, retryMsMin * 2 ** failedInRow) * (0.5 + random() / 2);
-    failedInRow += 1;
     reached = undefined;
-    notBefore = clock.now() + Math.max(delayMs, retryAfterMs);
+    notBefore = clock.now() + Math.max(backoffMs(backoff, failedInRow++, random()), retryAfterMs);
   }
 
   let running: Promise<void> | undefined;

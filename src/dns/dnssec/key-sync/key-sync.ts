@@ -11,6 +11,7 @@ import { durationMs } from '../../../events/values/duration.ts';
 import { openOverwatchIdentity } from '../../../identity/node-identity.ts';
 import { IdentityError, type OwnIdentity } from '../../../identity/own-certificate.ts';
 import type { EventLog } from '../../../log/log.ts';
+import { backoffMs } from '../../../platform/backoff.ts';
 import type { Clock, RandomSource } from '../../../platform/clock.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import { isSigned, keysOf } from '../../../projections/key-rotation.ts';
@@ -240,6 +241,6 @@ export interface PollOptions {
 
 export function nextPollMs({ intervalMs, failures, random }: PollOptions): number {
   const { retryMs, retryMsMax, jitter } = keySyncLimits;
-  const longest = failures === 0 ? intervalMs : Math.min(intervalMs, retryMsMax, retryMs * 2 ** Math.min(failures - 1, 30));
+  const longest = failures === 0 ? intervalMs : backoffMs({ firstMs: retryMs, maxMs: Math.min(intervalMs, retryMsMax) }, failures - 1);
   return Math.max(1, Math.round(longest * (1 - jitter * random)));
 }
