@@ -6,9 +6,7 @@
 import { z } from 'zod';
 import { type BundleEnd, type BundleHeader, bundleEnd, bundleHeader } from './bundle.ts';
 import { actor, catalogue, type Envelope, type Event, idempotencyKey } from './event.ts';
-import { type Cursor, type JsonReader, jsonReader } from './json-reader.ts';
 import { type QuickCheck, quickCheck } from './quick-check.ts';
-import { readAscii } from './text-cache.ts';
 import { sha256, timestamp } from './values/scalars.ts';
 import { type EventVersion, earlierLayoutOf, openCatalogue, type Versions } from './versions.ts';
 
@@ -39,11 +37,6 @@ export interface LineReader {
   readLine(text: string): Line;
   /** The event as it was written: for recomputing the hash of its batch. */
   readStoredLine(text: string): StoredLine;
-  /**
-   * Reads an event from the bytes of a line, several times faster. Undefined: the line has no event of the newest version, or not exactly as
-   * `eventToLine` writes it; the cursor is then unchanged, and otherwise behind the event.
-   */
-  readEvent(from: Cursor): Event | undefined;
   /** Converts a valid event to its newest version. */
   upcast(event: Envelope): Event;
 }
@@ -61,17 +54,6 @@ export function batchLine({ first, last, hash, previous }: BatchMark): string {
 
 const position = z.int().positive();
 const batchMark = z.strictObject({ batch: z.strictObject({ first: position, last: position, hash: sha256, previous: sha256.optional() }) });
-
-const readBatchMark = jsonReader(batchMark) as ((from: Cursor) => z.output<typeof batchMark> | undefined) | undefined;
-
-/** Moves the cursor behind a line as `batchLine` writes it; returns false for any other line. */
-export function skipBatchLine(from: Cursor): boolean {
-  const start = from.at;
-  const mark = readBatchMark?.(from)?.batch;
-  if (mark !== undefined && mark.last >= mark.first) return true;
-  from.at = start;
-  return false;
-}
 
 export function createLineReader(versions: Versions): LineReader {
   const schemas = new Map([...versions.byType].map(([type, lineage]) => [type, lineage.map(eventSchema)]));
@@ -113,24 +95,8 @@ export function createLineReader(versions: Versions): LineReader {
     return (isNewest ? event : { ...event, v: version.newest, data: layout.upcast(event.data) }) as Event;
   }
 
-  /** For each type that was read; null: its schema cannot be compiled. */
-  const readers = new Map<string, JsonReader | null>();
-
-  function readEvent(from: Cursor): Event | undefined {
-    const type = typeIn(from);
-    let reader = readers.get(type);
-    if (reader === undefined) {
-      const newest = schemas.get(type)?.at(-1);
-      if (newest === undefined) return undefined;
-      reader = jsonReader(newest.whole) ?? null;
-      readers.set(type, reader);
-    }
-    return (reader?.(from) ?? undefined) as Event | undefined;
-  }
-
   return {
     readStoredLine: read,
-    readEvent,
     readLine(text) {
       const line = read(text);
       if (!('event' in line)) return line;
@@ -148,24 +114,6 @@ interface EventSchema {
   readonly quick: QuickCheck | undefined;
   /** A line with an earlier layout is valid if its conversion is. */
   readonly inCurrentLayout: (line: object) => object;
-}
-
-const [quote, lineEnd] = ['"'.charCodeAt(0), '\n'.charCodeAt(0)];
-const lineBegin = '{"position":';
-/** `1,"at":0,"node":"eu","type":"` */
-const quotesBeforeType = 9;
-
-/** The type of the event in a line; any text if the line has another form. */
-function typeIn({ bytes, at }: Cursor): string {
-  let start = at + lineBegin.length;
-  if (start >= bytes.length) return '';
-  for (let quotes = 0; quotes < quotesBeforeType; start += 1) {
-    if (bytes[start] === lineEnd) return '';
-    if (bytes[start] === quote) quotes += 1;
-  }
-  let end = start;
-  while (bytes[end] !== quote && bytes[end] !== lineEnd) end += 1;
-  return readAscii(bytes, start, end) ?? '';
 }
 
 /** No `Date` can be later. */
@@ -239,4 +187,4 @@ function shown(value: unknown): string {
 }
 
 /** Lines of the program's own catalogue. */
-export const { readLine, readStoredLine, readEvent, upcast } = createLineReader(openCatalogue(catalogue));
+export const { readLine, readStoredLine, upcast } = createLineReader(openCatalogue(catalogue));

@@ -14,11 +14,10 @@ import { Decoder } from '@msgpack/msgpack';
 import { z } from 'zod';
 import type { EventDefinition } from '../events/define-event.ts';
 import { createEncoder, encodingOf } from '../events/encoded-value.ts';
-import { type Actor, actor, catalogue, type Envelope, type IdempotencyKey, idempotencyKey, type NewEvent } from '../events/event.ts';
+import { type Actor, actor, catalogue, type Envelope, type Event, type IdempotencyKey, idempotencyKey, type NewEvent } from '../events/event.ts';
 import { createLineReader, type LineReader } from '../events/ndjson.ts';
 import { quickCheck } from '../events/quick-check.ts';
 import { type EventVersion, earlierLayoutOf, type Layout, openCatalogue, type Versions } from '../events/versions.ts';
-import { createBatchReader, type DecodedEvents } from './batch-reader.ts';
 import { batchFormat, hashOf } from './hash-chain.ts';
 import { type Batch, broken, noHash, type StoredBatch, tooNew, unknownLayout } from './log.ts';
 
@@ -48,7 +47,7 @@ export interface BatchCodec {
   /** Encodes events at their original versions: for recomputing the hash of a batch from an export. */
   encodeStored(contents: Contents<Envelope>): Uint8Array;
   /** Decodes the batch from `begin` to `end` of the bytes to events of the newest versions. `first`: position of the first event. */
-  decodeEvents(bytes: Uint8Array, first: number, node: string, begin: number, end: number): DecodedEvents;
+  decodeEvents(bytes: Uint8Array, first: number, node: string, begin: number, end: number): Contents<Event>;
   /** Decodes events to their newest versions. `first`: position of the first event. `hash`: hash of the batch, if known. */
   decodeBatch(bytes: Uint8Array, first: number, node: string, hash?: Uint8Array): Batch;
   /**
@@ -66,8 +65,6 @@ function createBatchCodec(versions: Versions): BatchCodec {
   const eventSchemas = new Map([...versions.byType].map(([type, lineage]) => [type, eventSchema(lineage.at(-1) as EventVersion)]));
   /** Check results are frequent and already canonical, so they skip validation by zod. */
   const quickChecks = new Map([...eventSchemas].map(([type, schema]) => [type, quickCheck(schema)]));
-
-  const readBatchQuickly = createBatchReader(versions);
 
   function encode({ previousHash, at }: Omit<Contents<unknown>, 'events'>, rows: readonly (readonly unknown[])[]): Uint8Array {
     const count = rows.length;
@@ -128,13 +125,9 @@ function createBatchCodec(versions: Versions): BatchCodec {
     return { previousHash: batch[1] as Uint8Array, at, events };
   }
 
-  const decodeEvents: BatchCodec['decodeEvents'] = (bytes, first, node, begin, end) => {
-    // After the upcast to the newest version, every event has a type that the program supports.
-    return (
-      readBatchQuickly(bytes, first, node, begin, end) ??
-      (decode(bytes.subarray(begin, end), first, node, true) as unknown as DecodedEvents)
-    );
-  };
+  // After the upcast to the newest version, every event has a type that the program supports.
+  const decodeEvents: BatchCodec['decodeEvents'] = (bytes, first, node, begin, end) =>
+    decode(bytes.subarray(begin, end), first, node, true) as Contents<Event>;
 
   const decodeBatch: BatchCodec['decodeBatch'] = (bytes, first, node, hash = hashOf(bytes)) => {
     const { at, events } = decodeEvents(bytes, first, node, 0, bytes.length);

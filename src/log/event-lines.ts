@@ -5,7 +5,7 @@
 import { ProgramError } from '../errors/program-error.ts';
 import type { BundleEnd, BundleHeader } from '../events/bundle.ts';
 import type { Event } from '../events/event.ts';
-import { lineCharactersMax, readEvent, readLine, skipBatchLine } from '../events/ndjson.ts';
+import { lineCharactersMax, readLine } from '../events/ndjson.ts';
 import { type EventSource, LogError } from './log.ts';
 
 /** Maximum number of invalid lines that are reported individually; the others are counted. */
@@ -81,10 +81,9 @@ export function eventLines(open: () => AsyncIterable<Uint8Array>, { name, skipBa
       return problem === undefined;
     }
 
-    function readOther(bytes: Uint8Array): Event | undefined {
-      const text = textOf(bytes).trim();
+    function eventIn(text: string | undefined): Event | undefined {
       if (text === '') return undefined;
-      const reading = isUtf8(bytes, text) ? readLine(text) : { problem: 'the line is not encoded as UTF-8' };
+      const reading = text === undefined ? { problem: 'the line is not encoded as UTF-8' } : readLine(text);
       if ('event' in reading) return reading.event;
       if ('problem' in reading) reject(line, reading.problem);
       else if ('header' in reading) bundle = { header: reading.header, end: undefined };
@@ -97,17 +96,9 @@ export function eventLines(open: () => AsyncIterable<Uint8Array>, { name, skipBa
 
     for await (const bytes of wholeLines(open())) {
       const events: Event[] = [];
-      const from = { bytes, at: 0 };
-      while (from.at < bytes.length) {
+      for (const text of linesOf(bytes)) {
         line += 1;
-        const start = from.at;
-        let event = skipBatchLine(from) ? undefined : readEvent(from);
-        if (from.at === start || bytes[from.at] !== lineEnd) {
-          const end = bytes.indexOf(lineEnd, start);
-          event = readOther(bytes.subarray(start, end));
-          from.at = end;
-        }
-        from.at += 1;
+        const event = eventIn(text?.trim());
         if (event !== undefined && isNext(event)) events.push(event);
       }
       node = last?.node ?? node;
@@ -166,9 +157,18 @@ const lineEnd = 0x0a;
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 export const textOf = (bytes: Uint8Array): string => decoder.decode(bytes);
 
-/** `text`: the decoded bytes, in which invalid ones were replaced. */
-function isUtf8(bytes: Uint8Array, text: string): boolean {
-  if (!text.includes('\uFFFD')) return true;
+/** The texts of whole lines; undefined: a line that is not encoded as UTF-8. */
+function linesOf(bytes: Uint8Array): (string | undefined)[] {
+  const lines = textOf(bytes).slice(0, -1).split('\n');
+  let end = -1;
+  return lines.map((text) => {
+    const start = end + 1;
+    end = bytes.indexOf(lineEnd, start);
+    return !text.includes('\uFFFD') || isUtf8(bytes.subarray(start, end)) ? text : undefined;
+  });
+}
+
+function isUtf8(bytes: Uint8Array): boolean {
   try {
     new TextDecoder('utf-8', { fatal: true }).decode(bytes);
     return true;

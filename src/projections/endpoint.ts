@@ -1,6 +1,5 @@
 /** Identifies a server of a service: `192.0.2.7:80`, `[2001:db8::7]:80`. */
 
-import { interned } from '../events/text-cache.ts';
 import { joinHostPort } from '../events/values/host-port.ts';
 
 export interface Endpoint {
@@ -28,6 +27,13 @@ export function cachedEndpointText(address: string, port: number): string {
   getOrCreate(cachedTexts, port, () => new Map()).set(address, text);
   cachedCount += 1;
   return text;
+}
+
+/** V8 interns the names of properties, and compares interned strings by their address. */
+function interned(text: string): string {
+  const named: Record<string, true> = Object.create(null);
+  named[text] = true;
+  return Object.keys(named)[0] as string;
 }
 
 /** An address with or without a port, as overrides name their targets. */
