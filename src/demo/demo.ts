@@ -5,7 +5,7 @@
 import type { Clock } from '../platform/clock.ts';
 import type { ClientEntry } from './client-log.ts';
 import { DemoError } from './demo-error.ts';
-import { type DemoEnvironment, openEnvironment } from './environment.ts';
+import { type DemoEnvironment, type ObservedOverwatch, openEnvironment } from './environment.ts';
 import type { ServerStatus } from './overwatch-api.ts';
 import { pollStatuses } from './poll-statuses.ts';
 import { runSteps, type StepOutcome, type StepRun } from './run-steps.ts';
@@ -60,9 +60,17 @@ export async function keepDemo(options: DemoOptions, onReady: (environment: Demo
 }
 
 async function withEnvironment<T>(options: DemoOptions, action: (environment: DemoEnvironment, run: StepRun) => Promise<T>): Promise<T> {
-  const { clock, signal, report } = options;
   const environment = await openEnvironment({ ...options, withProbe: false });
-  report({ kind: 'environment-ready', environment });
+  options.report({ kind: 'environment-ready', environment });
+  return whileReporting(environment, options, (run) => action(environment, run));
+}
+
+/** Reports what the client and the overwatch observe during the action, and closes the environment after it. */
+export async function whileReporting<On extends ObservedOverwatch, T>(
+  environment: On,
+  { clock, signal, report }: DemoOptions,
+  action: (run: StepRun<On>) => Promise<T>,
+): Promise<T> {
   environment.log.follow((entry) => report({ kind: 'observed', entry }));
   const stopPolling = pollStatuses({
     clock,
@@ -70,7 +78,7 @@ async function withEnvironment<T>(options: DemoOptions, action: (environment: De
     onStatuses: (statuses) => report({ kind: 'statuses', statuses }),
   });
   try {
-    return await action(environment, {
+    return await action({
       environment,
       clock,
       signal,

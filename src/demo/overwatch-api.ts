@@ -14,6 +14,7 @@ export interface OverwatchApi {
   readonly url: string;
   /** Undefined if it does not respond. */
   serverStatuses(service: string): Promise<readonly ServerStatus[] | undefined>;
+  allHealthy(service: string): Promise<boolean>;
   setOverride(service: string, address: string, action: 'up' | 'down' | 'drain', reason: string): Promise<void>;
   clearOverride(service: string, address: string): Promise<void>;
 }
@@ -39,7 +40,7 @@ export function overwatchApi(origin: string): OverwatchApi {
     );
   }
 
-  return {
+  const api: OverwatchApi = {
     url,
     async serverStatuses(service) {
       try {
@@ -51,7 +52,9 @@ export function overwatchApi(origin: string): OverwatchApi {
         return undefined;
       }
     },
+    allHealthy: async (service) => (await api.serverStatuses(service))?.every(({ status }) => status === 'healthy') === true,
     setOverride: (service, address, action, reason) => command('PUT', `/overrides/${service}/${address}`, { action, reason }),
     clearOverride: (service, address) => command('DELETE', `/overrides/${service}/${address}`),
   };
+  return api;
 }

@@ -27,6 +27,13 @@ export async function freePort(addresses: readonly string[]): Promise<number> {
   );
 }
 
+/** A different free port for each name. */
+export async function freePorts<Name extends string>(names: readonly Name[], addresses: readonly string[]): Promise<Record<Name, number>> {
+  const chosen = new Set<number>();
+  while (chosen.size < names.length) chosen.add(await freePort(addresses));
+  return Object.fromEntries([...chosen].map((port, index) => [names[index], port]));
+}
+
 /** The command that adds an address to the loopback interface. Linux has all of 127.0.0.0/8 by default. */
 const addressCommands: Readonly<Partial<Record<NodeJS.Platform, (address: string) => string>>> = {
   darwin: (address) => `sudo ifconfig lo0 alias ${address}`,

@@ -50,14 +50,7 @@ export const failures: readonly Step[] = [
     action: 'override web3: down',
     run: (environment) => environment.api.setOverride(service, web3.address, 'down', reason),
   }),
-  {
-    name: 'direct',
-    action: 'send a request directly to web3',
-    expected: 'status 200 from web3',
-    answer: null,
-    run: (environment) => environment.client.requestDirectly(web3.address),
-    isObserved: (entries) => entries.some((entry) => entry.kind === 'request' && entry.direct && entry.server === web3.name),
-  },
+  requestedDirectly(web3),
   served(servers, {
     name: 'clear',
     action: 'clear the override',
@@ -74,6 +67,18 @@ export function served<On = DemoEnvironment>(by: readonly DemoServer[], action: 
     expected: `DNS answers and responses from ${names.join(', ')}`,
     answer,
     isObserved: (entries) => sameMembers(newestAnswer(entries), answer) && sameMembers(stableServers(entries), names),
+  };
+}
+
+/** A step that shows that a server which is not in DNS still responds. */
+export function requestedDirectly({ name, address }: DemoServer): Step<Pick<DemoEnvironment, 'client'>> {
+  return {
+    name: 'direct',
+    action: `send a request directly to ${name}`,
+    expected: `status 200 from ${name}`,
+    answer: null,
+    run: (environment) => environment.client.requestDirectly(address),
+    isObserved: (entries) => entries.some((entry) => entry.kind === 'request' && entry.direct && entry.server === name),
   };
 }
 

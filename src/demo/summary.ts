@@ -19,38 +19,44 @@ export interface StepSummary {
   readonly failedRequests: number;
 }
 
-export interface DemoSummary {
-  /** All steps completed, and the replay contains all answers that the client received. */
-  readonly ok: boolean;
+/** What the client measured. */
+export interface ClientSummary {
   readonly steps: readonly StepSummary[];
   readonly requests: { readonly total: number; readonly failed: number; readonly byServer: Readonly<Record<string, number>> };
   readonly dns: { readonly answers: number; readonly failed: number };
   /** The sequence of DNS answers. */
   readonly seen: readonly (readonly string[])[];
+}
+
+export interface DemoSummary extends ClientSummary {
+  /** All steps completed, and the replay contains all answers that the client received. */
+  readonly ok: boolean;
   /** null: the demo ended before the replay. */
   readonly replay: { readonly events: number; readonly answered: readonly (readonly string[])[]; readonly agrees: boolean } | null;
 }
 
 export function summarize(entries: readonly ClientEntry[], outcomes: readonly StepOutcome[], replayed: Replayed | null): DemoSummary {
+  const client = summarizeClient(entries, outcomes);
+  const replay = replayed && { ...replayed, agrees: isSubsequence(client.seen, replayed.answered) };
+  return { ok: outcomes.every(({ ok }) => ok) && replay?.agrees === true, ...client, replay };
+}
+
+export function summarizeClient(entries: readonly ClientEntry[], outcomes: readonly StepOutcome[]): ClientSummary {
   const requests = entries.filter(isRequest);
-  const seen = answerSets(entries, 'client').map(({ addresses }) => addresses);
-  const replay = replayed && { ...replayed, agrees: isSubsequence(seen, replayed.answered) };
   const byServer: Record<string, number> = {};
   for (const { server } of requests) if (server !== null) byServer[server] = (byServer[server] ?? 0) + 1;
   return {
-    ok: outcomes.every(({ ok }) => ok) && replay?.agrees === true,
     steps: outcomes.map((outcome) => stepSummary(entries, outcome)),
     requests: { total: requests.length, failed: requests.filter(({ error }) => error !== null).length, byServer },
     dns: {
       answers: entries.filter((entry) => isAnswer(entry) && entry.by === 'client').length,
       failed: entries.filter((entry) => entry.kind === 'no-answer' && entry.by === 'client').length,
     },
-    seen,
-    replay,
+    seen: answerSets(entries, 'client').map(({ addresses }) => addresses),
   };
 }
 
-export function stepSummary(entries: readonly ClientEntry[], outcome: StepOutcome): StepSummary {
+function stepSummary(entries: readonly ClientEntry[], outcome: StepOutcome): StepSummary {
   const { name, action, ok, missing, answer: expected, startedAt, endedAt } = outcome;
   const during = entries.filter(({ at }) => at >= startedAt && at <= endedAt);
   const shows = during

@@ -102,7 +102,13 @@ export function openPostgresTarget({ url, logId, node, table, timeoutMs = 30_000
       await moveCheckpoint(query, delivery);
       if (gap !== undefined) {
         await query('insert into opengslb_export_gaps values ($1, $2, $3, $4, $5, $6, $7) on conflict do nothing', [
-          ...[name, logId.get(), node, gap.from, gap.to, formatTime(gap.since), formatTime(gap.until)],
+          name,
+          logId.get(),
+          node,
+          gap.from,
+          gap.to,
+          formatTime(gap.since),
+          formatTime(gap.until),
         ]);
       }
       if (items.length === 0) return { delivered: 0, rejected: 0, duplicates: 0, onCommitted: undefined };
@@ -124,7 +130,8 @@ export function openPostgresTarget({ url, logId, node, table, timeoutMs = 30_000
       checkpointOf = log;
       const [row] = await creating(() =>
         postgres.query<{ position: string; at: Date }>('select position, at from opengslb_exports where exporter = $1 and log = $2', [
-          ...[name, log],
+          name,
+          log,
         ]),
       );
       return row && { position: Number(row.position), at: row.at.getTime() };

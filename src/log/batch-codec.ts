@@ -14,7 +14,16 @@ import { Decoder } from '@msgpack/msgpack';
 import { z } from 'zod';
 import type { EventDefinition } from '../events/define-event.ts';
 import { createEncoder, encodingOf } from '../events/encoded-value.ts';
-import { type Actor, actor, catalogue, type Envelope, type Event, type IdempotencyKey, idempotencyKey, type NewEvent } from '../events/event.ts';
+import {
+  type Actor,
+  actor,
+  catalogue,
+  type Envelope,
+  type Event,
+  type IdempotencyKey,
+  idempotencyKey,
+  type NewEvent,
+} from '../events/event.ts';
 import { createLineReader, type LineReader } from '../events/ndjson.ts';
 import { quickCheck } from '../events/quick-check.ts';
 import { type EventVersion, earlierLayoutOf, type Layout, openCatalogue, type Versions } from '../events/versions.ts';

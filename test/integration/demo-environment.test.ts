@@ -4,8 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { readConfiguration } from '../../src/configuration/read.ts';
+import { configurationText } from '../../src/demo/configuration.ts';
 import { openEnvironment } from '../../src/demo/environment.ts';
-import { configurationText, servers, ttlSeconds } from '../../src/demo/servers.ts';
+import { servers, ttlSeconds } from '../../src/demo/servers.ts';
 import { systemClock } from '../../src/platform/clock.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'opengslb-environment-'));

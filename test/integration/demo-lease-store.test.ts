@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { findLeaseStore } from '../../src/demo/constellation/lease-store.ts';
 import { findProgram } from '../../src/demo/constellation/other-program.ts';
-import { createProcessGroup } from '../../src/demo/environment.ts';
+import { createProcessGroup } from '../../src/demo/processes.ts';
 import { configuration } from '../../src/events/settings/configuration.ts';
 import { openLeaseStore } from '../../src/leases/open-lease-store.ts';
 import { systemClock } from '../../src/platform/clock.ts';

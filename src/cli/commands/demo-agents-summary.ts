@@ -1,17 +1,15 @@
 /** The summary of `demo agents`: a server failure and a drain side by side, as measured by the client. */
 import type { AgentSummary, ScenarioSummary } from '../../demo/agents/summary.ts';
-import { columns, seconds, style } from '../terminal/table.ts';
+import { columns, style } from '../terminal/table.ts';
+import { after, totalsText } from './demo-summary.ts';
 
 export function agentSummaryText(summary: AgentSummary): string {
-  const { reactive, proactive, requests, dns } = summary;
+  const { reactive, proactive } = summary;
   const row = (title: string, text: (scenario: ScenarioSummary) => string) => [
     title,
     reactive === null ? '-' : text(reactive),
     proactive === null ? '-' : text(proactive),
   ];
-  const served = Object.entries(requests.byServer)
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([name, count]) => `${name} ${count}`);
   return `${[
     style.strong('client measurements'),
     columns(
@@ -26,13 +24,10 @@ export function agentSummaryText(summary: AgentSummary): string {
       ],
     ),
     '',
-    `${requests.total} requests, ${requests.failed} failed; served by ${served.join(', ')}`,
-    `${dns.answers} DNS answers, ${dns.failed} failed queries`,
+    totalsText(summary),
     resultText(summary),
   ].join('\n')}\n`;
 }
-
-const after = (ms: number | null) => (ms === null ? '-' : `after ${seconds(ms)}`);
 
 const failedText = (count: number) => (count === 0 ? style.good('0') : style.bad(String(count)));
 

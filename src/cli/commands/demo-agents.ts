@@ -13,7 +13,7 @@ import { systemClock } from '../../platform/clock.ts';
 import { jsonOutput } from '../terminal/compatibility.ts';
 import { exitCodes } from '../terminal/failure.ts';
 import { agentSummaryText } from './demo-agents-summary.ts';
-import { chooseScreen, interruption, noScreen, thisProgram } from './demo-run.ts';
+import { chooseScreen, interruptibly, noScreen, thisProgram } from './demo-run.ts';
 
 const introduction = `The demo runs three web servers with an agent each, an overwatch that answers DNS for ${service}, and a client that sends
 a request every 50 ms. First web2 crashes. Then web3 is drained by its agent and stopped afterwards. Starting ...
@@ -29,18 +29,12 @@ export function demoAgentsCommand(): Command {
 
 async function run({ json }: { readonly json?: true }): Promise<void> {
   const clock = systemClock();
-  const interrupted = interruption();
   const screen = json ? noScreen : chooseScreen(clock.now, loopbackMachines.webs);
   screen.note(introduction);
-  try {
+  const summary = await interruptibly(screen, async (signal) => {
     const ports = await chooseAgentPorts(loopbackMachines);
-    const { signal } = interrupted;
-    const summary = await runAgentDemo({ program: thisProgram, clock, signal, report: screen.show, machines: loopbackMachines, ports });
-    screen.close();
-    process.exitCode = summary.ok ? exitCodes.done : exitCodes.failed;
-    process.stdout.write(json ? `${JSON.stringify(jsonOutput(summary))}\n` : `\n${agentSummaryText(summary)}`);
-  } finally {
-    screen.close();
-    interrupted.release();
-  }
+    return runAgentDemo({ program: thisProgram, clock, signal, report: screen.show, machines: loopbackMachines, ports });
+  });
+  process.exitCode = summary.ok ? exitCodes.done : exitCodes.failed;
+  process.stdout.write(json ? `${JSON.stringify(jsonOutput(summary))}\n` : `\n${agentSummaryText(summary)}`);
 }

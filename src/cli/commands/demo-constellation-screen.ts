@@ -4,15 +4,9 @@ import type { ConstellationEvent, Programs, RequestCounts } from '../../demo/con
 import type { Situation } from '../../demo/constellation/situation.ts';
 import { assertNever } from '../../projections/assert-never.ts';
 import { columns, style } from '../terminal/table.ts';
-import { canRedraw, fitted, redrawnFrame, type ShownStep, stepLine } from './demo-screen.ts';
+import { canRedraw, type DemoScreen, fitted, redrawnFrame, type ShownStep, stepLine, timedLines } from './demo-screen.ts';
 
-export interface ConstellationScreen {
-  show(event: ConstellationEvent): void;
-  /** Prints permanent text; the line break is added. */
-  note(text: string): void;
-  /** Can be called repeatedly. */
-  close(): void;
-}
+type ConstellationScreen = DemoScreen<ConstellationEvent>;
 
 export function constellationScreen(stream: NodeJS.WriteStream, now: () => number): ConstellationScreen {
   return canRedraw(stream) ? liveScreen(stream, now) : plainScreen((line) => stream.write(`${line}\n`), now);
@@ -88,13 +82,9 @@ function renderConstellation({ situation, counts, killed, steps }: Progress, at:
 
 /** Prints each change with the seconds since the start. */
 function plainScreen(write: (line: string) => void, now: () => number): ConstellationScreen {
-  const start = now();
-  const writeLine = (text: string) => write(`${((now() - start) / 1000).toFixed(1).padStart(5)} s  ${text}`);
-  const shown = new Map<string, string>();
+  const { write: writeLine, writeChange: writeIfChanged } = timedLines(write, now);
   const writeChange = (subject: string, value: string | undefined) => {
-    if (value === undefined || value === '' || shown.get(subject) === value) return;
-    shown.set(subject, value);
-    writeLine(`${subject}: ${value}`);
+    if (value !== undefined && value !== '') writeIfChanged(subject, `${subject}: ${value}`);
   };
   return {
     note: write,

@@ -10,8 +10,8 @@ import type { FailoverSummary } from '../../demo/constellation/summary.ts';
 import { systemClock } from '../../platform/clock.ts';
 import { exitCodes } from '../terminal/failure.ts';
 import { columns, seconds, style } from '../terminal/table.ts';
-import { type ConstellationScreen, constellationScreen } from './demo-constellation-screen.ts';
-import { interruption, thisProgram } from './demo-run.ts';
+import { constellationScreen } from './demo-constellation-screen.ts';
+import { interruptibly, noScreen, thisProgram } from './demo-run.ts';
 
 const introduction = `The demo runs three hosts, each with an overwatch, an agent, a reverse proxy and web servers. Clients request ${services
   .map(({ name }) => name)
@@ -26,8 +26,6 @@ const nextPages = `Read next:
   docs/guarantees.md    what holds during failures
 `;
 
-const noScreen: ConstellationScreen = { show() {}, note() {}, close() {} };
-
 export function demoConstellationCommand(): Command {
   return new Command('constellation')
     .description('Kill the leader of three hosts')
@@ -37,18 +35,11 @@ export function demoConstellationCommand(): Command {
 }
 
 async function run({ json }: { readonly json?: true }): Promise<void> {
-  const { signal, release } = interruption();
   const screen = json ? noScreen : constellationScreen(process.stdout, systemClock().now);
   screen.note(introduction);
-  try {
-    const summary = await runConstellationDemo({ program: thisProgram, signal, report: screen.show });
-    screen.close();
-    process.exitCode = summary.ok ? exitCodes.done : exitCodes.failed;
-    process.stdout.write(json ? `${JSON.stringify(summary)}\n` : `\n${summaryText(summary)}\n${nextPages}`);
-  } finally {
-    screen.close();
-    release();
-  }
+  const summary = await interruptibly(screen, (signal) => runConstellationDemo({ program: thisProgram, signal, report: screen.show }));
+  process.exitCode = summary.ok ? exitCodes.done : exitCodes.failed;
+  process.stdout.write(json ? `${JSON.stringify(summary)}\n` : `\n${summaryText(summary)}\n${nextPages}`);
 }
 
 function summaryText({ missing, failover, programs }: ConstellationSummary): string {

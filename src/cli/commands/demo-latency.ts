@@ -8,7 +8,8 @@ import { learningLimitMs, type Observation, type PlaceRow } from '../../demo/lat
 import { regionNames } from '../../demo/latency/places.ts';
 import { exitCodes } from '../terminal/failure.ts';
 import { columns, style } from '../terminal/table.ts';
-import { interruption, thisProgram } from './demo-run.ts';
+import { interruptibly, noScreen, thisProgram } from './demo-run.ts';
+import { timeText } from './demo-screen.ts';
 
 const introduction = `The demo runs clients in three places, a server with an agent in each of three regions, and a router that delays packets between them. The
 configuration assigns the clients of each place to the region that is farthest away. Agents measure the latency of the clients that connect.
@@ -23,7 +24,6 @@ export function demoLatencyCommand(): Command {
 }
 
 async function run({ json }: { readonly json?: true }): Promise<void> {
-  const { signal, release } = interruption();
   const print = (text: string) => void (json || process.stdout.write(`${text}\n`));
   /** Later measurements are in the table only. */
   const isMeasured = new Set<string>();
@@ -34,22 +34,20 @@ async function run({ json }: { readonly json?: true }): Promise<void> {
     print(observationText(observation));
   };
   print(introduction);
-  try {
-    const { ok, ...summary } = await runLatencyDemo({
+  const { ok, ...summary } = await interruptibly(noScreen, (signal) =>
+    runLatencyDemo({
       program: thisProgram,
       signal,
       onStart: (missing) => print(missing === undefined ? 'Starting ...' : `This machine lacks ${missing}, so this is a recorded run:`),
       onStep: ({ step, afterMs }) => print(`${timeText(afterMs)}  ${style.dim(step)}`),
       onObservation: show,
-    });
-    process.exitCode = ok ? exitCodes.done : exitCodes.failed;
-    if (json) process.stdout.write(`${JSON.stringify({ ok, ...summary })}\n`);
-    print(`\n${tableText(summary.places)}\n`);
-    print(ok ? style.good('all clients get their nearest region') : style.bad('some clients do not get their nearest region'));
-    if (summary.missing.length > 0) print(style.odd(`stopped after ${learningLimitMs / 1_000} s: ${summary.missing.join(', ')}`));
-  } finally {
-    release();
-  }
+    }),
+  );
+  process.exitCode = ok ? exitCodes.done : exitCodes.failed;
+  if (json) process.stdout.write(`${JSON.stringify({ ok, ...summary })}\n`);
+  print(`\n${tableText(summary.places)}\n`);
+  print(ok ? style.good('all clients get their nearest region') : style.bad('some clients do not get their nearest region'));
+  if (summary.missing.length > 0) print(style.odd(`stopped after ${learningLimitMs / 1_000} s: ${summary.missing.join(', ')}`));
 }
 
 function observationText({ afterMs, place, region, ...observed }: Observation): string {
@@ -58,10 +56,6 @@ function observationText({ afterMs, place, region, ...observed }: Observation): 
       ? style.strong(`clients in ${place} get ${region}`)
       : `${region} measures ${observed.rttMs.toFixed(1)} ms to ${place}`;
   return `${timeText(afterMs)}  ${text}`;
-}
-
-function timeText(afterMs: number): string {
-  return `${(afterMs / 1_000).toFixed(1).padStart(5)} s`;
 }
 
 function tableText(rows: readonly PlaceRow[]): string {

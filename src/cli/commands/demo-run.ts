@@ -9,24 +9,24 @@ export const thisProgram = fileURLToPath(new URL(`../main${extname(import.meta.u
 
 /**
  * Ctrl-C, other signals and a closed pipe stop the demo in order. A second signal has no effect, because the shutdown time is
- * bounded.
+ * bounded. Closes the screen at the end.
  */
-export function interruption(): { readonly signal: AbortSignal; release(): void } {
+export async function interruptibly<T>(screen: Pick<DemoScreen, 'close'>, demo: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const controller = new AbortController();
   const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
   const abort = () => controller.abort();
   for (const name of signals) process.on(name, abort);
   process.stdout.on('error', abort);
-  return {
-    signal: controller.signal,
-    release: () => {
-      for (const name of signals) process.off(name, abort);
-      process.stdout.off('error', abort);
-    },
-  };
+  try {
+    return await demo(controller.signal);
+  } finally {
+    screen.close();
+    for (const name of signals) process.off(name, abort);
+    process.stdout.off('error', abort);
+  }
 }
 
-export const noScreen: DemoScreen = { show: () => {}, note: () => {}, close: () => {} };
+export const noScreen: DemoScreen<unknown> = { show: () => {}, note: () => {}, close: () => {} };
 
 export function chooseScreen(now: () => number, demoServers: readonly DemoServer[]): DemoScreen {
   const { stdout } = process;

@@ -12,8 +12,8 @@ import { type DemoServer, servers } from '../../demo/servers.ts';
 import { truncateWithEllipsis } from '../../platform/truncate-text.ts';
 import { columns, seconds, style } from '../terminal/table.ts';
 
-export interface DemoScreen {
-  show(event: DemoEvent): void;
+export interface DemoScreen<Event = DemoEvent> {
+  show(event: Event): void;
   /** Prints permanent text; the line break is added. */
   note(text: string): void;
   /** Leaves the last frame on the screen. Can be called repeatedly. */
@@ -136,26 +136,37 @@ function statusCell(status: string | undefined): string {
   return status === 'healthy' ? style.good(status) : status === 'unhealthy' ? style.bad(status) : style.odd(status);
 }
 
-/** How lines are printed, and the names they use. */
-interface LineWriter {
+interface TimedLines {
+  /** Prints a line with the seconds since the start. */
   readonly write: (text: string) => void;
   /** Prints the text only if it differs from the last one of this subject. */
   readonly writeChange: (subject: string, text: string) => void;
+}
+
+/** `print` adds the line break. */
+export function timedLines(print: (line: string) => void, now: () => number): TimedLines {
+  const start = now();
+  const shown = new Map<string, string>();
+  const write = (text: string) => print(`${timeText(now() - start)}  ${text}`);
+  return {
+    write,
+    writeChange(subject, text) {
+      if (shown.get(subject) !== text) write(text);
+      shown.set(subject, text);
+    },
+  };
+}
+
+export const timeText = (afterMs: number): string => `${(afterMs / 1_000).toFixed(1).padStart(5)} s`;
+
+interface LineWriter extends TimedLines {
   readonly named: (address: string | null, otherwise: string) => string;
 }
 
-/** Prints one line per step and change, each with the seconds since the start. `write` adds the line break. */
+/** Prints one line per step and change. `write` adds the line break. */
 export function plainScreen(write: (line: string) => void, now: () => number, demoServers: readonly DemoServer[] = servers): DemoScreen {
-  const start = now();
-  const shown = new Map<string, string>();
-  const writeLine = (text: string) => write(`${((now() - start) / 1000).toFixed(1).padStart(5)} s  ${text}`);
   const writer: LineWriter = {
-    write: writeLine,
-    writeChange(subject, text) {
-      if (shown.get(subject) === text) return;
-      shown.set(subject, text);
-      writeLine(text);
-    },
+    ...timedLines(write, now),
     named: (address, otherwise) => demoServers.find((server) => server.address === address)?.name ?? address ?? otherwise,
   };
   return { show: (event) => plainLines(event, writer), note: write, close: () => {} };

@@ -15,7 +15,7 @@ import { style } from '../terminal/table.ts';
 import { demoAgentsCommand } from './demo-agents.ts';
 import { demoConstellationCommand } from './demo-constellation.ts';
 import { demoLatencyCommand } from './demo-latency.ts';
-import { chooseScreen, interruption, noScreen, thisProgram as program } from './demo-run.ts';
+import { chooseScreen, interruptibly, noScreen, thisProgram as program } from './demo-run.ts';
 import { summaryText } from './demo-summary.ts';
 
 interface DemoFlags {
@@ -50,13 +50,11 @@ async function run(flags: DemoFlags, command: Command): Promise<void> {
   if (flags.json && flags.keep)
     command.error('error: --json and --keep exclude each other: use only one of them', { exitCode: exitCodes.usage });
   const clock = systemClock();
-  const interrupted = interruption();
   const screen = flags.json ? noScreen : chooseScreen(clock.now, servers);
   let replayOutput = '';
-  const options: DemoOptions = {
+  const options: Omit<DemoOptions, 'signal'> = {
     program,
     clock,
-    signal: interrupted.signal,
     report: (event) => {
       if (event.kind === 'replayed') replayOutput = event.output;
       if (event.kind === 'environment-ready' && !flags.keep) screen.note(`Dashboard: ${dashboardUrl(event.environment)}\n`);
@@ -64,26 +62,17 @@ async function run(flags: DemoFlags, command: Command): Promise<void> {
     },
   };
   screen.note(introduction);
-  try {
-    if (flags.keep) {
-      await keepDemo(options, (environment) => screen.note(commandsToTry(environment)));
-      return;
-    }
-    const summary = await runDemo(options);
-    screen.close();
-    process.exitCode = summary.ok ? exitCodes.done : exitCodes.failed;
-    if (flags.json) process.stdout.write(`${JSON.stringify(jsonOutput(summary))}\n`);
-    else
-      process.stdout.write(
-        `\n${replayOutput === '' ? '' : `${style.strong('replay of the event log')}\n${replayOutput}\n`}${summaryText(summary)}`,
-      );
-  } catch (error) {
-    // Ctrl-C is the normal way to end a demo that keeps running: not a failure.
-    if (!(flags.keep && error instanceof DemoError && error.code === 'interrupted')) throw error;
-  } finally {
-    screen.close();
-    interrupted.release();
+  if (flags.keep) {
+    const onReady = (environment: DemoEnvironment) => screen.note(commandsToTry(environment));
+    return interruptibly(screen, (signal) => keepDemo({ ...options, signal }, onReady)).catch((error) => {
+      // Ctrl-C is the normal way to end a demo that keeps running: not a failure.
+      if (!(error instanceof DemoError && error.code === 'interrupted')) throw error;
+    });
   }
+  const summary = await interruptibly(screen, (signal) => runDemo({ ...options, signal }));
+  process.exitCode = summary.ok ? exitCodes.done : exitCodes.failed;
+  const replayText = replayOutput === '' ? '' : `${style.strong('replay of the event log')}\n${replayOutput}\n`;
+  process.stdout.write(flags.json ? `${JSON.stringify(jsonOutput(summary))}\n` : `\n${replayText}${summaryText(summary)}`);
 }
 
 function dashboardUrl({ api }: DemoEnvironment): string {

@@ -100,7 +100,12 @@ function latenciesCommand(): Command {
 
 function latencyRows(entries: readonly ShownLatency[], networks: number): string {
   const rows = entries.map(({ subnet, region, backend, ewma_ms: ms, sample_count: samples, last_updated: at }) => [
-    ...[plain(subnet), plain(region), `${ms.toFixed(1)} ms`, String(samples), plain(backend), momentOf(at)],
+    plain(subnet),
+    plain(region),
+    `${ms.toFixed(1)} ms`,
+    String(samples),
+    plain(backend),
+    momentOf(at),
   ]);
   const shown = new Set(entries.map(({ subnet }) => subnet)).size;
   const more = shown < networks ? `\nthe latest ${shown} of ${networks} networks` : '';

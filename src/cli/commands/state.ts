@@ -70,16 +70,25 @@ function problemsText(problems: ShownState['services'][number]['problems']): str
 
 function serverRows({ servers }: ShownState['services'][number]): string {
   const rows = servers.map(({ address, port, region, answers, health }) => [
-    ...[plain(endpointText(address, port)), plain(region), answers ? style.good('yes') : style.odd('no')],
-    ...[plain(health.status), momentOf(health.since), plain(health.reason)],
+    plain(endpointText(address, port)),
+    plain(region),
+    answers ? style.good('yes') : style.odd('no'),
+    plain(health.status),
+    momentOf(health.since),
+    plain(health.reason),
   ]);
   return columns(['server', 'region', 'answered', 'status', 'since', 'reason'], rows);
 }
 
 function overrideRows(overrides: ShownState['overrides']): string {
   const rows = overrides.map(({ service, address, port, action, by, since, until, reason }) => [
-    ...[plain(service), plain(targetText(address, port)), plain(action), plain(by)],
-    ...[momentOf(since), until === null ? 'never' : momentOf(until), plain(reason)],
+    plain(service),
+    plain(targetText(address, port)),
+    plain(action),
+    plain(by),
+    momentOf(since),
+    until === null ? 'never' : momentOf(until),
+    plain(reason),
   ]);
   return columns(['overridden', 'server', 'override', 'set by', 'since', 'expires', 'reason'], rows);
 }

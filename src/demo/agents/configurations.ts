@@ -2,11 +2,9 @@
  * The configurations of the demo's overwatches and agents. The overwatches have no static servers: agents register them.
  * Intervals and the TTL are short, so that changes are visible quickly.
  */
+import { unsignedAcknowledgment } from '../../commands/configuration/validate.ts';
 import { service } from '../servers.ts';
 import { type AgentPorts, type DemoSecrets, type Machine, ttlSeconds } from './machines.ts';
-
-const acknowledgment =
-  'I understand that disabling DNSSEC removes cryptographic authentication of DNS responses and allows DNS spoofing attacks against my zones';
 
 export interface OverwatchSettings {
   readonly ports: AgentPorts;
@@ -26,7 +24,7 @@ overwatch:
   validation: { enabled: ${validates}, check_interval: 500ms, check_timeout: 400ms }
   dnssec:
     enabled: false
-    security_acknowledgment: ${acknowledgment}
+    security_acknowledgment: ${unsignedAcknowledgment}
 dns:
   listen_address: ${address}:${ports.dns}
 api:

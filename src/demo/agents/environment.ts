@@ -2,28 +2,31 @@
  * The environment of the agent demo: a temporary folder, child processes for overwatches, web servers and agents, and a client
  * in this process. Drains use `opengslb drain` on the host. Everything is removed at the end, also after a failed start.
  */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Clock } from '../../platform/clock.ts';
-import { type Child, type ChildEnd, siblingFile } from '../child.ts';
-import { type Client, createClient } from '../client.ts';
-import { type ClientLog, createClientLog } from '../client-log.ts';
-import { DemoError, throwIfInterrupted } from '../demo-error.ts';
-import { childFailed, createProcessGroup } from '../environment.ts';
-import { type OverwatchApi, overwatchApi } from '../overwatch-api.ts';
-import { freePort } from '../ports.ts';
+import type { Child } from '../child.ts';
+import { createClient } from '../client.ts';
+import { createClientLog } from '../client-log.ts';
+import { DemoError } from '../demo-error.ts';
+import type { EnvironmentOptions, ObservedOverwatch } from '../environment.ts';
+import { overwatchApi } from '../overwatch-api.ts';
+import { freePorts } from '../ports.ts';
+import {
+  childFailed,
+  createFolder,
+  createProcessGroup,
+  type DemoNode,
+  readyTimeoutMs,
+  removeFolder,
+  stopInOrder,
+  untilReady,
+} from '../processes.ts';
 import { createResolver } from '../resolver.ts';
 import { sameMembers } from '../scenario.ts';
 import { service } from '../servers.ts';
 import { agentText, overwatchText } from './configurations.ts';
 import { type AgentMachines, type AgentPorts, generateSecrets, type Machine } from './machines.ts';
 
-export interface AgentEnvironmentOptions {
-  /** The absolute path of the `opengslb` program. */
-  readonly program: string;
-  readonly clock: Clock;
-  readonly signal: AbortSignal;
+export interface AgentEnvironmentOptions extends Omit<EnvironmentOptions, 'withProbe'> {
   readonly machines: AgentMachines;
   readonly ports: AgentPorts;
   /** Names of overwatches that rely on agents only. Default: none. */
@@ -32,10 +35,8 @@ export interface AgentEnvironmentOptions {
   readonly slowAgents?: readonly string[];
 }
 
-export interface AgentEnvironment {
-  readonly api: OverwatchApi;
-  readonly client: Client;
-  readonly log: ClientLog;
+/** The client uses the first overwatch. */
+export interface AgentEnvironment extends ObservedOverwatch {
   startWeb(machine: Machine): Promise<void>;
   /** Sends SIGKILL to the web server; its agent keeps running. */
   killWeb(machine: Machine): Promise<void>;
@@ -45,70 +46,61 @@ export interface AgentEnvironment {
   endDrain(machine: Machine): Promise<void>;
   /** The output of `opengslb agent status --json` on the machine. */
   agentStatus(machine: Machine): Promise<string>;
-  /** The data directory of the first overwatch. */
-  readonly dataFolder: string;
-  /** Resolves after an orderly stop of the first overwatch. */
-  stopOverwatch(): Promise<void>;
-  /** Undefined while the first overwatch runs. */
-  readonly overwatchEnd: ChildEnd | undefined;
-  readonly overwatchEnded: Promise<ChildEnd>;
-  close(): Promise<void>;
 }
 
-/** Timeout until every overwatch answers with all web servers, and the polling interval. */
-const readyTimeoutMs = 60_000;
-const readyPollMs = 50;
 /** The failure threshold of slow agents, at two checks per second. */
 const slowFailureThreshold = 60;
 
 /** Free ports on the loopback addresses of all machines. */
-export async function chooseAgentPorts({ overwatches, webs }: AgentMachines): Promise<AgentPorts> {
-  const all = [...overwatches, ...webs].map(({ address }) => address);
-  const taken = new Set<number>();
-  const choosePort = async (addresses: readonly string[]): Promise<number> => {
-    for (;;) {
-      const port = await freePort(addresses);
-      if (!taken.has(port)) {
-        taken.add(port);
-        return port;
-      }
-    }
-  };
-  return { web: await choosePort(all), dns: await choosePort(all), api: await choosePort(['127.0.0.1']), gossip: await choosePort(all) };
+export function chooseAgentPorts({ overwatches, webs }: AgentMachines): Promise<AgentPorts> {
+  const addresses = [...overwatches, ...webs].map(({ address }) => address);
+  return freePorts(['web', 'dns', 'api', 'gossip'], [...addresses, '127.0.0.1']);
 }
 
 export async function openAgentEnvironment(options: AgentEnvironmentOptions): Promise<AgentEnvironment> {
-  const { clock, signal, machines, ports } = options;
+  const { program, clock, signal, machines, ports, withoutHealthChecks = [], slowAgents = [] } = options;
   const [first] = machines.overwatches;
+  const secrets = generateSecrets();
   const log = createClientLog();
   const client = createClient({ service, port: ports.web, dns: { address: first.address, port: ports.dns }, clock, log, witness: true });
-  const folder = await mkdtemp(join(tmpdir(), 'opengslb-demo-'));
-  const processes = createProcesses(options, folder);
+  const folder = await createFolder();
+  const children = createProcessGroup(folder);
   const close = async () => {
     await client.stop();
-    await processes.stop();
-    await rm(folder, { recursive: true, force: true });
+    await children.stop();
+    await removeFolder(folder);
   };
+  const webs = new Map<Machine, Child>();
+  const nodes = new Map<Machine, Child>();
+  const startWeb = async (machine: Machine) => void webs.set(machine, await children.startWebServer(machine, [ports.web]));
+  const startNode = async (machine: Machine, mode: DemoNode['mode'], text: string) =>
+    void nodes.set(machine, await children.startNode(program, { ...machine, mode, file: `${machine.name}.yaml`, text }, signal));
+  const startOverwatch = (machine: Machine) =>
+    startNode(machine, 'overwatch', overwatchText(machine, { ports, secrets, validates: !withoutHealthChecks.includes(machine.name) }));
+  const startAgent = (machine: Machine) => {
+    const slow = slowAgents.includes(machine.name) && { failureThreshold: slowFailureThreshold };
+    return startNode(machine, 'agent', agentText(machine, { ports, secrets, overwatches: machines.overwatches, ...slow }));
+  };
+  const run = ({ name, within }: Machine, ...args: readonly string[]) =>
+    children.run(program, [...args, '--config', join(folder, `${name}.yaml`)], within);
   try {
-    await writeConfigurations(options, processes.configurationPath);
-    const overwatches = machines.overwatches.map((machine) => [machine.name, processes.startOverwatch(machine)] as const);
-    await Promise.all(machines.webs.map(processes.startWeb));
-    const waiting = { clock, signal, until: clock.now() + readyTimeoutMs };
-    for (const [name, child] of overwatches) await waitUntilServing(name, child, waiting);
-    const agents = machines.webs.map(processes.startAgent);
-    await waitUntilAnswered(options, [...overwatches.map(([, child]) => child), ...agents], waiting);
-    const overwatch = overwatches[0]?.[1] as Child;
+    await Promise.all([...machines.overwatches.map(startOverwatch), ...machines.webs.map(startWeb)]);
+    await Promise.all(machines.webs.map(startAgent));
+    for (const machine of machines.overwatches) await untilAnswered(machine, options, nodes);
+    const overwatch = nodes.get(first) as Child;
     return {
-      ...processes,
+      api: overwatchApi(`http://127.0.0.1:${ports.api}`),
       client,
       log,
       close,
+      startWeb,
+      killWeb: async (machine) => void (await webs.get(machine)?.kill()),
+      killAgent: async (machine) => void (await nodes.get(machine)?.kill()),
+      drain: async (machine, reason) => void (await run(machine, 'drain', 'on', '--reason', reason)),
+      endDrain: async (machine) => void (await run(machine, 'drain', 'off')),
+      agentStatus: (machine) => run(machine, 'agent', 'status', '--json'),
       dataFolder: join(folder, first.name),
-      async stopOverwatch() {
-        const { code } = await overwatch.stop();
-        if (code !== 0) throw childFailed(first.name, overwatch);
-      },
-      api: overwatchApi(`http://127.0.0.1:${ports.api}`),
+      stopOverwatch: () => stopInOrder(first.name, overwatch),
       get overwatchEnd() {
         return overwatch.end;
       },
@@ -120,94 +112,20 @@ export async function openAgentEnvironment(options: AgentEnvironmentOptions): Pr
   }
 }
 
-/** Starts and stops the processes of each machine. */
-function createProcesses({ program, ports }: AgentEnvironmentOptions, folder: string) {
-  const children = createProcessGroup(folder);
-  const webs = new Map<Machine, Child>();
-  const agents = new Map<Machine, Child>();
-  const configurationPath = (machine: Machine) => join(folder, `${machine.name}.yaml`);
-  const run = async ({ within }: Machine, ...args: readonly string[]) => {
-    const child = children.start([program, ...args], within);
-    const { code } = await child.ended;
-    if (code !== 0) throw childFailed(`opengslb ${args.join(' ')}`, child);
-    return child.output();
-  };
-  return {
-    configurationPath,
-    run,
-    stop: () => children.stop(),
-    startOverwatch: (machine: Machine) => children.start([program, 'overwatch', '--config', configurationPath(machine)], machine.within),
-    async startWeb(machine: Machine) {
-      const child = children.start([siblingFile('web-server'), machine.name, machine.address, String(ports.web)], machine.within);
-      webs.set(machine, child);
-      if ((await child.firstMessage) === undefined) throw childFailed(machine.name, child);
-    },
-    killWeb: async (machine: Machine) => void (await webs.get(machine)?.kill()),
-    startAgent(machine: Machine) {
-      const child = children.start([program, 'agent', '--config', configurationPath(machine)], machine.within);
-      agents.set(machine, child);
-      return child;
-    },
-    killAgent: async (machine: Machine) => void (await agents.get(machine)?.kill()),
-    drain: async (machine: Machine, reason: string) =>
-      void (await run(machine, 'drain', 'on', '--reason', reason, '--config', configurationPath(machine))),
-    agentStatus: (machine: Machine) => run(machine, 'agent', 'status', '--json', '--config', configurationPath(machine)),
-    endDrain: async (machine: Machine) => void (await run(machine, 'drain', 'off', '--config', configurationPath(machine))),
-  };
-}
-
-async function writeConfigurations(
-  { machines, ports, withoutHealthChecks = [], slowAgents = [] }: AgentEnvironmentOptions,
-  configurationPath: (machine: Machine) => string,
-): Promise<void> {
-  const secrets = generateSecrets();
-  const { overwatches, webs } = machines;
-  const texts = [
-    ...overwatches.map(
-      (machine) => [machine, overwatchText(machine, { ports, secrets, validates: !withoutHealthChecks.includes(machine.name) })] as const,
-    ),
-    ...webs.map((machine) => {
-      const failureThreshold = slowAgents.includes(machine.name) ? slowFailureThreshold : undefined;
-      return [machine, agentText(machine, { ports, secrets, overwatches, ...(failureThreshold && { failureThreshold }) })] as const;
-    }),
-  ];
-  for (const [machine, text] of texts) await writeFile(configurationPath(machine), text, { mode: 0o600 });
-}
-
-interface Waiting {
-  readonly clock: Clock;
-  readonly signal: AbortSignal;
-  readonly until: number;
-}
-
-async function waitUntilServing(name: string, child: Child, { clock, signal, until }: Waiting): Promise<void> {
-  while (!child.output().includes('"serving"')) {
-    throwIfInterrupted(signal);
-    if (child.end !== undefined || clock.now() > until) throw childFailed(name, child);
-    await new Promise<void>((resolve) => void clock.schedule(clock.now() + readyPollMs, resolve));
-  }
-}
-
-/** Queries each overwatch until its DNS answer contains all web servers. */
-async function waitUntilAnswered(
-  { machines, ports }: AgentEnvironmentOptions,
-  children: readonly Child[],
-  waiting: Waiting,
-): Promise<void> {
-  const { clock, signal, until } = waiting;
+/** Queries an overwatch until its DNS answer contains all web servers. */
+function untilAnswered(overwatch: Machine, options: AgentEnvironmentOptions, nodes: ReadonlyMap<Machine, Child>): Promise<void> {
+  const { clock, signal, machines, ports } = options;
+  const until = performance.now() + readyTimeoutMs;
   const expected = machines.webs.map(({ address }) => address);
-  for (const { name, address } of machines.overwatches) {
-    const { query } = createResolver({ server: { address, port: ports.dns }, name: service, clock, by: 'witness', onResult: () => {} });
-    for (;;) {
-      const result = await query();
-      if (result.kind === 'answer' && sameMembers(result.addresses, expected)) break;
-      throwIfInterrupted(signal);
-      const ended = children.find((child) => child.end !== undefined);
-      if (ended !== undefined) throw childFailed('a process of the demo', ended);
-      if (clock.now() > until) throw notAnswered(name, result.kind === 'answer' ? result.addresses : result.error, children);
-      await new Promise<void>((resolve) => void clock.schedule(clock.now() + readyPollMs, resolve));
-    }
-  }
+  const server = { address: overwatch.address, port: ports.dns };
+  const { query } = createResolver({ server, name: service, clock, by: 'witness', onResult: () => {} });
+  return untilReady(overwatch.name, nodes.get(overwatch) as Child, signal, async () => {
+    const result = await query();
+    if (result.kind === 'answer' && sameMembers(result.addresses, expected)) return true;
+    for (const [{ name }, child] of nodes) if (child.end !== undefined) throw childFailed(name, child);
+    if (performance.now() < until) return false;
+    throw notAnswered(overwatch.name, result.kind === 'answer' ? result.addresses : result.error, [...nodes.values()]);
+  });
 }
 
 function notAnswered(name: string, received: readonly string[] | string, children: readonly Child[]): DemoError {

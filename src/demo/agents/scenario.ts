@@ -3,8 +3,7 @@
  * a server is drained while it still responds, and stopped when it has no more clients. Both start and end with all three
  * servers in DNS.
  */
-import type { ClientEntry } from '../client-log.ts';
-import { type Step, served } from '../scenario.ts';
+import { requestedDirectly, type Step, served } from '../scenario.ts';
 import type { AgentEnvironment } from './environment.ts';
 import type { AgentMachines } from './machines.ts';
 
@@ -38,14 +37,7 @@ export function agentSteps({ webs }: AgentMachines): readonly AgentStep[] {
       'proactive',
       served([web1, web2], { name: 'drain', action: 'drain web3 on its host', run: (environment) => environment.drain(web3, reason) }),
     ),
-    at('proactive', {
-      name: 'direct',
-      action: 'send a request directly to web3',
-      expected: 'status 200 from web3',
-      answer: null,
-      run: (environment) => environment.client.requestDirectly(web3.address),
-      isObserved: (entries) => entries.some((entry) => isDirectAnswerOf(entry, web3.name)),
-    }),
+    at('proactive', requestedDirectly(web3)),
     at('proactive', served([web1, web2], { name: 'stop', action: 'kill web3 (SIGKILL)', run: (environment) => environment.killWeb(web3) })),
     at(
       'proactive',
@@ -57,8 +49,4 @@ export function agentSteps({ webs }: AgentMachines): readonly AgentStep[] {
 async function restore(environment: AgentEnvironment, [, , web3]: AgentMachines['webs']): Promise<void> {
   await environment.startWeb(web3);
   await environment.endDrain(web3);
-}
-
-function isDirectAnswerOf(entry: ClientEntry, name: string): boolean {
-  return entry.kind === 'request' && entry.direct && entry.server === name;
 }

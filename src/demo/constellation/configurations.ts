@@ -2,13 +2,12 @@
  * The configurations of each host: its overwatch and its agent. No service is configured on an overwatch: agents add them below the wildcard.
  * Intervals and the TTL are short, so that changes are visible quickly.
  */
+import { unsignedAcknowledgment } from '../../commands/configuration/validate.ts';
 import type { DemoSecrets } from '../agents/machines.ts';
 import { type Host, type Site, services, wildcard, zone } from './hosts.ts';
 import type { LeaseStoreServer } from './lease-store.ts';
 import type { Nameserver } from './nameserver.ts';
 
-const acknowledgment =
-  'I understand that disabling DNSSEC removes cryptographic authentication of DNS responses and allows DNS spoofing attacks against my zones';
 const region = 'demo';
 const ttlSeconds = 1;
 /** A new leader works at most 10% later. */
@@ -35,7 +34,7 @@ export function overwatchText({ name, address }: Host, { site, secrets, leaseSto
       validation: { check_interval: '500ms', check_timeout: '400ms' },
       lease: { ttl: leaseTtl },
       leader: {},
-      dnssec: { enabled: false, security_acknowledgment: acknowledgment },
+      dnssec: { enabled: false, security_acknowledgment: unsignedAcknowledgment },
     },
     dns: { listen_address: `${address}:${ports.dns}`, zones: [zone] },
     api: { enabled: true, address: `${address}:${ports.api}`, allowed_networks: [network] },

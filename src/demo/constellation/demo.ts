@@ -2,13 +2,10 @@
  * Runs the constellation demo, where this machine permits it with a network for each host. It prints nothing; the caller receives all progress
  * through a callback.
  */
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { siblingFile, startChild } from '../child.ts';
+import { siblingFile } from '../child.ts';
 import { DemoError, throwIfInterrupted } from '../demo-error.ts';
-import { childFailed } from '../environment.ts';
 import { ownNetwork } from '../latency/own-network.ts';
+import { childFailed, createFolder, createProcessGroup, removeFolder } from '../processes.ts';
 import type { ConstellationEvent, ConstellationMessage, ConstellationSummary } from './messages.ts';
 import { permitsNamespaces } from './sites.ts';
 
@@ -26,12 +23,9 @@ const stopTimeoutMs = 15_000;
 /** Rejects with a `DemoError` if it cannot run. */
 export async function runConstellationDemo({ program, signal, report }: ConstellationDemoOptions): Promise<ConstellationSummary> {
   const hasNetworks = permitsNamespaces();
-  const folder = await mkdtemp(join(tmpdir(), 'opengslb-demo-'));
-  const run = startChild([siblingFile('constellation/run'), program, folder, hasNetworks ? 'namespaces' : 'loopback'], {
-    folder,
-    environment: { ...process.env, TMPDIR: folder },
-    within: hasNetworks ? ownNetwork : [],
-  });
+  const folder = await createFolder();
+  const words = [siblingFile('constellation/run'), program, folder, hasNetworks ? 'namespaces' : 'loopback'];
+  const run = createProcessGroup(folder).start(words, hasNetworks ? ownNetwork : []);
   let last: ConstellationMessage | undefined;
   run.onMessage((received) => {
     last = received as ConstellationMessage;
@@ -49,6 +43,6 @@ export async function runConstellationDemo({ program, signal, report }: Constell
     return last.summary;
   } finally {
     signal.removeEventListener('abort', interrupt);
-    await rm(folder, { recursive: true, force: true, maxRetries: 10 });
+    await removeFolder(folder);
   }
 }

@@ -2,17 +2,14 @@
  * The environment of the constellation demo: a lease store, a nameserver if there is one, and on each host an overwatch, an agent, a reverse
  * proxy and the servers of the services. Everything is removed at the end, also after a failed start.
  */
-import { writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import type { Clock } from '../../platform/clock.ts';
 import { generateSecrets } from '../agents/machines.ts';
-import { type Child, siblingFile } from '../child.ts';
-import { childFailed, createProcessGroup } from '../environment.ts';
+import type { Child } from '../child.ts';
+import { createProcessGroup } from '../processes.ts';
 import { agentText, type HostSettings, overwatchText } from './configurations.ts';
 import { type Host, type Site, services } from './hosts.ts';
 import { findLeaseStore, type LeaseStoreServer } from './lease-store.ts';
 import { type Nameserver, startNameserver } from './nameserver.ts';
-import { untilReady } from './other-program.ts';
 import { findProxy, type ProxySoftware } from './proxies.ts';
 
 export interface ConstellationOptions {
@@ -43,18 +40,13 @@ export async function startConstellation({ program, folder, site, clock, signal 
   const children = createProcessGroup(folder);
   const processes = new Map<Host, Child[]>(site.hosts.map((host) => [host, []]));
   const startNode = async (host: Host, mode: 'overwatch' | 'agent', text: string) => {
-    const path = join(folder, `${host.name}-${mode}.yaml`);
-    await writeFile(path, text, { mode: 0o600 });
-    const child = children.start([program, mode, '--config', path], host.within);
-    processes.get(host)?.push(child);
-    const isReady = async () => child.output().includes(mode === 'agent' ? '"agent started"' : '"serving"');
-    await untilReady(`the ${mode} of ${host.name}`, child, signal, isReady);
+    const node = { mode, name: `the ${mode} of ${host.name}`, file: `${host.name}-${mode}.yaml`, text, within: host.within };
+    processes.get(host)?.push(await children.startNode(program, node, signal));
   };
   const startServers = async (host: Host) => {
-    const ports = services.filter((service) => service.hosts.includes(host.name)).map(({ port }) => String(site.ports[port]));
-    const web = children.start([siblingFile('web-server'), host.name, host.address, ...ports], host.within);
-    processes.get(host)?.push(web, await proxy.start(children, host, site.ports));
-    if ((await web.firstMessage) === undefined) throw childFailed(`the web server of ${host.name}`, web);
+    const ports = services.filter((service) => service.hosts.includes(host.name)).map(({ port }) => site.ports[port]);
+    const started = await Promise.all([children.startWebServer(host, ports), proxy.start(children, host, site.ports)]);
+    processes.get(host)?.push(...started);
   };
   try {
     const server = { children, folder, address: site.address, signal };

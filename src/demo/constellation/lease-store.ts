@@ -7,9 +7,9 @@ import { appendFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { DemoError } from '../demo-error.ts';
-import { childFailed, type ProcessGroup } from '../environment.ts';
 import { freePort } from '../ports.ts';
-import { findProgram, startProgram, untilReady } from './other-program.ts';
+import { childFailed, type ProcessGroup, untilReady } from '../processes.ts';
+import { findProgram, startProgram } from './other-program.ts';
 
 export interface LeaseStoreServer {
   readonly name: 'etcd' | 'PostgreSQL';

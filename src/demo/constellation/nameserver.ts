@@ -7,11 +7,11 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '../../platform/clock.ts';
 import { DemoError } from '../demo-error.ts';
-import type { ProcessGroup } from '../environment.ts';
 import { freePort } from '../ports.ts';
+import { type ProcessGroup, untilReady } from '../processes.ts';
 import { createResolver, type DnsServer } from '../resolver.ts';
 import { zone } from './hosts.ts';
-import { findProgram, type OtherProgram, startProgram, untilReady } from './other-program.ts';
+import { findProgram, type OtherProgram, startProgram } from './other-program.ts';
 
 const key = { name: 'opengslb', algorithm: 'hmac-sha256' } as const;
 const zoneText = (address: string) => `$ORIGIN ${zone}.

@@ -2,8 +2,7 @@
 import { accessSync, constants } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { type Child, siblingFile } from '../child.ts';
-import { throwIfInterrupted } from '../demo-error.ts';
-import { childFailed, type ProcessGroup } from '../environment.ts';
+import type { ProcessGroup } from '../processes.ts';
 
 export interface OtherProgram {
   readonly file: string;
@@ -14,8 +13,6 @@ export interface OtherProgram {
 
 /** Folders of daemons, which are not in the path of all users. */
 const daemonFolders = ['/usr/sbin', '/usr/local/sbin'];
-const readyTimeoutMs = 60_000;
-const readyPollMs = 50;
 
 /** Its path; undefined: it is not installed. */
 export function findProgram(name: string, folders: readonly string[] = []): string | undefined {
@@ -34,14 +31,4 @@ function isExecutable(path: string): boolean {
 
 export function startProgram(children: ProcessGroup, program: OtherProgram, within: readonly string[] = []): Child {
   return children.start([siblingFile('constellation/run-program'), JSON.stringify(program)], within);
-}
-
-/** Rejects if the program ends first, or after a timeout. */
-export async function untilReady(name: string, child: Child, signal: AbortSignal, isReady: () => Promise<boolean>): Promise<void> {
-  const until = performance.now() + readyTimeoutMs;
-  while (!(await isReady())) {
-    throwIfInterrupted(signal);
-    if (child.end !== undefined || performance.now() > until) throw childFailed(name, child);
-    await new Promise((resolve) => setTimeout(resolve, readyPollMs));
-  }
 }

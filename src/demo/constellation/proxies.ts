@@ -1,6 +1,6 @@
 /** Selects the reverse proxy of all hosts: Traefik if it is installed, otherwise a small one that reads the same document. */
 import { type Child, siblingFile } from '../child.ts';
-import { childFailed, type ProcessGroup } from '../environment.ts';
+import { listening, type ProcessGroup } from '../processes.ts';
 import type { Host, HostPorts } from './hosts.ts';
 import { findProgram, startProgram } from './other-program.ts';
 
@@ -18,11 +18,9 @@ const endpointOf = ({ address }: Host, ports: HostPorts) => `http://${address}:$
 
 const builtIn: ProxySoftware = {
   name: 'built-in proxy',
-  async start(children, host, ports) {
+  start(children, host, ports) {
     const words = [endpointOf(host, ports), host.address, String(ports.proxy)];
-    const child = children.start([siblingFile('constellation/reverse-proxy'), ...words], host.within);
-    if ((await child.firstMessage) === undefined) throw childFailed(`the proxy of ${host.name}`, child);
-    return child;
+    return listening(`the proxy of ${host.name}`, children.start([siblingFile('constellation/reverse-proxy'), ...words], host.within));
   },
 };
 

@@ -9,15 +9,13 @@ import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_proces
 import { once } from 'node:events';
 import { promisify } from 'node:util';
 import { ownNetwork } from '../latency/own-network.ts';
-import { freePort } from '../ports.ts';
+import { freePorts } from '../ports.ts';
 import { type HostPorts, hostNames, portNames, type Site } from './hosts.ts';
 
 export async function loopbackSite(): Promise<Site> {
   const hosts = hostNames.map((name, index) => ({ name, address: `127.30.0.${index + 1}`, within: [] }));
   const addresses = hosts.map(({ address }) => address);
-  const chosen = new Set<number>();
-  while (chosen.size < portNames.length) chosen.add(await freePort(addresses));
-  const ports = Object.fromEntries([...chosen].map((port, index) => [portNames[index], port])) as HostPorts;
+  const ports = await freePorts(portNames, addresses);
   return { hosts, ports, address: '127.0.0.1', network: '127.0.0.0/8', disconnect: async () => {} };
 }
 

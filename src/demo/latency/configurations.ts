@@ -1,4 +1,5 @@
 /** The configurations of the overwatch and the agents of the latency demo. Intervals are short, so that a minute is enough to learn. */
+import { unsignedAcknowledgment } from '../../commands/configuration/validate.ts';
 
 import { joinHostPort } from '../../events/values/host-port.ts';
 import type { DemoSecrets } from '../agents/machines.ts';
@@ -7,8 +8,6 @@ import { addressAt, type Site } from './delaying-router.ts';
 import { centre, hosts, places, regions } from './places.ts';
 
 const families = [4, 6] as const;
-const acknowledgment =
-  'I understand that disabling DNSSEC removes cryptographic authentication of DNS responses and allows DNS spoofing attacks against my zones';
 
 export const apiOrigin = 'http://127.0.0.1:8080';
 export const agentOf = ({ name }: Site): string => `web-${name}`;
@@ -29,7 +28,7 @@ overwatch:
 ${places.flatMap(({ network4, network6, mappedTo }) => [`${network4}.0/24`, `${network6}::/48`].map((cidr) => `      - { cidr: "${cidr}", region: ${mappedTo} }`)).join('\n')}
   dnssec:
     enabled: false
-    security_acknowledgment: ${acknowledgment}
+    security_acknowledgment: ${unsignedAcknowledgment}
 dns:
   listen_address: ${JSON.stringify(serversOf(centre).map((address) => joinHostPort(address, 53)))}
 api:

@@ -2,12 +2,10 @@
  * Runs the latency demo: live in a network of its own, or from a recorded run where that is not possible. It prints nothing; the caller
  * receives all observations through a callback.
  */
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { siblingFile, startChild } from '../child.ts';
+import { siblingFile } from '../child.ts';
 import { throwIfInterrupted } from '../demo-error.ts';
-import { childFailed } from '../environment.ts';
+import { childFailed, createFolder, createProcessGroup, removeFolder } from '../processes.ts';
 import { missingForDelays, ownNetwork } from './own-network.ts';
 import { isLearned, missingIn, type Observation, type PlaceRow, placeRows, type StartStep } from './place-table.ts';
 import { recordedRun, replayObservations } from './recorded.ts';
@@ -44,9 +42,8 @@ export async function runLatencyDemo(options: LatencyDemoOptions): Promise<Laten
 }
 
 async function observeLive({ program, signal, onStep, onObservation, onEnd }: LatencyDemoOptions): Promise<readonly Observation[]> {
-  const folder = await mkdtemp(join(tmpdir(), 'opengslb-demo-'));
-  const environment = { ...process.env, TMPDIR: folder };
-  const live = startChild([siblingFile('latency/live'), program, folder], { folder, environment, within: ownNetwork });
+  const folder = await createFolder();
+  const live = createProcessGroup(folder).start([siblingFile('latency/live'), program, folder], ownNetwork);
   const observations: Observation[] = [];
   live.onMessage((received) => {
     const message = received as Observation | StartStep;
@@ -65,6 +62,6 @@ async function observeLive({ program, signal, onStep, onObservation, onEnd }: La
     return observations;
   } finally {
     signal.removeEventListener('abort', interrupt);
-    await rm(folder, { recursive: true, force: true, maxRetries: 10 });
+    await removeFolder(folder);
   }
 }

@@ -2,14 +2,11 @@
  * The environment of the latency demo: a delaying router between three places with clients, three regions with a web server and an agent
  * each, and the overwatch. Runs in a network of its own (`own-network.ts`), whose end also ends all processes.
  */
-import { writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { z } from 'zod';
 import { generateSecrets } from '../agents/machines.ts';
 import { siblingFile } from '../child.ts';
-import { DemoError } from '../demo-error.ts';
-import { childFailed, createProcessGroup } from '../environment.ts';
 import { overwatchApi } from '../overwatch-api.ts';
+import { createProcessGroup, stopInOrder, untilReady } from '../processes.ts';
 import { service } from '../servers.ts';
 import type { ClientsOptions, Lookup } from './clients.ts';
 import { agentOf, agentText, apiOrigin, overwatchText } from './configurations.ts';
@@ -43,8 +40,6 @@ export interface LatencyEnvironment {
 export type MeasuredLatencies = Readonly<Partial<Record<RegionName, number>>>;
 
 const lookupsPerSecond = 80;
-/** Timeout until a node runs, and until all servers are healthy. */
-const readyTimeoutMs = 60_000;
 const latenciesBody = z.object({
   entries: z.array(z.object({ subnet: z.string(), region: z.enum(regionNames), ewma_ms: z.number() })),
 });
@@ -56,13 +51,7 @@ export async function openLatencyEnvironment(options: LatencyEnvironmentOptions)
   const api = overwatchApi(apiOrigin);
   const router = await startDelayingRouter([centre, ...regions, ...places], pathBetween);
   const startNode = async (mode: 'overwatch' | 'agent', name: string, text: string, within: readonly string[]) => {
-    const path = join(folder, `${name}.yaml`);
-    await writeFile(path, text, { mode: 0o600 });
-    const child = children.start([program, mode, '--config', path], within);
-    await until(async () => {
-      if (child.end !== undefined) throw childFailed(name, child);
-      return child.output().includes(mode === 'agent' ? '"agent started"' : '"serving"');
-    });
+    const child = await children.startNode(program, { mode, name, file: `${name}.yaml`, text, within });
     onStep(`${name} started`);
     return child;
   };
@@ -71,14 +60,13 @@ export async function openLatencyEnvironment(options: LatencyEnvironmentOptions)
     await startForwardingResolver({ address, nameserver, sendsSubnet: true });
   }
   const startRegion = async (region: Site) => {
-    const web = children.start([siblingFile('web-server'), agentOf(region), '::', '80'], router.within(region));
-    if ((await web.firstMessage) === undefined) throw childFailed(agentOf(region), web);
+    await children.startWebServer({ name: agentOf(region), address: '::', within: router.within(region) }, [80]);
     await startNode('agent', agentOf(region), agentText(region, secrets), router.within(region));
   };
   // Agents find a running overwatch at once, and one that starts later after some seconds.
   const overwatch = await startNode('overwatch', 'overwatch', overwatchText(secrets), []);
   await Promise.all(regions.map(startRegion));
-  await until(async () => (await api.serverStatuses(service))?.every(({ status }) => status === 'healthy') === true);
+  await untilReady('the overwatch', overwatch, undefined, () => api.allHealthy(service));
   onStep('all servers healthy, starting clients');
   for (const place of places) {
     const settings: ClientsOptions = { place, families, clients: clientsPerPlace, lookupsPerSecond };
@@ -93,22 +81,10 @@ export async function openLatencyEnvironment(options: LatencyEnvironmentOptions)
       for (const { subnet, region, ewma_ms: ms } of entries) found.set(subnet, { ...found.get(subnet), [region]: ms });
       return found;
     },
-    async stopOverwatch() {
-      const { code } = await overwatch.stop();
-      if (code !== 0) throw childFailed('the overwatch', overwatch);
-    },
+    stopOverwatch: () => stopInOrder('the overwatch', overwatch),
     async stop() {
       await children.stop();
       await router.stop();
     },
   };
-}
-
-async function until(isReady: () => Promise<boolean>): Promise<void> {
-  const deadline = performance.now() + readyTimeoutMs;
-  while (!(await isReady())) {
-    if (performance.now() > deadline)
-      throw new DemoError('child-failed', `not ready within ${readyTimeoutMs / 1_000} s`, 'run the demo again');
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
 }
