@@ -18,7 +18,6 @@ import { type AgentMachines, type AgentPorts, loopbackMachines, type Machine } f
 import { isAnswer, isRequest } from '../src/demo/client-log.ts';
 import { type DemoEnvironment, openEnvironment } from '../src/demo/environment.ts';
 import { runLatencyDemo } from '../src/demo/latency/demo.ts';
-import { summarizeObservations } from '../src/demo/observations.ts';
 import { type Observable, runSteps } from '../src/demo/run-steps.ts';
 import { failures, type Step, sameMembers, served, warmUp } from '../src/demo/scenario.ts';
 import { servers, service } from '../src/demo/servers.ts';
@@ -26,6 +25,7 @@ import { exportLines } from '../src/log/export.ts';
 import { openLevelLog } from '../src/log/level-log.ts';
 import { systemClock } from '../src/platform/clock.ts';
 import { buildNetwork, type Cable, machine, type Network, ownNetwork, type Traffic } from '../test/e2e/network-namespaces.ts';
+import { summarizeObservations } from '../test/support/observations.ts';
 
 type Played = Observable & Pick<DemoEnvironment, 'client' | 'dataFolder' | 'stopOverwatch' | 'close'>;
 

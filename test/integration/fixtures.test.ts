@@ -11,7 +11,6 @@ import { type ClientEntry, isRequest } from '../../src/demo/client-log.ts';
 import { nearestTo, placeRows } from '../../src/demo/latency/place-table.ts';
 import { regionNames } from '../../src/demo/latency/places.ts';
 import { recordedRun, replayObservations } from '../../src/demo/latency/recorded.ts';
-import { type Observations, summarizeObservations } from '../../src/demo/observations.ts';
 import { ttlSeconds } from '../../src/demo/servers.ts';
 import { type ReplayReport, replay } from '../../src/engine/replay.ts';
 import type { Envelope } from '../../src/events/event.ts';
@@ -24,6 +23,7 @@ import { effectiveStatusOf } from '../../src/projections/effective-status.ts';
 import { evolve } from '../../src/projections/evolve.ts';
 import { allServers } from '../../src/projections/registry.ts';
 import { initialState, type State } from '../../src/projections/state.ts';
+import { type Observations, summarizeObservations } from '../support/observations.ts';
 
 interface Expected extends Observations {
   readonly fixture: { readonly file: string; readonly sha256: string };

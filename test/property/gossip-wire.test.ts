@@ -4,15 +4,8 @@ import fc from 'fast-check';
 import { compress, decompress } from '../../src/gossip/wire/lzw.ts';
 import { type Carrier, decode, encode, type Message, nodeStates } from '../../src/gossip/wire/messages.ts';
 import { readMap } from '../../src/gossip/wire/msgpack.ts';
-import {
-  createStreamReader,
-  decodeDatagram,
-  encodeDatagram,
-  encodeStream,
-  packDatagrams,
-  type StreamResult,
-} from '../../src/gossip/wire/wire.ts';
-import { rejectionMessages, wireLimits } from '../../src/gossip/wire/wire-limits.ts';
+import { createStreamReader, decodeDatagram, encodeDatagram, encodeStream, type StreamResult } from '../../src/gossip/wire/wire.ts';
+import { rejectionMessages } from '../../src/gossip/wire/wire-limits.ts';
 import { tries } from '../support/tries.ts';
 import { compoundOf, compressOf, encrypted, frame, ring } from '../unit/gossip/wire/packets.ts';
 
@@ -106,19 +99,7 @@ describe('gossip messages', () => {
   it('are restored from datagrams', () => {
     fc.assert(
       fc.property(fc.array(datagramMessage, { minLength: 1, maxLength: 30 }), nonce, options, (messages, once, how) => {
-        const datagrams = packDatagrams(messages, how);
-        assert.deepEqual(datagrams.flat(), messages);
-        const opened = datagrams.map((each) => decodeDatagram(encodeDatagram(each, ring, once, how), ring));
-        assert.deepEqual(
-          opened.flatMap((each) => each.rejected),
-          [],
-        );
-        assert.deepEqual(
-          opened.flatMap((each) => each.messages),
-          messages,
-        );
-        for (const each of datagrams)
-          if (each.length > 1) assert(encodeDatagram(each, ring, once, how).length <= wireLimits.datagramBytesMax);
+        assert.deepEqual(decodeDatagram(encodeDatagram(messages, ring, once, how), ring), { messages, rejected: [] });
       }),
       tries(300),
     );

@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { ConfigurationError, type Problem } from '../../configuration/problem.ts';
 import { type ReadConfiguration, type ReadConfigurationOptions, readConfiguration } from '../../configuration/read.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
+import { counted } from '../client/problems.ts';
 import { exitCodes } from '../terminal/failure.ts';
 import { commandWith, printJson, warn } from '../terminal/node-flags.ts';
 import { style } from '../terminal/table.ts';
@@ -53,7 +54,7 @@ function contentsOf({ mode, domains, agent, monitor }: Configuration): string {
   } as const;
   const [count, what] = counts[mode];
   const others = monitor?.from_database === true ? ' and those of the database' : '';
-  return `${count} ${what}${count === 1 ? '' : 's'}${others}`;
+  return `${counted(count, what)}${others}`;
 }
 
 /** Also finds what a start on this host would reject. */

@@ -15,6 +15,7 @@ import type { ReplaySource } from '../../log/offline-log.ts';
 import { version } from '../../platform/version.ts';
 import type { ServiceSummary } from '../../projections/explain/timeline.ts';
 import { initialState } from '../../projections/state.ts';
+import { counted } from '../client/problems.ts';
 import { findingExitCode, jsonOutput } from '../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../terminal/failure.ts';
 import { momentText } from '../terminal/moment-flag.ts';
@@ -206,10 +207,6 @@ function availabilityText({ outages, withoutHealthyMs, beforeFirstHealthyMs, ans
 /** Tenths of a second are precise enough for a summary. */
 function roundedSeconds(ms: number): string {
   return ms < 60_000 ? `${(ms / 1_000).toFixed(1)} s` : seconds(ms);
-}
-
-function counted(count: number, word: string): string {
-  return `${count} ${word}${count === 1 ? '' : 's'}`;
 }
 
 function ending(report: ReplayReport, tookMs: number): string {

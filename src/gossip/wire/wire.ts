@@ -123,28 +123,6 @@ export interface DatagramOptions {
   readonly compress?: boolean;
 }
 
-/**
- * Distributes messages to datagrams of at most `datagramBytesMax` bytes and 255 parts, in order. A message that is too long for
- * any datagram gets its own, which the network may fragment or drop.
- */
-export function packDatagrams(messages: readonly Message[], { crc }: DatagramOptions): readonly (readonly Message[])[] {
-  const budget = wireLimits.datagramBytesMax - encryptionBytes - (crc ? checksumBytes : 0) - compoundHeaderBytes;
-  const datagrams: Message[][] = [];
-  let used = 0;
-  for (const message of messages) {
-    const cost = encode(message).length + partLengthBytes;
-    const last = datagrams.at(-1);
-    if (last !== undefined && used + cost <= budget && last.length < wireLimits.compoundPartsMax) {
-      last.push(message);
-      used += cost;
-    } else {
-      datagrams.push([message]);
-      used = cost;
-    }
-  }
-  return datagrams;
-}
-
 /** Encodes one datagram of 1 to 255 messages. `nonce`: 12 random bytes, never reused. */
 export function encodeDatagram(messages: readonly Message[], ring: KeyRing, nonce: Uint8Array, options: DatagramOptions): Uint8Array {
   const plain = compound(messages.map((message) => encode(message)));

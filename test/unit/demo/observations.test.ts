@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { answerSets, failureRuns, summarizeObservations } from '../../../src/demo/observations.ts';
+import { answerSets } from '../../../src/demo/observations.ts';
+import { failureRuns, summarizeObservations } from '../../support/observations.ts';
 import { answer, failed, one, served, three, two } from './entries.ts';
 
 test('limits a change to the time between the last old and the first new answer', () => {

@@ -9,7 +9,6 @@ import {
   decodeDatagram,
   encodeDatagram,
   encodeStream,
-  packDatagrams,
   type StreamResult,
 } from '../../../../src/gossip/wire/wire.ts';
 import { wireLimits } from '../../../../src/gossip/wire/wire-limits.ts';
@@ -100,48 +99,6 @@ describe('encodeDatagram', () => {
         rejected: [],
       });
     }
-  });
-});
-
-describe('packDatagrams', () => {
-  it('fills each datagram up to the limit', () => {
-    for (const crc of [false, true]) {
-      // Overhead: 29 bytes of encryption, 2 for the compound header, 2 for each length, 5 for the checksum.
-      const budget = 1400 - 29 - 2 - 4 - (crc ? 5 : 0);
-      const pair = (total: number): Message[] => [nack, { type: 'user', bytes: new Uint8Array(total - nackBytes.length - 1) }];
-      const [full] = packDatagrams(pair(budget), { crc });
-      assert.equal(full?.length, 2);
-      assert.equal(encodeDatagram(full, ring, nonce, { crc }).length, wireLimits.datagramBytesMax);
-      assert.deepEqual(
-        packDatagrams(pair(budget + 1), { crc }).map(({ length }) => length),
-        [1, 1],
-      );
-    }
-  });
-
-  it('keeps all messages in order', () => {
-    const messages = Array.from({ length: 400 }, (_, seqNo): Message => ({ type: 'nack', seqNo }));
-    const datagrams = packDatagrams(messages, { crc: true });
-    assert(datagrams.length > 1);
-    assert.deepEqual(datagrams.flat(), messages);
-    for (const datagram of datagrams) assert(encodeDatagram(datagram, ring, nonce, { crc: true }).length <= wireLimits.datagramBytesMax);
-  });
-
-  it('puts at most 255 messages into a datagram', () => {
-    const small = Array.from({ length: 300 }, (): Message => ({ type: 'user', bytes: new Uint8Array(0) }));
-    assert.deepEqual(
-      packDatagrams(small, { crc: false }).map(({ length }) => length),
-      [255, 45],
-    );
-  });
-
-  it('puts a message that is too long into its own datagram', () => {
-    const long: Message = { type: 'user', bytes: new Uint8Array(3000) };
-    assert.deepEqual(packDatagrams([nack, long, ack], { crc: false }), [[nack], [long], [ack]]);
-  });
-
-  it('returns no datagram for no messages', () => {
-    assert.deepEqual(packDatagrams([], { crc: false }), []);
   });
 });
 
