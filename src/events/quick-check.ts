@@ -1,7 +1,8 @@
 /**
  * Fast schema validation. Compiles a schema to a test that accepts only values that the schema would accept
  * unchanged. All other values, and schemas that cannot be compiled, are validated by zod. Most exported lines are
- * canonical, and validating them with zod takes longer than applying them.
+ * canonical, and a replay that validates them with zod takes about one and a half times as long. It reads the internals of zod:
+ * `test/property/events/quick-check.test.ts` fails if they change.
  */
 import type { z } from 'zod';
 import {
