@@ -9,7 +9,7 @@ const files = {
   backups: 'test/integration/backup.test.ts',
   budget: 'test/unit/agent-sessions/limits.test.ts',
   connections: 'test/unit/platform/connection-limit.test.ts',
-  events: 'test/unit/nodes/overwatch/security-events.test.ts',
+  events: 'test/unit/nodes/features/audit/security-events.test.ts',
   browser: 'test/e2e/dashboard.test.ts',
   dashboard: 'test/unit/api/http/dashboard-pages.test.ts',
   delays: 'test/integration/publishers/delayed-writers.test.ts',

@@ -9,13 +9,25 @@ import type { Metrics, MetricsOptions } from '../../src/metrics/metrics.ts';
 import { createMetrics } from '../../src/metrics/metrics.ts';
 import { agentMetrics } from '../../src/nodes/features/agents/metrics.ts';
 import { logHeadMetrics } from '../../src/nodes/features/audit/metrics.ts';
-import { checkMetrics, overrideMetrics, serverHealthMetrics } from '../../src/nodes/features/checks/metrics.ts';
+import { checkMetrics } from '../../src/nodes/features/checks/metrics.ts';
+import { overrideMetrics } from '../../src/nodes/features/checks/override-metrics.ts';
+import { serverHealthMetrics } from '../../src/nodes/features/checks/status-metrics.ts';
 import { dnsMetrics } from '../../src/nodes/features/dns/metrics.ts';
 import { keyMetrics } from '../../src/nodes/features/dnssec/metrics.ts';
 import type { Clock } from '../../src/platform/clock.ts';
 
 /** Of a node without keys or peers. */
-export const noKeys = { signingOf: () => undefined, withoutKey: () => [], parentChecks: {} } as unknown as Keys;
+export const noKeys = {
+  signingOf: () => undefined,
+  waiting: () => [],
+  withoutKey: () => [],
+  errorOf: () => undefined,
+  lastParentCheck: () => undefined,
+  blockedBy: () => undefined,
+  parentChecks: {},
+  setRotationGuard() {},
+  async stop() {},
+} as unknown as Keys;
 const noPeers = { peers: () => [], unknownPeerRequests: () => 0 } as unknown as KeySync;
 
 interface Parts extends MetricsOptions {

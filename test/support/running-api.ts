@@ -40,6 +40,7 @@ import { publisherRoutes } from '../../src/nodes/features/publishers/routes.ts';
 import { type VirtualClock, virtualClock } from '../../src/platform/clock.ts';
 import type { QueryMix } from '../../src/projections/query-mix.ts';
 import { applying, order } from './given.ts';
+import { noKeys } from './overwatch-metrics.ts';
 
 /** Options for the API of an overwatch without its features. */
 export const withoutFeatures = {
@@ -102,7 +103,7 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
   assert(!isRejection(outcome), JSON.stringify(outcome));
   const logged: string[] = [];
   const logger = pino({ level: 'warn' }, { write: (line) => logged.push(line) });
-  const keys = await openKeys({ engine, clock, logger, secrets: join(folder, 'secrets') });
+  const keys = options.keys ? await openKeys({ engine, clock, logger, secrets: join(folder, 'secrets') }) : noKeys;
   const keySync = await openKeySync({
     engine,
     log,

@@ -4,8 +4,10 @@ import { concurrentChecksWithinFileLimit } from '../../../platform/file-limit.ts
 import type { Node } from '../../node.ts';
 import { backendRoutes } from './backend-routes.ts';
 import { afterServersChanged, createHealthReadiness, prepareChecks } from './checking.ts';
-import { checkMetrics, overrideMetrics, serverHealthMetrics } from './metrics.ts';
+import { checkMetrics } from './metrics.ts';
+import { overrideMetrics } from './override-metrics.ts';
 import { healthRoutes } from './routes.ts';
+import { serverHealthMetrics } from './status-metrics.ts';
 
 export interface ServerChecks {
   /** Whether answers depend on current results. */

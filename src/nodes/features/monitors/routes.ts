@@ -125,13 +125,17 @@ export function monitorRoutes(api: Api, context: RouteContext, access: MonitorAc
     throw new ApiError('unknown-monitor', `there is no monitor ${shortened(id)}`, 'GET /api/v1/monitors lists the monitors');
   };
 
-  api.get('/ready', { config: { access: 'open' }, schema: { response: { 200: readySchema, 503: readySchema } } }, (_request, reply) => {
-    const lease = access.lease().state;
-    const ready = lease !== 'unknown';
-    void reply.code(ready ? 200 : 503);
-    const message = ready ? undefined : 'the store of the lease is unreachable';
-    return { ready, ...(message !== undefined && { message }), lease, log_ready: engine.logError === undefined };
-  });
+  api.get(
+    '/ready',
+    { config: { access: 'open' }, schema: { summary: 'Get readiness', response: { 200: readySchema, 503: readySchema } } },
+    (_request, reply) => {
+      const lease = access.lease().state;
+      const ready = lease !== 'unknown';
+      void reply.code(ready ? 200 : 503);
+      const message = ready ? undefined : 'the store of the lease is unreachable';
+      return { ready, ...(message !== undefined && { message }), lease, log_ready: engine.logError === undefined };
+    },
+  );
 
   const monitorsRoute = { summary: 'List monitors with their statuses', querystring: listQuery, response: responses(listSchema) };
   api.get('/monitors', { config: viewerAccess, schema: monitorsRoute }, ({ query }) => {

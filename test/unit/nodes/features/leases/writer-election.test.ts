@@ -1,8 +1,8 @@
 /** Which overwatch may write the published records; `config/scenarios/partition.yaml` shows the whole election. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { reachesServers } from '../../../../src/nodes/features/leases/writer-election.ts';
-import { a, at, b, checked, configured, failing, oneDomain, stateOf } from '../../../support/given.ts';
+import { reachesServers } from '../../../../../src/nodes/features/leases/writer-election.ts';
+import { a, at, b, checked, configured, failing, oneDomain, stateOf } from '../../../../support/given.ts';
 
 const rows = [
   ['no server was checked', [], true],

@@ -1,17 +1,17 @@
 /** Aliases of a domain: DNS answers them like the domain, and everything else knows only the domain. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isRejection } from '../../../../src/commands/command.ts';
-import { configurationProblems } from '../../../../src/commands/configuration/validate.ts';
-import { createTableWriter } from '../../../../src/dns/compiled/table-writer.ts';
-import { createEngine, type Listener } from '../../../../src/engine/engine.ts';
-import type { Configuration } from '../../../../src/events/settings/configuration.ts';
-import { openMemoryLog } from '../../../../src/log/memory-log.ts';
-import { answerPublisher, answersOf } from '../../../../src/nodes/features/dns/published-answers.ts';
-import { virtualClock } from '../../../../src/platform/clock.ts';
-import { signedZones } from '../../../support/dnssec-keys.ts';
-import { a, applying, b, configurationOf, order, settingOverride, unchecked } from '../../../support/given.ts';
-import { until } from '../../../support/until.ts';
+import { isRejection } from '../../../../../src/commands/command.ts';
+import { configurationProblems } from '../../../../../src/commands/configuration/validate.ts';
+import { createTableWriter } from '../../../../../src/dns/compiled/table-writer.ts';
+import { createEngine, type Listener } from '../../../../../src/engine/engine.ts';
+import type { Configuration } from '../../../../../src/events/settings/configuration.ts';
+import { openMemoryLog } from '../../../../../src/log/memory-log.ts';
+import { answerPublisher, answersOf } from '../../../../../src/nodes/features/dns/published-answers.ts';
+import { virtualClock } from '../../../../../src/platform/clock.ts';
+import { signedZones } from '../../../../support/dnssec-keys.ts';
+import { a, applying, b, configurationOf, order, settingOverride, unchecked } from '../../../../support/given.ts';
+import { until } from '../../../../support/until.ts';
 
 const [www, apex, shop] = ['www.example.com', 'example.com', 'shop.example.net'] as const;
 

@@ -1,9 +1,9 @@
 /** The head of the log is published at the start, and every ten minutes if the log has grown. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { noHash } from '../../../../src/log/log.ts';
-import { createLogHead } from '../../../../src/nodes/features/audit/log-head.ts';
-import { virtualClock } from '../../../../src/platform/clock.ts';
+import { noHash } from '../../../../../src/log/log.ts';
+import { createLogHead } from '../../../../../src/nodes/features/audit/log-head.ts';
+import { virtualClock } from '../../../../../src/platform/clock.ts';
 
 it('publishes each head once', async () => {
   const clock = virtualClock(0);

@@ -1,8 +1,8 @@
 /** Rows of a UptimeOAgent database as monitors. A row that makes no sense has a reason. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type MonitorRow, monitorsOfRows } from '../../../../src/nodes/features/monitors/database-rows.ts';
-import { monitor } from '../../../support/given-monitors.ts';
+import { type MonitorRow, monitorsOfRows } from '../../../../../src/nodes/features/monitors/database-rows.ts';
+import { monitor } from '../../../../support/given-monitors.ts';
 
 const row: MonitorRow = {
   id: 7,

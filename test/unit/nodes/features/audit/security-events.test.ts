@@ -4,9 +4,9 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { createSecurityEvents } from '../../../../src/nodes/features/audit/security-events.ts';
-import { initialState } from '../../../../src/projections/state.ts';
-import { a, at, events, heartbeat, overridden, pinned, received } from '../../../support/given.ts';
+import { createSecurityEvents } from '../../../../../src/nodes/features/audit/security-events.ts';
+import { initialState } from '../../../../../src/projections/state.ts';
+import { a, at, events, heartbeat, overridden, pinned, received } from '../../../../support/given.ts';
 
 async function folderFor(context: TestContext): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'opengslb-security-'));

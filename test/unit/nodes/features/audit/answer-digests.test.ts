@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createEngine } from '../../../../src/engine/engine.ts';
-import type { NewEvent } from '../../../../src/events/event.ts';
-import { openMemoryLog } from '../../../../src/log/memory-log.ts';
-import { createAttester } from '../../../../src/nodes/features/audit/answer-digests.ts';
-import { virtualClock } from '../../../../src/platform/clock.ts';
-import { a, b, checked, configured, oneDomain, order, overridden } from '../../../support/given.ts';
+import { createEngine } from '../../../../../src/engine/engine.ts';
+import type { NewEvent } from '../../../../../src/events/event.ts';
+import { openMemoryLog } from '../../../../../src/log/memory-log.ts';
+import { createAttester } from '../../../../../src/nodes/features/audit/answer-digests.ts';
+import { virtualClock } from '../../../../../src/platform/clock.ts';
+import { a, b, checked, configured, oneDomain, order, overridden } from '../../../../support/given.ts';
 
 test('records a primary within a minute of its change, and not again', async () => {
   const clock = virtualClock(1);

@@ -5,13 +5,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { pino } from 'pino';
-import { createEngine } from '../../../../src/engine/engine.ts';
-import { createGeography } from '../../../../src/geography/geography.ts';
-import { openMemoryLog } from '../../../../src/log/memory-log.ts';
-import { startDelayMaxMs, watchCountryDatabase } from '../../../../src/nodes/features/geography/country-database.ts';
-import { virtualClock } from '../../../../src/platform/clock.ts';
-import { a, applying, oneDomain, order } from '../../../support/given.ts';
-import { mmdbFile } from '../../../support/mmdb-file.ts';
+import { createEngine } from '../../../../../src/engine/engine.ts';
+import { createGeography } from '../../../../../src/geography/geography.ts';
+import { openMemoryLog } from '../../../../../src/log/memory-log.ts';
+import { startDelayMaxMs, watchCountryDatabase } from '../../../../../src/nodes/features/geography/country-database.ts';
+import { virtualClock } from '../../../../../src/platform/clock.ts';
+import { a, applying, oneDomain, order } from '../../../../support/given.ts';
+import { mmdbFile } from '../../../../support/mmdb-file.ts';
 
 it('continues the start without a database that takes long to load', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'opengslb-countries-'));

@@ -2,15 +2,15 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { isRejection } from '../../../../src/commands/command.ts';
-import { createTableWriter } from '../../../../src/dns/compiled/table-writer.ts';
-import { createEngine, type Listener } from '../../../../src/engine/engine.ts';
-import { openMemoryLog } from '../../../../src/log/memory-log.ts';
-import { answerPublisher, answersOf } from '../../../../src/nodes/features/dns/published-answers.ts';
-import { virtualClock } from '../../../../src/platform/clock.ts';
-import { signedZones } from '../../../support/dnssec-keys.ts';
-import { applying, configurationOf, order, unchecked } from '../../../support/given.ts';
-import { until } from '../../../support/until.ts';
+import { isRejection } from '../../../../../src/commands/command.ts';
+import { createTableWriter } from '../../../../../src/dns/compiled/table-writer.ts';
+import { createEngine, type Listener } from '../../../../../src/engine/engine.ts';
+import { openMemoryLog } from '../../../../../src/log/memory-log.ts';
+import { answerPublisher, answersOf } from '../../../../../src/nodes/features/dns/published-answers.ts';
+import { virtualClock } from '../../../../../src/platform/clock.ts';
+import { signedZones } from '../../../../support/dnssec-keys.ts';
+import { applying, configurationOf, order, unchecked } from '../../../../support/given.ts';
+import { until } from '../../../../support/until.ts';
 
 const nameAt = (index: number) => `s${index}.example.com`;
 

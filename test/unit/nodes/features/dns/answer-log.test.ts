@@ -1,15 +1,15 @@
 /** The log entry for a changed answer: one for changes that are published together, and none without a visible difference. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { shownAnswerText } from '../../../../src/cli/terminal/answer-text.ts';
-import { isRejection } from '../../../../src/commands/command.ts';
-import { createEngine } from '../../../../src/engine/engine.ts';
-import { openMemoryLog } from '../../../../src/log/memory-log.ts';
-import { answerLog } from '../../../../src/nodes/features/dns/answer-log.ts';
-import { answersOf } from '../../../../src/nodes/features/dns/published-answers.ts';
-import { virtualClock } from '../../../../src/platform/clock.ts';
-import type { ShownAnswer } from '../../../../src/projections/explain/timeline.ts';
-import { a, a6, app, applying, b, c, configurationOf, oneDomain, order, unchecked } from '../../../support/given.ts';
+import { shownAnswerText } from '../../../../../src/cli/terminal/answer-text.ts';
+import { isRejection } from '../../../../../src/commands/command.ts';
+import { createEngine } from '../../../../../src/engine/engine.ts';
+import { openMemoryLog } from '../../../../../src/log/memory-log.ts';
+import { answerLog } from '../../../../../src/nodes/features/dns/answer-log.ts';
+import { answersOf } from '../../../../../src/nodes/features/dns/published-answers.ts';
+import { virtualClock } from '../../../../../src/platform/clock.ts';
+import type { ShownAnswer } from '../../../../../src/projections/explain/timeline.ts';
+import { a, a6, app, applying, b, c, configurationOf, oneDomain, order, unchecked } from '../../../../support/given.ts';
 
 interface Line {
   readonly service: string;

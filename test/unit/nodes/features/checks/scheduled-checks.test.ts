@@ -1,10 +1,10 @@
 /** The targets of health checks: unchanged targets keep their identity, and changed sources create new ones. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { NewEvent } from '../../../../src/events/event.ts';
-import { validationTargets } from '../../../../src/nodes/features/checks/scheduled-checks.ts';
-import { evolve } from '../../../../src/projections/evolve.ts';
-import type { State } from '../../../../src/projections/state.ts';
+import type { NewEvent } from '../../../../../src/events/event.ts';
+import { validationTargets } from '../../../../../src/nodes/features/checks/scheduled-checks.ts';
+import { evolve } from '../../../../../src/projections/evolve.ts';
+import type { State } from '../../../../../src/projections/state.ts';
 import {
   a,
   applied,
@@ -20,7 +20,7 @@ import {
   stateOf,
   unchecked,
   updated,
-} from '../../../support/given.ts';
+} from '../../../../support/given.ts';
 
 const none: ReadonlyMap<string, string> = new Map();
 const known = (of = oneDomain([a, b])) => stateOf(at(0, ...configured(of)));

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { redactSecrets } from '../../../../src/configuration/secrets.ts';
-import type { Configuration } from '../../../../src/events/settings/configuration.ts';
-import { cookieSecretsOf } from '../../../../src/nodes/features/dns/dns-settings.ts';
-import type { State } from '../../../../src/projections/state.ts';
-import { configurationOf } from '../../../support/given.ts';
+import { redactSecrets } from '../../../../../src/configuration/secrets.ts';
+import type { Configuration } from '../../../../../src/events/settings/configuration.ts';
+import { cookieSecretsOf } from '../../../../../src/nodes/features/dns/dns-settings.ts';
+import type { State } from '../../../../../src/projections/state.ts';
+import { configurationOf } from '../../../../support/given.ts';
 
 const [current, previous] = ['0123456789abcdef0123456789abcdef', 'fedcba9876543210fedcba9876543210'];
 const stored = new Uint8Array(32).fill(7);

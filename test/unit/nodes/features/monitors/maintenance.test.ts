@@ -1,8 +1,8 @@
 /** Maintenance windows as time goes on: the kept answer ends with each window, and when the next one begins. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createMaintenance } from '../../../../src/nodes/features/monitors/maintenance.ts';
-import { monitor } from '../../../support/given-monitors.ts';
+import { createMaintenance } from '../../../../../src/nodes/features/monitors/maintenance.ts';
+import { monitor } from '../../../../support/given-monitors.ts';
 
 test('a monitor is in maintenance during each of its windows only', () => {
   let now = 0;

@@ -1,9 +1,21 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { LogError } from '../../../../src/log/log.ts';
-import { createHealthReadiness } from '../../../../src/nodes/features/checks/checking.ts';
-import { validationTargets } from '../../../../src/nodes/features/checks/scheduled-checks.ts';
-import { a, at, b, checked, configured, failing, type Moment, oneDomain, registered, stateOf, unchecked } from '../../../support/given.ts';
+import { LogError } from '../../../../../src/log/log.ts';
+import { createHealthReadiness } from '../../../../../src/nodes/features/checks/checking.ts';
+import { validationTargets } from '../../../../../src/nodes/features/checks/scheduled-checks.ts';
+import {
+  a,
+  at,
+  b,
+  checked,
+  configured,
+  failing,
+  type Moment,
+  oneDomain,
+  registered,
+  stateOf,
+  unchecked,
+} from '../../../../support/given.ts';
 
 const minuteMs = 60_000;
 

@@ -1,14 +1,14 @@
 /** The checks of monitors by a virtual clock: one test for each row of the table of `runner.ts`, and the change of leases. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { NewEventOf } from '../../../../src/events/event.ts';
-import type { FullResult } from '../../../../src/health/check.ts';
-import { createRunner, lateMsMax, type RunnerTerm, type ScheduledMonitor } from '../../../../src/nodes/features/monitors/runner.ts';
-import { targetOf } from '../../../../src/nodes/features/monitors/scheduled-monitors.ts';
-import { virtualClock } from '../../../../src/platform/clock.ts';
-import { intervalMsOf, scheduleOf } from '../../../../src/projections/schedule.ts';
-import { everyCheck } from '../../../support/every-check.ts';
-import { monitor, monitorChecked } from '../../../support/given-monitors.ts';
+import type { NewEventOf } from '../../../../../src/events/event.ts';
+import type { FullResult } from '../../../../../src/health/check.ts';
+import { createRunner, lateMsMax, type RunnerTerm, type ScheduledMonitor } from '../../../../../src/nodes/features/monitors/runner.ts';
+import { targetOf } from '../../../../../src/nodes/features/monitors/scheduled-monitors.ts';
+import { virtualClock } from '../../../../../src/platform/clock.ts';
+import { intervalMsOf, scheduleOf } from '../../../../../src/projections/schedule.ts';
+import { everyCheck } from '../../../../support/every-check.ts';
+import { monitor, monitorChecked } from '../../../../support/given-monitors.ts';
 
 const { monitor: _monitor, scheduledAt: _scheduled, startedAt: _started, token: _token, ...success } = monitorChecked('ok').data;
 const begin = Date.UTC(2026, 0, 1);
