@@ -1,6 +1,5 @@
 /** The configuration of the demo's overwatch. */
-import { unsignedAcknowledgment } from '../commands/configuration/validate.ts';
-import { overwatchAddress, type Ports, servers, service, ttlSeconds } from './servers.ts';
+import { overwatchAddress, type Ports, servers, service, ttlSeconds, unsignedAcknowledgment } from './servers.ts';
 
 /** Every answer contains all healthy servers. Intervals and TTL are short, so that changes are visible quickly. */
 export function configurationText(ports: Ports): string {

@@ -20,3 +20,7 @@ export interface Ports {
   readonly dns: number;
   readonly api: number;
 }
+
+/** Required by an overwatch without DNSSEC. */
+export const unsignedAcknowledgment =
+  'I understand that disabling DNSSEC removes cryptographic authentication of DNS responses and allows DNS spoofing attacks against my zones';

@@ -2,8 +2,7 @@
  * The configurations of the demo's overwatches and agents. The overwatches have no static servers: agents register them.
  * Intervals and the TTL are short, so that changes are visible quickly.
  */
-import { unsignedAcknowledgment } from '../../commands/configuration/validate.ts';
-import { service } from '../servers.ts';
+import { service, unsignedAcknowledgment } from '../servers.ts';
 import { type AgentPorts, type DemoSecrets, type Machine, ttlSeconds } from './machines.ts';
 
 export interface OverwatchSettings {

@@ -2,8 +2,9 @@
  * The configurations of each host: its overwatch and its agent. No service is configured on an overwatch: agents add them below the wildcard.
  * Intervals and the TTL are short, so that changes are visible quickly.
  */
-import { unsignedAcknowledgment } from '../../commands/configuration/validate.ts';
+
 import type { DemoSecrets } from '../agents/machines.ts';
+import { unsignedAcknowledgment } from '../servers.ts';
 import { type Host, type Site, services, wildcard, zone } from './hosts.ts';
 import type { LeaseStoreServer } from './lease-store.ts';
 import type { Nameserver } from './nameserver.ts';

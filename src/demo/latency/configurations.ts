@@ -1,9 +1,8 @@
 /** The configurations of the overwatch and the agents of the latency demo. Intervals are short, so that a minute is enough to learn. */
-import { unsignedAcknowledgment } from '../../commands/configuration/validate.ts';
 
 import { joinHostPort } from '../../events/values/host-port.ts';
 import type { DemoSecrets } from '../agents/machines.ts';
-import { service } from '../servers.ts';
+import { service, unsignedAcknowledgment } from '../servers.ts';
 import { addressAt, type Site } from './delaying-router.ts';
 import { centre, hosts, places, regions } from './places.ts';
 
