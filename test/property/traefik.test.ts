@@ -1,4 +1,5 @@
 /** Properties of the document for Traefik: no state of the node leads to a document that Traefik rejects, or to a disabled router. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
@@ -10,8 +11,8 @@ import { answerOf, tiers } from '../../src/projections/answers.ts';
 import { advanceOnce, evolve } from '../../src/projections/evolve.ts';
 import { serversOf } from '../../src/projections/registry.ts';
 import { initialState, type State } from '../../src/projections/state.ts';
-import { traefikDocument } from '../../src/publishers/traefik/document.ts';
 import { createDocumentBuilder } from '../../src/publishers/traefik/document-builder.ts';
+import { traefikDocument } from '../support/traefik-document.ts';
 import { traefikReaction } from '../support/traefik-validator.ts';
 import { tries } from '../support/tries.ts';
 import { scenario } from './projections-scenario.ts';

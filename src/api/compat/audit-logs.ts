@@ -2,6 +2,7 @@
  * The audit log of the original, read from the event log: events that a person or a tool caused. They are listed in pages, counted, or
  * exported.
  */
+
 import { z } from 'zod';
 import type { Event } from '../../events/event.ts';
 import { formatTime } from '../../events/format-time.ts';
@@ -12,7 +13,7 @@ import type { Moment } from '../../history/moment.ts';
 import { describeEvent } from '../../projections/explain/events.ts';
 import { identityOf } from '../http/authentication.ts';
 import type { Api } from '../http/server.ts';
-import { errorResponses, noQuery, responses, viewerAccess } from '../http/shapes.ts';
+import { errorResponses, noQuery, routeSchema, viewerAccess } from '../http/shapes.ts';
 import { momentText, readPeriod } from '../routes/moment-parameter.ts';
 import type { RouteContext } from '../routes/route-context.ts';
 
@@ -96,11 +97,7 @@ export function auditLogRoutes(api: Api, context: RouteContext): void {
   const config = { ...viewerAccess, takesTurns: true };
   const periodOf = ({ start_time: from, end_time: to }: Selection) => readPeriod({ from, to, length: dayMs }, context);
 
-  const listSchema = {
-    summary: 'List changes by people and tools (route of the original)',
-    querystring: listQuery,
-    response: responses(answer),
-  };
+  const listSchema = routeSchema('List changes by people and tools (route of the original)', listQuery, answer);
   api.get('/audit-logs', { config, schema: listSchema }, async (request) => {
     const { query } = request;
     const { limit, offset, sort_order: order } = query;
@@ -120,11 +117,7 @@ export function auditLogRoutes(api: Api, context: RouteContext): void {
     });
   });
 
-  const statsRoute = {
-    summary: 'Count changes by people and tools (route of the original)',
-    querystring: noQuery,
-    response: responses(statsAnswer),
-  };
+  const statsRoute = routeSchema('Count changes by people and tools (route of the original)', noQuery, statsAnswer);
   api.get('/audit-logs/stats', { config, schema: statsRoute }, async (request) => {
     const retention = engine.state.configuration?.configuration.log.retention;
     return scans.run(identityOf(request), request.socket, async (pause) => {

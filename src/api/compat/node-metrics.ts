@@ -1,11 +1,12 @@
 /** Figures of this node, now and at earlier moments, in the format of the original. */
+
 import { z } from 'zod';
 import { timestamp } from '../../history/answer-shapes.ts';
 import { figuresOf, figuresSchema, pastFiguresSchema } from '../../history/figures.ts';
 import { timeOf } from '../../history/find-position.ts';
 import { identityOf } from '../http/authentication.ts';
 import type { Api } from '../http/server.ts';
-import { noQuery, responses, viewerAccess } from '../http/shapes.ts';
+import { noQuery, routeSchema, viewerAccess } from '../http/shapes.ts';
 import { momentText, readPeriod } from '../routes/moment-parameter.ts';
 import type { OverwatchContext } from '../routes/route-context.ts';
 import { nodeFigures } from './nodes.ts';
@@ -38,11 +39,7 @@ export function nodeMetricsRoutes(api: Api, context: OverwatchContext): void {
   const figures = nodeFigures(context);
 
   const overview = z.strictObject({ overview: overviewSchema });
-  const overviewRoute = {
-    summary: 'Get figures of this node (route of the original)',
-    querystring: noQuery,
-    response: responses(overview),
-  };
+  const overviewRoute = routeSchema('Get figures of this node (route of the original)', noQuery, overview);
   api.get('/metrics/overview', { config: viewerAccess, schema: overviewRoute }, () => {
     const { state } = engine;
     return {
@@ -58,11 +55,7 @@ export function nodeMetricsRoutes(api: Api, context: OverwatchContext): void {
 
   const points = z.array(pastFiguresSchema).describe('Oldest first. Moments when the node was not running are left out.');
   const answer = z.strictObject({ history: points, generated_at: timestamp });
-  const schema = {
-    summary: 'Get figures of this node at earlier moments (route of the original)',
-    querystring: historyQuery,
-    response: responses(answer),
-  };
+  const schema = routeSchema('Get figures of this node at earlier moments (route of the original)', historyQuery, answer);
   api.get('/metrics/history', { config: { ...viewerAccess, takesTurns: true }, schema }, async (request) => {
     const { start_time: from, end_time: to, points: count } = request.query;
     const [first, last] = await readPeriod({ from, to, length: hourMs }, context);

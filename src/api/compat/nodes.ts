@@ -7,7 +7,7 @@ import { readMetadata } from '../../identity/member-metadata.ts';
 import { agentStatusOf } from '../../projections/agent-status.ts';
 import { backendCount } from '../../projections/claims.ts';
 import type { Api } from '../http/server.ts';
-import { noQuery, responses, viewerAccess } from '../http/shapes.ts';
+import { noQuery, routeSchema, viewerAccess } from '../http/shapes.ts';
 import type { OverwatchContext } from '../routes/route-context.ts';
 
 const overwatchSchema = z.strictObject({
@@ -63,7 +63,7 @@ export function nodesRoutes(api: Api, context: OverwatchContext): void {
   const figures = nodeFigures(context);
 
   const overwatches = z.strictObject({ nodes: z.array(overwatchSchema), total: z.int(), generated_at: timestamp });
-  const overwatchRoute = { summary: 'Get this overwatch (route of the original)', querystring: noQuery, response: responses(overwatches) };
+  const overwatchRoute = routeSchema('Get this overwatch (route of the original)', noQuery, overwatches);
   api.get('/nodes/overwatch', { config: viewerAccess, schema: overwatchRoute }, () => {
     const { dns, health } = readiness();
     const { identity, dnssec } = state.configuration?.configuration.overwatch ?? {};
@@ -81,7 +81,7 @@ export function nodesRoutes(api: Api, context: OverwatchContext): void {
   });
 
   const agents = z.strictObject({ nodes: z.array(agentSchema), total: z.int(), generated_at: timestamp });
-  const agentRoute = { summary: 'List agents (route of the original)', querystring: noQuery, response: responses(agents) };
+  const agentRoute = routeSchema('List agents (route of the original)', noQuery, agents);
   api.get('/nodes/agent', { config: viewerAccess, schema: agentRoute }, () => {
     const nodes = Array.from(state.trust.values(), (pin) => {
       const heardAt = state.liveness.get(pin.agent)?.heardAt;
@@ -104,7 +104,7 @@ export function nodesRoutes(api: Api, context: OverwatchContext): void {
     total: z.int(),
     generated_at: timestamp,
   });
-  const nodesRoute = { summary: 'List gossip members (route of the original)', querystring: noQuery, response: responses(members) };
+  const nodesRoute = routeSchema('List gossip members (route of the original)', noQuery, members);
   api.get('/gossip/nodes', { config: viewerAccess, schema: nodesRoute }, () => {
     const nodes = (context.gossip?.members() ?? []).map(({ name, address, port, state: memberState, meta }) => ({
       id: name,

@@ -1,9 +1,10 @@
 /** The routing algorithms, in the format of the original, and how many domains use each. */
+
 import { z } from 'zod';
 import type { RoutingAlgorithm } from '../../events/settings/domains.ts';
 import { timestamp } from '../../history/answer-shapes.ts';
 import type { Api } from '../http/server.ts';
-import { noQuery, responses, viewerAccess } from '../http/shapes.ts';
+import { noQuery, routeSchema, viewerAccess } from '../http/shapes.ts';
 import type { RouteContext } from '../routes/route-context.ts';
 
 const descriptions: Readonly<Record<RoutingAlgorithm, string>> = {
@@ -25,7 +26,7 @@ const algorithmSchema = z.strictObject({
 
 export function routingAlgorithmRoutes(api: Api, { engine: { state }, generatedAt }: RouteContext): void {
   const answer = z.strictObject({ algorithms: z.array(algorithmSchema), total: z.int(), generated_at: timestamp });
-  const algorithmsRoute = { summary: 'List routing algorithms (route of the original)', querystring: noQuery, response: responses(answer) };
+  const algorithmsRoute = routeSchema('List routing algorithms (route of the original)', noQuery, answer);
   api.get('/routing/algorithms', { config: viewerAccess, schema: algorithmsRoute }, () => {
     const used = Array.from(state.configuration?.domains.values() ?? [], ({ routing_algorithm: algorithm }) => algorithm);
     const algorithms = Object.entries(descriptions).map(([id, description]) => ({

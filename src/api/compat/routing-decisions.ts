@@ -1,11 +1,12 @@
 /** Changed answers as routing decisions, in the format of the original. */
+
 import { z } from 'zod';
 import { serviceName } from '../../events/values/scalars.ts';
 import { timestamp } from '../../history/answer-shapes.ts';
 import type { PastTimeline } from '../../history/past-timeline.ts';
 import { identityOf } from '../http/authentication.ts';
 import type { Api } from '../http/server.ts';
-import { responses, viewerAccess } from '../http/shapes.ts';
+import { routeSchema, viewerAccess } from '../http/shapes.ts';
 import { pageLimit } from '../routes/events.ts';
 import { momentText, readPeriod } from '../routes/moment-parameter.ts';
 import type { OverwatchContext } from '../routes/route-context.ts';
@@ -35,7 +36,7 @@ export function routingDecisionRoutes(api: Api, context: OverwatchContext): void
     total: z.int().describe('Decisions in this period.'),
     generated_at: timestamp,
   });
-  const schema = { summary: 'List changed answers (route of the original)', querystring: query, response: responses(decisions) };
+  const schema = routeSchema('List changed answers (route of the original)', query, decisions);
   api.get('/routing/decisions', { config: { ...viewerAccess, takesTurns: true }, schema }, async (request) => {
     const { start_time: from, end_time: to, domain, limit } = request.query;
     const [first, last] = await readPeriod({ from, to, length: hourMs }, context);

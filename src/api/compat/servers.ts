@@ -3,6 +3,7 @@
  * servers and commands as `servers.ts`. Fields without effect in the original have none here; unknown values are
  * null.
  */
+
 import { z } from 'zod';
 import { formatTime } from '../../events/format-time.ts';
 import { healthCheckTypes } from '../../events/values/check-types.ts';
@@ -25,6 +26,7 @@ import {
   operatorAccess,
   parseTarget,
   responses,
+  routeSchema,
   textLine,
   viewerAccess,
 } from '../http/shapes.ts';
@@ -203,7 +205,7 @@ export function compatServerRoutes(api: Api, { engine, generatedAt }: RouteConte
   };
 
   const listAnswer = z.strictObject({ servers: z.array(serverSchema), total: z.int(), generated_at: timestamp });
-  const serversRoute = { summary: 'List servers (route of the original)', querystring: listQuery, response: responses(listAnswer) };
+  const serversRoute = routeSchema('List servers (route of the original)', listQuery, listAnswer);
   api.get('/servers', { config: viewerAccess, schema: serversRoute }, ({ query }) => {
     const servers = allServers(engine.state.registry)
       .map((server) => encodeServer(engine.state, server))

@@ -47,6 +47,11 @@ export function responses<S extends z.ZodType>(shape: S) {
   return { 200: shape, ...errorResponses };
 }
 
+/** The schema of a route without path parameters or body. `summary`: one line for the OpenAPI document. */
+export function routeSchema<Q extends z.ZodType, S extends z.ZodType>(summary: string, querystring: Q, answer: S) {
+  return { summary, querystring, response: responses(answer) };
+}
+
 /**
  * The statuses of the original, and `unknown` for servers not checked yet. `stale` results from missing agent
  * heartbeats.

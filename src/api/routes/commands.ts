@@ -1,11 +1,12 @@
 /** Operators' commands of the last 24 hours, and their repetition on a node that missed them: for `opengslb sync`. */
+
 import { z } from 'zod';
 import { repetitionOf } from '../../commands/missed-commands.ts';
 import { readOperatorCommands } from '../../engine/operator-commands.ts';
 import { operatorCommand } from '../../events/operator-events.ts';
 import { identityOf } from '../http/authentication.ts';
 import type { Api } from '../http/server.ts';
-import { adminAccess, noQuery, responses, viewerAccess } from '../http/shapes.ts';
+import { adminAccess, noQuery, responses, routeSchema, viewerAccess } from '../http/shapes.ts';
 import { executeCommand } from './execute-command.ts';
 import type { RouteContext } from './route-context.ts';
 
@@ -35,11 +36,7 @@ const repeatAnswer = z.strictObject({
 });
 
 export function commandRoutes(api: Api, { engine, log, clock }: RouteContext): void {
-  const commandsRoute = {
-    summary: "List operators' commands of the last 24 hours",
-    querystring: listQuery,
-    response: responses(listAnswer),
-  };
+  const commandsRoute = routeSchema("List operators' commands of the last 24 hours", listQuery, listAnswer);
   api.get('/commands', { config: viewerAccess, schema: commandsRoute }, ({ query }) =>
     readOperatorCommands(log, engine.state, query.after ?? 0, clock.now()),
   );

@@ -2,6 +2,7 @@
  * Domains and regions, in the configuration file and changed at run time. Both have the same routes, with settings named as in the
  * file. The engine decides whether a change is accepted.
  */
+
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import type { ChangeAtRunTime } from '../../commands/command.ts';
@@ -19,7 +20,7 @@ import type { State } from '../../projections/state.ts';
 import { identityOf } from '../http/authentication.ts';
 import { ApiError, rejectionError } from '../http/errors.ts';
 import type { Api } from '../http/server.ts';
-import { flag, noQuery, operatorAccess, responses, viewerAccess } from '../http/shapes.ts';
+import { flag, noQuery, operatorAccess, responses, routeSchema, viewerAccess } from '../http/shapes.ts';
 import { commandEnvelope, commandHeaders, commandQuery, dryRunSchema, executeCommand, executeDryRun } from './execute-command.ts';
 import type { RouteContext } from './route-context.ts';
 import { checkWithoutSecrets, regionName } from './servers.ts';
@@ -85,11 +86,7 @@ export function domainAndRegionRoutes(api: Api, context: RouteContext): void {
   subjectRoutes(api, context, 'domain');
   subjectRoutes(api, context, 'region');
   const querystring = z.strictObject({ changed: flag.describe('Only what the configuration file does not contain.') });
-  const exportRoute = {
-    summary: 'Get the active domains and regions as in a configuration file',
-    querystring,
-    response: responses(exported),
-  };
+  const exportRoute = routeSchema('Get the active domains and regions as in a configuration file', querystring, exported);
   api.get('/config/export', { config: viewerAccess, schema: exportRoute }, ({ query: { changed } }) => {
     const { regions, domains, omitted } = exportedConfiguration(context.engine.state, changed);
     return { regions: [...regions], domains: [...domains], omitted: [...omitted] };
@@ -110,7 +107,7 @@ function subjectRoutes(api: Api, { engine, generatedAt, logger }: RouteContext, 
   });
   const answer = z.strictObject({ [subject]: items[subject] });
 
-  const listRoute = { summary: `List ${subject}s with their settings and source`, querystring: noQuery, response: responses(list) };
+  const listRoute = routeSchema(`List ${subject}s with their settings and source`, noQuery, list);
   api.get(all, { config: viewerAccess, schema: listRoute }, () => {
     const found = itemsOf(engine.state, subject);
     const removed = changesIn(engine.state, subject, activeChanges).flatMap(({ name, settings }) => (settings === null ? [name] : []));

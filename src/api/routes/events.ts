@@ -1,4 +1,5 @@
 /** The events of this node, in pages, in log order. */
+
 import { z } from 'zod';
 import { actor, catalogue, type Event, type EventType, idempotencyKey, serviceOf } from '../../events/event.ts';
 import { serviceName } from '../../events/values/scalars.ts';
@@ -7,7 +8,7 @@ import type { EventLog } from '../../log/log.ts';
 import { identityOf } from '../http/authentication.ts';
 import { apiLimits } from '../http/limits.ts';
 import type { Api } from '../http/server.ts';
-import { responses, viewerAccess } from '../http/shapes.ts';
+import { routeSchema, viewerAccess } from '../http/shapes.ts';
 import { inOrder, momentText, readMoment } from './moment-parameter.ts';
 import type { RouteContext } from './route-context.ts';
 
@@ -63,7 +64,7 @@ const page = z.strictObject({
 
 export function eventRoutes(api: Api, context: RouteContext): void {
   const { log, scans } = context;
-  const eventsRoute = { summary: 'List events in pages', querystring: query, response: responses(page) };
+  const eventsRoute = routeSchema('List events in pages', query, page);
   api.get('/events', { config: { ...viewerAccess, takesTurns: true }, schema: eventsRoute }, async (request) => {
     const { from, since, until, limit, type, service } = request.query;
     const matches = (event: Event) =>

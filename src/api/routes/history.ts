@@ -1,4 +1,5 @@
 /** The node at any moment: its whole state, what differs between two moments, and what happened between them. */
+
 import { z } from 'zod';
 import { serviceName } from '../../events/values/scalars.ts';
 import { timestamp } from '../../history/answer-shapes.ts';
@@ -11,7 +12,7 @@ import { identityOf } from '../http/authentication.ts';
 import { ApiError } from '../http/errors.ts';
 import { apiLimits } from '../http/limits.ts';
 import type { Api } from '../http/server.ts';
-import { noQuery, responses, viewerAccess } from '../http/shapes.ts';
+import { noQuery, responses, routeSchema, viewerAccess } from '../http/shapes.ts';
 import { pageLimit } from './events.ts';
 import { momentText, readMoment, readPeriod } from './moment-parameter.ts';
 import type { OverwatchContext } from './route-context.ts';
@@ -55,11 +56,11 @@ const withTime = { generated_at: timestamp };
 export function historyRoutes(api: Api, context: OverwatchContext): void {
   const { engine, history, generatedAt } = context;
 
-  const stateSchema = {
-    summary: 'Get the whole state at any moment, with the worst problems first',
-    querystring: stateQuery,
-    response: responses(overviewSchema.extend(withTime)),
-  };
+  const stateSchema = routeSchema(
+    'Get the whole state at any moment, with the worst problems first',
+    stateQuery,
+    overviewSchema.extend(withTime),
+  );
   api.get('/state', { config: { ...viewerAccess, takesTurns: true }, schema: stateSchema }, async (request) => {
     const { at, service, limit } = request.query;
     const options = { service, servicesMax: limit };
@@ -70,11 +71,7 @@ export function historyRoutes(api: Api, context: OverwatchContext): void {
     return { ...overview, generated_at: generatedAt() };
   });
 
-  const diffSchema = {
-    summary: 'Get what differs between two moments',
-    querystring: diffQuery,
-    response: responses(differencesSchema.extend(withTime)),
-  };
+  const diffSchema = routeSchema('Get what differs between two moments', diffQuery, differencesSchema.extend(withTime));
   api.get('/diff', { config: { ...viewerAccess, takesTurns: true }, schema: diffSchema }, async (request) => {
     const { from, to = 'now', limit } = request.query;
     const [first, last] = [readMoment(from, context), readMoment(to, context, 'end')];
@@ -82,11 +79,11 @@ export function historyRoutes(api: Api, context: OverwatchContext): void {
     return { ...differences, generated_at: generatedAt() };
   });
 
-  const timelineRoute = {
-    summary: 'Get changed answers with their causes, and requests of people and tools',
-    querystring: timelineQuery,
-    response: responses(timelineSchema.extend(withTime)),
-  };
+  const timelineRoute = routeSchema(
+    'Get changed answers with their causes, and requests of people and tools',
+    timelineQuery,
+    timelineSchema.extend(withTime),
+  );
   api.get('/timeline', { config: { ...viewerAccess, takesTurns: true }, schema: timelineRoute }, async (request) => {
     const { from, to, service, limit } = request.query;
     const [first, last] = await readPeriod({ from, to, length: hourMs }, context);

@@ -5,7 +5,7 @@ import { timestamp } from '../../history/answer-shapes.ts';
 import { clockOffsetSeconds } from '../../platform/clock.ts';
 import { identityOf, roles } from '../http/authentication.ts';
 import type { Api } from '../http/server.ts';
-import { noQuery, responses, viewerAccess } from '../http/shapes.ts';
+import { noQuery, routeSchema, viewerAccess } from '../http/shapes.ts';
 import type { OverwatchContext, Readiness, RouteContext } from './route-context.ts';
 
 const readySchema = z.strictObject({
@@ -64,7 +64,7 @@ export function nodeRoutes(api: Api, { clock, version, mode, generatedAt }: Rout
     generated_at: generatedAt(),
   }));
 
-  const identityRoute = { summary: 'Get the name and role of the client', querystring: noQuery, response: responses(identitySchema) };
+  const identityRoute = routeSchema('Get the name and role of the client', noQuery, identitySchema);
   api.get('/identity', { config: { ...viewerAccess, tellsRole: true }, schema: identityRoute }, (request) => {
     const { actor, role, byToken } = identityOf(request);
     return { name: actor.name, role, by_token: byToken };

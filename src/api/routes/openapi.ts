@@ -1,8 +1,9 @@
 /** The OpenAPI 3.1 document, generated from the schemas that validate requests and responses. */
+
 import { z } from 'zod';
 import { errorBody } from '../http/errors.ts';
 import type { Api } from '../http/server.ts';
-import { noQuery, responses, viewerAccess } from '../http/shapes.ts';
+import { noQuery, routeSchema, viewerAccess } from '../http/shapes.ts';
 import type { Route, RouteContext, RouteSchemas } from './route-context.ts';
 
 type JsonSchema = z.core.JSONSchema.BaseSchema;
@@ -21,7 +22,7 @@ export function collectRoutes(api: Api): readonly Route[] {
 
 export function openapiRoutes(api: Api, { routes, version }: RouteContext): void {
   let document: Record<string, unknown> | undefined;
-  const schema = { summary: 'Get the OpenAPI document', querystring: noQuery, response: responses(z.looseObject({ openapi: z.string() })) };
+  const schema = routeSchema('Get the OpenAPI document', noQuery, z.looseObject({ openapi: z.string() }));
   api.get('/openapi.json', { config: viewerAccess, schema }, () => (document ??= openapiDocument(routes, version)) as { openapi: string });
 }
 

@@ -2,6 +2,7 @@
  * Override routes: list, set and clear. The engine decides whether a command is accepted; a dry run makes the same
  * decision and appends no events.
  */
+
 import { z } from 'zod';
 import { actor } from '../../events/event.ts';
 import { formatTime } from '../../events/format-time.ts';
@@ -16,7 +17,17 @@ import { identityOf, namedBy } from '../http/authentication.ts';
 import { ApiError } from '../http/errors.ts';
 import { apiLimits } from '../http/limits.ts';
 import type { Api } from '../http/server.ts';
-import { flag, formatDeadline, noQuery, operatorAccess, overridePath, responses, textLine, viewerAccess } from '../http/shapes.ts';
+import {
+  flag,
+  formatDeadline,
+  noQuery,
+  operatorAccess,
+  overridePath,
+  responses,
+  routeSchema,
+  textLine,
+  viewerAccess,
+} from '../http/shapes.ts';
 import {
   commandEnvelope,
   commandHeaders,
@@ -101,7 +112,7 @@ const setAnswer = overrideSchema.extend({ repeated: z.boolean().describe('Whethe
 
 export function overrideRoutes(api: Api, { engine, clock, generatedAt }: RouteContext): void {
   const listAnswer = z.strictObject({ overrides: z.array(overrideSchema), generated_at: timestamp });
-  const overridesRoute = { summary: 'List active overrides', querystring: noQuery, response: responses(listAnswer) };
+  const overridesRoute = routeSchema('List active overrides', noQuery, listAnswer);
   api.get('/overrides', { config: viewerAccess, schema: overridesRoute }, () => {
     const all = [...engine.state.overrides.values()].flatMap((ofService) => [...ofService.values()]);
     const inOrder = all.sort((a, b) => a.position - b.position);

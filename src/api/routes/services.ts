@@ -1,4 +1,5 @@
 /** Services with their active tiers, and the explanation of the answers of one. */
+
 import { z } from 'zod';
 import { unknownService } from '../../commands/unknown-service.ts';
 import { formatTime } from '../../events/format-time.ts';
@@ -13,7 +14,7 @@ import { servicesOf } from '../../projections/configuration.ts';
 import { identityOf } from '../http/authentication.ts';
 import { ApiError, rejectionError } from '../http/errors.ts';
 import type { Api } from '../http/server.ts';
-import { noQuery, responses, viewerAccess } from '../http/shapes.ts';
+import { noQuery, responses, routeSchema, viewerAccess } from '../http/shapes.ts';
 import { momentText, readMoment } from './moment-parameter.ts';
 import type { OverwatchContext } from './route-context.ts';
 
@@ -58,11 +59,7 @@ const answersAnswer = explanationSchema.extend({ generated_at: timestamp });
 export function serviceRoutes(api: Api, context: OverwatchContext): void {
   const { engine, geography, dnsNames, history, log, generatedAt } = context;
   const listAnswer = z.strictObject({ services: z.array(serviceSchema), generated_at: timestamp });
-  const servicesRoute = {
-    summary: 'List services with their active tier and candidates',
-    querystring: noQuery,
-    response: responses(listAnswer),
-  };
+  const servicesRoute = routeSchema('List services with their active tier and candidates', noQuery, listAnswer);
   api.get('/services', { config: viewerAccess, schema: servicesRoute }, () => {
     const { state } = engine;
     const services = [...servicesOf(state.configuration)].map((name) => encodeService(context, answerOf(state, name) as ServiceAnswer));

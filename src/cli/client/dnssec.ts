@@ -41,7 +41,6 @@ const dsShape = z.looseObject({ ...enabled, ds_records: z.array(dsRecord) });
 const keysShape = z.looseObject({ ...enabled, keys: z.array(keyShape) });
 const syncShape = z.looseObject({ fingerprint: z.string().nullable() });
 const statusShape = z.looseObject({ ...enabled, zones: z.array(zoneShape), keys: z.array(keyShape), sync: syncShape.optional() });
-export type DnssecStatus = z.output<typeof statusShape>;
 const changedShape = zoneShape.extend({ keys: z.array(keyShape), repeated: z.boolean() });
 export type ChangedZone = z.output<typeof changedShape>;
 

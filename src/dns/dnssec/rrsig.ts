@@ -71,9 +71,3 @@ export function signedRecords(rrset: RRset): Buffer {
   }
   return records;
 }
-
-/** Creates one RRSIG immediately, without the cache. */
-export function rrsigRdata(rrset: RRset, zone: Name, key: SigningKey, validity: Validity): Uint8Array {
-  const head = rrsigHead(rrset, { zone, keyTag: key.keyTag, algorithm: key.algorithm }, validity);
-  return Buffer.concat([head, key.sign(Buffer.concat([head, signedRecords(rrset)]))]);
-}

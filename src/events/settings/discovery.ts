@@ -50,4 +50,3 @@ export const tailscale = z.strictObject({
   /** Gossip port of the overwatches. */
   port: port.default(7946),
 });
-export type TailscaleSettings = z.output<typeof tailscale>;

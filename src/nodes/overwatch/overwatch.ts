@@ -52,15 +52,8 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
     const leases = setupLeases(node);
     const dnsPort = await setupDns(node, answers);
     setupPublishers(node, { answerOf: answers.readers.writer.answerOf, isReady: checks.isReady, permission: leases.permission, traefik });
-    node.routes(
-      overwatchRoutes({
-        geography: countries.geography,
-        dnsNames,
-        gossip,
-        snapshots: node.snapshots,
-        recentQueries: node.recentQueries.mix,
-      }),
-    );
+    const { snapshots, recentQueries } = node;
+    node.routes(overwatchRoutes({ geography: countries.geography, dnsNames, gossip, snapshots, recentQueries: recentQueries.mix }));
 
     const running = await serve();
     const gossipPort = gossip?.port ?? null;

@@ -11,10 +11,8 @@
 import type { Domain } from '../../events/settings/domains.ts';
 import type { TraefikSettings } from '../../events/settings/traefik.ts';
 import type { ActiveConfiguration } from '../../projections/configuration.ts';
-import type { State } from '../../projections/state.ts';
 import { proxyDomains } from '../../projections/wildcards.ts';
-import { proxiesOf } from './proxies.ts';
-import { type LoadBalancer, type RoutedService, type Router, routedService } from './routed-service.ts';
+import type { LoadBalancer, RoutedService, Router } from './routed-service.ts';
 
 export interface Section {
   readonly middlewares?: TraefikSettings['middlewares'];
@@ -70,14 +68,4 @@ export function combine(
 
 function withoutEmpty<T extends object>(maps: T): Partial<T> {
   return Object.fromEntries(Object.entries(maps).filter(([, map]) => Object.keys(map as object).length > 0)) as Partial<T>;
-}
-
-/** The document of a state. `document-builder.ts` builds the same one from what has not changed. */
-export function traefikDocument(state: State, settings: TraefikSettings): TraefikDocument {
-  const active = state.configuration;
-  if (active === undefined) return {};
-  const names = proxyDomains(active.domains.values());
-  const proxies = proxiesOf(state, names);
-  const routed = routedDomains(active, settings, names).map((domain) => routedService(state, domain, settings, proxies));
-  return combine(active, settings, routed);
 }

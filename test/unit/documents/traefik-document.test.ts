@@ -1,11 +1,12 @@
 /** `docs/traefik.md`: its configurations are valid. Traefik's own configuration is tested with a real one. */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { configurationProblems } from '../../../src/commands/configuration/validate.ts';
-import { traefikDocument } from '../../../src/publishers/traefik/document.ts';
 import { at, configurationOf, configured, stateOf } from '../../support/given.ts';
+import { traefikDocument } from '../../support/traefik-document.ts';
 
 const text = readFileSync('docs/traefik.md', 'utf8');
 const [main, , services] = [...text.matchAll(/^```yaml\n(.*?)^```$/gms)].map(([, block]) => parse(block ?? ''));

@@ -5,7 +5,7 @@
 
 import { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
-import { effectiveStatusText, responses, viewerAccess } from '../../../api/http/shapes.ts';
+import { effectiveStatusText, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
 import { formatTime } from '../../../events/format-time.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
 import { agentStatusOf } from '../../../projections/agent-status.ts';
@@ -72,7 +72,7 @@ export function clusterRoutes(api: Api, context: AgentContext): void {
     return { total: statuses.length, healthy, unhealthy, stale, draining };
   };
 
-  const schema = { summary: 'Get the status of this overwatch and its agents', querystring: query, response: responses(clusterSchema) };
+  const schema = routeSchema('Get the status of this overwatch and its agents', query, clusterSchema);
   api.get('/cluster/status', { config: viewerAccess, schema }, ({ query: { expected_agents: expected } }) => {
     const agents = shownAgents();
     const healthy = agents.filter(({ status }) => status === 'healthy').length;

@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { adminAccess, noQuery, responses } from '../../../api/http/shapes.ts';
+import { adminAccess, noQuery, responses, routeSchema } from '../../../api/http/shapes.ts';
 import { commandEnvelope, commandHeaders, executeCommand } from '../../../api/routes/execute-command.ts';
 import type { GossipKeys } from '../../../gossip/host/gossip.ts';
 import { generateGossipKey } from '../../../gossip/host/gossip-keys.ts';
@@ -36,18 +36,14 @@ const changeAnswer = z.strictObject({ ...listAnswer.shape, fingerprint, changed:
 const done = { install: 'installed', use: 'used', remove: 'removed' } as const;
 
 export function gossipKeyRoutes(api: Api, { engine, agents, generatedAt }: AgentContext): void {
-  const generateSchema = {
-    summary: 'Generate a gossip key without storing it',
-    querystring: noQuery,
-    response: responses(generatedAnswer),
-  };
+  const generateSchema = routeSchema('Generate a gossip key without storing it', noQuery, generatedAnswer);
   api.post('/gossip/generate-key', { config: adminAccess, schema: generateSchema }, () => ({
     key: generateGossipKey(),
     algorithm: 'AES-256-GCM' as const,
     bits: 256 as const,
   }));
 
-  const keysRoute = { summary: 'List fingerprints of the gossip keys', querystring: noQuery, response: responses(listAnswer) };
+  const keysRoute = routeSchema('List fingerprints of the gossip keys', noQuery, listAnswer);
   api.get('/gossip/keys', { config: adminAccess, schema: keysRoute }, async () => ({
     keys: [...(await keysOf(agents).list())],
     generated_at: generatedAt(),

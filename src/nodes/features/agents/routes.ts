@@ -16,6 +16,7 @@ import {
   noQuery,
   operatorAccess,
   responses,
+  routeSchema,
   viewerAccess,
 } from '../../../api/http/shapes.ts';
 import {
@@ -298,14 +299,10 @@ export function agentRoutes(api: Api, context: AgentContext): void {
     generated_at: generatedAt(),
   });
 
-  const agentsRoute = { summary: 'List agents, including revoked ones', querystring: noQuery, response: responses(listAnswer) };
+  const agentsRoute = routeSchema('List agents, including revoked ones', noQuery, listAnswer);
   api.get('/overwatch/agents', { config: viewerAccess, schema: agentsRoute }, () => listed([...state.trust.values()], thresholdDefault));
 
-  const expiringSchema = {
-    summary: 'List agents whose certificate expires soon',
-    querystring: z.strictObject({ threshold_days: days }),
-    response: responses(listAnswer),
-  };
+  const expiringSchema = routeSchema('List agents whose certificate expires soon', z.strictObject({ threshold_days: days }), listAnswer);
   api.get('/overwatch/agents/expiring', { config: viewerAccess, schema: expiringSchema }, ({ query: { threshold_days: threshold } }) => {
     const pins = [...state.trust.values()].filter((pin) => expiresWithin(pin, clock.systemNow(), threshold));
     return listed(pins, threshold);

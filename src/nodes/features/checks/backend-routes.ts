@@ -16,6 +16,7 @@ import {
   noQuery,
   operatorAccess,
   responses,
+  routeSchema,
   textLine,
   viewerAccess,
 } from '../../../api/http/shapes.ts';
@@ -198,7 +199,7 @@ export function backendRoutes(api: Api, context: BackendContext): void {
   const { engine, clock, generatedAt } = context;
   const startedAt = formatTime(clock.now());
   const listAnswer = z.strictObject({ backends: z.array(backendSchema), generated_at: timestamp });
-  const listSchema = { summary: 'List servers (route of the original)', querystring: listQuery, response: responses(listAnswer) };
+  const listSchema = routeSchema('List servers (route of the original)', listQuery, listAnswer);
   api.get('/overwatch/backends', { config: viewerAccess, schema: listSchema }, ({ query: { service, region, status } }) => {
     const backends = allServers(engine.state.registry)
       .filter((server) => (service ?? server.service) === server.service && (region ?? server.region) === server.region)
@@ -207,20 +208,12 @@ export function backendRoutes(api: Api, context: BackendContext): void {
     return { backends, generated_at: generatedAt() };
   });
 
-  const statsRoute = {
-    summary: 'Get statistics of servers, health checks and overrides',
-    querystring: noQuery,
-    response: responses(statsSchema),
-  };
+  const statsRoute = routeSchema('Get statistics of servers, health checks and overrides', noQuery, statsSchema);
   api.get('/overwatch/stats', { config: viewerAccess, schema: statsRoute }, () => {
     return { ...encodeStats(engine.state), started_at: startedAt, generated_at: generatedAt() };
   });
 
-  const validateSchema = {
-    summary: 'Run health checks now and wait for the results',
-    querystring: validateQuery,
-    response: responses(done),
-  };
+  const validateSchema = routeSchema('Run health checks now and wait for the results', validateQuery, done);
   api.post('/overwatch/validate', { config: operatorAccess, schema: validateSchema }, async (request) => {
     rejectLimited(identityOf(request));
     const checked = await runHealthChecks(context, request.query);

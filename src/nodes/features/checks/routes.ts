@@ -5,7 +5,7 @@
 
 import { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
-import { noQuery, responses, viewerAccess } from '../../../api/http/shapes.ts';
+import { noQuery, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
 import type { RouteContext } from '../../../api/routes/route-context.ts';
 import { formatTime } from '../../../events/format-time.ts';
 import { encodeStatus, statusSchema, timestamp } from '../../../history/answer-shapes.ts';
@@ -63,23 +63,19 @@ const vantagePointSchema = z.strictObject({
 
 export function healthRoutes(api: Api, { engine, generatedAt }: RouteContext, vantagePoints: VantagePoints['status']): void {
   const serversAnswer = z.strictObject({ servers: z.array(serverSchema), generated_at: timestamp });
-  const serversRoute = { summary: 'List health check results by server', querystring: noQuery, response: responses(serversAnswer) };
+  const serversRoute = routeSchema('List health check results by server', noQuery, serversAnswer);
   api.get('/health/servers', { config: viewerAccess, schema: serversRoute }, () => {
     return { servers: allServers(engine.state.registry).map((server) => encodeServer(engine.state, server)), generated_at: generatedAt() };
   });
 
   const regionsAnswer = z.strictObject({ regions: z.array(regionSchema), generated_at: timestamp });
-  const regionsRoute = { summary: 'List server health by region', querystring: noQuery, response: responses(regionsAnswer) };
+  const regionsRoute = routeSchema('List server health by region', noQuery, regionsAnswer);
   api.get('/health/regions', { config: viewerAccess, schema: regionsRoute }, () => {
     return { regions: encodeRegions(engine.state), generated_at: generatedAt() };
   });
 
   const pointsAnswer = z.strictObject({ vantage_points: z.array(vantagePointSchema), generated_at: timestamp });
-  const vantagePointsRoute = {
-    summary: 'List vantage points and whether they are reachable',
-    querystring: noQuery,
-    response: responses(pointsAnswer),
-  };
+  const vantagePointsRoute = routeSchema('List vantage points and whether they are reachable', noQuery, pointsAnswer);
   api.get('/health/vantage-points', { config: viewerAccess, schema: vantagePointsRoute }, () => {
     return { vantage_points: [...vantagePoints()], generated_at: generatedAt() };
   });

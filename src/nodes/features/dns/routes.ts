@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
-import { noQuery, responses, viewerAccess } from '../../../api/http/shapes.ts';
+import { noQuery, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
 import type { RouteContext } from '../../../api/routes/route-context.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
 import { familyOf } from '../../../projections/address-family.ts';
@@ -32,7 +32,7 @@ const answer = z.strictObject({
 });
 
 export function trafficRoutes(api: Api, { generatedAt }: RouteContext, recentQueries: () => QueryMix): void {
-  const trafficRoute = { summary: 'Show recent DNS queries by service and answer', querystring: noQuery, response: responses(answer) };
+  const trafficRoute = routeSchema('Show recent DNS queries by service and answer', noQuery, answer);
   api.get('/traffic', { config: viewerAccess, schema: trafficRoute }, () => {
     const { seconds, queries, names } = recentQueries();
     const services = Array.from(names, ([name, answers]) => ({ name, queries: totalOf(answers), answers }));

@@ -8,7 +8,7 @@ import { z } from 'zod';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError, rejectionError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { adminAccess, flag, formatDeadline, noQuery, responses, viewerAccess } from '../../../api/http/shapes.ts';
+import { adminAccess, flag, formatDeadline, noQuery, responses, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
 import { commandEnvelope, commandHeaders, executeCommand, reasonText } from '../../../api/routes/execute-command.ts';
 import type { RouteContext } from '../../../api/routes/route-context.ts';
 import { isRejection } from '../../../commands/command.ts';
@@ -212,21 +212,21 @@ function readRoutes(api: Api, context: DnssecContext): void {
   const wanted = (name: string | undefined) => (name === undefined ? [...state.keys.keys()] : [findZone(context, name)]);
   const shown = (zones: readonly string[]) => zones.flatMap((name) => keysOf(state, name).map((key) => encodeKey(context, key)));
 
-  const dsSchema = { summary: 'List DS records for parent zones', querystring: ofOneZone, response: responses(dsAnswer) };
+  const dsSchema = routeSchema('List DS records for parent zones', ofOneZone, dsAnswer);
   api.get('/dnssec/ds', { config: viewerAccess, schema: dsSchema }, ({ query }) => ({
     ...enabledOf(context),
     ds_records: wanted(query.zone).flatMap((name) => encodeDs(keysOf(state, name))),
     generated_at: generatedAt(),
   }));
 
-  const keysSchema = { summary: 'List public zone keys', querystring: ofOneZone, response: responses(keysAnswer) };
+  const keysSchema = routeSchema('List public zone keys', ofOneZone, keysAnswer);
   api.get('/dnssec/keys', { config: viewerAccess, schema: keysSchema }, ({ query }) => ({
     ...enabledOf(context),
     keys: shown(wanted(query.zone)),
     generated_at: generatedAt(),
   }));
 
-  const statusSchema = { summary: 'Get DNSSEC status, keys and rotations', querystring: noQuery, response: responses(statusAnswer) };
+  const statusSchema = routeSchema('Get DNSSEC status, keys and rotations', noQuery, statusAnswer);
   api.get('/dnssec/status', { config: viewerAccess, schema: statusSchema }, () => {
     const sync = state.configuration?.configuration.overwatch.dnssec.key_sync;
     return {
@@ -302,7 +302,7 @@ function changeRoutes(api: Api, context: DnssecContext): void {
     return { success: true as const, message: `removed all keys of ${request.body.zone}`, repeated };
   });
 
-  const syncRoute = { summary: 'Fetch keys from peers now', querystring: noQuery, response: responses(done) };
+  const syncRoute = routeSchema('Fetch keys from peers now', noQuery, done);
   api.post('/dnssec/sync', { config: adminAccess, schema: syncRoute }, async () => {
     const { keySync } = context;
     if (keySync.peers().length === 0) throw new ApiError('no-peers', 'key sync has no peers', 'configure overwatch.dnssec.key_sync.peers');

@@ -6,47 +6,29 @@ const secondsPerMs = 1e-3;
 
 /** `read`: one entry for each export. */
 export function exportMetrics(exposition: Exposition, read: () => readonly ExportStatistics[]): void {
-  const labels = ['exporter'];
-  const each = (select: (statistics: ExportStatistics) => number | undefined) => () =>
-    read().flatMap((statistics): Sample[] => {
-      const value = select(statistics);
-      return value === undefined ? [] : [[value, statistics.exporter]];
-    });
+  const each = (type: 'gauge' | 'counter', name: string, help: string, select: (statistics: ExportStatistics) => number | undefined) =>
+    exposition[type]({ name, help, labels: ['exporter'] }, () =>
+      read().flatMap((statistics): Sample[] => {
+        const value = select(statistics);
+        return value === undefined ? [] : [[value, statistics.exporter]];
+      }),
+    );
 
-  exposition.gauge(
-    { name: 'export_up', help: '1 if the last delivery succeeded.', labels },
-    each(({ error }) => Number(error === undefined)),
+  each('gauge', 'export_up', '1 if the last delivery succeeded.', ({ error }) => Number(error === undefined));
+  each('counter', 'export_delivered_total', 'Delivered events.', ({ delivered }) => delivered);
+  each(
+    'counter',
+    'export_rejected_total',
+    'Events that the receiver did not accept, such as results of a node without the lease.',
+    ({ rejected }) => rejected,
   );
-  exposition.counter(
-    { name: 'export_delivered_total', help: 'Delivered events.', labels },
-    each(({ delivered }) => delivered),
+  each(
+    'counter',
+    'export_duplicates_total',
+    'Events that the receiver already had, such as a result of another node for the same scheduled time.',
+    ({ duplicates }) => duplicates,
   );
-  exposition.counter(
-    {
-      name: 'export_rejected_total',
-      help: 'Events that the receiver did not accept, such as results of a node without the lease.',
-      labels,
-    },
-    each(({ rejected }) => rejected),
-  );
-  exposition.counter(
-    {
-      name: 'export_duplicates_total',
-      help: 'Events that the receiver already had, such as a result of another node for the same scheduled time.',
-      labels,
-    },
-    each(({ duplicates }) => duplicates),
-  );
-  exposition.counter(
-    { name: 'export_missing_total', help: 'Events that were deleted from the log before their delivery.', labels },
-    each(({ missing }) => missing),
-  );
-  exposition.gauge(
-    { name: 'export_waiting_events', help: 'Events that wait for their delivery.', labels },
-    each(({ waiting }) => waiting?.events),
-  );
-  exposition.gauge(
-    { name: 'export_waiting_seconds', help: 'Age of the oldest event that waits.', labels },
-    each(({ waiting }) => waiting && waiting.ageMs * secondsPerMs),
-  );
+  each('counter', 'export_missing_total', 'Events that were deleted from the log before their delivery.', ({ missing }) => missing);
+  each('gauge', 'export_waiting_events', 'Events that wait for their delivery.', ({ waiting }) => waiting?.events);
+  each('gauge', 'export_waiting_seconds', 'Age of the oldest event that waits.', ({ waiting }) => waiting && waiting.ageMs * secondsPerMs);
 }

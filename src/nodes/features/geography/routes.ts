@@ -6,7 +6,7 @@
 import { z } from 'zod';
 import { identityOf } from '../../../api/http/authentication.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { errorResponses, flag, noQuery, operatorAccess, responses, textLine, viewerAccess } from '../../../api/http/shapes.ts';
+import { errorResponses, flag, noQuery, operatorAccess, responses, routeSchema, textLine, viewerAccess } from '../../../api/http/shapes.ts';
 import { commandEnvelope, commandHeaders, dryRunSchema, executeCommand, executeDryRun } from '../../../api/routes/execute-command.ts';
 import type { RouteContext } from '../../../api/routes/route-context.ts';
 import { address, network } from '../../../events/values/scalars.ts';
@@ -39,13 +39,13 @@ const changeQuery = z.strictObject({ dry_run: flag.describe('Returns the effect 
 const testQuery = z.strictObject({ ip: address });
 export function geoRoutes(api: Api, context: RouteContext, geography: Geography): void {
   const { engine, generatedAt } = context;
-  const mappingsRoute = { summary: 'List mappings of client networks to regions', querystring: noQuery, response: responses(listAnswer) };
+  const mappingsRoute = routeSchema('List mappings of client networks to regions', noQuery, listAnswer);
   api.get('/geo/mappings', { config: viewerAccess, schema: mappingsRoute }, () => ({
     mappings: activeMappings(engine.state).map(encodeMapping),
     generated_at: generatedAt(),
   }));
 
-  const testSchema = { summary: 'Get the region of a client address', querystring: testQuery, response: responses(clientLocationSchema) };
+  const testSchema = routeSchema('Get the region of a client address', testQuery, clientLocationSchema);
   api.get('/geo/test', { config: viewerAccess, schema: testSchema }, ({ query: { ip } }) => locateClient(engine.state, geography, ip));
 
   setRoutes(api, context);

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
-import { noQuery, responses, viewerAccess } from '../../../api/http/shapes.ts';
+import { noQuery, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
 import type { RouteContext } from '../../../api/routes/route-context.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
 import type { LeaseView } from '../../../leases/lease-view.ts';
@@ -21,7 +21,7 @@ const leaseSchema = z.strictObject({
 const answer = z.strictObject({ leases: z.array(leaseSchema), generated_at: timestamp });
 
 export function leaseRoutes(api: Api, { generatedAt }: RouteContext, leases: () => readonly LeaseView[]): void {
-  const leasesRoute = { summary: 'List leases with their holders, such as the leader', querystring: noQuery, response: responses(answer) };
+  const leasesRoute = routeSchema('List leases with their holders, such as the leader', noQuery, answer);
   api.get('/leases', { config: viewerAccess, schema: leasesRoute }, () => ({
     leases: leases().map(({ lease, state, holder = null, isOwn, problem = null }) => ({ name: lease, state, holder, own: isOwn, problem })),
     generated_at: generatedAt(),

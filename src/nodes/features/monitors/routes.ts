@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError, shortened } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { noQuery, operatorAccess, responses, viewerAccess } from '../../../api/http/shapes.ts';
+import { noQuery, operatorAccess, responses, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
 import { pageLimit, readEventPage } from '../../../api/routes/events.ts';
 import { momentText, readTime } from '../../../api/routes/moment-parameter.ts';
 import type { RouteContext } from '../../../api/routes/route-context.ts';
@@ -137,7 +137,7 @@ export function monitorRoutes(api: Api, context: RouteContext, access: MonitorAc
     },
   );
 
-  const monitorsRoute = { summary: 'List monitors with their statuses', querystring: listQuery, response: responses(listSchema) };
+  const monitorsRoute = routeSchema('List monitors with their statuses', listQuery, listSchema);
   api.get('/monitors', { config: viewerAccess, schema: monitorsRoute }, ({ query }) => {
     const all = Array.from(state.monitors, ([id, monitor]) => encode(id, monitor));
     return {

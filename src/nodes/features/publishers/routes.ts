@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
-import { noQuery, operatorAccess, responses, viewerAccess } from '../../../api/http/shapes.ts';
+import { noQuery, operatorAccess, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
 import { family } from '../../../history/answer-shapes.ts';
 import { publisherStates } from '../../../publishers/publisher-status.ts';
 import type { Reconciler } from '../../../publishers/records/reconciler.ts';
@@ -31,18 +31,14 @@ const zoneSchema = z.strictObject({
 const changesAnswer = z.strictObject({ publishers: z.array(zoneSchema) });
 
 export function publisherRoutes(api: Api, publishers: Pick<RecordPublishers, 'status' | 'reconcilers'>): void {
-  const publishersRoute = { summary: 'List publishers with their status', querystring: noQuery, response: responses(statusAnswer) };
+  const publishersRoute = routeSchema('List publishers with their status', noQuery, statusAnswer);
   api.get('/publishers', { config: viewerAccess, schema: publishersRoute }, () => ({
     publishers: publishers.status().map((status) => ({ ...status, problems: [...status.problems] })),
   }));
 
   // Each comparison uses requests of the limit that writes need too, so simultaneous ones are joined.
   let comparing: Promise<z.output<typeof changesAnswer>> | undefined;
-  const changesSchema = {
-    summary: 'Compare published records now, without changing them',
-    querystring: noQuery,
-    response: responses(changesAnswer),
-  };
+  const changesSchema = routeSchema('Compare published records now, without changing them', noQuery, changesAnswer);
   api.get('/publishers/changes', { config: operatorAccess, schema: changesSchema }, () => {
     comparing ??= Promise.all(publishers.reconcilers().map(compared))
       .then((zones) => ({ publishers: zones }))

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createPrivateKey, createPublicKey, generateKeyPairSync, verify } from 'node:crypto';
 import { describe, it } from 'node:test';
-import { rrsigHead, rrsigRdata, signedRecords } from '../../../../src/dns/dnssec/rrsig.ts';
+import { rrsigHead, signedRecords } from '../../../../src/dns/dnssec/rrsig.ts';
 import {
   dnskeyRRset,
   dsRdata,
@@ -64,7 +64,8 @@ for (const example of examples) {
       const hash = example.algorithm === 13 ? 'sha256' : 'sha384';
       const isTheirs = (signature: Uint8Array) => verify(hash, data, { key: publicKey, dsaEncoding: 'ieee-p1363' }, signature);
       assert.ok(isTheirs(Buffer.from(example.signature, 'base64')));
-      const rrsig = rrsigRdata(address, named('example.net'), key, example.validity);
+      const signed = rrsigHead(address, { zone: named('example.net'), keyTag: key.keyTag, algorithm: key.algorithm }, example.validity);
+      const rrsig = Buffer.concat([signed, key.sign(Buffer.concat([signed, signedRecords(address)]))]);
       assert.ok(isTheirs(rrsig.subarray(rrsig.length - bytes.length)));
       assert.equal(Buffer.from(rrsig).toString('hex', 0, 4), `00010${example.algorithm.toString(16)}03`);
     });

@@ -1,10 +1,11 @@
 /** Which domains and servers are in the document for Traefik. The property tests cover arbitrary states. */
+
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { NewEvent } from '../../../../src/events/event.ts';
 import type { Configuration } from '../../../../src/events/settings/configuration.ts';
 import type { TraefikSettings } from '../../../../src/events/settings/traefik.ts';
-import { type TraefikDocument, traefikDocument } from '../../../../src/publishers/traefik/document.ts';
+import type { TraefikDocument } from '../../../../src/publishers/traefik/document.ts';
 import {
   a,
   a6,
@@ -21,6 +22,7 @@ import {
   stateOf,
   unchecked,
 } from '../../../support/given.ts';
+import { traefikDocument } from '../../../support/traefik-document.ts';
 
 const wildcard = '*.example.com';
 type Input = Parameters<typeof configurationOf>[0];

@@ -1,0 +1,18 @@
+/** Builds the document for Traefik from nothing, as a reference for `document-builder.ts`. */
+
+import type { TraefikSettings } from '../../src/events/settings/traefik.ts';
+import type { State } from '../../src/projections/state.ts';
+import { proxyDomains } from '../../src/projections/wildcards.ts';
+import type { TraefikDocument } from '../../src/publishers/traefik/document.ts';
+import { combine, routedDomains } from '../../src/publishers/traefik/document.ts';
+import { proxiesOf } from '../../src/publishers/traefik/proxies.ts';
+import { routedService } from '../../src/publishers/traefik/routed-service.ts';
+
+export function traefikDocument(state: State, settings: TraefikSettings): TraefikDocument {
+  const active = state.configuration;
+  if (active === undefined) return {};
+  const names = proxyDomains(active.domains.values());
+  const proxies = proxiesOf(state, names);
+  const routed = routedDomains(active, settings, names).map((domain) => routedService(state, domain, settings, proxies));
+  return combine(active, settings, routed);
+}
