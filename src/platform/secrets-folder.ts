@@ -47,7 +47,7 @@ export function checkSecretsFolder(folder: string): void {
   withSecretsErrors(resolve(folder), (path) => (existsSync(path) ? inspectFolder(path) : undefined));
 }
 
-function withSecretsErrors<T>(path: string, work: (path: string) => T): T {
+export function withSecretsErrors<T>(path: string, work: (path: string) => T): T {
   try {
     return work(path);
   } catch (error) {

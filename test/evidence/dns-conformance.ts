@@ -582,7 +582,7 @@ export const dnsConformance: Evidence<keyof typeof files> = {
       {
         section: '7344 3, 4',
         claim: 'CDS and CDNSKEY agree with each other and with the key for the parent',
-        tests: { dnskey: ['contain the DS and the key, or the removal request of RFC 8078'] },
+        tests: { dnskey: ['contain the DS and the key'] },
       },
       {
         section: '7344 4.1',
@@ -593,7 +593,7 @@ export const dnsConformance: Evidence<keyof typeof files> = {
       {
         section: '8078 4',
         claim: 'Removal of the DS record is requested with `0 0 0 00`',
-        tests: { dnskey: ['contain the DS and the key, or the removal request of RFC 8078'] },
+        tests: { dnskey: ['contain the DS and the key'] },
       },
     ],
     'RFC 7766: TCP': [

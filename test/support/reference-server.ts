@@ -7,7 +7,7 @@ import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { isIPv4 } from 'node:net';
 import type { Client, Outcome } from '../../src/dns/authority/responder.ts';
-import { opcodeQuery, typeLabel } from '../../src/dns/protocol/codes.ts';
+import { opcodeQuery, type TypeName, types } from '../../src/dns/protocol/codes.ts';
 import { type DnsLimits, dnsLimits } from '../../src/dns/protocol/limits.ts';
 import { emptyReply, encodeReply } from '../../src/dns/protocol/reply.ts';
 import type { DnsCount, DropReason } from '../../src/dns/protocol/statistics.ts';
@@ -172,4 +172,8 @@ function failure(packet: Uint8Array): Buffer | null {
   if (packet.length < headerBytes || flags >= 0x80) return null;
   const id = (high << 8) | low;
   return encodeReply({ id, opcode: opcodeQuery, recursionDesired: false }, emptyReply('SERVFAIL'), headerBytes);
+}
+
+function typeLabel(type: number | undefined): TypeName | 'other' | 'none' {
+  return type === undefined ? 'none' : ((Object.keys(types) as TypeName[]).find((name) => types[name] === type) ?? 'other');
 }

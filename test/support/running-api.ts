@@ -48,7 +48,7 @@ export const withoutFeatures = {
   routes: [],
   version: '1.2.3',
   compatibility: undefined,
-  reload: undefined,
+  reload: async () => ({ applied: true, position: null, replaced: [], needRestart: [], variables: [] }) as const,
   recentChanges: undefined,
   readiness: () => ({ dns: true, health: true }),
 } as const;
@@ -151,7 +151,7 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
     readiness: options.readiness ?? (() => ({ dns: true, health: true })),
     clock,
     mode: monitors === undefined ? 'overwatch' : 'monitor',
-    reload: options.reload,
+    reload: options.reload ?? withoutFeatures.reload,
     recentChanges: undefined,
     routes: [ofFeatures],
   });

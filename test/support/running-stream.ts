@@ -7,6 +7,7 @@ import { pino } from 'pino';
 import WebSocket from 'ws';
 import { createApi } from '../../src/api/api.ts';
 import { listenApi } from '../../src/api/http/server.ts';
+import { overrideRoutes } from '../../src/api/routes/overrides.ts';
 import { createRecentChanges } from '../../src/api/stream/changes.ts';
 import { createEngine, type Engine, type Listener } from '../../src/engine/engine.ts';
 import type { Event } from '../../src/events/event.ts';
@@ -74,6 +75,7 @@ export async function runStream(
   let access = { allowed_networks: ['127.0.0.0/8'], trust_proxy_headers: false, tokens };
   const api = createApi({
     ...withoutFeatures,
+    routes: [overrideRoutes],
     engine,
     log: watched,
     recentChanges,

@@ -34,12 +34,6 @@ export function configurationRoutes(api: Api, { reload, logger }: RouteContext):
     response: responses(reloadAnswer),
   };
   api.post('/config/reload', { config: adminAccess, schema }, async (request) => {
-    if (reload === undefined)
-      throw new ApiError(
-        'not-available',
-        'this node was started without a configuration file',
-        'restart the node to change its configuration',
-      );
     const key = request.headers['idempotency-key'];
     const { actor } = identityOf(request);
     const { force, reason } = request.query;

@@ -21,7 +21,15 @@ import { identityOf } from '../http/authentication.ts';
 import { ApiError, rejectionError } from '../http/errors.ts';
 import type { Api } from '../http/server.ts';
 import { flag, noQuery, operatorAccess, responses, routeSchema, viewerAccess } from '../http/shapes.ts';
-import { commandEnvelope, commandHeaders, commandQuery, dryRunSchema, executeCommand, executeDryRun } from './execute-command.ts';
+import {
+  commandEnvelope,
+  type commandHeaders,
+  type commandQuery,
+  dryRunSchema,
+  executeCommand,
+  executeDryRun,
+  guardedCommand,
+} from './execute-command.ts';
 import type { RouteContext } from './route-context.ts';
 import { checkWithoutSecrets, regionName } from './servers.ts';
 
@@ -126,8 +134,7 @@ function subjectRoutes(api: Api, { engine, generatedAt, logger }: RouteContext, 
   const changed = z.strictObject({ [subject]: items[subject], repeated: z.boolean().describe('Whether the request was executed before.') });
   const gone = z.undefined().describe(`The ${subject} does not exist any more.`);
   const schema = {
-    querystring: commandQuery,
-    headers: commandHeaders,
+    ...guardedCommand,
     response: { ...responses(z.union([changed, dryRunSchema])), 201: changed, 204: gone },
   };
 

@@ -43,6 +43,9 @@ export const commandQuery = requireReasonWithForce(
   }),
 );
 
+/** For the schema of a route whose command has a guard. */
+export const guardedCommand = { querystring: commandQuery, headers: commandHeaders };
+
 /** Throws if the token of the client does not permit the command. */
 export function commandEnvelope({ actor, limits }: Identity, key: string | undefined, command: Command): CommandEnvelope {
   return { command: permitted(command, limits, actor.name), actor, ...(key !== undefined && { idempotencyKey: key }) };

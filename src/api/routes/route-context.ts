@@ -40,8 +40,7 @@ export interface RouteContext {
   readonly routes: readonly Route[];
   readonly clock: Clock;
   readonly mode: 'overwatch' | 'monitor';
-  /** Undefined: this node was started without a configuration file. */
-  readonly reload: Reload | undefined;
+  readonly reload: Reload;
   /** The version of this program. */
   readonly version: string;
   /** Undefined: the compatibility mode is off. */

@@ -1,4 +1,5 @@
 /** Server routes of a service: list, add, change and remove. The engine decides whether a command is accepted. */
+
 import type { FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import type { Command } from '../../commands/command.ts';
@@ -17,7 +18,15 @@ import { identityOf } from '../http/authentication.ts';
 import { ApiError, rejectionError } from '../http/errors.ts';
 import type { Api } from '../http/server.ts';
 import { endpoint, noQuery, operatorAccess, responses, textLine, viewerAccess } from '../http/shapes.ts';
-import { commandEnvelope, commandHeaders, commandQuery, dryRunSchema, executeCommand, executeDryRun } from './execute-command.ts';
+import {
+  commandEnvelope,
+  type commandHeaders,
+  type commandQuery,
+  dryRunSchema,
+  executeCommand,
+  executeDryRun,
+  guardedCommand,
+} from './execute-command.ts';
 import type { RouteContext } from './route-context.ts';
 
 const serverSchema = z.strictObject({
@@ -139,8 +148,7 @@ export function serverRoutes(api: Api, { engine, generatedAt, logger }: RouteCon
   const registerSchema = {
     summary: 'Register a server',
     params: ofService,
-    querystring: commandQuery,
-    headers: commandHeaders,
+    ...guardedCommand,
     body: registerBody,
     response: { ...responses(dryRunSchema), 201: commandResponse },
   };
@@ -164,8 +172,7 @@ export function serverRoutes(api: Api, { engine, generatedAt, logger }: RouteCon
   const updateSchema = {
     summary: 'Update a server',
     params: oneServer,
-    querystring: commandQuery,
-    headers: commandHeaders,
+    ...guardedCommand,
     body: updateBody,
     response: responses(z.union([commandResponse, dryRunSchema])),
   };
@@ -189,8 +196,7 @@ export function serverRoutes(api: Api, { engine, generatedAt, logger }: RouteCon
   const deregisterSchema = {
     summary: 'Deregister a server that is not in the configuration',
     params: oneServer,
-    querystring: commandQuery,
-    headers: commandHeaders,
+    ...guardedCommand,
     response: { ...responses(dryRunSchema), 204: z.undefined().describe('The server is deregistered.') },
   };
   api.delete('/services/:service/servers/:server', { config: operatorAccess, schema: deregisterSchema }, async (request, reply) => {

@@ -94,40 +94,18 @@ export function parentRequest(
   keys: readonly Pick<SigningKey, 'dnskey' | 'keyTag' | 'algorithm'>[],
   ttlSeconds: number,
 ): { readonly cds: RRset; readonly cdnskey: RRset } {
-  return request(
-    zone,
-    keys.map((key) => dsRdata(zone, key)),
-    keys.map((key) => key.dnskey),
-    ttlSeconds,
-  );
-}
-
-const removalCds = Uint8Array.of(0, 0, 0, 0, 0);
-const removalCdnskey = Uint8Array.of(0, 0, protocolDnssec, 0, 0);
-
-/** CDS and CDNSKEY that request the removal of all DS records, so that the zone can become unsigned. */
-export function removalRequest(zone: Name, ttlSeconds: number): { readonly cds: RRset; readonly cdnskey: RRset } {
-  return request(zone, [removalCds], [removalCdnskey], ttlSeconds);
-}
-
-function request(zone: Name, cds: readonly Uint8Array[], cdnskey: readonly Uint8Array[], ttlSeconds: number) {
   const rrset = { owner: zone, ttlSeconds };
-  return { cds: { ...rrset, type: types.CDS, rdata: cds }, cdnskey: { ...rrset, type: types.CDNSKEY, rdata: cdnskey } };
+  return {
+    cds: { ...rrset, type: types.CDS, rdata: keys.map((key) => dsRdata(zone, key)) },
+    cdnskey: { ...rrset, type: types.CDNSKEY, rdata: keys.map((key) => key.dnskey) },
+  };
 }
 
 /**
- * The DS records that this server, as parent, publishes for a nested zone:
- *
- * | CDS of the child | DS                              |
- * |------------------|---------------------------------|
- * | none             | of the key that signs its data  |
- * | removal          | none                            |
- * | others           | these                           |
- *
- * Their TTL is that of the child's keys.
+ * The DS records that this server, as parent, publishes for a nested zone: those that its CDS requests, or that of the key that signs its
+ * data. Their TTL is that of the child's keys.
  */
-export function dsRRset(child: Name, signing: ZoneSigning): RRset | undefined {
+export function dsRRset(child: Name, signing: ZoneSigning): RRset {
   const requested = signing.cds?.rdata ?? [dsRdata(child, signing.dataKey)];
-  if (requested.some((rdata) => Buffer.compare(rdata, removalCds) === 0)) return undefined;
   return { owner: child, type: types.DS, ttlSeconds: signing.dnskey.ttlSeconds, rdata: requested };
 }

@@ -49,11 +49,6 @@ export const opcodeQuery = 0;
 
 const typeNames: ReadonlyMap<number, TypeName> = new Map(Object.entries(types).map(([name, type]) => [type, name as TypeName]));
 
-/** A type as a metric label from a fixed list. */
-export function typeLabel(type: number | undefined): TypeName | 'other' | 'none' {
-  return type === undefined ? 'none' : (typeNames.get(type) ?? 'other');
-}
-
 /** A type as master files write it (RFC 3597 section 5). */
 export function typeText(type: number): string {
   return typeNames.get(type) ?? `TYPE${type}`;

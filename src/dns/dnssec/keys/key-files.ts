@@ -3,12 +3,13 @@
  * before it is used or recorded. A missing, damaged or exposed key stops the start: signing with a replacement would make
  * the zone bogus for resolvers that have the DS of the first.
  */
+
 import { createPrivateKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { lstatSync, readdirSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { GeneratedKey } from '../../../commands/command.ts';
 import type { KeyAlgorithm } from '../../../events/keys.ts';
-import { checkPermissions, readPrivateFile, SecretsError } from '../../../platform/secrets-folder.ts';
+import { checkPermissions, readPrivateFile, SecretsError, withSecretsErrors } from '../../../platform/secrets-folder.ts';
 import { addAllSynced, keepDamaged, makeSyncedFolder, replaceSynced } from '../../../platform/synced-files.ts';
 import type { ZoneKey } from '../../../projections/key-rotation.ts';
 import { signingKey } from '../signing-key.ts';
@@ -169,19 +170,13 @@ function missing(path: string, zone: string, keyTag: number): SecretsError {
 }
 
 function orUnavailable<T>(path: string, work: () => T): T {
-  try {
-    return work();
-  } catch (error) {
-    if (error instanceof SecretsError) throw error;
-    if ((error as NodeJS.ErrnoException).code === 'ENAMETOOLONG') throw nameTooLong(path, error);
-    const reason = error instanceof Error ? error.message : String(error);
-    throw new SecretsError(
-      'secrets-unavailable',
-      `${path} cannot be used: ${reason}`,
-      'free disk space for overwatch.data_dir, and grant this user write permission',
-      error,
-    );
-  }
+  return withSecretsErrors(path, () => {
+    try {
+      return work();
+    } catch (error) {
+      throw (error as NodeJS.ErrnoException).code === 'ENAMETOOLONG' ? nameTooLong(path, error) : error;
+    }
+  });
 }
 
 function nameTooLong(path: string, cause: unknown): SecretsError {

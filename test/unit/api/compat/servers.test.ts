@@ -351,14 +351,9 @@ describe('POST /overwatch/validate', () => {
       assertError(await ask('POST', `/overwatch/validate?${query}`), 404, 'unknown-server', noMatch, remedy);
     }
     assert.equal((await ask('POST', '/overwatch/validate?port=0')).status, 400);
-    const withoutValidator = await running(test);
-    const notChecking = await runApi(test, { configuration: oneDomain([a], {}, unchecked), checkNow: async () => [] });
-    for (const node of [withoutValidator, notChecking]) {
-      assertError(
-        await node.ask('POST', '/overwatch/validate'),
-        ...([503, 'not-available', 'health checks are disabled on this node', 'set overwatch.validation.enabled'] as const),
-      );
-    }
+    const notChecking = await runApi(test, { configuration: oneDomain([a], {}, unchecked) });
+    const answer = await notChecking.ask('POST', '/overwatch/validate');
+    assertError(answer, 503, 'not-available', 'health checks are disabled on this node', 'set overwatch.validation.enabled');
   });
 });
 

@@ -61,15 +61,3 @@ it('requires the admin role', async (test) => {
   assertError(answer, 403, 'role-insufficient', error, 'use a token with role admin');
   assert.deepEqual(asked, []);
 });
-
-it('is unavailable on a node without a configuration file', async (test) => {
-  const { ask } = await runApi(test, { configuration });
-  const answer = await ask('POST', '/config/reload');
-  assertError(
-    answer,
-    503,
-    'not-available',
-    'this node was started without a configuration file',
-    'restart the node to change its configuration',
-  );
-});

@@ -2,15 +2,7 @@ import assert from 'node:assert/strict';
 import { createPrivateKey, createPublicKey, generateKeyPairSync, verify } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { rrsigHead, signedRecords } from '../../../../src/dns/dnssec/rrsig.ts';
-import {
-  dnskeyRRset,
-  dsRdata,
-  dsRRset,
-  keyTagOf,
-  parentRequest,
-  removalRequest,
-  signingKey,
-} from '../../../../src/dns/dnssec/signing-key.ts';
+import { dnskeyRRset, dsRdata, dsRRset, keyTagOf, parentRequest, signingKey } from '../../../../src/dns/dnssec/signing-key.ts';
 import { types } from '../../../../src/dns/protocol/codes.ts';
 import { named, newKey, signingWith } from '../../../support/dnssec-keys.ts';
 
@@ -100,21 +92,15 @@ describe('DS record', () => {
       'the TTL is that of the keys',
     );
     assert.deepEqual(dsRRset(zone, { ...signing, ...parentRequest(zone, [next], 3_600) })?.rdata, [dsRdata(zone, next)]);
-    assert.equal(dsRRset(zone, { ...signing, ...removalRequest(zone, 60) }), undefined);
   });
 });
 
 describe('CDS and CDNSKEY', () => {
-  it('contain the DS and the key, or the removal request of RFC 8078', () => {
+  it('contain the DS and the key', () => {
     const [zone, key] = [named('demo.local'), newKey()];
     const { cds, cdnskey } = parentRequest(zone, [key], 60);
     assert.deepEqual([cds.type, cds.ttlSeconds, cds.rdata], [59, 60, [dsRdata(zone, key)]]);
     assert.deepEqual([cdnskey.type, cdnskey.rdata], [60, dnskeyRRset(zone, [key], 60).rdata]);
-    const removal = removalRequest(zone, 60);
-    assert.deepEqual(
-      [...removal.cds.rdata, ...removal.cdnskey.rdata].map((rdata) => Buffer.from(rdata).toString('hex')),
-      ['0000000000', '0000030000'],
-    );
   });
 });
 
