@@ -4,7 +4,6 @@
  *
  * Agents of release 5d6005b read no answers on their own TCP connections. They get them on a new connection to the same host.
  */
-
 import { hostOf, joinHostPort } from '../events/values/host-port.ts';
 import type { Gossip, MemberUpdate, UserMessage } from '../gossip/host/gossip.ts';
 import type { Address } from '../gossip/swim/address.ts';

@@ -1,5 +1,4 @@
 /** The routes of an overwatch that belong to no single feature: its state, changes of it, and its past. */
-
 import { openSnapshotFolder } from '../engine/snapshots.ts';
 import { nearestSnapshot } from '../history/nearest-snapshot.ts';
 import type { SnapshotPlace } from '../history/open-history.ts';

@@ -7,7 +7,6 @@
  *     security/...                         as in the data directory
  *     SHA256SUMS                           of all entries before it, as `sha256sum` writes them; without it, the file is incomplete
  */
-
 import { createHash } from 'node:crypto';
 import { pipeline, Readable } from 'node:stream';
 import { createGzip } from 'node:zlib';

@@ -2,7 +2,6 @@
  * The settings of a domain or region after a change at run time. Health checks of a region may contain secrets, which come from the
  * configuration file only. They remain, and so does everything that decides where they are sent.
  */
-
 import { domainSettings, regionSettings } from '../events/runtime-changes.ts';
 import type { HealthCheck } from '../events/settings/health-check.ts';
 import { secretSettings } from '../projections/checks.ts';

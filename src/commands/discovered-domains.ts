@@ -19,7 +19,6 @@
  *
  * A domain that a new configuration no longer contains becomes a discovered one if agents claim it, and may add it.
  */
-
 import { discoveredDomainsMax } from '../events/domains.ts';
 import type { NewEvent } from '../events/event.ts';
 import type { Domain } from '../events/settings/domains.ts';

@@ -9,7 +9,6 @@
  *     database         by the configuration           -
  *     not any more     by that source                 monitor.removed
  */
-
 import type { NewEvent } from '../events/event.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import type { MonitorSettings } from '../events/settings/monitor.ts';

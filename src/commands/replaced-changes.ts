@@ -10,7 +10,6 @@
  *
  * Changes that apply take precedence over suspended ones.
  */
-
 import type { NewEventOf } from '../events/event.ts';
 import type { Region } from '../events/settings/regions.ts';
 import { withoutServers } from '../projections/compact-configuration.ts';

@@ -17,7 +17,6 @@
  *
  * An agent is gone if it is not trusted, left in order, or was stale for `overwatch.stale.remove_after`.
  */
-
 import { durationMs } from '../events/values/duration.ts';
 import { hostOf } from '../events/values/host-port.ts';
 import { staleSinceOf } from '../projections/agent-status.ts';

@@ -21,7 +21,6 @@
  * registered, or be checked in place of a server's own. Checks of a server in the configuration contain secrets, so only
  * the configuration can send them to another address.
  */
-
 import type { DataOf } from '../events/event.ts';
 import type { HealthCheck } from '../events/settings/health-check.ts';
 import { type CheckedServer, checkSettingsOf } from '../projections/checks.ts';

@@ -3,7 +3,6 @@
  * is generated and stored on disk before the command; only its public part is used here. Each step checks its own
  * precondition, so a command that is repeated, or sent again after a restart, has one effect.
  */
-
 import type { NewEvent } from '../events/event.ts';
 import { durationMs, durationText } from '../events/values/duration.ts';
 import { activeKeyOf, isSigned, keysOf, retiringKeyOf, successorOf, type ZoneKey } from '../projections/key-rotation.ts';

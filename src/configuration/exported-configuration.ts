@@ -2,7 +2,6 @@
  * The active domains and regions in the form of a configuration file, so that changes at run time can be moved into it. Servers that
  * were added by API are included, those of agents are not. Defaults and secrets are left out.
  */
-
 import { domainSettings, regionSettings } from '../events/runtime-changes.ts';
 import type { HealthCheck } from '../events/settings/health-check.ts';
 import { withoutServers } from '../projections/compact-configuration.ts';

@@ -2,7 +2,6 @@
  * The configuration of a monitor node that is started like UptimeOAgent: without a file, from `DB_CONN_STRING` and `DATACENTER_ID` alone.
  * All other settings have their defaults, except for the data folder.
  */
-
 import { accessSync, constants } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';

@@ -2,7 +2,6 @@
  * Reads the TLS files of all health checks, so that a missing or wrong file is a problem of the configuration, with its location, and not
  * a failed check of a healthy server.
  */
-
 import { configuredChecks } from '../commands/configuration/health-checks.ts';
 import type { ConfigurationProblem } from '../commands/configuration/problem.ts';
 import type { Configuration } from '../events/settings/configuration.ts';

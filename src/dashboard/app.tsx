@@ -1,5 +1,4 @@
 /** The frame of every page: opens a source, then shows the view of the current address at the current moment. */
-
 import { useCallback, useEffect, useRef, useState } from 'preact/hooks';
 import { describeError } from '../errors/program-error.ts';
 import { type Dashboard, DashboardContext } from './parts/dashboard-context.ts';

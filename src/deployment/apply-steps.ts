@@ -9,7 +9,6 @@
  *
  * The next deployment removes containers that a crash of this process leaves.
  */
-
 import { setTimeout } from 'node:timers/promises';
 import { z } from 'zod';
 import type { EngineClient } from '../discovery/docker/engine-client.ts';

@@ -1,5 +1,4 @@
 /** Validates the definitions of `services.ts` and adds defaults. Pure. */
-
 import { z } from 'zod';
 import { ProgramError } from '../errors/program-error.ts';
 import { durationMs } from '../events/values/duration.ts';

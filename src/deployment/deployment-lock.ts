@@ -3,7 +3,6 @@
  * abstract name, which ends with its process. It applies to all processes in one network namespace, and only on Linux: other systems have no
  * such names.
  */
-
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:net';

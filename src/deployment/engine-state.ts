@@ -1,5 +1,4 @@
 /** Reads the containers, networks and images of an engine that concern a deployment. */
-
 import { z } from 'zod';
 import type { EngineClient } from '../discovery/docker/engine-client.ts';
 import { EngineError } from '../discovery/docker/engine-error.ts';

@@ -1,5 +1,4 @@
 /** Runs a file that exports a deployment, and validates what it exports. */
-
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';

@@ -13,7 +13,6 @@
  *     networks of this deployment without a service   remove
  *     missing networks                                create
  */
-
 import { posix } from 'node:path';
 import { ProgramError } from '../errors/program-error.ts';
 import { type Description, describeService, type MountedVolume } from './container-settings.ts';

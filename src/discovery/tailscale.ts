@@ -2,7 +2,6 @@
  * Reads the hosts of the tailnet from the LocalAPI of tailscaled: `GET /localapi/v0/status` on its Unix socket. Every failure has a
  * remedy. The API has no stable format, so only the needed fields are validated, and unknown ones are ignored.
  */
-
 import { z } from 'zod';
 import { ProgramError } from '../errors/program-error.ts';
 import { canonicalAddress } from '../events/values/scalars.ts';

@@ -1,5 +1,4 @@
 /** The event that records a configuration, with keyed digests in place of its secrets. */
-
 import { z } from 'zod';
 import { defineEvent } from './define-event.ts';
 import { firstConfigurationApplied } from './first-release.ts';

@@ -8,7 +8,6 @@
  * | IPinfo, ip-location-db   | `country_code`       | `continent_code`  |
  * | IPinfo, older            | `country`            | `continent`       |
  */
-
 import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { type CountryResponse, Reader } from 'mmdb-lib';

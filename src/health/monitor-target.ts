@@ -1,5 +1,4 @@
 /** The settings of a monitor as a target for the checks. */
-
 import type { MonitorSettings } from '../events/settings/monitor.ts';
 import { durationMs } from '../events/values/duration.ts';
 import { grpcServiceOf, parseMonitorUrl } from '../events/values/monitor-url.ts';

@@ -10,7 +10,6 @@
  *
  * A server that only the other configuration lists has no recorded checks, so it is left out; `what-if-limits.ts` reports it.
  */
-
 import type { DataOf, Event, EventOf } from '../events/event.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import type { HealthCheck } from '../events/settings/health-check.ts';

@@ -8,7 +8,6 @@
  *     now-5m, now-1d/d                         as in Grafana, with the days of UTC
  *     03:12, 2026-12-23T03:12:07.5Z, …         see `calendar-time.ts`
  */
-
 import { formatTime } from '../events/format-time.ts';
 import { durationText } from '../events/values/duration.ts';
 import { type MomentProblem, parseCalendarTime } from './calendar-time.ts';

@@ -9,7 +9,6 @@
  *
  * Text becomes a number, true, false or a list where the setting requires it; an empty text or null removes the setting.
  */
-
 import { z } from 'zod';
 import { configurationProblems } from '../commands/configuration/validate.ts';
 import { ProgramError } from '../errors/program-error.ts';

@@ -2,7 +2,6 @@
  * Requests to etcd through its JSON gateway (version 3.4 or newer). The gateway encodes keys and values in base64, and 64-bit numbers as
  * text. If a member fails, the next one gets the request.
  */
-
 import { z } from 'zod';
 import { CodedError } from '../errors/program-error.ts';
 import { errorCode } from '../platform/error-code.ts';

@@ -10,7 +10,6 @@
  *
  * A command that fails is repeated: soon at first, then once a minute.
  */
-
 import { backoffMs } from '../platform/backoff.ts';
 import type { Clock } from '../platform/clock.ts';
 import type { Logger } from '../platform/logger.ts';

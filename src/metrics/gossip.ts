@@ -2,7 +2,6 @@
  * Metrics of the gossip, counted by its thread. They are fetched before each scrape; if the thread does not respond,
  * the previous values remain.
  */
-
 import type { Gossip, GossipCounters } from '../gossip/host/gossip.ts';
 import type { Exposition, Sample } from './exposition.ts';
 import type { MetricHooks } from './metrics.ts';

@@ -3,7 +3,6 @@
  * until the service has stopped, and the callbacks run in the event loop.
  * https://learn.microsoft.com/windows/win32/services/service-programs
  */
-
 import koffi from 'koffi';
 import { ProgramError } from '../errors/program-error.ts';
 import { callInThread } from './call-in-thread.ts';

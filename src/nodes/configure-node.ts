@@ -1,5 +1,4 @@
 /** The first commands of every start, also in a simulation. */
-
 import type { CommandEnvelope } from '../commands/command.ts';
 import { isRejection } from '../commands/command.ts';
 import { logReplaced, replacedIn } from '../configuration/reload.ts';

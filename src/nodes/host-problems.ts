@@ -18,7 +18,6 @@
  *
  * What this user may not read is a warning: the node may run as another user.
  */
-
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, join, resolve } from 'node:path';

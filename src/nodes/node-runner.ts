@@ -7,7 +7,6 @@
  *
  * Everything is closed in the reverse order, but the engine and the log last, so that they record the end of the others.
  */
-
 import assert from 'node:assert/strict';
 import { hostname } from 'node:os';
 import { join } from 'node:path';

@@ -3,7 +3,6 @@
  * registers its listeners, routes, metrics and work with it. A feature that needs another one takes it as an argument. `node-runner.ts`
  * implements this.
  */
-
 import type { Readiness, Routes } from '../api/routes/route-context.ts';
 import type { ActiveSecrets } from '../configuration/reload.ts';
 import type { RecentQueries } from '../dns/server/recent-queries.ts';

@@ -1,5 +1,4 @@
 /** Lets a running node take over a backup that `opengslb restore` has staged: it stops, exchanges its data, and starts in the same process. */
-
 import { mkdirSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import {

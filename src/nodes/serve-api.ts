@@ -1,5 +1,4 @@
 /** The API of a node, with the routes of its features. A reload replaces the settings of who may use it. */
-
 import { isDeepStrictEqual } from 'node:util';
 import type { ApiOptions } from '../api/api.ts';
 import { createApi } from '../api/api.ts';

@@ -1,5 +1,4 @@
 /** The bodies of notifications: one function for each `template` of a webhook. */
-
 import { formatTime } from '../events/format-time.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import { durationText } from '../events/values/duration.ts';

@@ -3,7 +3,6 @@
  * stores the key for the digests that replace secrets. Files that other users can read or write are rejected and not
  * repaired, because they may already have been read. A key is synced to disk before it is used.
  */
-
 import { randomBytes } from 'node:crypto';
 import { closeSync, constants, existsSync, fstatSync, lstatSync, openSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';

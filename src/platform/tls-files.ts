@@ -2,7 +2,6 @@
  * The files of a TLS client: certificate authorities, client certificate and its key, all in PEM. They are read and validated
  * together, so that an error names the file.
  */
-
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';

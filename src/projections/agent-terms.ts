@@ -2,7 +2,6 @@
  * Permissions of the agents that proved a service's token: the networks and addresses of their servers, and their share of the
  * answers. A token that is configured as a plain string uses the defaults of the other settings.
  */
-
 import type { Configuration } from '../events/settings/configuration.ts';
 import type { AgentToken } from '../events/settings/overwatch.ts';
 import { hostOf, splitHostPort } from '../events/values/host-port.ts';

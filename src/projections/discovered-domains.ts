@@ -2,7 +2,6 @@
  * Domains that agents added below a wildcard with `discover`. They complete the domains of the configuration, have the regions of
  * their wildcard, and default settings. The configuration of the file contains none of them.
  */
-
 import type { EventOf } from '../events/event.ts';
 import { type Domain, domain as domainSchema } from '../events/settings/domains.ts';
 import type { ActiveConfiguration } from './configuration.ts';

@@ -19,7 +19,6 @@
  *     7     registration    health checks are disabled, and no agent is assigned  healthy
  *     8     nothing         not checked yet, or not claimed by its agent          unknown
  */
-
 import type { Vote } from '../events/event.ts';
 import { formatTime } from '../events/format-time.ts';
 import { durationText } from '../events/values/duration.ts';

@@ -1,5 +1,4 @@
 /** Identifies a server of a service: `192.0.2.7:80`, `[2001:db8::7]:80`. */
-
 import { joinHostPort } from '../events/values/host-port.ts';
 
 export interface Endpoint {

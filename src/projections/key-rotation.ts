@@ -10,7 +10,6 @@
  *     active, trusted    both    both       successor     active          after the wait: activate
  *     retiring, active   both    both       active        active          after the wait: remove the old
  */
-
 import type { EventOf } from '../events/event.ts';
 import type { KeyAlgorithm, KeyStage } from '../events/keys.ts';
 import type { Configuration } from '../events/settings/configuration.ts';

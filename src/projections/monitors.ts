@@ -25,7 +25,6 @@
  *
  * Maintenance is computed for a moment (`schedule.ts`) and never stored.
  */
-
 import type { DataOf, EventOf } from '../events/event.ts';
 import { formatTime } from '../events/format-time.ts';
 import { type MonitorSettings, type Phase, type PhaseLimits, phases } from '../events/settings/monitor.ts';

@@ -8,7 +8,6 @@
  *     few    [address, port, position, terms, address, port, position, terms, ...]
  *     many   endpoint -> server
  */
-
 import type { EventOf } from '../events/event.ts';
 import type { HealthCheck } from '../events/settings/health-check.ts';
 import { type Endpoint, endpointText } from './endpoint.ts';

@@ -6,7 +6,6 @@
  * length of the response do not count. Only `tcp` checks send no request; there, the time to connect counts, which is one round trip as
  * well.
  */
-
 import type { EventOf } from '../events/event.ts';
 import { latencyConfig } from '../events/settings/domains.ts';
 import { isValidationEnabled } from './checks.ts';

@@ -1,5 +1,4 @@
 /** Health checks that ask the simulated servers. They end at the times at which real ones would. */
-
 import { noAnswer, stageWords } from '../events/health.ts';
 import { checkTypes } from '../events/values/check-types.ts';
 import { durationText } from '../events/values/duration.ts';

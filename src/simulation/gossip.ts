@@ -2,7 +2,6 @@
  * The gossip of a simulation: carries messages between agents and overwatches, and reports lost members. The protocol of real members has its
  * own simulations (`test/simulation/gossip`); this one has their interface and their timing.
  */
-
 import { hostOf } from '../events/values/host-port.ts';
 import type { Gossip, GossipListeners, GossipOptions, JoinOutcome, MemberUpdate } from '../gossip/host/gossip.ts';
 import type { StoredKeys } from '../gossip/host/gossip-keys.ts';

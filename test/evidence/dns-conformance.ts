@@ -590,11 +590,6 @@ export const dnsConformance: Evidence<keyof typeof files> = {
         tests: { signatures: ['all sign DNSKEY, CDS and CDNSKEY'], signed: ['demo.local'] },
       },
       { section: '7344 6', claim: 'The server checks whether the parent has the new DS record: docs/dnssec.md', tests: {} },
-      {
-        section: '8078 4',
-        claim: 'Removal of the DS record is requested with `0 0 0 00`',
-        tests: { dnskey: ['contain the DS and the key'] },
-      },
     ],
     'RFC 7766: TCP': [
       {

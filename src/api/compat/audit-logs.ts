@@ -2,7 +2,6 @@
  * The audit log of the original, read from the event log: events that a person or a tool caused. They are listed in pages, counted, or
  * exported.
  */
-
 import { z } from 'zod';
 import type { Event } from '../../events/event.ts';
 import { formatTime } from '../../events/format-time.ts';

@@ -1,5 +1,4 @@
 /** Figures of this node, now and at earlier moments, in the format of the original. */
-
 import { z } from 'zod';
 import { timestamp } from '../../history/answer-shapes.ts';
 import { figuresOf, figuresSchema, pastFiguresSchema } from '../../history/figures.ts';

@@ -1,5 +1,4 @@
 /** This overwatch, its agents and the gossip members, in the format of the original. */
-
 import { z } from 'zod';
 import { formatTime } from '../../events/format-time.ts';
 import { timestamp } from '../../history/answer-shapes.ts';

@@ -1,5 +1,4 @@
 /** The routing algorithms, in the format of the original, and how many domains use each. */
-
 import { z } from 'zod';
 import type { RoutingAlgorithm } from '../../events/settings/domains.ts';
 import { timestamp } from '../../history/answer-shapes.ts';

@@ -1,5 +1,4 @@
 /** Changed answers as routing decisions, in the format of the original. */
-
 import { z } from 'zod';
 import { serviceName } from '../../events/values/scalars.ts';
 import { timestamp } from '../../history/answer-shapes.ts';

@@ -3,7 +3,6 @@
  * servers and commands as `servers.ts`. Fields without effect in the original have none here; unknown values are
  * null.
  */
-
 import { z } from 'zod';
 import { formatTime } from '../../events/format-time.ts';
 import { healthCheckTypes } from '../../events/values/check-types.ts';

@@ -1,5 +1,4 @@
 /** Operators' commands of the last 24 hours, and their repetition on a node that missed them: for `opengslb sync`. */
-
 import { z } from 'zod';
 import { repetitionOf } from '../../commands/missed-commands.ts';
 import { readOperatorCommands } from '../../engine/operator-commands.ts';

@@ -2,7 +2,6 @@
  * Domains and regions, in the configuration file and changed at run time. Both have the same routes, with settings named as in the
  * file. The engine decides whether a change is accepted.
  */
-
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import type { ChangeAtRunTime } from '../../commands/command.ts';

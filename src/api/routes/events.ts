@@ -1,5 +1,4 @@
 /** The events of this node, in pages, in log order. */
-
 import { z } from 'zod';
 import { actor, catalogue, type Event, type EventType, idempotencyKey, serviceOf } from '../../events/event.ts';
 import { serviceName } from '../../events/values/scalars.ts';

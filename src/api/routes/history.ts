@@ -1,5 +1,4 @@
 /** The node at any moment: its whole state, what differs between two moments, and what happened between them. */
-
 import { z } from 'zod';
 import { serviceName } from '../../events/values/scalars.ts';
 import { timestamp } from '../../history/answer-shapes.ts';

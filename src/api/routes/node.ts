@@ -1,5 +1,4 @@
 /** Liveness, readiness and version of the node, which are open to every client, and what a client may do. */
-
 import { z } from 'zod';
 import { timestamp } from '../../history/answer-shapes.ts';
 import { clockOffsetSeconds } from '../../platform/clock.ts';

@@ -1,5 +1,4 @@
 /** The OpenAPI 3.1 document, generated from the schemas that validate requests and responses. */
-
 import { z } from 'zod';
 import { errorBody } from '../http/errors.ts';
 import type { Api } from '../http/server.ts';

@@ -2,7 +2,6 @@
  * Override routes: list, set and clear. The engine decides whether a command is accepted; a dry run makes the same
  * decision and appends no events.
  */
-
 import { z } from 'zod';
 import { actor } from '../../events/event.ts';
 import { formatTime } from '../../events/format-time.ts';

@@ -1,5 +1,4 @@
 /** Server routes of a service: list, add, change and remove. The engine decides whether a command is accepted. */
-
 import type { FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import type { Command } from '../../commands/command.ts';

@@ -1,5 +1,4 @@
 /** Services with their active tiers, and the explanation of the answers of one. */
-
 import { z } from 'zod';
 import { unknownService } from '../../commands/unknown-service.ts';
 import { formatTime } from '../../events/format-time.ts';

@@ -1,5 +1,4 @@
 /** `opengslb deploy`: runs services that are defined in code as containers of this host. */
-
 import type { Command } from 'commander';
 import { applySteps } from '../../deployment/apply-steps.ts';
 import { lockDeployment } from '../../deployment/deployment-lock.ts';

@@ -9,7 +9,6 @@
  *
  * `allowed_regions` uses client regions with every algorithm.
  */
-
 import { continentOf } from '../../events/continents.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Domain } from '../../events/settings/domains.ts';

@@ -2,7 +2,6 @@
  * The configurations of each host: its overwatch and its agent. No service is configured on an overwatch: agents add them below the wildcard.
  * Intervals and the TTL are short, so that changes are visible quickly.
  */
-
 import type { DemoSecrets } from '../agents/machines.ts';
 import { unsignedAcknowledgment } from '../servers.ts';
 import { type Host, type Site, services, wildcard, zone } from './hosts.ts';

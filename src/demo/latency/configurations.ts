@@ -1,5 +1,4 @@
 /** The configurations of the overwatch and the agents of the latency demo. Intervals are short, so that a minute is enough to learn. */
-
 import { joinHostPort } from '../../events/values/host-port.ts';
 import type { DemoSecrets } from '../agents/machines.ts';
 import { service, unsignedAcknowledgment } from '../servers.ts';

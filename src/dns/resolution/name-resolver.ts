@@ -2,7 +2,6 @@
  * Keeps the addresses of DNS names current. Each name is looked up again after the TTL of its addresses, within limits, and once for all
  * servers that have it. Lookups are spread over time, and only a few run at once, so thousands of names do not flood the resolver.
  */
-
 import { backoffMs } from '../../platform/backoff.ts';
 import type { Clock, RandomSource } from '../../platform/clock.ts';
 import type { AddressLookup } from './address-lookup.ts';

@@ -12,7 +12,6 @@
  *     missing            unknown              some                the first public address
  *     missing            unknown              none                null: unknown
  */
-
 import type { ContainerRestart, HostDescription } from '../../events/heartbeats.ts';
 import { host as hostSettings } from '../../events/settings/discovery.ts';
 import { identityLimits } from '../../identity/limits.ts';

@@ -9,7 +9,6 @@
  *     is connected                      none
  *     was disconnected                  after up to `firstMs`, so that not all agents reconnect at the same time
  */
-
 import { backoffMs } from '../../platform/backoff.ts';
 import type { RandomSource } from '../../platform/clock.ts';
 

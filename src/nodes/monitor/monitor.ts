@@ -1,5 +1,4 @@
 /** A monitor node is this list of features. They stop in the reverse order. */
-
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import type { LeaseStatus } from '../../leases/lease-keeper.ts';

@@ -2,7 +2,6 @@
  * An overwatch is this list of features. After a restart, DNS serves the previous answers until new check results arrive. Features stop in
  * the reverse order, so publishers end before their lease is released.
  */
-
 import { resolve } from 'node:path';
 import { overwatchRoutes } from '../../api/overwatch-routes.ts';
 import { zoneSet } from '../../dns/zones/zones.ts';

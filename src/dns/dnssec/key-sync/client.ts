@@ -2,7 +2,6 @@
  * Key sync client for one peer. The peer is authenticated by its certificate before its response is read; size and time
  * are bounded.
  */
-
 import type { IncomingMessage } from 'node:http';
 import { Agent } from 'node:https';
 import type { TLSSocket } from 'node:tls';

@@ -3,7 +3,6 @@
  * before it is used or recorded. A missing, damaged or exposed key stops the start: signing with a replacement would make
  * the zone bogus for resolvers that have the DS of the first.
  */
-
 import { createPrivateKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { lstatSync, readdirSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';

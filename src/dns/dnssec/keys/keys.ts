@@ -1,5 +1,4 @@
 /** The DNSSEC keys of a running node, as its signer, API and key sync use them. `zone-keys.ts` implements this. */
-
 import type { KeyObject } from 'node:crypto';
 import type { ImportKey, Rejection } from '../../../commands/command.ts';
 import type { Listener, Outcome } from '../../../engine/engine.ts';

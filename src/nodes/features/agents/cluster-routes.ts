@@ -2,7 +2,6 @@
  * Status of this overwatch and its known agents, in the format of the original, for scripts that wait until all nodes
  * are up.
  */
-
 import { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
 import { effectiveStatusText, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';

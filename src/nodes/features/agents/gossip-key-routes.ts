@@ -2,7 +2,6 @@
  * Changes gossip keys at run time. The keyring of this node changes first, then the log records the change by
  * fingerprint. Only the response that generates a key contains it, and that key is not stored.
  */
-
 import { z } from 'zod';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';

@@ -2,7 +2,6 @@
  * Agent routes with the paths of the original: pinned agents, their certificates, status and claims, and revocation.
  * Deleting an agent also revokes it: without the pin, another host could enroll under the same name unnoticed.
  */
-
 import { z } from 'zod';
 import type { Agents } from '../../../agent-sessions/agents.ts';
 import { identityOf } from '../../../api/http/authentication.ts';

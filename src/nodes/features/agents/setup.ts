@@ -1,5 +1,4 @@
 /** The agents of an overwatch, and the gossip that connects them. Without gossip, routes and metrics show those of the log. */
-
 import type { Agents } from '../../../agent-sessions/agents.ts';
 import { openAgents } from '../../../agent-sessions/agents.ts';
 import { gossipMetrics } from '../../../metrics/gossip.ts';

@@ -1,5 +1,4 @@
 /** The published head of the log as a metric. */
-
 import type { LogEnd } from '../../../log/log.ts';
 import type { Exposition } from '../../../metrics/exposition.ts';
 

@@ -1,5 +1,4 @@
 /** Evidence about a node: digests of its answers, the head of its log, and a copy of security events. */
-
 import { join } from 'node:path';
 import type { Node } from '../../node.ts';
 import { createAttester } from './answer-digests.ts';

@@ -3,7 +3,6 @@
  * summary and an immediate check. All values come from the effective status that DNS uses. Values that only an agent
  * can report are null without an agent.
  */
-
 import { z } from 'zod';
 import { identityOf, namedBy } from '../../../api/http/authentication.ts';
 import { ApiError, rejectionError } from '../../../api/http/errors.ts';

@@ -2,7 +2,6 @@
  * Health by server and by region, with the field names of the original OpenGSLB. Both use the effective status that
  * DNS uses.
  */
-
 import { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
 import { noQuery, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';

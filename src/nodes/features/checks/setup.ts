@@ -1,5 +1,4 @@
 /** Health checks of the servers, from this node and from vantage points, and the statuses that result. */
-
 import { concurrentChecksWithinFileLimit } from '../../../platform/file-limit.ts';
 import type { Node } from '../../node.ts';
 import { backendRoutes } from './backend-routes.ts';

@@ -2,7 +2,6 @@
  * Metrics of servers by status, service and region. Evaluating ten thousand servers takes time, so the counts of each service are cached until its
  * answer may have changed. A scrape evaluates only changed services, in time slices.
  */
-
 import type { Exposition, Sample } from '../../../metrics/exposition.ts';
 import type { MetricHooks } from '../../../metrics/metrics.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';

@@ -1,5 +1,4 @@
 /** Metrics of the lookups of DNS names of servers. */
-
 import type { NameResolver } from '../../../dns/resolution/name-resolver.ts';
 import type { Exposition } from '../../../metrics/exposition.ts';
 

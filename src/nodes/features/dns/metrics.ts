@@ -2,7 +2,6 @@
  * Metrics of DNS queries, responses, latency and selected servers. DNS workers count in shared memory, which is read at
  * each scrape. Clients choose the query names, so only configured names become labels.
  */
-
 import type { DnsStatistics } from '../../../dns/protocol/statistics.ts';
 import { durationBuckets } from '../../../dns/server/reader-counts.ts';
 import { createLabelledCounter, type Exposition, type Sample } from '../../../metrics/exposition.ts';

@@ -1,5 +1,4 @@
 /** The DNS queries of the last minutes, by service and answer. */
-
 import { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
 import { noQuery, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';

@@ -1,5 +1,4 @@
 /** Authoritative DNS, in two steps: the answer table, which other features need first, and then its listeners. */
-
 import { join } from 'node:path';
 import { oldQueryLine } from '../../../compatibility/old-outputs.ts';
 import { translate } from '../../../compatibility/translation.ts';

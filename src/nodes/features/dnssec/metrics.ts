@@ -1,5 +1,4 @@
 /** Metrics of zone keys: signing status, key age, rotation stage and the DS records that parents publish. */
-
 import type { KeySync } from '../../../dns/dnssec/key-sync/key-sync.ts';
 import type { Keys } from '../../../dns/dnssec/keys/keys.ts';
 import type { Exposition } from '../../../metrics/exposition.ts';

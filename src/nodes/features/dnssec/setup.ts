@@ -1,5 +1,4 @@
 /** The keys of the zones, and their exchange with peers. `dns/setup.ts` signs its table with the result. */
-
 import { join } from 'node:path';
 import { openKeySync } from '../../../dns/dnssec/key-sync/key-sync.ts';
 import type { Node } from '../../node.ts';

@@ -5,7 +5,6 @@
  *     heartbeats   monitor nodes             postgres.heartbeats   on
  *     events       all                       postgres.events       off
  */
-
 import { join } from 'node:path';
 import type { Configuration } from '../../../events/settings/configuration.ts';
 import { durationMs } from '../../../events/values/duration.ts';

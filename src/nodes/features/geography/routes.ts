@@ -2,7 +2,6 @@
  * Client regions: networks mapped to regions by the configuration or the API, and the lookup of an address. A mapping
  * set by the API is recorded as an event, survives restarts and takes precedence over the configuration.
  */
-
 import { z } from 'zod';
 import { identityOf } from '../../../api/http/authentication.ts';
 import type { Api } from '../../../api/http/server.ts';

@@ -1,5 +1,4 @@
 /** The leases of a node: one store for all, and an event for each term that begins or ends. */
-
 import { createHash } from 'node:crypto';
 import type { Engine } from '../../../engine/engine.ts';
 import type { World } from '../../../engine/world.ts';

@@ -1,5 +1,4 @@
 /** The leases of an overwatch: the leader, and the writer of DNS records. */
-
 import { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
 import { noQuery, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';

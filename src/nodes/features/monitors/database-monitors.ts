@@ -2,7 +2,6 @@
  * Keeps the monitors of a database current: loads them at start, at an interval, and when a trigger notifies. While the database is
  * unreachable, the last ones stay, also after a restart: the log contains them, and a private file the secrets that their digests replace.
  */
-
 import { join } from 'node:path';
 import { z } from 'zod';
 import { isRejection } from '../../../commands/command.ts';

@@ -1,5 +1,4 @@
 /** The lease that allows one node of a datacenter at a time to run the monitors. */
-
 import type { Configuration } from '../../../events/settings/configuration.ts';
 import type { LeaseKeeper } from '../../../leases/lease-keeper.ts';
 import { datacenterLease } from '../../../leases/lease-store.ts';

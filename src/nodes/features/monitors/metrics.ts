@@ -2,7 +2,6 @@
  * Metrics of a monitor node. Those of single monitors have the names and meanings of the Prometheus blackbox exporter, with the prefix of
  * this program and the label `monitor`.
  */
-
 import type { Engine } from '../../../engine/engine.ts';
 import type { DataOf } from '../../../events/event.ts';
 import { countCheck, createLabelledCounter, type Exposition, type Sample } from '../../../metrics/exposition.ts';

@@ -1,5 +1,4 @@
 /** Runs the checks of the monitors in the state, and updates their list when monitors change. */
-
 import type { Listener } from '../../../engine/engine.ts';
 import { createChecks } from '../../../health/check-kinds.ts';
 import type { Node } from '../../node.ts';

@@ -1,5 +1,4 @@
 /** The notifications of a monitor node: connects the notifier with state, secrets and lease. */
-
 import { restoreSecrets } from '../../../configuration/secrets.ts';
 import type { Engine } from '../../../engine/engine.ts';
 import type { Configuration } from '../../../events/settings/configuration.ts';

@@ -1,5 +1,4 @@
 /** The monitors of a monitor node: their statuses, their results, and a check on request. */
-
 import { z } from 'zod';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError, shortened } from '../../../api/http/errors.ts';

@@ -1,5 +1,4 @@
 /** Metrics of the publishers of records in DNS zones of other providers. */
-
 import type { Exposition, Sample } from '../../../metrics/exposition.ts';
 import type { RecordStatistics } from '../../../publishers/records/reconciler.ts';
 

@@ -1,5 +1,4 @@
 /** The publishers of an overwatch: their status, and the records that they would change. */
-
 import { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
 import { noQuery, operatorAccess, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';

@@ -1,5 +1,4 @@
 /** Publishes the answers in other systems: as records in zones of other providers, and as a document for Traefik. */
-
 import { join } from 'node:path';
 import { systemClock } from '../../../platform/clock.ts';
 import type { TraefikPublisher } from '../../../publishers/traefik/traefik-publisher.ts';

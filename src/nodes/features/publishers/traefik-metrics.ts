@@ -1,5 +1,4 @@
 /** Metrics of the documents for Traefik. */
-
 import type { Exposition, Sample } from '../../../metrics/exposition.ts';
 import type { TraefikStatistics } from '../../../publishers/traefik/traefik-publisher.ts';
 
