@@ -113,7 +113,8 @@ const documented: readonly (readonly [request: string, body: object | undefined,
   ['GET /dnssec/status', undefined, 200, undefined, 'enabled keys sync'],
   // `keys` never contains private keys, unlike in the original.
   ['GET /dnssec/keys', undefined, 200, undefined, 'enabled keys'],
-  ['GET /dnssec/ds', undefined, 200, undefined, 'enabled message ds_records'],
+  // `message` is present only if DNSSEC is disabled, or a zone has no key.
+  ['GET /dnssec/ds', undefined, 200, undefined, 'enabled ds_records'],
   ['POST /dnssec/sync', undefined, 409, undefined, 'error code'],
 ];
 
