@@ -184,3 +184,12 @@ it('unsupported routes return an error', async (test) => {
   }
   assert.equal(log.end.position, before);
 });
+
+it('returns the documented `message` of GET /dnssec/ds while DNSSEC is disabled', async (test) => {
+  const security_acknowledgment =
+    'I understand that disabling DNSSEC removes cryptographic authentication of DNS responses and allows DNS spoofing attacks against my zones';
+  const overwatch = { dnssec: { enabled: false, security_acknowledgment } };
+  const { ask } = await runApi(test, { configuration: oneDomain([a], {}, { overwatch }) });
+  const { body } = await ask<{ message?: string }>('GET', '/dnssec/ds');
+  assert.equal(body.message, 'DNSSEC is disabled: overwatch.dnssec.enabled is false');
+});
