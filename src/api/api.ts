@@ -20,6 +20,7 @@ import { followRenewals, readTls, type TlsPaths } from './http/server.ts';
 import { closeAfterIgnoredUpgrades, requestsUpgradedOn } from './http/upgrades.ts';
 import { configurationRoutes } from './routes/configuration.ts';
 import { eventRoutes } from './routes/events.ts';
+import { addChangeHeaders } from './routes/execute-command.ts';
 import { nodeRoutes } from './routes/node.ts';
 import { collectRoutes, openapiRoutes } from './routes/openapi.ts';
 import { probeRoutes } from './routes/probes.ts';
@@ -76,6 +77,7 @@ export function createApi(options: ApiOptions): Api {
   api.setSerializerCompiler(serializerCompiler);
   acceptJsonOnly(api);
   api.addHook('onRequest', async (_request, reply) => void reply.headers(securityHeaders));
+  api.addHook('onSend', addChangeHeaders);
   closeAfterIgnoredUpgrades(api);
   authenticateRequests(api, access, clock, logger);
   limitReadTime(api);

@@ -25,6 +25,7 @@ import { claimedServers } from '../projections/claims.ts';
 import { type EffectiveStatus, effectiveStatusOf, isUpWithoutAgent } from '../projections/effective-status.ts';
 import { hasRoom, leastRecentlySeen } from '../projections/evolve-agents.ts';
 import { healthOf } from '../projections/health.ts';
+import { entriesOf, wholeEntry } from '../projections/intent.ts';
 import { type AnswerChange, preview } from '../projections/preview.ts';
 import { type Server, serversOf } from '../projections/registry.ts';
 import type { State } from '../projections/state.ts';
@@ -44,6 +45,8 @@ export function pinAgent(command: PinAgent, state: State): Decision {
       remedy: 'configure the token of each of its services, as in overwatch.agent_tokens',
     };
   }
+  const revocation = wholeEntry(entriesOf(state.intent, { section: 'revocation', name: `${agent} ${fingerprint}` }));
+  if (revocation !== undefined) return revoked(agent, Object(revocation.value).reason);
   const event: NewEvent = { type: 'agent.pinned', data: { ...data, services: [...services].sort() } };
   const known = state.trust.get(agent);
   if (known === undefined) return hasRoom(state, agent) || leastRecentlySeen(state) !== undefined ? [event] : tooMany;
@@ -57,13 +60,7 @@ function isUnchanged(pin: Pin, { region, address, services, legacy }: PinAgent):
 
 /** Why a certificate is rejected that differs from the pinned one or was revoked. */
 function pinRejection(known: Pin, { agent, fingerprint, address }: PinAgent, state: State): Rejection | undefined {
-  if (known.revokedAt !== null && known.fingerprint === fingerprint) {
-    return {
-      rejected: 'agent-revoked',
-      error: `agent ${agent} was revoked: ${known.revokedBecause}`,
-      remedy: 'to enroll the host again, delete its certificate and key; the agent creates new ones',
-    };
-  }
+  if (known.revokedAt !== null && known.fingerprint === fingerprint) return revoked(agent, known.revokedBecause);
   if (fingerprint !== null && known.past.includes(fingerprint)) {
     return {
       rejected: 'certificate-superseded',
@@ -78,6 +75,14 @@ function pinRejection(known: Pin, { agent, fingerprint, address }: PinAgent, sta
     rejected: 'agent-name-taken',
     error: `agent name ${agent} is in use by another host with another certificate${mayReplace ? ', which sends heartbeats' : ''}`,
     remedy: 'set a unique agent.identity.agent_id; if this host lost its certificate, revoke the agent, or wait until it is stale',
+  };
+}
+
+function revoked(agent: string, reason: string | null): Rejection {
+  return {
+    rejected: 'agent-revoked',
+    error: `agent ${agent} was revoked: ${reason}`,
+    remedy: 'to enroll the host again, delete its certificate and key; the agent creates new ones',
   };
 }
 

@@ -58,29 +58,39 @@ export function* applyConfiguration({ configuration, checkedDigest, force }: App
   return [...events, ...monitorDifferences(state, 'configuration', monitorsOf(configuration))];
 }
 
-/** The events of a domain that changes at run time: its own, and those of its servers. `configured`: with the change. */
-export function* domainConsequences(service: string, event: NewEvent, configured: ActiveConfiguration, state: State): Steps<Decision> {
+/** The event of domains that change at run time, with those of their servers. `configured`: with the change. */
+export function* domainConsequences(
+  services: ReadonlySet<string>,
+  event: NewEvent,
+  configured: ActiveConfiguration,
+  state: State,
+): Steps<readonly NewEvent[]> {
   const discovered = discoveredUnder(configured, state);
   const next = withDiscovered(configured, discovered.kept);
-  const differences = new Map(yield* listedDifferences(service, next, state));
-  if (!next.domains.has(service)) {
+  const differences = new Map(yield* listedDifferences(services, next, state));
+  for (const service of [...services].filter((each) => !next.domains.has(each))) {
     for (const server of serversOf(state.registry, service)) {
       const { address, port, agent } = server;
       if (agent === undefined) differences.set(backendKey(server), { type: 'server.deregistered', data: { service, address, port } });
     }
   }
-  return eventsWith([event], discovered, differences, agentLosses(next, differences, state, service), state);
+  return eventsWith([event], discovered, differences, agentLosses(next, differences, state, services), state);
 }
 
 /** Static servers change with the regions of their domain. */
-function* listedDifferences(service: string, next: ActiveConfiguration, state: State): Steps<ReadonlyMap<string, ServerEvent>> {
+function* listedDifferences(
+  services: ReadonlySet<string>,
+  next: ActiveConfiguration,
+  state: State,
+): Steps<ReadonlyMap<string, ServerEvent>> {
   const { configuration: before } = state;
-  if (before === undefined || !next.file.domains.has(service)) return new Map();
-  if (isSame(before.domains.get(service)?.regions, next.domains.get(service)?.regions)) return new Map();
-  const isOfService = ([, server]: readonly [string, ServerData]) => server.service === service;
+  const isMoved = (service: string) =>
+    next.file.domains.has(service) && !isSame(before?.domains.get(service)?.regions, next.domains.get(service)?.regions);
+  const moved = new Set([...services].filter(isMoved));
+  if (before === undefined || moved.size === 0) return new Map();
   const serversIn = function* (active: ActiveConfiguration): Steps<StaticServers> {
-    const servers = new Map([...(yield* staticServers(active.configuration.regions))].filter(isOfService));
-    return addResolved(servers, active, state, [service]);
+    const servers = new Map([...(yield* staticServers(active.configuration.regions))].filter(([, { service }]) => moved.has(service)));
+    return addResolved(servers, active, state, moved);
   };
   return yield* eventsBetween(yield* serversIn(before), yield* serversIn(next));
 }
@@ -109,18 +119,18 @@ interface AgentLoss {
 }
 
 /**
- * By backend: the servers, of one service or all, whose agents may not claim them under the new configuration. Otherwise a stale agent would
+ * By backend: the servers, of these services or all, whose agents may not claim them under the new configuration. Otherwise a stale agent would
  * keep them forever.
  */
 function agentLosses(
   configuration: ActiveConfiguration,
   differences: ReadonlyMap<string, ServerEvent>,
   state: State,
-  service?: string,
+  services?: ReadonlySet<string>,
 ): ReadonlyMap<string, AgentLoss> {
   const claimed = [...state.claims.keys()]
     .flatMap((agent) => claimedServers(state.claims, state.registry, agent))
-    .filter((server) => service === undefined || server.service === service);
+    .filter((server) => services === undefined || services.has(server.service));
   if (claimed.length === 0) return new Map();
   const next = { ...state, configuration };
   const isListed = (key: string) => differences.get(key)?.type === 'server.registered';

@@ -2,17 +2,13 @@
  * The settings of a domain or region after a change at run time. Health checks of a region may contain secrets, which come from the
  * configuration file only. They remain, and so does everything that decides where they are sent.
  */
+
 import { domainSettings, regionSettings } from '../events/runtime-changes.ts';
 import type { HealthCheck } from '../events/settings/health-check.ts';
 import { secretSettings } from '../projections/checks.ts';
 import { isSame } from '../projections/configuration.ts';
+import { hasSecretPath, type Settings } from '../projections/intent-subjects.ts';
 import { type ChangeAtRunTime, isRejection, type Rejection } from './command.ts';
-
-/** With the names of the configuration file. */
-export interface Settings {
-  readonly [setting: string]: unknown;
-  readonly health_check?: HealthCheck;
-}
 
 type Requested = Extract<ChangeAtRunTime['change'], { readonly settings: unknown }>;
 
@@ -57,7 +53,7 @@ function withFileSecrets(settings: Settings, before: HealthCheck): Settings | Re
   const { headers, ca_path, client_cert_path, client_key_path } = before;
   const ofFile = Object.entries({ headers, ca_path, client_cert_path, client_key_path }).filter(([, value]) => value !== undefined);
   const after: HealthCheck = { ...Object.fromEntries(ofFile), ...settings.health_check };
-  const hasSecrets = secretSettings(before).length > 0 || before.path?.includes('hmac-sha256:') === true;
+  const hasSecrets = secretSettings(before).length > 0 || hasSecretPath(before);
   const changed = Object.keys({ ...before, ...after }).find(
     (setting) => !harmless.has(setting) && !isSame(Reflect.get(before, setting), Reflect.get(after, setting)),
   );

@@ -1,6 +1,8 @@
 /** The commands of a node, and the two possible decisions: events, or a rejection with a remedy. */
+
 import type { Actor, NewEvent, NewEventOf } from '../events/event.ts';
 import type { Heartbeat } from '../events/heartbeats.ts';
+import type { IntentChange, IntentEntry } from '../events/intent.ts';
 import type { KeyAlgorithm } from '../events/keys.ts';
 import type { OperatorEvent } from '../events/operator-events.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
@@ -329,7 +331,35 @@ export interface RecordDnsNames {
   readonly names: readonly { readonly name: string; readonly addresses: readonly string[]; readonly rotates?: boolean }[];
 }
 
+/** Restores the values before a change, as a new change. */
+export interface UndoChange {
+  readonly kind: 'undoChange';
+  readonly id: string;
+  readonly authority: Authority;
+  readonly force: boolean;
+}
+
+/** Sets entries that have no command of their own, such as those of peers. */
+export interface SetEntries {
+  readonly kind: 'setEntries';
+  readonly entries: readonly IntentEntry[];
+  readonly force: boolean;
+}
+
+/** Merges changes of other overwatches. Their times are those of this node. */
+export interface MergeIntent {
+  readonly kind: 'mergeIntent';
+  /** The peer that sent them. */
+  readonly from: string;
+  readonly changes: readonly IntentChange[];
+}
+
 export type Command =
+  | UndoChange
+  | SetEntries
+  | MergeIntent
+  | { readonly kind: 'resumeIntent' }
+  | { readonly kind: 'raiseSerials' }
   | ApplyConfiguration
   | SetOverride
   | ClearOverride
@@ -372,6 +402,20 @@ export interface CommandEnvelope {
   readonly command: Command;
   readonly actor: Actor;
   readonly idempotencyKey?: string;
+  /** The API token to which the key belongs. */
+  readonly token?: string;
+  /** Omitted: the command changes no intent, and stays on this node. */
+  readonly origin?: Origin;
+  readonly reason?: string;
+  /** For overrides: peers do not receive it. */
+  readonly onlyThisNode?: boolean;
+}
+
+/** Where a change is made. */
+export interface Origin {
+  readonly node: string;
+  /** 12 random hex digits, new at every start, so that a restored node repeats no version. */
+  readonly id: string;
 }
 
 export interface Rejection {

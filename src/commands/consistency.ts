@@ -61,3 +61,19 @@ function placeOf({ path }: ConfigurationProblem, configuration: Configuration, c
   const isChanged = changed?.subject === subject && changed.name === name;
   return `${[...(isChanged ? [] : [`${subject} ${name}`]), ...(setting.length === 0 ? [] : [setting.join('.')])].join(', ')}: `;
 }
+
+/** Those of the subjects, such as `domain www.example.com`, that the problems name, each with its error. All, if they name none. */
+export function blamed(subjects: readonly string[], problems: readonly Inconsistency[]): ReadonlyMap<string, string> {
+  const errors = problems.map(({ error }) => error.slice(0, 1_000));
+  const bySubject = new Map([...errors].reverse().flatMap((error) => subjectsIn(error).map((subject) => [subject, error] as const)));
+  const named = subjects.filter((subject) => bySubject.has(subject));
+  return new Map((named.length > 0 ? named : subjects).map((subject) => [subject, bySubject.get(subject) ?? errors[0] ?? '']));
+}
+
+/** What a sentence may name. Regions have names such as `no`, so these count only where one is expected. */
+function subjectsIn(sentence: string): readonly string[] {
+  return sentence.split(/[\s,:]+/).flatMap((word, index, words) => {
+    const before = words[index - 1];
+    return before === 'region' || before === 'named' ? [`domain ${word}`, `region ${word}`] : [`domain ${word}`];
+  });
+}

@@ -17,6 +17,7 @@ export function cordonAgent({ agent, reason }: CordonAgent, state: State): Opera
 }
 
 export function uncordonAgent({ agent, reason }: UncordonAgent, state: State): OperatorDecision {
-  if (trusted(state.trust, agent) === undefined) return unknownAgent(agent);
-  return state.cordons.has(agent) ? [{ type: 'agent.uncordoned', data: { agent, reason } }] : [];
+  // A peer may have cordoned an agent that is unknown here.
+  if (state.cordons.has(agent)) return [{ type: 'agent.uncordoned', data: { agent, reason } }];
+  return trusted(state.trust, agent) === undefined ? unknownAgent(agent) : [];
 }

@@ -2,32 +2,40 @@
  * The single entry point for commands: it checks the idempotency key, computes the events and applies the guard. The
  * function is pure: the same command on the same state has the same decision, so a dry run only calls this function.
  */
+
 import { createHash } from 'node:crypto';
-import type { NewEvent } from '../events/event.ts';
+import type { IdempotencyKey, NewEvent } from '../events/event.ts';
+import type { IntentEntry } from '../events/intent.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
-import type { ExecutedCommand } from '../projections/executed-commands.ts';
+import { type ExecutedCommand, scopedKey } from '../projections/executed-commands.ts';
 import type { QueryMix } from '../projections/query-mix.ts';
+import { allZones } from '../projections/serials.ts';
 import type { State } from '../projections/state.ts';
 import { runSteps, type Steps } from '../projections/steps.ts';
 import { agentLeft, forgetAgent, pinAgent, revokeAgent, rotateAgent } from './agents.ts';
 import { applyConfiguration } from './apply-configuration.ts';
 import { takeCheckpoint } from './checkpoint.ts';
 import { receiveClaims } from './claims.ts';
-import {
-  type Command,
-  type CommandEnvelope,
-  type Decision,
-  isRejection,
-  type OperatorDecision,
-  type Rejection,
-  type RepeatCommand,
-} from './command.ts';
+import { type Command, type CommandEnvelope, type Decision, isRejection, type Rejection, type RepeatCommand } from './command.ts';
 import { cordonAgent, uncordonAgent } from './cordons.ts';
 import { removeUnusedDomains } from './discovered-domains.ts';
 import { recordDnsNames } from './dns-names.ts';
 import { recordGeoDatabase, removeGeoMapping, setGeoMapping } from './geo-mappings.ts';
 import { recordGossipKey } from './gossip-keys.ts';
 import { guard } from './guard.ts';
+import {
+  beyondLimit,
+  changeEvent,
+  commitEntries,
+  type IntentDecision,
+  mergeIntent,
+  onlyHere,
+  resumeIntent,
+  serialEntry,
+  undoEntries,
+} from './intent.ts';
+import { entriesFor } from './intent-entries.ts';
+import type { Configured } from './intent-values.ts';
 import { defineMonitors } from './monitors.ts';
 import { attestAnswers, recordPrimaries, startNode, stopNode } from './node.ts';
 import { clearOverride, setOverride } from './overrides.ts';
@@ -54,36 +62,70 @@ export function decide(envelope: CommandEnvelope, state: State, recentQueries?: 
 
 /** The same in small steps, for a command that affects many services. The state must not change before the last step. */
 export function* decideInSteps(envelope: CommandEnvelope, state: State, recentQueries?: () => QueryMix): Steps<CommandDecision> {
-  const { command, actor, idempotencyKey } = envelope;
-  // A configuration may be large, so its digest is computed only if there is an idempotency key.
-  const request = idempotencyKey === undefined ? undefined : { key: idempotencyKey, digest: commandDigest(command) };
-  const earlier = request && state.executedCommands.get(request.key);
-  if (earlier !== undefined) return earlier.digest === request?.digest ? { executed: earlier } : keyReused(idempotencyKey as string);
-  const decision = yield* decisionOn(command, state);
+  const { command, actor, origin } = envelope;
+  const request = requestOf(envelope);
+  const earlier = request && earlierExecution(request, state);
+  if (earlier !== undefined) return earlier;
+  const decision = yield* effectsAndEntries(envelope, state as Configured);
   if (isRejection(decision)) return decision;
+  const { events, entries } = decision;
   yield;
-  const rejection = isForced(command) ? undefined : yield* guard(decision, state, recentQueries);
+  const rejection =
+    beyondLimit(entries, state as Configured) ?? (isForced(command) ? undefined : yield* guard(events, state, recentQueries));
   if (rejection !== undefined) return rejection;
-  return { facts: decision.map((event) => ({ actor, ...event, ...(request !== undefined && { request }) })) };
+  const shared = origin === undefined || entries.length === 0 ? [] : [changeEvent(entries, envelope, origin, request, state as Configured)];
+  return { facts: [...events, ...shared].map((event) => ({ actor, ...event, ...(request !== undefined && { request }) })) };
+}
+
+function* effectsAndEntries({ command, origin, onlyThisNode }: CommandEnvelope, state: Configured): Steps<IntentDecision | Rejection> {
+  const kind = kinds[command.kind] as CommandKind<Command>;
+  if ('entries' in kind) {
+    const entries = kind.entries(command, state);
+    return isRejection(entries) ? entries : yield* commitEntries(entries, isForced(command), state);
+  }
+  const events = yield* decisionOn(command, state);
+  if (isRejection(events)) return events;
+  const isIntent = origin !== undefined && (kind.from === 'operator' || command.kind === 'revokeAgent');
+  const entries = isIntent ? entriesFor(command, events, state) : [];
+  if (!onlyThisNode || entries.length === 0) return { events, entries };
+  const local = onlyHere(entries, state);
+  return isRejection(local) ? local : yield* commitEntries(local, true, state);
+}
+
+/** A configuration may be large, so its digest is computed only if there is an idempotency key. */
+function requestOf({ command, idempotencyKey: key, token, onlyThisNode }: CommandEnvelope): IdempotencyKey | undefined {
+  if (key === undefined) return undefined;
+  const scope = token === undefined ? '' : `@${createHash('sha256').update(token).digest('hex').slice(0, 12)}`;
+  return { key, digest: `${commandDigest(command)}${onlyThisNode ? '+local' : ''}${scope}` };
+}
+
+/** A key that a release without keys by token has recorded counts for the same command of any token. */
+function earlierExecution(request: IdempotencyKey, { executedCommands }: State): CommandDecision | undefined {
+  const executed = executedCommands.get(scopedKey(request));
+  if (executed !== undefined) return executed.digest === request.digest ? { executed } : keyReused(request.key);
+  const ofAnyToken = executedCommands.get(request.key);
+  return ofAnyToken !== undefined && request.digest.startsWith(`${ofAnyToken.digest}@`) ? { executed: ofAnyToken } : undefined;
 }
 
 type TokenAction = NonNullable<Configuration['api']['tokens'][number]['actions']>[number];
-type Rule<C, D> = (command: C, state: State) => D | Steps<D>;
+type Rule<C> = (command: C, state: Configured) => Decision | Steps<Decision>;
 
 /**
- * How a command is decided and treated.
+ * How a command is decided and treated. Its `rule` returns events. Or it has `entries`, whose effects are its events.
  *
- *     from                                               guard          peers repeat it  a token with `actions`
- *     operator                                           unless forced  yes              needs its `action`
- *     administrator, or the node itself                  unless forced  no               is rejected
- *     observer of agents, files, databases or resolvers  never          no               is rejected
+ *     from                                               guard          peers receive it                  a token with `actions`
+ *     operator                                           unless forced  yes: `intent-entries.ts`          needs its `action`
+ *     administrator, or the node itself                  unless forced  if it has entries, or revokes     is rejected
+ *     observer of agents, files, databases or resolvers  never          no                                is rejected
+ *     peer                                               never          they have it                      is rejected
  *
  * The report of an observer is no request, so it applies before it is synced.
  */
-type CommandKind<C> =
-  | { readonly rule: Rule<C, OperatorDecision>; readonly from: 'operator'; readonly action: TokenAction }
-  | { readonly rule: Rule<C, Decision>; readonly from: 'operator'; readonly action: TokenAction; readonly notRepeatedIf: string }
-  | { readonly rule: Rule<C, Decision>; readonly from: 'administrator' | 'node' | 'observer' };
+type CommandKind<C> = (
+  | { readonly rule: Rule<C> }
+  | { readonly entries: (command: C, state: Configured) => readonly IntentEntry[] | Rejection }
+) &
+  ({ readonly from: 'operator'; readonly action: TokenAction } | { readonly from: 'administrator' | 'node' | 'observer' | 'peer' });
 
 const kinds: { readonly [C in Command as C['kind']]: CommandKind<C> } = {
   applyConfiguration: { rule: applyConfiguration, from: 'administrator' },
@@ -92,13 +134,13 @@ const kinds: { readonly [C in Command as C['kind']]: CommandKind<C> } = {
   registerServer: { rule: registerServer, from: 'operator', action: 'servers' },
   updateServer: { rule: updateServer, from: 'operator', action: 'servers' },
   deregisterServer: { rule: deregisterServer, from: 'operator', action: 'servers' },
-  changeAtRunTime: {
-    rule: changeAtRunTime,
-    from: 'operator',
-    action: 'domains',
-    notRepeatedIf: 'it also adds servers of the file, rejects claims of agents, or changes domains that they added',
-  },
-  repeatCommand: { rule: repeatCommand, from: 'node' },
+  changeAtRunTime: { rule: changeAtRunTime, from: 'operator', action: 'domains' },
+  undoChange: { entries: undoEntries, from: 'administrator' },
+  setEntries: { entries: ({ entries }) => entries, from: 'administrator' },
+  raiseSerials: { entries: (_command, state) => [serialEntry(allZones, state)], from: 'node' },
+  mergeIntent: { rule: mergeIntent, from: 'peer' },
+  resumeIntent: { rule: (_command, state) => resumeIntent(state), from: 'peer' },
+  repeatCommand: { rule: repeatCommand, from: 'peer' },
   startNode: { rule: startNode, from: 'node' },
   stopNode: { rule: stopNode, from: 'node' },
   attestAnswers: { rule: (_command, state) => attestAnswers(state), from: 'node' },
@@ -130,7 +172,7 @@ const kinds: { readonly [C in Command as C['kind']]: CommandKind<C> } = {
 };
 
 function* decisionOn(command: Command, state: State): Steps<Decision> {
-  const decision = (kinds[command.kind].rule as Rule<Command, Decision>)(command, state);
+  const decision = (kinds[command.kind] as { readonly rule: Rule<Command> }).rule(command, state as Configured);
   return 'next' in decision ? yield* decision : decision;
 }
 
@@ -158,7 +200,7 @@ export function tokenActionOf(command: Command): TokenAction | undefined {
 }
 
 function isForced(command: Command): boolean {
-  return command.kind === 'repeatCommand' || isObservation(command) || ('force' in command && command.force);
+  return kinds[command.kind].from === 'peer' || isObservation(command) || ('force' in command && command.force);
 }
 
 /** Excludes randomly generated values, because they differ in a repetition with the same key. */

@@ -10,6 +10,7 @@ export const rejectionReasons = [
   'configuration-inconsistent',
   'discovered-domain',
   'domain-exists',
+  'final-change',
   'key-tag-taken',
   'key-unrelated',
   'log-unavailable',

@@ -25,7 +25,7 @@ import {
 import type { State } from '../projections/state.ts';
 import type { Steps } from '../projections/steps.ts';
 import type { Rejection } from './command.ts';
-import { type Inconsistency, inconsistenciesOf } from './consistency.ts';
+import { blamed, type Inconsistency, inconsistenciesOf } from './consistency.ts';
 
 type Reset = NewEventOf<'domain.reset' | 'region.reset'>;
 type Suspension = NewEventOf<'domain.suspended' | 'region.suspended'>;
@@ -124,26 +124,12 @@ function reasonOf(now: object | undefined, wanted: object | null): string | null
   return isSame(now, wanted ?? undefined) ? null : 'the configuration file changed it';
 }
 
-/** Suspends the changes that the problems name; all, if they name none. */
 function suspensionsOf(changes: readonly Change[], problems: readonly Inconsistency[]): readonly Suspension[] {
-  const suspensionOf = (change: Change, { error }: Inconsistency): Suspension => {
-    const data = { name: change.data.name, reason: error.slice(0, 1_000) };
-    return change.type === 'domain.changed' ? { type: 'domain.suspended', data } : { type: 'region.suspended', data };
-  };
-  const bySubject = new Map(
-    [...problems].reverse().flatMap((problem) => subjectsIn(problem.error).map((subject) => [subject, problem] as const)),
-  );
-  const named = changes.flatMap((change) => {
-    const problem = bySubject.get(`${subjectOf(change)} ${change.data.name}`);
-    return problem === undefined ? [] : [suspensionOf(change, problem)];
-  });
-  return named.length > 0 ? named : changes.map((change) => suspensionOf(change, problems[0] as Inconsistency));
-}
-
-/** What a sentence may name, such as `domain www.example.com`. Regions have names such as `no`, so these count only where one is expected. */
-function subjectsIn(sentence: string): readonly string[] {
-  return sentence.split(/[\s,:]+/).flatMap((word, index, words) => {
-    const before = words[index - 1];
-    return before === 'region' || before === 'named' ? [`domain ${word}`, `region ${word}`] : [`domain ${word}`];
+  const keyOf = (change: Change) => `${subjectOf(change)} ${change.data.name}`;
+  const reasons = blamed(changes.map(keyOf), problems);
+  return changes.flatMap((change): readonly Suspension[] => {
+    const reason = reasons.get(keyOf(change));
+    const type = change.type === 'domain.changed' ? 'domain.suspended' : 'region.suspended';
+    return reason === undefined ? [] : [{ type, data: { name: change.data.name, reason } }];
   });
 }

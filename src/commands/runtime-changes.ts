@@ -13,15 +13,17 @@
  *
  * Settings that are those of the file again are a reset. A domain that agents added does not exist for `add`, and cannot be removed.
  */
-import type { NewEvent } from '../events/event.ts';
+
+import { affects, type NewEvent } from '../events/event.ts';
 import { runtimeChangesMax } from '../events/runtime-changes.ts';
 import { answerOf } from '../projections/answers.ts';
-import { type ActiveConfiguration, isSame, type LookupTables } from '../projections/configuration.ts';
+import { type ActiveConfiguration, isSame } from '../projections/configuration.ts';
+import { settingsIn } from '../projections/intent-subjects.ts';
 import { configurationAfter } from '../projections/runtime-changes.ts';
 import type { State } from '../projections/state.ts';
 import type { Steps } from '../projections/steps.ts';
 import { domainConsequences } from './apply-configuration.ts';
-import { type Settings, settingsAfter } from './changed-settings.ts';
+import { settingsAfter } from './changed-settings.ts';
 import { type ChangeAtRunTime, type Decision, isRejection, type Rejection } from './command.ts';
 import { inconsistenciesOf } from './consistency.ts';
 import { unknownService } from './unknown-service.ts';
@@ -41,7 +43,7 @@ export function* changeAtRunTime(command: ChangeAtRunTime, state: State): Steps<
   if (problem !== undefined) return { rejected: 'configuration-inconsistent', ...problem };
   if (command.subject === 'region') return [event];
   const lost = command.force ? undefined : lostName(command.name, state, next);
-  return lost ?? (yield* domainConsequences(command.name, event, next, state));
+  return lost ?? (yield* domainConsequences(new Set([command.name]), event, next, state));
 }
 
 /** Undefined: nothing changes. */
@@ -53,7 +55,7 @@ function eventOf(command: ChangeAtRunTime, state: State, active: ActiveConfigura
   const reset = { type: `${subject}.reset`, data: { name, reason: null } } as NewEvent;
   if (change.action === 'reset') return isChanged ? reset : unknownChange(command);
   const isDiscovered = subject === 'domain' && state.discovered.has(name);
-  const before = settingsOf(active, command);
+  const before = settingsIn(active, { section: subject, name });
   if (change.action === 'add' && before !== undefined && !isDiscovered) return alreadyExists(command);
   if (before === undefined && change.action === 'remove' && known?.suspended !== undefined) return reset;
   if (before === undefined && (change.action === 'update' || change.action === 'remove')) return missing(command, state, active);
@@ -61,17 +63,22 @@ function eventOf(command: ChangeAtRunTime, state: State, active: ActiveConfigura
   const settings = 'settings' in change ? settingsAfter(subject, change, before) : null;
   if (settings !== null && isRejection(settings)) return settings;
   if (settings !== null && before !== undefined && !isDiscovered && isSame(settings, before)) return undefined;
-  if (settings !== null && isSame(settings, settingsOf(active.file, command))) return reset;
+  if (settings !== null && isSame(settings, settingsIn(active.file, { section: subject, name }))) return reset;
   if (!isChanged && changes.length >= runtimeChangesMax) return tooMany(subject);
   return { type: `${subject}.changed`, data: { name, settings } } as NewEvent;
 }
 
-/** Everything but the name and the servers. */
-function settingsOf(tables: LookupTables, { subject, name }: Subject): Settings | undefined {
-  const item = subject === 'domain' ? tables.domains.get(name) : tables.regions.get(name);
-  if (item === undefined) return undefined;
-  const names = Object.keys(item).filter((setting) => setting !== 'name' && setting !== 'servers');
-  return Object.fromEntries(names.map((setting) => [setting, Reflect.get(item, setting)])) as Settings;
+/** The same guard for all domains that events change. */
+export function lostNames(events: readonly NewEvent[], state: State): Rejection | undefined {
+  const event = events.find((each) => affects(each, 'configuration'));
+  const { configuration: next } =
+    event === undefined ? state : configurationAfter(state, { ...event, position: state.position, at: state.at });
+  if (next === undefined || next === state.configuration) return undefined;
+  for (const name of state.configuration?.domains.keys() ?? []) {
+    const lost = state.discovered.has(name) ? undefined : lostName(name, state, next);
+    if (lost !== undefined) return lost;
+  }
+  return undefined;
 }
 
 /** Clients may still query a name with healthy servers. */
@@ -79,8 +86,9 @@ function lostName(name: string, state: State, next: ActiveConfiguration): Reject
   const { configuration: active } = state;
   if (active === undefined || active.configuration.guards.min_healthy_servers === 0) return undefined;
   const lost = [name, ...(active.domains.get(name)?.aliases ?? [])].find((each) => !next.domains.has(each) && !next.aliases.has(each));
+  if (lost === undefined) return undefined;
   const healthy = answerOf(state, name)?.candidates.filter(({ tier }) => tier === 'healthy').length ?? 0;
-  if (lost === undefined || healthy === 0) return undefined;
+  if (healthy === 0) return undefined;
   const error = `${lost} would not exist any more, and has ${healthy} healthy ${healthy === 1 ? 'server' : 'servers'}`;
   return { rejected: 'would-empty-service', error, remedy: 'use force with a reason if no client needs it' };
 }

@@ -55,12 +55,8 @@ export function registerServer(command: RegisterServer, state: State): OperatorD
   if (serversIn(state.registry) >= serversMax) {
     return { rejected: 'too-many-servers', error: `the limit of ${serversMax} servers is reached`, remedy: 'deregister unused servers' };
   }
-  const outside = serverNetworkProblem(active, address) ?? checkAddressProblem(active, healthCheck);
-  if (outside !== undefined) return outside;
-  const region = command.region ?? onlyRegion(active, service);
-  const problem = attributeProblem(active, service, { source: 'api', region, healthCheck, host });
-  if (problem !== undefined) return problem;
-  return [{ type: 'server.registered', data: { service, address, port, source: 'api', ...attributes(region, weight, host, healthCheck) } }];
+  const data = { service, address, port, ...attributes(command.region ?? onlyRegion(active, service), weight, host, healthCheck) };
+  return serverProblem(active, data, undefined) ?? [{ type: 'server.registered', data: { ...data, source: 'api' } }];
 }
 
 export function updateServer(command: UpdateServer, state: State): OperatorDecision {
@@ -71,11 +67,9 @@ export function updateServer(command: UpdateServer, state: State): OperatorDecis
   const region = command.region ?? server.region;
   const host = changed(command.host, server.host);
   const healthCheck = changed(command.healthCheck, server.healthCheck);
-  const problem =
-    (healthCheck?.address === server.healthCheck?.address ? undefined : checkAddressProblem(active, healthCheck, server)) ??
-    attributeProblem(active, service, { source: server.source, region, healthCheck, host });
-  if (problem !== undefined) return problem;
   const after = attributes(region, command.weight ?? server.weight, host, healthCheck, server.agent);
+  const problem = serverProblem(active, { service, address, port, ...after }, server);
+  if (problem !== undefined) return problem;
   const before = attributes(server.region, server.weight, server.host, server.healthCheck, server.agent);
   return JSON.stringify(before) === JSON.stringify(after) ? [] : [{ type: 'server.updated', data: { service, address, port, ...after } }];
 }
@@ -92,6 +86,20 @@ export function deregisterServer(command: DeregisterServer, state: State): Opera
     };
   }
   return [{ type: 'server.deregistered', data: { service, address, port } }];
+}
+
+/** Why this node does not accept a server with these attributes; undefined if it does. `known`: the server, if it exists. */
+export function serverProblem(
+  active: ActiveConfiguration,
+  data: DataOf<'server.updated'>,
+  known: Server | undefined,
+): Rejection | undefined {
+  const { service, address, region, host, health_check: healthCheck } = data;
+  return (
+    (known === undefined ? serverNetworkProblem(active, address) : undefined) ??
+    (healthCheck?.address === known?.healthCheck?.address ? undefined : checkAddressProblem(active, healthCheck, known)) ??
+    attributeProblem(active, service, { source: known?.source ?? 'api', region, healthCheck, host })
+  );
 }
 
 /** undefined: unchanged; null: removed. */

@@ -3,9 +3,11 @@
  * is generated and stored on disk before the command; only its public part is used here. Each step checks its own
  * precondition, so a command that is repeated, or sent again after a restart, has one effect.
  */
+
 import type { NewEvent } from '../events/event.ts';
 import { durationMs, durationText } from '../events/values/duration.ts';
 import { activeKeyOf, isSigned, keysOf, retiringKeyOf, successorOf, type ZoneKey } from '../projections/key-rotation.ts';
+import { membersOf } from '../projections/peers.ts';
 import { dnskeyKeptSeconds, recordsKeptSeconds } from '../projections/record-ttls.ts';
 import type { State } from '../projections/state.ts';
 import type {
@@ -273,8 +275,8 @@ function notDue({ zone, keyTag, stage }: ZoneKey, until: number, { at }: State):
 }
 
 /** Time until all peers have a new key. A wait starts only when every overwatch publishes the same keys. */
-function peerSecondsOf({ configuration }: State): number {
-  const sync = configuration?.configuration.overwatch.dnssec.key_sync;
-  if (sync === undefined || sync.peers.length === 0) return 0;
+function peerSecondsOf(state: State): number {
+  const sync = state.configuration?.configuration.overwatch.dnssec.key_sync;
+  if (sync === undefined || membersOf(state).length === 0) return 0;
   return Math.ceil((durationMs(sync.poll_interval) + durationMs(sync.timeout)) / 1_000);
 }

@@ -19,6 +19,7 @@ export const restartRequired = {
     'overwatch.gossip.probe_timeout',
     'overwatch.gossip.gossip_interval',
     'overwatch.dnssec.key_sync.listen_address',
+    'overwatch.peer_address',
     'overwatch.lease',
     'overwatch.leader',
     'postgres',

@@ -13,6 +13,7 @@
  *
  * While the disk fails, observations are buffered and DNS continues: `disk-failure.ts`.
  */
+
 import assert from 'node:assert/strict';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { type Command, type CommandEnvelope, isRejection, type Rejection } from '../commands/command.ts';
@@ -22,6 +23,7 @@ import type { Event, NewEvent, NewEventOf } from '../events/event.ts';
 import { type EventSource, LogError } from '../log/log.ts';
 import { runInSlices } from '../platform/run-in-slices.ts';
 import { earliestDeadline } from '../projections/deadlines.ts';
+import { subjectsIn } from '../projections/intent.ts';
 import { type AnswerChange, preview } from '../projections/preview.ts';
 import type { Shift } from '../projections/query-mix.ts';
 import { initialState, type State } from '../projections/state.ts';
@@ -98,8 +100,11 @@ export interface EngineOptions {
 
 /** Commands about this many names take tenths of a second or longer to decide. */
 const manyNames = 10_000;
+const manyEntries = 1_000;
 
-function isLarge(command: Command, { configuration }: State): boolean {
+function isLarge(command: Command, { configuration, intent }: State): boolean {
+  if (command.kind === 'mergeIntent') return command.changes.reduce((sum, { entries }) => sum + entries.length, 0) >= manyEntries;
+  if (command.kind === 'resumeIntent') return subjectsIn(intent) >= manyEntries;
   if (command.kind === 'attestAnswers' || command.kind === 'changeAtRunTime') return (configuration?.domains.size ?? 0) >= manyNames;
   return command.kind === 'applyConfiguration' && command.configuration.domains.length >= manyNames;
 }
@@ -322,7 +327,7 @@ export function createEngine(
       turn();
       const decision = decide(envelope, state, recentQueries);
       if (isRejection(decision)) return decision;
-      const newEvents = 'facts' in decision ? decision.facts : [];
+      const newEvents = 'facts' in decision ? decision.facts.filter(({ type }) => type !== 'intent.changed') : [];
       const changes = preview(state, newEvents);
       const shift = recentQueries === undefined || areAboutClients(newEvents) ? undefined : shiftIn(state, recentQueries());
       for (const change of changes) shift?.add(change);

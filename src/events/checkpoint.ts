@@ -7,6 +7,7 @@
  * A section has the name of the field of `State` that it restates (`projections/checkpoint.ts` ensures it). A new
  * section is optional and requires a new version of this event, because older checkpoints do not contain it.
  */
+
 import { z } from 'zod';
 import { agentPinned, mark } from './agents.ts';
 import { defineEvent } from './define-event.ts';
@@ -16,6 +17,7 @@ import { firstCheckpoint } from './first-release.ts';
 import { geoDatabaseFields, mappingFields } from './geo.ts';
 import { validationRecorded, voteRecorded } from './health.ts';
 import { claimedBackend, claims } from './heartbeats.ts';
+import { intentChange } from './intent.ts';
 import { keyParts, keyStages } from './keys.ts';
 import { leaseGained, monitorChecked, monitorDefined } from './monitors.ts';
 import { overrideSet } from './overrides.ts';
@@ -301,12 +303,19 @@ const version8 = {
   version: z.string().optional(),
 };
 
+const version9 = {
+  ...version8,
+  /** The entries that won, by change. */
+  intent: z.array(intentChange).optional(),
+  history: z.strictObject({ clock: z.int(), changes: z.array(intentChange.extend({ count: z.int(), position })) }).optional(),
+};
+
 export const logCheckpoint = defineEvent({
   type: 'log.checkpoint',
   code: 8,
   meaning: 'The complete state at this time. Replay can start here, so older events can be deleted.',
-  data: z.strictObject(version8),
-  older: [version1, version2, version3, version4, version5, version6, version7].map((fields) => ({
+  data: z.strictObject(version9),
+  older: [version1, version2, version3, version4, version5, version6, version7, version8].map((fields) => ({
     data: z.strictObject(fields),
     upcast: (data: never) => data,
   })),

@@ -2,6 +2,7 @@
  * The event envelope, and the union of all event types. The envelope is the same in the log, in NDJSON and on the
  * event stream. (`node`, `position`) identifies an event.
  */
+
 import type { z } from 'zod';
 import { agentCordoned, agentLeft, agentPinned, agentRejected, agentRevoked, agentRotated, agentUncordoned } from './agents.ts';
 import { logCheckpoint } from './checkpoint.ts';
@@ -15,13 +16,22 @@ import { geoDatabaseLoaded, geoMappingRemoved, geoMappingSet } from './geo.ts';
 import { gossipKeyRotated } from './gossip-keys.ts';
 import { validationRecorded, voteRecorded } from './health.ts';
 import { containerRestarted, drainEnded, drainStarted, heartbeatReceived } from './heartbeats.ts';
+import { intentChanged, intentMerged } from './intent.ts';
 import { keyGenerated, keyImported, keyRefused, keyRemoved, keyStageEntered } from './keys.ts';
 import { latencyReported } from './latency.ts';
 import { leaseGained, leaseLost, monitorChecked, monitorDefined, monitorMissed, monitorRemoved } from './monitors.ts';
 import { clockStepped, logGap, nodeAttested, nodeStalled, nodeStarted, nodeStopped, primariesRecorded } from './node.ts';
 import { overrideCleared, overrideSet } from './overrides.ts';
 import { recordsPublished } from './publishers.ts';
-import { domainChanged, domainReset, domainSuspended, regionChanged, regionReset, regionSuspended } from './runtime-changes.ts';
+import {
+  configurationChanged,
+  domainChanged,
+  domainReset,
+  domainSuspended,
+  regionChanged,
+  regionReset,
+  regionSuspended,
+} from './runtime-changes.ts';
 import { serverDeregistered, serverRegistered, serverUpdated } from './servers.ts';
 
 export { type Actor, actor, type IdempotencyKey, idempotencyKey } from './envelope-parts.ts';
@@ -95,6 +105,9 @@ export const catalogue = [
   { ...regionChanged, affects: 'configuration', isSecurityEvent: false },
   { ...regionReset, affects: 'configuration', isSecurityEvent: false },
   { ...regionSuspended, affects: 'configuration', isSecurityEvent: false },
+  { ...configurationChanged, affects: 'configuration', isSecurityEvent: false },
+  { ...intentChanged, affects: 'nothing', isSecurityEvent: false },
+  { ...intentMerged, affects: 'nothing', isSecurityEvent: false },
 ] as const satisfies readonly Treatment[];
 
 type Definition = (typeof catalogue)[number];

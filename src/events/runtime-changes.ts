@@ -63,3 +63,13 @@ export const regionSuspended = defineEvent({
   meaning: 'A change of a region at run time does not fit the configuration file. It applies again after the next `region.changed`.',
   data: z.strictObject({ name: regionName, reason: suspendedReason }),
 });
+
+export const configurationChanged = defineEvent({
+  type: 'configuration.changed',
+  code: 98,
+  meaning: 'Several domains and regions changed at once, each as by its own `changed` or `reset` event.',
+  data: z.strictObject({
+    domains: z.strictObject({ changed: z.array(domainChanged.data), reset: z.array(serviceName) }),
+    regions: z.strictObject({ changed: z.array(regionChanged.data), reset: z.array(regionName) }),
+  }),
+});

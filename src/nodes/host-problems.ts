@@ -8,7 +8,7 @@
  *     dns.zones                       x                   servable
  *     overwatch.geolocation           x                   a country database, if there is one
  *     api.tls                         x                   a PEM certificate with its key
- *     overwatch.dnssec.key_sync       x                   a matching key and certificate, if there are peers
+ *     overwatch.peers                 x                   a matching key and certificate, if there are peers
  *     agent.state_dir                             x       a private folder with valid files, or creatable
  *     agent.identity                              x       a matching key and certificate, or neither
  *     agent.control_socket                        x       a path that fits a socket
@@ -18,6 +18,7 @@
  *
  * What this user may not read is a warning: the node may run as another user.
  */
+
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
@@ -37,6 +38,7 @@ import { LogError } from '../log/log.ts';
 import { nodeOfLog } from '../log/offline-log.ts';
 import { parseListenAddress } from '../platform/listen.ts';
 import { checkSecretsFolder } from '../platform/secrets-folder.ts';
+import { peerSettings } from '../projections/peers.ts';
 import { checkControlPath, controlPath } from './agent/control-socket.ts';
 import { openDrains } from './agent/drains.ts';
 import { existingStateFolder, openPins } from './agent/state-folder.ts';
@@ -74,10 +76,11 @@ function* overwatchProblems(configuration: Configuration): Iterable<Configuratio
   yield* dataFolderProblems(['overwatch', 'data_dir'], overwatch.data_dir);
   yield* unservableZones(configuration);
   yield* apiProblems(configuration);
-  const { enabled, key_sync: keySync } = overwatch.dnssec;
-  if (enabled && keySync.peers.length > 0) {
+  if (peerSettings(overwatch).peers.length > 0) {
     const paths = overwatchPaths(secrets, overwatch.identity.node_id ?? hostname());
-    yield* problemOf(['overwatch', 'dnssec', 'key_sync'], () => checkIdentity(paths));
+    yield* problemOf(overwatch.peers === undefined ? ['overwatch', 'dnssec', 'key_sync'] : ['overwatch', 'peers'], () =>
+      checkIdentity(paths),
+    );
   }
   yield* gossipProblems(['overwatch', 'gossip'], join(secrets, 'gossip.keys'), overwatch.gossip);
 }

@@ -10,7 +10,7 @@
 import assert from 'node:assert/strict';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import type { Readiness, Routes } from '../api/routes/route-context.ts';
+import type { Readiness, Routes, Sharing } from '../api/routes/route-context.ts';
 import type { Reload, ReloadOutcome } from '../configuration/reload.ts';
 import { createReload } from '../configuration/reload.ts';
 import { redactSecrets } from '../configuration/secrets.ts';
@@ -70,7 +70,8 @@ export interface RunningNode {
 interface OpenNode {
   readonly node: Node;
   configure(): Promise<void>;
-  serve(): Promise<RunningNode>;
+  /** `sharing`: omitted if the node has no intent. */
+  serve(sharing?: Sharing): Promise<RunningNode>;
   /** Notifies the service supervisor. */
   reportReady(status: string): void;
 }
@@ -175,10 +176,10 @@ async function openNode(options: NodeOptions, { folder, nodeId, firstNeeded }: D
       first = undefined;
       if (metrics !== undefined) node.onChange(metrics.listener);
     },
-    async serve() {
+    async serve(sharing) {
       const metricsListener = metrics && (await listenMetrics(metrics, configuration.metrics.address));
       node.onStop(() => metricsListener?.close());
-      const apiPort = configuration.api.enabled ? await serveApi(node, { routes, reload, readiness, compatibility }) : null;
+      const apiPort = configuration.api.enabled ? await serveApi(node, { routes, reload, readiness, compatibility, sharing }) : null;
       for (const [start, stop] of starters) {
         if (stop !== undefined) node.onStop(stop);
         await start();

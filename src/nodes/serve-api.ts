@@ -12,7 +12,10 @@ import type { State } from '../projections/state.ts';
 import type { Node } from './node.ts';
 
 /** Returns the port. */
-export function serveApi(node: Node, options: Pick<ApiOptions, 'routes' | 'reload' | 'readiness' | 'compatibility'>): Promise<number> {
+export function serveApi(
+  node: Node,
+  options: Pick<ApiOptions, 'routes' | 'reload' | 'readiness' | 'compatibility' | 'sharing'>,
+): Promise<number> {
   const { configuration, version, engine, world, logger, secrets } = node;
   let access = accessOf(engine.state, secrets);
   node.onReload(() => {

@@ -180,8 +180,8 @@ const servers = {
     conflict: '`ss -lntp` shows it; Prometheus uses port 9090 by default',
   },
   'key-sync': {
-    name: 'key sync',
-    setting: 'overwatch.dnssec.key_sync.listen_address',
+    name: 'the listener for peers',
+    setting: 'overwatch.peer_address or overwatch.dnssec.key_sync.listen_address',
     examples: '192.0.2.53:8443, [2001:db8::53]:8443 or :8443',
     conflict: '`ss -lntp` shows it',
   },

@@ -45,6 +45,7 @@
  *     unhealthy by checks              any other                       unknown: the family may be out of reach from here alone
  *     stale, draining, weight 0        any other                       as above
  */
+
 import type { Domain, RoutingAlgorithm } from '../events/settings/domains.ts';
 import { type AddedServers, addedServersOf, isAdmitted } from './added-servers.ts';
 import { type Family, families, familyOf, otherFamily } from './address-family.ts';
@@ -60,6 +61,7 @@ import { type Server, serversOf } from './registry.ts';
 import { routeFamily } from './route-family.ts';
 import { answerAddressesMax, type Route } from './routing/answer-variants.ts';
 import { latencyOfServer, type ServerLatency } from './server-latencies.ts';
+import { inSharedOrder } from './server-order.ts';
 import { rampedWeight, rampMsOf } from './slow-start.ts';
 import type { FailoverMemory, State } from './state.ts';
 import { reducedWeight, remainingTenths } from './weight-reduction.ts';
@@ -243,7 +245,7 @@ function evaluatedServers(
   allowed: ClientView['allowed'],
 ): EvaluatedServer[] {
   const memory = failoverMemoryOf(state, domain.name, allowed);
-  return inAnswerOrder(active, domain, servers).map((server) => {
+  return inAnswerOrder(state, active, domain, servers).map((server) => {
     const effectiveStatus = effectiveStatusOf(state, server);
     const isOverridden = effectiveStatus.decidedBy === 'human-override' || effectiveStatus.decidedBy === 'tool-override';
     const baseWeight = isOverridden ? server.weight : added.weightOf(server);
@@ -265,14 +267,14 @@ function evaluatedServers(
  * Regions in the order of the domain; within a region, servers in file order, then the others in order of
  * registration.
  */
-function inAnswerOrder(active: ActiveConfiguration, domain: Domain, servers: readonly Server[]): Server[] {
+function inAnswerOrder({ intent }: State, active: ActiveConfiguration, domain: Domain, servers: readonly Server[]): Server[] {
   const fileOrderOf = fileOrderIn(active, domain.name);
-  return servers
+  return inSharedOrder(intent, servers)
     .map((server) => {
       const fileOrder = fileOrderOf(server) ?? Number.MAX_SAFE_INTEGER;
       return { server, region: domain.regions.indexOf(server.region), fileOrder };
     })
-    .sort((a, b) => a.region - b.region || a.fileOrder - b.fileOrder || a.server.position - b.server.position)
+    .sort((a, b) => a.region - b.region || a.fileOrder - b.fileOrder)
     .map(({ server }) => server);
 }
 

@@ -3,12 +3,14 @@
  * that is not derived from others; a missing section is a compile error. Events are immutable and projections are not,
  * so data that projections change in place is copied in both directions.
  */
+
 import type { DataOf, EventOf } from '../events/event.ts';
 import type { Liveness } from './agent-status.ts';
 import { type AgentClaimState, backendKey } from './claims.ts';
 import { activeConfigurationOf } from './configuration.ts';
 import { endpointText, getOrCreate } from './endpoint.ts';
 import { type BackendHealth, unknownReach } from './health.ts';
+import { allEntries, changesOf, mergeInto, noHistory } from './intent.ts';
 import type { ZoneKey } from './key-rotation.ts';
 import type { Tally } from './monitors.ts';
 import { type Override, overrideKey } from './overrides.ts';
@@ -71,6 +73,8 @@ const sections: { readonly [Field in keyof Restated]: Section<Restated[Field], D
     restate: (requests) => Array.from(requests, ([key, request]) => ({ key, ...request })),
     restore: (requests) => new Map(requests.map(({ key, ...request }) => [key, request])),
   },
+  intent: { restate: (intent) => changesOf(allEntries(intent)), restore: (changes) => mergeInto(new Map(), changes ?? []) },
+  history: { restate: ({ clock, changes }) => ({ clock, changes: [...changes] }), restore: (history) => history ?? noHistory },
   failoverStates: {
     restate: (failoverStates) =>
       Array.from(failoverStates, ([service, { lastHealthy, views, ...failoverState }]) => {

@@ -323,7 +323,8 @@ function sortedEntries(value: object): [string, unknown][] {
   return entries.sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
-function sorted(value: unknown): unknown {
+/** Plain data with the keys of each object in order. */
+export function sorted(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(sorted);
   if (typeof value !== 'object' || value === null) return value;
   return Object.fromEntries(sortedEntries(value).map(([key, inner]) => [key, sorted(inner)]));

@@ -2,8 +2,10 @@
  * SHA-256 of the canonical encoding of a state. Maps and objects are encoded in key order, so the digest does not
  * depend on the history of the state. Derived data is omitted.
  */
+
 import { createHash, type Hash } from 'node:crypto';
 import { endpointText } from './endpoint.ts';
+import { allEntries, subjectKey } from './intent.ts';
 import { type Registry, type Server, serversOf } from './registry.ts';
 import { hasChanges } from './runtime-changes.ts';
 import type { State } from './state.ts';
@@ -21,7 +23,18 @@ export function digest(state: State): string {
 
 /** The same in steps, because the digest of a large state takes a second. The state must not change meanwhile. */
 export function* digestInSteps(state: State): Generator<undefined, string> {
-  const { deadlines: _derived, checkpoint: _place, configuration, monitors, leases, discovered, runtimeChanges, ...folds } = state;
+  const {
+    deadlines: _derived,
+    checkpoint: _place,
+    configuration,
+    monitors,
+    leases,
+    discovered,
+    runtimeChanges,
+    intent,
+    history,
+    ...folds
+  } = state;
   const hash = createHash('sha256');
   const registry = new Map(Array.from(folds.registry.keys(), (service) => [service, byEndpoint(folds.registry, service)]));
   const parts = {
@@ -38,6 +51,11 @@ export function* digestInSteps(state: State): Generator<undefined, string> {
     ...(leases.size > 0 && { leases }),
     ...(discovered.size > 0 && { discovered }),
     ...(hasChanges(runtimeChanges) && { runtimeChanges }),
+    // The entries of a subject are in no order.
+    ...(intent.size > 0 && {
+      intent: new Map(Array.from(allEntries(intent), (entry) => [`${subjectKey(entry)} ${entry.setting}`, entry])),
+      history,
+    }),
   };
   for (const [name, part] of sorted(hash, 'o', definedEntries(parts))) {
     writeKey(hash, name);

@@ -3,6 +3,7 @@
  * answers may have changed. They are total, deterministic and free of side effects: the same events up to the same
  * time give the same state, in any number of steps (I3).
  */
+
 import assert from 'node:assert/strict';
 import type { DataOf, Event, EventOf } from '../events/event.ts';
 import { familyOf } from './address-family.ts';
@@ -19,11 +20,13 @@ import { evolveDiscovered, removeConfigured, updateUse, withDiscovered } from '.
 import { evolveDnsNames, removeUnusedNames } from './dns-names.ts';
 import { isUpWithoutAgent } from './effective-status.ts';
 import { evolveAgentLeft, evolveHeartbeats, evolveNodeStarted, evolveTrusted, expireAgent, stepAgentWeight } from './evolve-agents.ts';
+import { evolveIntent } from './evolve-intent.ts';
 import { evolveExecutedCommands, removeExecutedCommand } from './executed-commands.ts';
 import { awaitsCheck, updateFailoverState } from './failover-state.ts';
 import { evolveFamilyChecks, evolveFamilyServices, hasFamily } from './family-failures.ts';
 import { evolveGeoMappings, servicesByRegion } from './geo-mappings.ts';
 import { evolveHealth, forgetHealth, healthOf } from './health.ts';
+import { supersedeEntries } from './intent-subjects.ts';
 import { evolveKeys, setKeyDeadlines } from './key-rotation.ts';
 import { applyConfigurationToLatencies, evolveLatencies, removeLatenciesOf } from './latencies.ts';
 import { updateLatencySelection } from './latency-selection.ts';
@@ -67,6 +70,7 @@ export function provesRunning({ type, actor }: Event): boolean {
 function fold(state: State, event: Event): Services {
   switch (event.type) {
     case 'configuration.applied':
+    case 'configuration.changed':
     case 'domain.changed':
     case 'domain.reset':
     case 'domain.suspended':
@@ -123,6 +127,9 @@ function fold(state: State, event: Event): Services {
     case 'override.cleared':
       evolveOverrides(state.overrides, state.deadlines, event, assignedAgent(state, event.data));
       return [event.data.service];
+    case 'intent.changed':
+    case 'intent.merged':
+      return evolveIntent(state, event);
     case 'log.checkpoint':
       // A replay that begins here starts with the answers that it leads to.
       return evolveCheckpoint(state, event);
@@ -209,6 +216,7 @@ function evolveActive(state: State, event: ConfigurationChange): Services {
   if (configured === undefined) return none;
   const changed = servicesBetween(before, configured, event, discovered);
   state.runtimeChanges = runtimeChanges;
+  if (before !== undefined && before.file !== configured.file) supersedeEntries(state.intent, before.file, configured.file);
   removeConfigured(discovered, configured);
   state.configuration = withDiscovered(configured, discovered);
   applyConfigurationToLatencies(state, before);

@@ -15,12 +15,27 @@ export interface ExecutedCommand {
 
 export type ExecutedCommands = Map<string, ExecutedCommand>;
 
-export function evolveExecutedCommands(requests: ExecutedCommands, deadlines: Deadlines, event: Event, request: IdempotencyKey): void {
-  const known = requests.get(request.key);
+/** A key belongs to one API token: the end of the digest names it. Commands of releases without that share all keys. */
+export function scopedKey({ key, digest }: IdempotencyKey): string {
+  const [, scope] = digest.split('@');
+  return scope === undefined ? key : `${key}\n${scope}`;
+}
+
+/** `isMerged`: a peer executed the command; a key that is known here stays as it is. */
+export function evolveExecutedCommands(
+  requests: ExecutedCommands,
+  deadlines: Deadlines,
+  event: Event,
+  request: IdempotencyKey,
+  isMerged = false,
+): void {
+  const key = scopedKey(request);
+  const known = requests.get(key);
+  if (isMerged && known !== undefined) return;
   const first = known?.digest === request.digest ? known.first : event.position;
   const until = event.at + rememberedMs;
-  requests.set(request.key, { digest: request.digest, first, last: event.position, until });
-  setDeadline(deadlines, 'idempotency-key-expires', request.key, until);
+  requests.set(key, { digest: request.digest, first, last: event.position, until });
+  setDeadline(deadlines, 'idempotency-key-expires', key, until);
 }
 
 /** The deadline `idempotency-key-expires` fired. */

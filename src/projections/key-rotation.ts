@@ -10,12 +10,14 @@
  *     active, trusted    both    both       successor     active          after the wait: activate
  *     retiring, active   both    both       active        active          after the wait: remove the old
  */
+
 import type { EventOf } from '../events/event.ts';
 import type { KeyAlgorithm, KeyStage } from '../events/keys.ts';
-import type { Configuration } from '../events/settings/configuration.ts';
 import { durationMs } from '../events/values/duration.ts';
 import type { ActiveConfiguration } from './configuration.ts';
 import { type Deadlines, setDeadline } from './deadlines.ts';
+import type { Intent } from './intent.ts';
+import { membersOf } from './peers.ts';
 
 /** Zone key and secure entry point: every key is a combined one (RFC 4034 section 2.1.1). */
 export const keyFlags = 257;
@@ -132,6 +134,7 @@ export function retiringKeyOf(keys: readonly ZoneKey[]): ZoneKey | undefined {
 /** The parts of a state that the functions about keys need. */
 interface KeyState {
   readonly keys: Keys;
+  readonly intent: Intent;
   readonly configuration: ActiveConfiguration | undefined;
 }
 
@@ -145,8 +148,8 @@ export function isSigned({ configuration: active }: Pick<KeyState, 'configuratio
  * Whether this node may generate a key without a command: a single node may, and one of several nodes that share their
  * keys.
  */
-export function mayMakeKeys({ key_sync: { peers }, bootstrap }: Configuration['overwatch']['dnssec']): boolean {
-  return peers.length === 0 || bootstrap;
+export function mayMakeKeys(state: KeyState): boolean {
+  return state.configuration?.configuration.overwatch.dnssec.bootstrap === true || membersOf(state).length === 0;
 }
 
 /** The next step for the keys of a zone. */
@@ -192,7 +195,7 @@ export function nextStepOf(
 export function stepOfZone(state: KeyState, zone: string): ReturnType<typeof nextStepOf> {
   if (state.configuration === undefined || !isSigned(state, zone)) return undefined;
   const { dnssec } = state.configuration.configuration.overwatch;
-  return nextStepOf(keysOf(state, zone), mayMakeKeys(dnssec) ? dnssec.rotate_every : undefined);
+  return nextStepOf(keysOf(state, zone), mayMakeKeys(state) ? dnssec.rotate_every : undefined);
 }
 
 /** When the deadline `key-due` of a zone fires; null: never, or it has fired already. */

@@ -1,4 +1,5 @@
 /** Previews the effect of events on answers, on a copy of the affected services. */
+
 import { affects, type Event, type NewEvent } from '../events/event.ts';
 import { answerOf, type ServiceAnswer } from './answers.ts';
 import { assertNever } from './assert-never.ts';
@@ -7,6 +8,7 @@ import { noDeadlines } from './deadlines.ts';
 import { evolve, servicesChangedBy } from './evolve.ts';
 import { servicesByRegion } from './geo-mappings.ts';
 import type { BackendHealth } from './health.ts';
+import { copyOfIntent } from './intent.ts';
 import { copyOfServers, serversOf } from './registry.ts';
 import type { State } from './state.ts';
 
@@ -26,7 +28,9 @@ export function preview(state: State, events: readonly NewEvent[]): readonly Ans
 export function* previewEach(state: State, events: readonly NewEvent[]): Generator<AnswerChange, void> {
   const services = [...new Set(events.flatMap((event) => [...servicesAffectedBy(state, event)]))];
   if (services.length === 0) return;
-  const copy = copyOfServices(state, services, affectedAgents(state, services, events));
+  const changesIntent = events.some(({ type }) => type === 'configuration.applied' || type.startsWith('intent.'));
+  const source = changesIntent ? { ...state, intent: copyOfIntent(state.intent) } : state;
+  const copy = copyOfServices(source, services, affectedAgents(state, services, events));
   for (const { request: _idempotencyKey, ...event } of events) {
     evolve(copy, { position: copy.position + 1, at: copy.at, node: '', v: 0, ...event } as Event);
   }
@@ -116,6 +120,8 @@ function copyOfServices(state: State, services: readonly string[], agents: Reado
     monitors: new Map(),
     leases: new Map(),
     serverLatencies: only(state.serverLatencies, (latencies) => new Map(latencies)),
+    intent: state.intent,
+    history: state.history,
     executedCommands: new Map(),
     failoverStates: only(state.failoverStates, (failoverState) => failoverState),
     changedAt: new Map(),

@@ -73,20 +73,24 @@ export type ConfigurationChange = Placed<ConfigurationEvent>;
 
 /** `file`: a removed domain or region that the file does not contain needs no change. */
 export function changesAfter(changes: RuntimeChanges, event: Placed<RuntimeChangeEvent>, file: LookupTables): RuntimeChanges {
-  const { position, at } = event;
   switch (event.type) {
     case 'domain.changed':
-      return { ...changes, domains: replaced(changes.domains, { ...event.data, position, at }, file.domains) };
+      return { ...changes, domains: allReplaced(changes.domains, { changed: [event.data] }, event, file.domains) };
     case 'domain.reset':
       return { ...changes, domains: changes.domains.filter(({ name }) => name !== event.data.name) };
     case 'domain.suspended':
       return { ...changes, domains: suspendedIn(changes.domains, event.data) };
     case 'region.changed':
-      return { ...changes, regions: replaced(changes.regions, { ...event.data, position, at }, file.regions) };
+      return { ...changes, regions: allReplaced(changes.regions, { changed: [event.data] }, event, file.regions) };
     case 'region.reset':
       return { ...changes, regions: changes.regions.filter(({ name }) => name !== event.data.name) };
     case 'region.suspended':
       return { ...changes, regions: suspendedIn(changes.regions, event.data) };
+    case 'configuration.changed':
+      return {
+        domains: allReplaced(changes.domains, event.data.domains, event, file.domains),
+        regions: allReplaced(changes.regions, event.data.regions, event, file.regions),
+      };
     default:
       return assertNever(event);
   }
@@ -99,16 +103,15 @@ function suspendedIn<S>(
   return changes.map((change) => (change.name === name ? { ...change, suspended: reason } : change));
 }
 
-function replaced<S>(
+function allReplaced<S>(
   changes: readonly RuntimeChange<S>[],
-  change: RuntimeChange<S>,
+  { changed, reset = [] }: { readonly changed: readonly Pick<RuntimeChange<S>, 'name' | 'settings'>[]; readonly reset?: readonly string[] },
+  { position, at }: Pick<Event, 'position' | 'at'>,
   file: ReadonlyMap<string, unknown>,
 ): readonly RuntimeChange<S>[] {
-  return [
-    ...changes.filter(({ name }) => name < change.name),
-    ...(change.settings !== null || file.has(change.name) ? [change] : []),
-    ...changes.filter(({ name }) => name > change.name),
-  ];
+  const names = new Set([...reset, ...changed.map(({ name }) => name)]);
+  const added = changed.filter(({ name, settings }) => settings !== null || file.has(name)).map((change) => ({ ...change, position, at }));
+  return [...changes.filter(({ name }) => !names.has(name)), ...added].sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
 interface Sources {

@@ -2,6 +2,7 @@
  * The state of a node: all projections together. It is identified by (position, at): the same events up to the same
  * time give the same state (I3).
  */
+
 import type { Family } from './address-family.ts';
 import type { AgentDrains } from './agent-drains.ts';
 import type { Livenesses } from './agent-status.ts';
@@ -14,6 +15,7 @@ import type { DnsNames } from './dns-names.ts';
 import type { ExecutedCommands } from './executed-commands.ts';
 import type { GeoDatabase, GeoMappings } from './geo-mappings.ts';
 import { type Health, type Reach, unknownReach } from './health.ts';
+import { type ChangeHistory, type Intent, noHistory } from './intent.ts';
 import type { Keys } from './key-rotation.ts';
 import type { Latencies } from './latencies.ts';
 import type { OwnTerms } from './leases.ts';
@@ -95,6 +97,9 @@ export interface State {
   readonly monitors: Monitors;
   readonly leases: OwnTerms;
   readonly serverLatencies: ServerLatencies;
+  /** What operators requested here and at peers. The projections above contain its effects. */
+  readonly intent: Intent;
+  history: ChangeHistory;
   readonly executedCommands: ExecutedCommands;
   readonly failoverStates: FailoverStates;
   /** When the answer of each service may last have changed: the serial of its zone. */
@@ -133,6 +138,8 @@ export function initialState(): State {
     monitors: new Map(),
     leases: new Map(),
     serverLatencies: new Map(),
+    intent: new Map(),
+    history: noHistory,
     executedCommands: new Map(),
     failoverStates: new Map(),
     changedAt: new Map(),

@@ -14,6 +14,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
   log: ['events', 'platform'],
   backup: ['log', 'events', 'platform'],
   engine: ['log', 'commands', 'projections', 'events', 'platform'],
+  peers: ['engine', 'identity', 'log', 'commands', 'projections', 'events', 'platform'],
   gossip: ['projections', 'events', 'platform'],
   geography: ['projections', 'events', 'platform'],
   identity: ['events', 'platform'],
@@ -25,7 +26,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
   exporters: ['leases', 'log', 'events', 'platform'],
   publishers: ['dns', 'engine', 'leases', 'commands', 'projections', 'events', 'platform'],
   notifications: ['health', 'projections', 'events', 'platform'],
-  dns: ['engine', 'geography', 'identity', 'log', 'commands', 'projections', 'events', 'native', 'platform'],
+  dns: ['peers', 'engine', 'geography', 'identity', 'log', 'commands', 'projections', 'events', 'native', 'platform'],
   'agent-sessions': ['engine', 'gossip', 'identity', 'commands', 'projections', 'events', 'platform'],
   metrics: [
     'compatibility',
@@ -46,6 +47,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
   dashboard: ['compatibility', 'history', 'log', 'projections', 'events'],
   configuration: ['compatibility', 'dns', 'engine', 'geography', 'identity', 'commands', 'projections', 'events', 'platform'],
   api: [
+    'peers',
     'compatibility',
     'agent-sessions',
     'configuration',
@@ -66,6 +68,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'platform',
   ],
   nodes: [
+    'peers',
     'backup',
     'compatibility',
     'agent-sessions',

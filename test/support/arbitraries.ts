@@ -372,6 +372,22 @@ const checkpoint = record({
   ),
 });
 
+const hexId = fc.stringMatching(/^[0-9a-f]{12}$/);
+const intentChange = record({
+  id: hexId,
+  version: fc.tuple(fc.nat(), hexId).map(([time, origin]) => `${String(time).padStart(15, '0')}-${origin}`),
+  node: label,
+  at: moment,
+  entries: fc.array(
+    record({
+      section: fc.constantFrom('override', 'server', 'serial', 'peer'),
+      name: label,
+      value: fc.oneof(fc.constant(null), fc.nat(), record({ to: label })),
+    }),
+    { maxLength: 3 },
+  ),
+});
+
 /** The data of every type. A type that is missing here does not compile. */
 const facts: { readonly [T in EventType]: fc.Arbitrary<NewEventOf<T>['data']> } = {
   'node.started': record({ version: sentence(20), configuration: sha256 }),
@@ -431,6 +447,18 @@ const facts: { readonly [T in EventType]: fc.Arbitrary<NewEventOf<T>['data']> } 
   'region.changed': changedRegion,
   'region.reset': record({ name: label, reason: fc.option(sentence(100)) }),
   'region.suspended': record({ name: label, reason: sentence(100) }),
+  'configuration.changed': record({
+    domains: record({
+      changed: fc.array(record({ name: domainName, settings: fc.constant(null) }), { maxLength: 2 }),
+      reset: fc.array(domainName, { maxLength: 2 }),
+    }),
+    regions: record({
+      changed: fc.array(record({ name: label, settings: fc.constant(null) }), { maxLength: 2 }),
+      reset: fc.array(label, { maxLength: 2 }),
+    }),
+  }),
+  'intent.changed': record({ change: intentChange }),
+  'intent.merged': record({ from: label, changes: fc.array(intentChange, { maxLength: 2 }) }),
   'domain.removed': record({ services: fc.array(domainName, { minLength: 1, maxLength: 3 }) }),
   'container.restarted': record({ agent: agentName, container: label, reason: sentence(100), at: moment }),
   'drain.started': drained,

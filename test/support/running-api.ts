@@ -36,7 +36,12 @@ import { geoRoutes } from '../../src/nodes/features/geography/routes.ts';
 import { leaseRoutes } from '../../src/nodes/features/leases/routes.ts';
 import type { MonitorAccess } from '../../src/nodes/features/monitors/routes.ts';
 import { monitorRoutes } from '../../src/nodes/features/monitors/routes.ts';
+import { changeRoutes } from '../../src/nodes/features/peers/change-routes.ts';
+import { openRelay } from '../../src/nodes/features/peers/relay.ts';
+import { peerRoutes } from '../../src/nodes/features/peers/routes.ts';
 import { publisherRoutes } from '../../src/nodes/features/publishers/routes.ts';
+import { openChannel } from '../../src/peers/channel.ts';
+import { createExchange } from '../../src/peers/exchange.ts';
 import { type VirtualClock, virtualClock } from '../../src/platform/clock.ts';
 import type { QueryMix } from '../../src/projections/query-mix.ts';
 import { applying, order } from './given.ts';
@@ -75,6 +80,8 @@ export interface RunOptions {
   readonly configuration: Configuration;
   readonly networks?: readonly string[];
   readonly trustProxyHeaders?: boolean;
+  /** Whether changes are recorded as intent, as on an overwatch. */
+  readonly intent?: boolean;
   readonly readiness?: () => Readiness;
   readonly tokens?: readonly Token[];
   readonly tls?: TlsPaths;
@@ -104,16 +111,9 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
   const logged: string[] = [];
   const logger = pino({ level: 'warn' }, { write: (line) => logged.push(line) });
   const keys = options.keys ? await openKeys({ engine, clock, logger, secrets: join(folder, 'secrets') }) : noKeys;
-  const keySync = await openKeySync({
-    engine,
-    log,
-    clock,
-    random: () => 0,
-    keys,
-    secrets: join(folder, 'secrets'),
-    node: log.node,
-    logger,
-  });
+  const channel = openChannel({ state: engine.state, clock, secrets: join(folder, 'secrets'), node: log.node, logger });
+  const exchange = createExchange({ engine, clock, channel, node: log.node, logger });
+  const keySync = await openKeySync({ engine, clock, random: () => 0, keys, channel, node: log.node, logger });
   if (options.keys) {
     listeners.push(keys.listener);
     keys.start();
@@ -132,6 +132,9 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
     geoRoutes(api, context, geography);
     healthRoutes(api, context, () => []);
     leaseRoutes(api, context, () => []);
+    peerRoutes(api, context, { channel, exchange });
+    changeRoutes(api, context);
+    openRelay(channel, exchange, true)(api, context);
     publisherRoutes(api, { status: () => [], reconcilers: () => [] });
     trafficRoutes(api, context, recentQueries);
   };
@@ -146,6 +149,9 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
     logger,
     access: () => access,
     ...(options.tls !== undefined && { tls: options.tls }),
+    sharing: options.intent
+      ? { origin: { node: log.node, id: '0'.repeat(12) }, caughtUp: Promise.resolve(), confirm: exchange.confirm }
+      : undefined,
     version: '1.2.3',
     compatibility: options.configuration.compatibility,
     readiness: options.readiness ?? (() => ({ dns: true, health: true })),

@@ -12,7 +12,7 @@ import { identityOf } from '../http/authentication.ts';
 import { rejectionError } from '../http/errors.ts';
 import type { Api } from '../http/server.ts';
 import { effectiveStatusText, errorResponses, noQuery, operatorAccess, responses, viewerAccess } from '../http/shapes.ts';
-import { commandEnvelope, commandHeaders, executeCommand } from '../routes/execute-command.ts';
+import { commandEnvelope, commandHeaders, executeChange } from '../routes/execute-command.ts';
 import type { RouteContext } from '../routes/route-context.ts';
 import { findServer, regionName, weight } from '../routes/servers.ts';
 
@@ -53,7 +53,8 @@ const body = z.strictObject({
   enabled: z.literal(true).optional(),
 });
 
-export function compatDomainRoutes(api: Api, { engine, generatedAt }: RouteContext): void {
+export function compatDomainRoutes(api: Api, context: RouteContext): void {
+  const { engine, generatedAt } = context;
   const params = z.strictObject({ name: serviceName });
   const list = z.strictObject({ backends: z.array(backendSchema), total: z.int(), generated_at: timestamp });
   const listSchema = {
@@ -82,7 +83,7 @@ export function compatDomainRoutes(api: Api, { engine, generatedAt }: RouteConte
     const { name: service } = request.params;
     const { address, port, weight, region = null } = request.body;
     const command = { kind: 'registerServer', service, address, port, region, weight, force: false } as const;
-    await executeCommand(engine, commandEnvelope(identityOf(request), request.headers['idempotency-key'], command));
+    await executeChange(context, request, commandEnvelope(identityOf(request), request.headers['idempotency-key'], command));
     return reply.code(201).send({ backend: encodeBackend(engine.state, findServer(engine.state, service, address, port)) });
   });
 }

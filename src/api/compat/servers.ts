@@ -29,7 +29,7 @@ import {
   textLine,
   viewerAccess,
 } from '../http/shapes.ts';
-import { commandEnvelope, commandHeaders, executeCommand } from '../routes/execute-command.ts';
+import { commandEnvelope, commandHeaders, executeChange } from '../routes/execute-command.ts';
 import type { RouteContext } from '../routes/route-context.ts';
 import { findServer, regionName, weight } from '../routes/servers.ts';
 
@@ -197,7 +197,8 @@ const updateBody = z.strictObject({
   region: regionName.optional(),
 });
 
-export function compatServerRoutes(api: Api, { engine, generatedAt }: RouteContext): void {
+export function compatServerRoutes(api: Api, context: RouteContext): void {
+  const { engine, generatedAt } = context;
   const one = z.strictObject({ server: serverSchema });
   const shown = ({ service, address, port }: Endpoint & { readonly service: string }) => {
     return { server: encodeServer(engine.state, findServer(engine.state, service, address, port)) };
@@ -234,7 +235,7 @@ export function compatServerRoutes(api: Api, { engine, generatedAt }: RouteConte
       weight: Math.max(1, weight),
       force: false,
     });
-    await executeCommand(engine, envelope);
+    await executeChange(context, request, envelope);
     return reply.code(201).send(shown({ service, address, port }));
   });
 
@@ -260,7 +261,7 @@ export function compatServerRoutes(api: Api, { engine, generatedAt }: RouteConte
           ...(weight !== undefined && { weight }),
           ...(region !== undefined && { region }),
         });
-        await executeCommand(engine, envelope);
+        await executeChange(context, request, envelope);
         return shown(request.params.id);
       },
     });
@@ -279,7 +280,7 @@ export function compatServerRoutes(api: Api, { engine, generatedAt }: RouteConte
       ...request.params.id,
       force: false,
     });
-    await executeCommand(engine, envelope);
+    await executeChange(context, request, envelope);
     return reply.code(204).send();
   });
 

@@ -13,9 +13,10 @@
  *     some     anywhere       one of the tokens   the token's name   the token's role
  */
 
-import { createHash, timingSafeEqual } from 'node:crypto';
+import { createHash, randomUUID, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import type { FastifyRequest } from 'fastify';
+import { compatibilityHeader, noCompatibility } from '../../compatibility/mode.ts';
 import type { Actor } from '../../events/event.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Clock } from '../../platform/clock.ts';
@@ -83,6 +84,8 @@ export function authenticateRequests(api: Api, access: () => AccessSettings, clo
   api.decorateRequest<Identity | undefined>('identity', undefined);
   api.addHook('onRequest', async (request) => {
     if (request.routeOptions.config.access === 'open') return;
+    const asPeer = peerReads.get(request.headers[peerReadHeader] as string);
+    if (asPeer !== undefined) return authorize(request, asPeer, neededRole(request));
     if (rules.settings !== access()) rules = accessRules(access());
     const { isAllowed, identify, settings } = rules;
     const { trust_proxy_headers: trustProxyHeaders, tokens } = settings;
@@ -106,10 +109,29 @@ export function authenticateRequests(api: Api, access: () => AccessSettings, clo
     const isRoleNeeded = needed !== 'viewer' || request.routeOptions.config.tellsRole === true;
     const mayBeLocal = !byToken && isRoleNeeded && fromLoopback && !isForwarded(request.raw);
     const identity = tokenIdentity ?? identifyByAddress(client, mayBeLocal && !(await isServiceAccount(request.socket)));
-    const roleProblem = roleError(identity, needed);
-    if (roleProblem !== undefined) throw roleProblem;
-    request.identity = identity;
+    authorize(request, identity, needed);
   });
+}
+
+function authorize(request: FastifyRequest, identity: Identity, needed: Role): void {
+  const roleProblem = roleError(identity, needed);
+  if (roleProblem !== undefined) throw roleProblem;
+  request.identity = identity;
+}
+
+/** Running reads of peers, by a random value that never leaves this process. */
+const peerReads = new Map<string, Identity>();
+const peerReadHeader = 'opengslb-peer-read';
+
+/** Serves a read of a peer, which the channel has authenticated, with the role `viewer`. */
+export async function readAsPeer(api: Api, url: string, peer: string): Promise<{ readonly statusCode: number; readonly body: string }> {
+  const id = randomUUID();
+  peerReads.set(id, { actor: { kind: 'tool', name: `peer ${peer}` }, authority: 'tool', role: 'viewer', byToken: true, limits: {} });
+  try {
+    return await api.inject({ url, headers: { [peerReadHeader]: id, [compatibilityHeader]: noCompatibility } });
+  } finally {
+    peerReads.delete(id);
+  }
 }
 
 /** The settings, prepared for each request. */

@@ -21,11 +21,12 @@ import { ApiError, rejectionError } from '../http/errors.ts';
 import type { Api } from '../http/server.ts';
 import { flag, noQuery, operatorAccess, responses, routeSchema, viewerAccess } from '../http/shapes.ts';
 import {
+  changeFields,
   commandEnvelope,
   type commandHeaders,
   type commandQuery,
   dryRunSchema,
-  executeCommand,
+  executeChange,
   executeDryRun,
   guardedCommand,
 } from './execute-command.ts';
@@ -100,7 +101,8 @@ export function domainAndRegionRoutes(api: Api, context: RouteContext): void {
   });
 }
 
-function subjectRoutes(api: Api, { engine, generatedAt, logger }: RouteContext, subject: Subject): void {
+function subjectRoutes(api: Api, context: RouteContext, subject: Subject): void {
+  const { engine, generatedAt, logger } = context;
   const [all, one] = [`/${subject}s`, `/${subject}s/:name`];
   const params = z.strictObject({ name: names[subject] });
   const list = z.strictObject({
@@ -130,7 +132,11 @@ function subjectRoutes(api: Api, { engine, generatedAt, logger }: RouteContext, 
     throw new ApiError('unknown-region', `there is no region named ${name}`, 'GET /api/v1/regions lists the regions');
   });
 
-  const changed = z.strictObject({ [subject]: items[subject], repeated: z.boolean().describe('Whether the request was executed before.') });
+  const changed = z.strictObject({
+    [subject]: items[subject],
+    repeated: z.boolean().describe('Whether the request was executed before.'),
+    ...changeFields,
+  });
   const gone = z.undefined().describe(`The ${subject} does not exist any more.`);
   const schema = {
     ...guardedCommand,
@@ -144,11 +150,11 @@ function subjectRoutes(api: Api, { engine, generatedAt, logger }: RouteContext, 
     const command = { kind: 'changeAtRunTime', subject, name, change, force: query.force } as const;
     const envelope = commandEnvelope(identity, headers['idempotency-key'], command);
     if (query.dry_run) return reply.code(200).send(executeDryRun(engine, envelope));
-    const { repeated } = await executeCommand(engine, envelope);
+    const { repeated, change: shared } = await executeChange(context, request, envelope);
     if (query.force) logger.warn({ actor: identity.actor, command, reason: query.reason }, 'command executed with force');
     const [found] = itemsOf(engine.state, subject, name);
     if (found === undefined || change.action === 'remove') return reply.code(204).send();
-    return reply.code(change.action === 'add' ? 201 : 200).send({ [subject]: found, repeated });
+    return reply.code(change.action === 'add' ? 201 : 200).send({ [subject]: found, repeated, change: shared });
   }
 
   const added = bodies[subject].extend({ name: names[subject] });

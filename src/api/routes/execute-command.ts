@@ -2,6 +2,7 @@
  * Executes the command of a request, or its dry run: the events that it would append and the answers that it would change.
  * A rejection becomes an error response.
  */
+import type { FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { type Command, type CommandEnvelope, isRejection } from '../../commands/command.ts';
 import type { Engine } from '../../engine/engine.ts';
@@ -13,6 +14,7 @@ import type { Identity } from '../http/authentication.ts';
 import { rejectionError } from '../http/errors.ts';
 import { flag, textLine } from '../http/shapes.ts';
 import { permitted } from '../http/token-limits.ts';
+import type { RouteContext } from './route-context.ts';
 
 /** The reason for a change. */
 export const reasonText = textLine(1000);
@@ -38,7 +40,7 @@ export function requireReasonWithForce<S extends z.ZodType<{ readonly force: boo
 export const commandQuery = requireReasonWithForce(
   z.strictObject({
     force: flag.describe('Skips the protection of the last healthy server.'),
-    reason: reasonText.optional().describe('Required with `force`; written to the log output of the node.'),
+    reason: reasonText.optional().describe('Required with `force`; listed with the change.'),
     dry_run: flag.describe('Returns the effect without applying it.'),
   }),
 );
@@ -47,8 +49,13 @@ export const commandQuery = requireReasonWithForce(
 export const guardedCommand = { querystring: commandQuery, headers: commandHeaders };
 
 /** Throws if the token of the client does not permit the command. */
-export function commandEnvelope({ actor, limits }: Identity, key: string | undefined, command: Command): CommandEnvelope {
-  return { command: permitted(command, limits, actor.name), actor, ...(key !== undefined && { idempotencyKey: key }) };
+export function commandEnvelope({ actor, limits, byToken }: Identity, key: string | undefined, command: Command): CommandEnvelope {
+  return {
+    command: permitted(command, limits, actor.name),
+    actor,
+    ...(key !== undefined && { idempotencyKey: key }),
+    ...(byToken && { token: actor.name }),
+  };
 }
 
 /** Throws a rejection as its error response. */
@@ -59,6 +66,59 @@ export async function executeCommand(
   const outcome = await engine.execute(envelope);
   if (isRejection(outcome)) throw rejectionError(outcome);
   return outcome;
+}
+
+export const confirmationsSchema = z
+  .array(
+    z.strictObject({
+      node: z.string(),
+      status: z
+        .enum(['applied', 'replaced', 'suspended', 'missing'])
+        .describe(
+          '`replaced`: by a later change. `suspended`: it cannot apply there. `missing`: not confirmed; it follows when reachable.',
+        ),
+      reason: z.string().optional(),
+    }),
+  )
+  .describe('This node, then each of its peers.');
+
+const sharedChange = z.strictObject({ id: z.string(), overwatches: confirmationsSchema });
+type SharedChange = z.output<typeof sharedChange>;
+
+/** For the response of a route that uses `executeChange`. */
+export const changeFields = { change: sharedChange.optional().describe('Omitted: the request changed nothing.') };
+
+const changeOfRequest = new WeakMap<FastifyRequest, SharedChange>();
+
+/** Executes a command that all overwatches share, and waits briefly for connected peers. Throws a rejection as its error response. */
+export async function executeChange(
+  { engine, sharing }: Pick<RouteContext, 'engine' | 'sharing'>,
+  request: FastifyRequest,
+  envelope: CommandEnvelope,
+): Promise<{ readonly events: readonly Event[]; readonly repeated: boolean; readonly change: SharedChange | undefined }> {
+  if (sharing === undefined) return { ...(await executeCommand(engine, envelope)), change: undefined };
+  await sharing.caughtUp;
+  const reason = reasonText.safeParse(Object(request.body).reason ?? Object(request.query).reason).data;
+  const outcome = await executeCommand(engine, { ...envelope, origin: sharing.origin, ...(reason !== undefined && { reason }) });
+  const last = outcome.events.at(-1);
+  const changes = last?.type === 'intent.changed' ? [last.data.change] : last?.type === 'intent.merged' ? last.data.changes : [];
+  const recorded = changes.find((each) => each.request?.key === envelope.idempotencyKey);
+  const change = recorded && { id: recorded.id, overwatches: [...(await sharing.confirm(recorded))] };
+  if (change !== undefined) changeOfRequest.set(request, change);
+  return { ...outcome, change };
+}
+
+/** Also responses without a body, and those in the form of the original, name the overwatches that follow the change and the others. */
+export async function addChangeHeaders(request: FastifyRequest, reply: FastifyReply): Promise<void> {
+  const change = changeOfRequest.get(request);
+  if (change === undefined) return;
+  const nodesWith = (...statuses: readonly string[]) =>
+    change.overwatches.flatMap(({ node, status }) => (statuses.includes(status) ? [encodeURI(node)] : [])).join(', ');
+  reply.headers({
+    'opengslb-change': change.id,
+    'opengslb-applied': nodesWith('applied'),
+    'opengslb-not-applied': nodesWith('replaced', 'suspended', 'missing'),
+  });
 }
 
 const change = z.strictObject({

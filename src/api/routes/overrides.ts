@@ -2,14 +2,16 @@
  * Override routes: list, set and clear. The engine decides whether a command is accepted; a dry run makes the same
  * decision and appends no events.
  */
+
 import { z } from 'zod';
+import type { CommandEnvelope, SetOverride } from '../../commands/command.ts';
 import { actor } from '../../events/event.ts';
 import { formatTime } from '../../events/format-time.ts';
 import { durationMs } from '../../events/values/duration.ts';
 import { duration } from '../../events/values/scalars.ts';
 import { timestamp } from '../../history/answer-shapes.ts';
-import type { Clock } from '../../platform/clock.ts';
 import { targetText } from '../../projections/endpoint.ts';
+import { originOfOverride } from '../../projections/override-origin.ts';
 import { type Override, overrideOn } from '../../projections/overrides.ts';
 import type { State } from '../../projections/state.ts';
 import { identityOf, namedBy } from '../http/authentication.ts';
@@ -28,10 +30,11 @@ import {
   viewerAccess,
 } from '../http/shapes.ts';
 import {
+  changeFields,
   commandEnvelope,
   commandHeaders,
   dryRunSchema,
-  executeCommand,
+  executeChange,
   executeDryRun,
   reasonText,
   requireReasonWithForce,
@@ -51,11 +54,17 @@ const overrideSchema = z.strictObject({
   created_at: timestamp,
   expires_at: timestamp.nullable().describe('Expiry by the system clock; null: permanent.'),
   position: z.int().describe('Position of the event that set it.'),
+  node: z.string().optional().describe('The overwatch where it was set. Omitted: unknown.'),
+  only_this_node: z.boolean().describe('Whether peers do not have it.'),
 });
 
 type OverrideResponse = z.output<typeof overrideSchema>;
 
-function encodeOverride(clock: Clock, { at, until, position, actor: by, ...override }: Omit<Override, 'agent'>): OverrideResponse {
+function encodeOverride(
+  { clock, engine }: RouteContext,
+  { at, until, position, actor: by, ...override }: Omit<Override, 'agent'>,
+): OverrideResponse {
+  const origin = originOfOverride(engine.state, override);
   const { service, address, port, action, reason, authority } = override;
   return {
     service,
@@ -67,6 +76,8 @@ function encodeOverride(clock: Clock, { at, until, position, actor: by, ...overr
     source: by?.name ?? authority,
     authority,
     ...(by !== undefined && { actor: by }),
+    node: origin?.node,
+    only_this_node: origin?.onlyHere ?? false,
     created_at: formatTime(at),
     expires_at: until === null ? null : formatDeadline(clock, until),
     position,
@@ -95,6 +106,7 @@ const setBody = z
   });
 
 const setQuery = z.strictObject({
+  only_this_node: flag.describe('Peers do not receive the change.'),
   force: flag.describe('Skips the protection of the last healthy server.'),
   dry_run: flag.describe('Returns the effect without applying it.'),
 });
@@ -102,25 +114,29 @@ const setQuery = z.strictObject({
 const clearQuery = requireReasonWithForce(
   z.strictObject({
     reason: reasonText.optional().describe('Required with `force`.'),
+    only_this_node: flag.describe('Peers do not receive the change.'),
     force: flag.describe('Skips the protection of the last healthy server.'),
     dry_run: flag.describe('Returns the effect without applying it.'),
   }),
 );
 
-const setAnswer = overrideSchema.extend({ repeated: z.boolean().describe('Whether the request was executed before.') });
+const setAnswer = overrideSchema.extend({ repeated: z.boolean().describe('Whether the request was executed before.'), ...changeFields });
 
-export function overrideRoutes(api: Api, { engine, clock, generatedAt }: RouteContext): void {
+export function overrideRoutes(api: Api, context: RouteContext): void {
+  const { engine, generatedAt, sharing } = context;
+  const scoped = (envelope: CommandEnvelope, onlyThisNode: boolean): CommandEnvelope =>
+    onlyThisNode && sharing !== undefined ? { ...envelope, onlyThisNode, origin: sharing.origin } : envelope;
   const listAnswer = z.strictObject({ overrides: z.array(overrideSchema), generated_at: timestamp });
   const overridesRoute = routeSchema('List active overrides', noQuery, listAnswer);
   api.get('/overrides', { config: viewerAccess, schema: overridesRoute }, () => {
     const all = [...engine.state.overrides.values()].flatMap((ofService) => [...ofService.values()]);
     const inOrder = all.sort((a, b) => a.position - b.position);
-    return { overrides: inOrder.map((override) => encodeOverride(clock, override)), generated_at: generatedAt() };
+    return { overrides: inOrder.map((override) => encodeOverride(context, override)), generated_at: generatedAt() };
   });
 
   const oneSchema = { summary: 'Get an override', params: overridePath, querystring: noQuery, response: responses(overrideSchema) };
   api.get('/overrides/:service/:target', { config: viewerAccess, schema: oneSchema }, ({ params: { service, target } }) => {
-    return encodeOverride(clock, findOverride(engine.state, service, target.address, target.port));
+    return encodeOverride(context, findOverride(engine.state, service, target.address, target.port));
   });
 
   const setSchema = {
@@ -135,7 +151,7 @@ export function overrideRoutes(api: Api, { engine, clock, generatedAt }: RouteCo
     const { params, query, headers, body } = request;
     const { service, target } = params;
     const identity = identityOf(request);
-    const envelope = commandEnvelope(namedBy(identity, body.source), headers['idempotency-key'], {
+    const command = commandEnvelope(namedBy(identity, body.source), headers['idempotency-key'], {
       kind: 'setOverride',
       service,
       ...target,
@@ -145,12 +161,17 @@ export function overrideRoutes(api: Api, { engine, clock, generatedAt }: RouteCo
       action: body.action ?? (body.healthy ? 'up' : 'down'),
       expiresInMs: body.expires_in ?? null,
     });
+    const envelope = scoped(command, query.only_this_node);
     if (query.dry_run) return executeDryRun(engine, envelope);
-    const { events, repeated } = await executeCommand(engine, envelope);
+    const { events, repeated, change } = await executeChange(context, request, envelope);
     const set = events.find((event) => event.type === 'override.set');
-    if (set === undefined) throw new Error('override was set without an override.set event');
-    const { data, at, position, actor: by } = set;
-    return { ...encodeOverride(clock, { ...data, at, position, actor: by }), repeated };
+    if (set !== undefined)
+      return { ...encodeOverride(context, { ...set.data, at: set.at, position: set.position, actor: set.actor }), repeated, change };
+    // A peer has executed the same command, or the override is as requested already.
+    const { expiresInMs, ...requested } = envelope.command as SetOverride;
+    const { at, position } = events.at(-1) ?? engine.state;
+    const until = expiresInMs === null ? null : at + expiresInMs;
+    return { ...encodeOverride(context, { ...requested, until, at, position, actor: envelope.actor }), repeated, change };
   });
 
   const clearSchema = {
@@ -164,7 +185,7 @@ export function overrideRoutes(api: Api, { engine, clock, generatedAt }: RouteCo
     const { params, query, headers } = request;
     const { service, target } = params;
     const identity = identityOf(request);
-    const envelope = commandEnvelope(identity, headers['idempotency-key'], {
+    const command = commandEnvelope(identity, headers['idempotency-key'], {
       kind: 'clearOverride',
       service,
       ...target,
@@ -172,8 +193,9 @@ export function overrideRoutes(api: Api, { engine, clock, generatedAt }: RouteCo
       force: query.force,
       reason: query.reason ?? null,
     });
+    const envelope = scoped(command, query.only_this_node);
     if (query.dry_run) return executeDryRun(engine, envelope);
-    await executeCommand(engine, envelope);
+    await executeChange(context, request, envelope);
     return reply.code(204).send();
   });
 }

@@ -3,6 +3,7 @@
 import type { Socket } from 'node:net';
 import type { z } from 'zod';
 import type { Agents } from '../../agent-sessions/agents.ts';
+import type { Origin } from '../../commands/command.ts';
 import type { OldRelease } from '../../compatibility/mode.ts';
 import type { Reload } from '../../configuration/reload.ts';
 import type { NameResolver } from '../../dns/resolution/name-resolver.ts';
@@ -11,6 +12,7 @@ import type { Geography } from '../../geography/geography.ts';
 import type { HistoryQueries } from '../../history/history-queries.ts';
 import type { PastStateOptions } from '../../history/past-state.ts';
 import type { EventLog } from '../../log/log.ts';
+import type { Exchange } from '../../peers/exchange.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { QueryMix } from '../../projections/query-mix.ts';
@@ -27,8 +29,17 @@ export interface Readiness {
   readonly health: boolean;
 }
 
+/** How changes reach the other overwatches. */
+export interface Sharing extends Pick<Exchange, 'confirm'> {
+  readonly origin: Origin;
+  /** Resolves when the node has merged what it missed, soon after its start. A change before that could lose to an older one. */
+  readonly caughtUp: Promise<void>;
+}
+
 export interface RouteContext {
   readonly engine: Engine;
+  /** Undefined: changes stay on this node. */
+  readonly sharing?: Sharing | undefined;
   /** Read-only. */
   readonly log: EventLog;
   /** Limits reads of the log. */

@@ -12,17 +12,17 @@ import { effectiveStatusOf } from '../../projections/effective-status.ts';
 import { endpointText } from '../../projections/endpoint.ts';
 import { type Server, serverOf, serversOf } from '../../projections/registry.ts';
 import type { State } from '../../projections/state.ts';
-import type { Identity } from '../http/authentication.ts';
 import { identityOf } from '../http/authentication.ts';
 import { ApiError, rejectionError } from '../http/errors.ts';
 import type { Api } from '../http/server.ts';
 import { endpoint, noQuery, operatorAccess, responses, textLine, viewerAccess } from '../http/shapes.ts';
 import {
+  changeFields,
   commandEnvelope,
   type commandHeaders,
   type commandQuery,
   dryRunSchema,
-  executeCommand,
+  executeChange,
   executeDryRun,
   guardedCommand,
 } from './execute-command.ts';
@@ -115,9 +115,13 @@ const updateBody = z
   })
   .refine((body) => Object.keys(body).length > 0, 'expected region, weight, host or health_check');
 
-const commandResponse = serverSchema.extend({ repeated: z.boolean().describe('Whether the request was executed before.') });
+const commandResponse = serverSchema.extend({
+  repeated: z.boolean().describe('Whether the request was executed before.'),
+  ...changeFields,
+});
 
-export function serverRoutes(api: Api, { engine, generatedAt, logger }: RouteContext): void {
+export function serverRoutes(api: Api, context: RouteContext): void {
+  const { engine, generatedAt, logger } = context;
   const ofService = z.strictObject({ service: serviceName });
   const oneServer = z.strictObject({ service: serviceName, server: endpoint });
 
@@ -136,12 +140,14 @@ export function serverRoutes(api: Api, { engine, generatedAt, logger }: RouteCon
   });
 
   /** Executes a command, or only its dry run. */
-  async function executeOrDryRun({ identity, headers, query }: CommandRequest, command: Command) {
+  async function executeOrDryRun(request: CommandRequest, command: Command) {
+    const { headers, query } = request;
+    const identity = identityOf(request);
     const envelope = commandEnvelope(identity, headers['idempotency-key'], command);
     if (query.dry_run) return executeDryRun(engine, envelope);
-    const { repeated } = await executeCommand(engine, envelope);
+    const { repeated, change } = await executeChange(context, request, envelope);
     if (query.force) logger.warn({ actor: identity.actor, command, reason: query.reason }, 'command executed with force');
-    return { repeated };
+    return { repeated, change };
   }
 
   const registerSchema = {
@@ -154,7 +160,7 @@ export function serverRoutes(api: Api, { engine, generatedAt, logger }: RouteCon
   api.post('/services/:service/servers', { config: operatorAccess, schema: registerSchema }, async (request, reply) => {
     const { body, query, params } = request;
     const { health_check: own, host: newHost, region = null, ...attributes } = body;
-    const done = await executeOrDryRun(commandRequest(request), {
+    const done = await executeOrDryRun(request, {
       kind: 'registerServer',
       service: params.service,
       ...attributes,
@@ -178,7 +184,7 @@ export function serverRoutes(api: Api, { engine, generatedAt, logger }: RouteCon
   api.patch('/services/:service/servers/:server', { config: operatorAccess, schema: updateSchema }, async (request) => {
     const { query, params } = request;
     const { health_check: own, region, weight: share, host: newHost } = request.body;
-    const done = await executeOrDryRun(commandRequest(request), {
+    const done = await executeOrDryRun(request, {
       kind: 'updateServer',
       service: params.service,
       ...params.server,
@@ -201,21 +207,13 @@ export function serverRoutes(api: Api, { engine, generatedAt, logger }: RouteCon
   api.delete('/services/:service/servers/:server', { config: operatorAccess, schema: deregisterSchema }, async (request, reply) => {
     const { query, params } = request;
     const command = { kind: 'deregisterServer', service: params.service, ...params.server, force: query.force } as const;
-    const done = await executeOrDryRun(commandRequest(request), command);
+    const done = await executeOrDryRun(request, command);
     return 'events' in done ? done : reply.code(204).send();
   });
 }
 
 /** Options shared by the three commands. */
-interface CommandRequest {
-  readonly identity: Identity;
-  readonly headers: z.output<typeof commandHeaders>;
-  readonly query: z.output<typeof commandQuery>;
-}
-
-function commandRequest(request: FastifyRequest & Omit<CommandRequest, 'identity'>): CommandRequest {
-  return { identity: identityOf(request), headers: request.headers, query: request.query };
-}
+type CommandRequest = FastifyRequest & { readonly headers: z.output<typeof commandHeaders>; readonly query: z.output<typeof commandQuery> };
 
 export function findServer(state: State, service: string, address: string, port: number): Server {
   const server = serverOf(state.registry, service, address, port);

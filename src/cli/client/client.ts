@@ -3,6 +3,7 @@
  * every failure is a `NodeError`. The token is sent only to the named node and never follows a redirect.
  */
 
+import assert from 'node:assert/strict';
 import type { IncomingMessage } from 'node:http';
 import { setTimeout } from 'node:timers/promises';
 import { z } from 'zod';
@@ -36,6 +37,8 @@ export interface NodeClient {
   request<S extends z.ZodType>(options: ApiRequest<S>): Promise<z.output<S>>;
   /** The body of a response of any size. Fails after a minute without data. */
   download(options: Pick<ApiRequest<z.ZodType>, 'path' | 'query'>): Promise<AsyncIterable<Uint8Array>>;
+  /** A client that reads the API of a peer through this node. Its `endpoint` is the name of the peer. */
+  through(peer: { readonly name: string; readonly fingerprint: string }): NodeClient;
 }
 
 export interface ClientOptions {
@@ -84,8 +87,9 @@ export function createClient({ endpoint, token, timeoutMs }: ClientOptions): Nod
     }
   }
 
-  return {
+  const client: NodeClient = {
     endpoint,
+    through: (peer) => relayed(client, peer),
     async download(options) {
       const timeout = Math.max(timeoutMs, clientLimits.downloadPauseMs);
       const response = await openResponse(urlOf(options), { headers: commonHeaders, timeout }).catch(async (error) => {
@@ -105,6 +109,25 @@ export function createClient({ endpoint, token, timeoutMs }: ClientOptions): Nod
       if (parsed.success) return parsed.data;
       const { path = [], message = '' } = parsed.error.issues[0] ?? {};
       throw notANode(endpoint, `invalid response to ${options.path}: ${path.join('.') || 'body'}: ${message}`);
+    },
+  };
+  return client;
+}
+
+function relayed(relay: NodeClient, { name, fingerprint }: Parameters<NodeClient['through']>[0]): NodeClient {
+  const endpoint = printable(name);
+  return {
+    ...relay,
+    endpoint,
+    async request({ method = 'GET', path, query = {}, ...options }) {
+      assert.equal(method, 'GET', 'peers are only read through another node');
+      try {
+        return await relay.request({ ...options, path: `/peers/${fingerprint}/read`, query: { path: `${path}${queryText(query)}` } });
+      } catch (error) {
+        if (!(error instanceof NodeError)) throw error;
+        const kind = error.reason === 'peer-unreachable' ? 'unreachable' : error.kind;
+        throw new NodeError(kind, endpoint, error.message, error.remedy, error.reason);
+      }
     },
   };
 }

@@ -2,6 +2,7 @@
  * Applies a change to each node of the context. All nodes get the same idempotency key, so a repeated command has no
  * second effect. The output has one result per node; the exit code is 0 only if all nodes succeeded.
  */
+
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { type Command, InvalidArgumentError } from 'commander';
@@ -13,6 +14,7 @@ import type { NodeClient } from '../client/client.ts';
 import { type NodeOutcome, noneReachable, requestEach } from '../client/many-nodes.ts';
 import type { DryRun } from '../client/node-api.ts';
 import type { NodeError } from '../client/node-error.ts';
+import { withPeers } from '../client/peers.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 import { type FollowedDrain, followDrain, notSafe, printStep } from './follow-drain.ts';
 import { type NodeFlags, printJson, withNodeFlags } from './node-flags.ts';
@@ -71,7 +73,7 @@ export async function applyToNodes(flags: ChangeFlags, { apply, preview, drain }
   else if (json) printJson({ key, results });
   else process.stdout.write(`${text}\n`);
   failIfAny(outcomes, { retry: `repeat the command with --key ${key}; it has no second effect on the other nodes`, wait });
-  if (wait && drain !== undefined) await followDrain(clients, { ...(await drain(clients)), json });
+  if (wait && drain !== undefined) await followDrain(await withPeers(clients), { ...(await drain(clients)), json });
 }
 
 /**

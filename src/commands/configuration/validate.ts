@@ -72,7 +72,7 @@ const rulesOfValidPart: readonly ConfigurationRule[] = [
   validGossipKeys,
   agentProblemsOfValidPart,
   unsignedAnswers,
-  keyPeers,
+  peers,
   listenAddresses,
   monitorProblems,
 ];
@@ -96,7 +96,7 @@ const rules: readonly ConfigurationRule[] = [
   cookieSecrets,
   agentProblems,
   unsignedAnswers,
-  keyPeers,
+  peers,
   clientRegionProblems,
   neighbourRegions,
   listenAddresses,
@@ -304,13 +304,22 @@ function* unsignedAnswers({ overwatch: { dnssec } }: Configuration): Iterable<Co
  *     valid                  missing               missing fingerprint
  *     valid                  that of another peer  duplicate fingerprint
  */
-function* keyPeers({ overwatch: { dnssec } }: Configuration): Iterable<ConfigurationProblem> {
+function* peers({ overwatch }: Configuration): Iterable<ConfigurationProblem> {
+  const { listen_address: earlier, peers: ofKeySync } = overwatch.dnssec.key_sync;
+  yield* peerList(['overwatch', 'peers'], overwatch.peers ?? []);
+  yield* peerList(['overwatch', 'dnssec', 'key_sync', 'peers'], ofKeySync);
+  if (overwatch.peer_address !== undefined && earlier !== undefined && earlier !== overwatch.peer_address) {
+    yield error(['overwatch', 'peer_address'], 'differs from overwatch.dnssec.key_sync.listen_address', 'remove one of them');
+  }
+}
+
+function* peerList(place: readonly string[], list: NonNullable<Configuration['overwatch']['peers']>): Iterable<ConfigurationProblem> {
   const seen = new Set<string>();
-  for (const [index, { url, fingerprint }] of dnssec.key_sync.peers.entries()) {
-    const path = ['overwatch', 'dnssec', 'key_sync', 'peers', index];
+  for (const [index, { url, fingerprint }] of list.entries()) {
+    const path = [...place, index];
     const { protocol, username, password, pathname, search, hash } = new URL(url);
     if (protocol !== 'https:' || `${username}${password}${search}${hash}` !== '' || pathname !== '/') {
-      yield error(path, `invalid peer URL ${url}`, 'use https://HOST:PORT with the key_sync.listen_address of the peer');
+      yield error(path, `invalid peer URL ${url}`, 'use https://HOST:PORT with the port of overwatch.peer_address on that node');
     } else if (fingerprint === undefined) {
       yield error(
         path,

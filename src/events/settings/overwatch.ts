@@ -9,14 +9,13 @@ import { vantagePoint, vantagePointsMax } from './vantage-points.ts';
 
 const peerUrl = z.url('expected a URL such as https://overwatch-2.example.com:8443').max(300);
 const fullKeyPeer = z.strictObject({
-  /** URL of the peer's key sync: `https://`, a host and a port. */
+  /** URL of the peer: `https://`, a host, and the port of its `peer_address`. */
   url: peerUrl,
   /** SHA-256 fingerprint of the peer's certificate; `opengslb dnssec identity` prints it on that node. */
   fingerprint: sha256.optional(),
 });
 /** The original's form is a URL alone. It lacks the fingerprint and is rejected with a remedy. */
 const keyPeer = z.union([peerUrl.transform((url) => fullKeyPeer.parse({ url })), fullKeyPeer], 'expected {url, fingerprint}');
-export type KeyPeer = z.output<typeof fullKeyPeer>;
 
 const fullAgentToken = z.strictObject({
   /** Token of the service. Agents prove that they know it. */
@@ -68,6 +67,13 @@ export const overwatch = z.strictObject({
       region: z.string().default(''),
     })
     .prefault({}),
+  /**
+   * Other overwatches, with which this node shares changes and zone keys. `opengslb join` adds further ones. An entry for this node itself
+   * is ignored, so all nodes can have the same list.
+   */
+  peers: z.array(fullKeyPeer).max(64).optional(),
+  /** Address on which peers connect over TLS. Left out: `dnssec.key_sync.listen_address`, or peers cannot connect. */
+  peer_address: listenAddress.optional(),
   /** Tokens by service. An agent that proves a token may report backends of that service. */
   agent_tokens: z.record(serviceName, agentToken).default({}),
   /** Gossip, by which agents reach this node. Left out: no gossip. */
@@ -169,7 +175,7 @@ export const overwatch = z.strictObject({
       security_acknowledgment: z.string().optional(),
       /** Algorithm of a zone's first key. Later keys keep it. */
       algorithm: z.enum(['ECDSAP256SHA256', 'ECDSAP384SHA384']).default('ECDSAP256SHA256'),
-      /** With `key_sync.peers`: this node may create the first key of a zone. Set it on exactly one node. */
+      /** With peers: this node may create the first key of a zone. Set it on exactly one node. */
       bootstrap: z.boolean().default(false),
       /** Interval between automatic key rotations, at least a day. Left out: only an operator starts a rotation. */
       rotate_every: duration(86_400_000).optional(),

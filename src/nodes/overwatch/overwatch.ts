@@ -2,6 +2,7 @@
  * An overwatch is this list of features. After a restart, DNS serves the previous answers until new check results arrive. Features stop in
  * the reverse order, so publishers end before their lease is released.
  */
+
 import { resolve } from 'node:path';
 import { overwatchRoutes } from '../../api/overwatch-routes.ts';
 import { zoneSet } from '../../dns/zones/zones.ts';
@@ -18,6 +19,7 @@ import { setupDnssec } from '../features/dnssec/setup.ts';
 import { prepareExports, setupExports } from '../features/exports/setup.ts';
 import { setupGeography } from '../features/geography/setup.ts';
 import { setupLeases } from '../features/leases/setup.ts';
+import { setupPeers } from '../features/peers/setup.ts';
 import { openTraefik, setupPublishers, setupTraefik } from '../features/publishers/setup.ts';
 import type { NodeOptions, RunningNode } from '../node-runner.ts';
 import { runNode } from '../node-runner.ts';
@@ -39,22 +41,25 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
     const nodeId = configuration.overwatch.identity.node_id;
     const { node, configure, serve, reportReady } = await runner.open({ folder, nodeId, firstNeeded: exports.firstNeeded });
     setupTraefik(node, traefik);
+    const previousFile = node.engine.state.configuration?.digest;
     const dnsNames = await setupDnsNames(node, configure);
+    const peers = await setupPeers(node, node.engine.state.configuration?.digest !== previousFile);
 
     const countries = await setupGeography(node);
-    const dnssec = await setupDnssec(node);
+    const dnssec = await setupDnssec(node, peers.channel);
     const answers = await setupAnswers(node, { countries, dnssec });
     setupAudit(node);
     const checks = setupChecks(node);
     const gossip = await setupAgents(node);
     setupExports(node, exports);
     const leases = setupLeases(node);
+    await peers.open();
     const dnsPort = await setupDns(node, answers);
     setupPublishers(node, { answerOf: answers.readers.writer.answerOf, isReady: checks.isReady, permission: leases.permission, traefik });
     const { snapshots, recentQueries } = node;
     node.routes(overwatchRoutes({ geography: countries.geography, dnsNames, gossip, snapshots, recentQueries: recentQueries.mix }));
 
-    const running = await serve();
+    const running = await serve(peers);
     const gossipPort = gossip?.port ?? null;
     const ports = Object.entries({ dns: dnsPort, api: running.apiPort, metrics: running.metricsPort, gossip: gossipPort });
     const listeners = ports.map(([name, port]) => [name, port === null ? 'off' : `port ${port}`] as const);

@@ -169,6 +169,16 @@ export function describeEvent(event: Event): string {
     case 'domain.suspended':
     case 'region.suspended':
       return `change of ${subjectOf(event)} ${event.data.name} suspended: ${event.data.reason}`;
+    case 'configuration.changed': {
+      const names = Object.values(event.data).flatMap(({ changed, reset }) => [...changed.map(({ name }) => name), ...reset]);
+      return `${servicesText(names)} changed${by}`;
+    }
+    case 'intent.changed':
+      return `change ${event.data.change.id} accepted${by}`;
+    case 'intent.merged': {
+      const { from, changes } = event.data;
+      return `${changes.length === 1 ? `change ${changes[0]?.id}` : `${changes.length} changes`} received from ${from}`;
+    }
     default:
       return assertNever(event);
   }

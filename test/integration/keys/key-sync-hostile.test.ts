@@ -10,12 +10,12 @@ import { createServer, request } from 'node:https';
 import { type AddressInfo, connect, createServer as createTcpServer } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
 import { connect as connectTls } from 'node:tls';
-import { rotationText, tlsIdentity } from '../../../src/dns/dnssec/key-sync/peer-identity.ts';
 import { signingKey } from '../../../src/dns/dnssec/signing-key.ts';
-import type { KeyPeer } from '../../../src/events/settings/overwatch.ts';
 import { type OwnIdentity, rotateIdentity } from '../../../src/identity/own-certificate.ts';
 import { signRotation } from '../../../src/identity/proofs.ts';
+import { rotationText, tlsIdentity } from '../../../src/peers/peer-identity.ts';
 import { keysOf } from '../../../src/projections/key-rotation.ts';
+import type { Member } from '../../../src/projections/peers.ts';
 import { app } from '../../support/given.ts';
 import { until } from '../../support/until.ts';
 import { eachTurn, newFolder, start } from './node.ts';
@@ -71,7 +71,7 @@ async function serving(test: TestContext): Promise<{ node: SyncNode; port: numbe
   const folder = newFolder(test);
   const friend = identityIn(folder);
   await node.knows({ url: 'https://127.0.0.1:9', fingerprint: friend.certificate.fingerprint });
-  return { node, port: node.sync.port as number, friend, folder };
+  return { node, port: node.sync.port() as number, friend, folder };
 }
 
 const certOf = (folder: string) => ({ certPath: `${folder}/secrets/overwatch.crt`, keyPath: `${folder}/secrets/overwatch.key` });
@@ -164,7 +164,7 @@ async function asking(test: TestContext, answer: Answer, timeout = '2s', present
   });
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
-  const peer: KeyPeer = { url: `https://127.0.0.1:${(server.address() as AddressInfo).port}`, fingerprint: named.certificate.fingerprint };
+  const peer: Member = { url: `https://127.0.0.1:${(server.address() as AddressInfo).port}`, fingerprint: named.certificate.fingerprint };
   const node = await runSyncNode(test, { name: 'one', peers: [peer], timeout });
   node.closing(async () => {
     server.closeAllConnections();

@@ -4,8 +4,8 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { isRejection } from '../../../src/commands/command.ts';
-import type { KeyPeer } from '../../../src/events/settings/overwatch.ts';
 import { keysOf } from '../../../src/projections/key-rotation.ts';
+import type { Member } from '../../../src/projections/peers.ts';
 import { app, someone } from '../../support/given.ts';
 import { until } from '../../support/until.ts';
 import { day, eachTurn, hour, newFolder } from './node.ts';
@@ -39,7 +39,7 @@ async function refusals(node: SyncNode) {
 }
 
 /** The peer entry of a node that has not started yet. */
-function fresh(folder: string, name: string): KeyPeer {
+function fresh(folder: string, name: string): Member {
   return { url: 'https://127.0.0.1:9', fingerprint: identityIn(folder, name).certificate.fingerprint };
 }
 

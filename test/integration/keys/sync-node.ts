@@ -1,9 +1,11 @@
 /** A node that shares its keys, for tests: with a real listener for peers, and peers that it polls. */
+
 import type { TestContext } from 'node:test';
 import { pino } from 'pino';
 import { type KeySync, openKeySync } from '../../../src/dns/dnssec/key-sync/key-sync.ts';
-import type { KeyPeer } from '../../../src/events/settings/overwatch.ts';
 import { type OwnIdentity, openIdentity } from '../../../src/identity/own-certificate.ts';
+import { openChannel } from '../../../src/peers/channel.ts';
+import type { Member } from '../../../src/projections/peers.ts';
 import { applying } from '../../support/given.ts';
 import { type KeyNode, newFolder, runNode, start, withDnssec } from './node.ts';
 
@@ -11,15 +13,15 @@ export interface SyncNode extends KeyNode {
   readonly sync: KeySync;
   readonly folder: string;
   /** Its entry in the configuration of peers. */
-  readonly peer: KeyPeer;
+  readonly peer: Member;
   /** Sets its peers. */
-  knows(...peers: readonly KeyPeer[]): Promise<void>;
+  knows(...peers: readonly Member[]): Promise<void>;
 }
 
 export interface SyncOptions {
   readonly name: string;
   readonly folder?: string;
-  readonly peers?: readonly KeyPeer[];
+  readonly peers?: readonly Member[];
   readonly at?: number;
   readonly timeout?: string;
   /** More settings of `overwatch.dnssec`. */
@@ -33,23 +35,25 @@ export async function runSyncNode(
   test: TestContext,
   { name, folder = newFolder(test), peers = [], at = start, timeout = '5s', dnssec = {} }: SyncOptions,
 ): Promise<SyncNode> {
-  const configured = (named: readonly KeyPeer[]) =>
+  const configured = (named: readonly Member[]) =>
     withDnssec({
       parents: silentParent,
       key_sync: { listen_address: '127.0.0.1:0', peers: [...named], poll_interval: '10m', timeout },
       ...dnssec,
     });
   const node = await runNode(test, { folder, configuration: configured(peers), at });
-  const { engine, log, clock, keys } = node;
+  const { engine, clock, keys } = node;
   const logged = node.logged as string[];
   const logger = pino({ level: 'debug' }, { write: (line) => logged.push(line) });
-  const sync = await openKeySync({ engine, log, clock, random: () => 0, keys, secrets: `${folder}/secrets`, node: name, logger });
+  const channel = openChannel({ state: engine.state, clock, secrets: `${folder}/secrets`, node: name, logger });
+  const sync = await openKeySync({ engine, clock, random: () => 0, keys, channel, node: name, logger });
+  await channel.listen();
   node.closing(() => sync.stop());
   return {
     ...node,
     sync,
     folder,
-    peer: { url: `https://127.0.0.1:${sync.port}`, fingerprint: sync.fingerprint() as string },
+    peer: { url: `https://127.0.0.1:${sync.port()}`, fingerprint: sync.fingerprint() as string },
     knows: async (...named) => void (await node.give(applying(configured(named), { force: true }))),
   };
 }

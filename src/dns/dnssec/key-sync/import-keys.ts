@@ -8,11 +8,12 @@ import { createPrivateKey, createPublicKey, type KeyObject, verify } from 'node:
 import { type ImportKey, isRejection, type Rejection } from '../../../commands/command.ts';
 import { importKey } from '../../../commands/zone-keys.ts';
 import type { Engine } from '../../../engine/engine.ts';
+import { PeerError } from '../../../peers/operation.ts';
 import { assertNever } from '../../../projections/assert-never.ts';
 import { activeKeyOf, keysOf, successorOf, type ZoneKey } from '../../../projections/key-rotation.ts';
 import type { Keys } from '../keys/keys.ts';
 import { hashOf, signingKey } from '../signing-key.ts';
-import { type KeySyncClient, KeySyncError } from './client.ts';
+import type { KeySyncClient } from './client.ts';
 import type { ListedKey, ListedZone } from './protocol.ts';
 import { keySyncLimits } from './protocol.ts';
 
@@ -25,7 +26,7 @@ export interface ImportOptions {
   readonly onRejected: (offer: Offer, rejection: Rejection) => void;
 }
 
-/** Returns the number of imported keys. Rejects with a `KeySyncError` if the peer sends invalid data. */
+/** Returns the number of imported keys. Rejects with a `PeerError` if the peer sends invalid data. */
 export async function importKeys(parts: ImportOptions, listed: readonly ListedZone[]): Promise<number> {
   const { engine, from } = parts;
   let imported = 0;
@@ -69,7 +70,7 @@ async function fetchPrivateKeys({ client }: ImportOptions, wanted: readonly { re
     const listed = listedOf(zone, offer);
     const text = texts[index];
     const key = listed === undefined || text === undefined ? undefined : readPrivateKey(text, listed);
-    if (key === undefined) throw new KeySyncError(`invalid response: not the private key ${offer.keyTag} of ${offer.zone}`);
+    if (key === undefined) throw new PeerError(`invalid response: not the private key ${offer.keyTag} of ${offer.zone}`);
     return key;
   });
 }

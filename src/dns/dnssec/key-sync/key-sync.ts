@@ -1,27 +1,23 @@
 /**
- * Key sync: overwatches that share zones fetch each other's keys, and operators' commands that they missed. This node polls its peers,
- * imports what continues its own keys, and serves requests. Failures are logged and retried. DNS never waits for it, except for one round at the
- * first start, because a zone without a key cannot be signed.
+ * Key sync: overwatches that share zones fetch each other's keys. This node polls its peers, imports what continues its own keys, and serves
+ * requests. Failures are logged and retried. DNS never waits for it, except for one round at the first start, because a zone without a key
+ * cannot be signed.
  */
-import { setTimeout } from 'node:timers/promises';
 import type { Engine } from '../../../engine/engine.ts';
-import { readOperatorCommands } from '../../../engine/operator-commands.ts';
-import type { KeyPeer } from '../../../events/settings/overwatch.ts';
 import { durationMs } from '../../../events/values/duration.ts';
-import { openOverwatchIdentity } from '../../../identity/node-identity.ts';
-import { IdentityError, type OwnIdentity } from '../../../identity/own-certificate.ts';
-import type { EventLog } from '../../../log/log.ts';
+import type { Channel } from '../../../peers/channel.ts';
+import type { Peer } from '../../../peers/operation.ts';
 import { backoffMs } from '../../../platform/backoff.ts';
 import type { Clock, RandomSource } from '../../../platform/clock.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import { isSigned, keysOf } from '../../../projections/key-rotation.ts';
+import { membersOf } from '../../../projections/peers.ts';
 import type { Keys } from '../keys/keys.ts';
 import { createKeySyncClient } from './client.ts';
 import { chunksOf, importKeys } from './import-keys.ts';
-import { createMissedCommands } from './missed-commands.ts';
-import { createPeerStates, type PeerState, rotationBlockedBy } from './peers.ts';
-import { keySyncLimits, type ListedZone } from './protocol.ts';
-import { type KeySyncServer, listingOf, privateKeysOf, startKeySyncServer } from './server.ts';
+import { listingOf, privateKeysOf } from './listing.ts';
+import { createPeerState, type PeerState, rotationBlockedBy } from './peers.ts';
+import { fetchPrivateKeys, keySyncLimits, type ListedZone, listKeys } from './protocol.ts';
 
 export interface KeySyncParts {
   /** A running engine with a configuration. */
@@ -29,10 +25,7 @@ export interface KeySyncParts {
   readonly clock: Clock;
   readonly random: RandomSource;
   readonly keys: Keys;
-  /** The engine's log. */
-  readonly log: Pick<EventLog, 'read'>;
-  /** `DATA_DIR/secrets`. */
-  readonly secrets: string;
+  readonly channel: Channel;
   /** The name of this node. */
   readonly node: string;
   readonly logger: Pick<Logger, 'info' | 'warn' | 'error'>;
@@ -50,7 +43,7 @@ export interface SyncResult {
 
 export interface KeySync {
   /** Port for requests of peers; null: disabled. */
-  readonly port: number | null;
+  readonly port: () => number | null;
   /** Fingerprint of this node's certificate; null: no peers are configured. */
   readonly fingerprint: () => string | null;
   /** The configured peers except this node itself. */
@@ -64,83 +57,55 @@ export interface KeySync {
   stop(): Promise<void>;
 }
 
-/** Rejects if the certificate is not available, or the port is in use. */
-export async function openKeySync({ engine, log, clock, random, keys, secrets, node, logger }: KeySyncParts): Promise<KeySync> {
+export async function openKeySync({ engine, clock, random, keys, channel, node, logger }: KeySyncParts): Promise<KeySync> {
   const { state } = engine;
-  const stopping = new AbortController();
-  const peerStates = createPeerStates(logger);
-  let ownIdentity: OwnIdentity | undefined;
-  let unknownPeerRequests = 0;
+  const peerStates = new WeakMap<Peer, PeerState>();
   let round: Promise<SyncResult> | undefined;
   let failedRounds = 0;
+  let isStopped = false;
   let cancel = () => {};
-  let cancelCommands = () => {};
 
   const dnssec = () => state.configuration?.configuration.overwatch.dnssec;
-  const configured = (): readonly KeyPeer[] => (dnssec()?.enabled ? (dnssec()?.key_sync.peers ?? []) : []);
-  /** Opened on first use, because a reload can add peers. */
-  const identity = (): OwnIdentity => {
-    ownIdentity ??= openOverwatchIdentity({ secrets, node, now: clock.systemNow(), logger });
-    return ownIdentity;
-  };
-  /** After a reload, a missing certificate is logged and no peer is queried. */
-  function peers(): readonly PeerState[] {
-    if (configured().length === 0) return [];
-    try {
-      return peerStates.among(configured(), identity());
-    } catch (error) {
-      if (!(error instanceof IdentityError)) throw error;
-      logger.error({ code: error.code, reason: error.message, remedy: error.remedy }, 'key sync unavailable');
-      return [];
-    }
+  const signingPeers = () => (dnssec()?.enabled ? channel.peers() : []);
+  function stateOf(peer: Peer): PeerState {
+    const known = peerStates.get(peer) ?? createPeerState(peer, logger);
+    peerStates.set(peer, known);
+    return known;
   }
+  const peers = () => signingPeers().map(stateOf);
   const settings = () => {
     const { poll_interval: interval = '1h', timeout = '30s' } = dnssec()?.key_sync ?? {};
     return { intervalMs: durationMs(interval), timeoutMs: durationMs(timeout) };
   };
   const signedZones = () => [...(state.configuration?.zones ?? [])].filter((zone) => isSigned(state, zone));
 
-  const clientOf = (peer: PeerState, timeoutMs = settings().timeoutMs) =>
-    createKeySyncClient({ peer, identity: identity(), timeoutMs, signal: stopping.signal, onPeer: peer.seen });
-  const missed = createMissedCommands({
-    engine,
-    log,
-    clock,
-    peers,
-    logger,
-    clientOf: (peer) => clientOf(peer, Math.min(settings().timeoutMs, keySyncLimits.commandsEveryMs)),
-  });
-
   /** Requests the keys of all zones from a peer and imports what is needed; returns the number of imported keys. */
-  async function syncWith(peer: PeerState): Promise<number> {
+  async function syncWith(peer: Peer): Promise<number> {
     const requested = signedZones();
     if (requested.length === 0) return 0;
-    const client = clientOf(peer);
+    const client = createKeySyncClient(peer, settings().timeoutMs);
+    const onRejected = stateOf(peer).onRejectedKey(engine.observe);
     const zones = new Map<string, ListedZone>();
     let imported = 0;
-    try {
-      for (const names of chunksOf(requested, keySyncLimits.zonesPerRequest)) {
-        const listed = await client.zones(names);
-        imported += await importKeys({ engine, keys, client, from: peer.url, onRejected: peer.onRejectedKey(engine.observe) }, listed);
-        for (const one of listed) if (keysOf(state, one.zone).length > 1) zones.set(one.zone, one);
-      }
-      peer.answered(clock.now(), zones);
-      return imported;
-    } finally {
-      client.close();
+    for (const names of chunksOf(requested, keySyncLimits.zonesPerRequest)) {
+      const listed = await client.zones(names);
+      imported += await importKeys({ engine, keys, client, from: peer.url, onRejected }, listed);
+      for (const one of listed) if (keysOf(state, one.zone).length > 1) zones.set(one.zone, one);
     }
+    stateOf(peer).answered(clock.now(), zones);
+    return imported;
   }
 
   async function syncAll(): Promise<SyncResult> {
     const failures: string[] = [];
-    const requested = peers();
+    const requested = signingPeers();
     const counts = await Promise.all(
       requested.map(async (peer) => {
         try {
           return await syncWith(peer);
         } catch (error) {
           const reason = error instanceof Error ? error.message : String(error);
-          if (!stopping.signal.aborted) failures.push(`${peer.url}: ${peer.failed(clock.now(), reason)}`);
+          if (!isStopped) failures.push(`${peer.url}: ${stateOf(peer).failed(clock.now(), reason)}`);
           return 0;
         }
       }),
@@ -161,68 +126,39 @@ export async function openKeySync({ engine, log, clock, random, keys, secrets, n
   function pollAt(at: number): void {
     cancel = clock.schedule(at, () => {
       void syncNow().finally(() => {
-        if (stopping.signal.aborted) return;
+        if (isStopped) return;
         pollAt(clock.now() + nextPollMs({ intervalMs: settings().intervalMs, failures: failedRounds, random: random() }));
       });
     });
   }
 
-  function repeatCommandsAt(at: number): void {
-    cancelCommands = clock.schedule(at, () => {
-      void missed.repeat().finally(() => {
-        if (!stopping.signal.aborted) repeatCommandsAt(clock.now() + keySyncLimits.commandsEveryMs);
-      });
-    });
-  }
-
-  if (configured().length > 0) identity();
-  let listener: KeySyncServer | undefined;
-  const listenAddress = dnssec()?.enabled ? dnssec()?.key_sync.listen_address : undefined;
-  if (listenAddress !== undefined) {
-    listener = await startKeySyncServer({
-      listenAddress,
-      identity: identity(),
-      peers: configured,
-      keysOf: ({ zones }) => listingOf(state, keys, zones, node, clock.now()),
-      privateKeysOf: ({ keys: requested }, { url }) => {
-        const answer = privateKeysOf(keys, requested);
-        logger.info({ peer: url, keys: answer.keys.length }, 'sent private keys to peer');
-        return answer;
-      },
-      commandsAfter: ({ after }) => readOperatorCommands(log, state, after, clock.now()),
-      onUnknownPeer({ fingerprint, address }) {
-        unknownPeerRequests += 1;
-        if (peerStates.isFirstRequestOf(fingerprint)) logger.warn({ address, fingerprint }, 'rejected key request from unknown peer');
-      },
-      onPeer: ({ peer, ...shown }) => peerStates.of(peer).seen({ peer, ...shown }),
-    });
-  }
+  channel.serve(listKeys, ({ zones }) => listingOf(state, keys, zones, node, clock.now()));
+  channel.serve(fetchPrivateKeys, ({ keys: requested }, { url }) => {
+    const answer = privateKeysOf(keys, requested);
+    logger.info({ peer: url, keys: answer.keys.length }, 'sent private keys to peer');
+    return answer;
+  });
   keys.setRotationGuard((key, step) => {
     const all = peers();
-    return ownIdentity === undefined && configured().length > 0
+    return channel.fingerprint() === null && membersOf(state).length > 0
       ? 'this node has no certificate for key sync'
       : rotationBlockedBy(all, key, step);
   });
   if (keys.waiting().length > 0 && peers().length > 0) await syncNow();
-  // DNS would answer without the overrides that were set meanwhile; but it does not wait for a peer that is down.
-  if (peers().length > 0) await Promise.race([missed.repeat(), setTimeout(keySyncLimits.commandsAtStartMs, undefined, { ref: false })]);
 
   return {
-    port: listener?.port ?? null,
-    fingerprint: () => ownIdentity?.certificate.fingerprint ?? null,
+    port: channel.port,
+    fingerprint: channel.fingerprint,
     peers,
-    unknownPeerRequests: () => unknownPeerRequests,
+    unknownPeerRequests: channel.unknownPeerRequests,
     syncNow,
-    start() {
-      pollAt(clock.now());
-      repeatCommandsAt(clock.now() + keySyncLimits.commandsEveryMs);
-    },
+    start: () => pollAt(clock.now()),
     async stop() {
-      stopping.abort();
+      isStopped = true;
       cancel();
-      cancelCommands();
+      // A running round may wait for a peer that is down.
+      await channel.close();
       await round;
-      await listener?.close();
     },
   };
 }

@@ -3,21 +3,19 @@
  * rejected key is recorded as an event once and counted each time: it means that two overwatches sign one zone with
  * unrelated keys.
  */
+
 import type { Rejection } from '../../../commands/command.ts';
 import type { Engine } from '../../../engine/engine.ts';
-import type { KeyPeer } from '../../../events/settings/overwatch.ts';
 import { durationText } from '../../../events/values/duration.ts';
-import { readCertificate } from '../../../identity/certificate.ts';
-import type { OwnIdentity } from '../../../identity/own-certificate.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import { truncateText } from '../../../platform/truncate-text.ts';
 import type { ZoneKey } from '../../../projections/key-rotation.ts';
+import type { Member } from '../../../projections/peers.ts';
 import type { RotationGuard } from '../keys/keys.ts';
 import type { Offer } from './import-keys.ts';
-import type { RecognizedPeer } from './peer-identity.ts';
 import { keySyncLimits, type ListedKey, type ListedZone } from './protocol.ts';
 
-export interface PeerState extends KeyPeer {
+export interface PeerState extends Member {
   readonly peer: string;
   /** Times of the last request and of the last complete response; null: none yet. */
   readonly lastSync: number | null;
@@ -32,52 +30,14 @@ export interface PeerState extends KeyPeer {
   answered(at: number, zones: ReadonlyMap<string, ListedZone>): void;
   /** Returns `reason`. */
   failed(at: number, reason: string): string;
-  seen(recognized: RecognizedPeer): void;
   onRejectedKey(observe: Engine['observe']): (offer: Offer, rejection: Rejection) => void;
 }
 
-export interface PeerStates {
-  /** The configured peers except this node itself. The state of all others is deleted. */
-  among(configured: readonly KeyPeer[], own: OwnIdentity): readonly PeerState[];
-  of(peer: KeyPeer): PeerState;
-  isFirstRequestOf(fingerprint: string | null): boolean;
-}
-
-const unknownFingerprintsMax = 1_000;
-
-export function createPeerStates(logger: Pick<Logger, 'warn' | 'error'>): PeerStates {
-  const states = new Map<string, PeerState>();
-  const unknownFingerprints = new Set<string | null>();
-  const nameOf = ({ url, fingerprint }: KeyPeer) => `${url} ${fingerprint}`;
-
-  function of(peer: KeyPeer): PeerState {
-    const one = states.get(nameOf(peer)) ?? createPeerState(peer, logger);
-    states.set(nameOf(peer), one);
-    return one;
-  }
-
-  return {
-    of,
-    among(configured, { certificate, rotation }) {
-      const previous = rotation === null ? undefined : readCertificate(rotation.previousCertificate)?.fingerprint;
-      const others = configured.filter(({ fingerprint }) => fingerprint !== certificate.fingerprint && fingerprint !== previous);
-      const names = new Set(others.map(nameOf));
-      for (const name of states.keys()) if (!names.has(name)) states.delete(name);
-      return others.map(of);
-    },
-    isFirstRequestOf(fingerprint) {
-      if (unknownFingerprints.has(fingerprint) || unknownFingerprints.size >= unknownFingerprintsMax) return false;
-      unknownFingerprints.add(fingerprint);
-      return true;
-    },
-  };
-}
-
-function createPeerState(peer: KeyPeer, logger: Pick<Logger, 'warn' | 'error'>): PeerState {
+export function createPeerState(peer: Member, logger: Pick<Logger, 'warn' | 'error'>): PeerState {
   const recordedKeys = new Set<string>();
-  let newCertificate: string | undefined;
   const self = {
-    ...peer,
+    url: peer.url,
+    fingerprint: peer.fingerprint,
     peer: peer.url,
     lastSync: null as number | null,
     lastSuccess: null as number | null,
@@ -100,14 +60,6 @@ function createPeerState(peer: KeyPeer, logger: Pick<Logger, 'warn' | 'error'>):
       self.lastError = reason;
       self.failures += 1;
       return reason;
-    },
-    seen({ isNew, fingerprint }: RecognizedPeer) {
-      if (!isNew || newCertificate === fingerprint) return;
-      newCertificate = fingerprint;
-      logger.warn(
-        { peer: peer.url, fingerprint, remedy: 'configure the new fingerprint before the next change' },
-        'peer certificate changed',
-      );
     },
     onRejectedKey: (observe: Engine['observe']) => (offer: Offer, rejection: Rejection) => {
       const { zone, keyTag, publicKey, from } = offer;

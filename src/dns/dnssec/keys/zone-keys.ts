@@ -135,7 +135,7 @@ export async function openKeys({ engine, clock, secrets, logger, onChange, resol
         await executeInternal([zone], { kind: 'importKey', zone, ...key, from: 'file' });
       } else zonesWithoutKey.push(zone);
     }
-    if (dnssec === undefined || !mayMakeKeys(dnssec)) return;
+    if (dnssec === undefined || !mayMakeKeys(state)) return;
     for (let from = 0; from < zonesWithoutKey.length; from += keyLimits.firstKeysAtOnce) {
       const some = zonesWithoutKey.slice(from, from + keyLimits.firstKeysAtOnce);
       const made = files.create(some, algorithms[dnssec.algorithm]);

@@ -19,10 +19,11 @@ import {
   viewerAccess,
 } from '../../../api/http/shapes.ts';
 import {
+  changeFields,
   commandEnvelope,
   commandHeaders,
   dryRunSchema,
-  executeCommand,
+  executeChange,
   executeDryRun,
   reasonText,
   requireReasonWithForce,
@@ -275,7 +276,7 @@ const changeBody = z.strictObject({ reason: reasonText });
 const deleteQuery = requireReasonWithForce(
   z.strictObject({ force, dry_run: dryRun, reason: reasonText.optional().describe('Required with `force`.') }),
 );
-const done = z.strictObject({ success: z.literal(true), message: z.string() });
+const done = z.strictObject({ success: z.literal(true), message: z.string(), ...changeFields });
 
 const changes = [
   { verb: 'revoke', done: 'revoked', kind: 'revokeAgent', config: adminAccess, summary: 'Revoke an agent and its certificate' },
@@ -330,8 +331,8 @@ export function agentRoutes(api: Api, context: AgentContext): void {
       const command = { kind, agent: params.id, reason: body.reason, force: query.force };
       const envelope = commandEnvelope(identityOf(request), headers['idempotency-key'], command);
       if (query.dry_run) return executeDryRun(engine, envelope);
-      await executeCommand(engine, envelope);
-      return { success: true as const, message: `agent ${params.id} ${done}` };
+      const { change } = await executeChange(context, request, envelope);
+      return { success: true as const, message: `agent ${params.id} ${done}`, change };
     });
   }
 
@@ -348,7 +349,7 @@ export function agentRoutes(api: Api, context: AgentContext): void {
     const command = { kind: 'revokeAgent', agent: params.id, reason, force: query.force } as const;
     const envelope = commandEnvelope(identityOf(request), headers['idempotency-key'], command);
     if (query.dry_run) return reply.send(executeDryRun(engine, envelope));
-    await executeCommand(engine, envelope);
+    await executeChange(context, request, envelope);
     return reply.code(204).send();
   });
 }

@@ -5,7 +5,7 @@
  */
 import { z } from 'zod';
 import { identityOf, namedBy } from '../../../api/http/authentication.ts';
-import { ApiError, rejectionError } from '../../../api/http/errors.ts';
+import { ApiError } from '../../../api/http/errors.ts';
 import { apiLimits } from '../../../api/http/limits.ts';
 import type { Api } from '../../../api/http/server.ts';
 import {
@@ -20,15 +20,8 @@ import {
   viewerAccess,
 } from '../../../api/http/shapes.ts';
 import { rejectLimited } from '../../../api/http/token-limits.ts';
-import {
-  commandEnvelope,
-  commandHeaders,
-  executeCommand,
-  reasonText,
-  requireReasonWithForce,
-} from '../../../api/routes/execute-command.ts';
+import { commandEnvelope, commandHeaders, executeChange, reasonText, requireReasonWithForce } from '../../../api/routes/execute-command.ts';
 import type { RouteContext } from '../../../api/routes/route-context.ts';
-import { isRejection } from '../../../commands/command.ts';
 import { formatTime } from '../../../events/format-time.ts';
 import { address, port, serviceName } from '../../../events/values/scalars.ts';
 import type { HealthChecker, ScheduledCheck, ServerCheckResult } from '../../../health/health-checker.ts';
@@ -242,7 +235,7 @@ export function backendRoutes(api: Api, context: BackendContext): void {
       expiresInMs: null,
       force: query.force,
     });
-    await executeCommand(engine, envelope);
+    await executeChange(context, request, envelope);
     return { success: true as const, message: `override ${action} set on ${nameOf(params)}` };
   });
 
@@ -263,9 +256,12 @@ export function backendRoutes(api: Api, context: BackendContext): void {
       authority: identity.authority,
       force: query.force,
     });
-    const outcome = await engine.execute(envelope);
-    if (!isRejection(outcome)) return { success: true as const, message: `override on ${nameOf(params)} cleared` };
-    if (outcome.rejected !== 'unknown-override') throw rejectionError(outcome);
+    try {
+      await executeChange(context, request, envelope);
+      return { success: true as const, message: `override on ${nameOf(params)} cleared` };
+    } catch (error) {
+      if (!(error instanceof ApiError) || error.body.reason !== 'unknown-override') throw error;
+    }
     if (serverOf(engine.state.registry, params.service, params.address, params.port) === undefined) throw unknownBackend(params);
     return { success: true as const, message: `there was no override on ${nameOf(params)}` };
   });

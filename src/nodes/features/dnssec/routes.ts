@@ -305,7 +305,7 @@ function changeRoutes(api: Api, context: DnssecContext): void {
   const syncRoute = routeSchema('Fetch keys from peers now', noQuery, done);
   api.post('/dnssec/sync', { config: adminAccess, schema: syncRoute }, async () => {
     const { keySync } = context;
-    if (keySync.peers().length === 0) throw new ApiError('no-peers', 'key sync has no peers', 'configure overwatch.dnssec.key_sync.peers');
+    if (keySync.peers().length === 0) throw new ApiError('no-peers', 'key sync has no peers', 'configure overwatch.peers');
     const limit = new AbortController();
     const round = await Promise.race([keySync.syncNow(), timeout(keySyncLimits.syncNowMsMax, limit.signal)]);
     limit.abort();
@@ -332,7 +332,7 @@ function encodeSync({ keySync }: DnssecContext, interval: string): z.output<type
     running: peers.length > 0,
     poll_interval: interval,
     fingerprint: keySync.fingerprint(),
-    port: keySync.port,
+    port: keySync.port(),
     peers: peers.map(({ url, fingerprint = null, lastSync, lastSuccess, lastError, rejectedKeys }) => ({
       peer: url,
       fingerprint,

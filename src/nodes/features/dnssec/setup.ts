@@ -1,13 +1,15 @@
 /** The keys of the zones, and their exchange with peers. `dns/setup.ts` signs its table with the result. */
+
 import { join } from 'node:path';
 import { openKeySync } from '../../../dns/dnssec/key-sync/key-sync.ts';
+import type { Channel } from '../../../peers/channel.ts';
 import type { Node } from '../../node.ts';
 import { keyMetrics } from './metrics.ts';
 import { dnssecRoutes } from './routes.ts';
 import type { Signing } from './signing.ts';
 import { openSigning } from './signing.ts';
 
-export async function setupDnssec(node: Node): Promise<Signing> {
+export async function setupDnssec(node: Node, channel: Channel): Promise<Signing> {
   const { engine, world, logger } = node;
   const { enabled } = node.configuration.overwatch.dnssec;
   if (!enabled) logger.warn({ setting: 'overwatch.dnssec.enabled' }, 'DNSSEC disabled');
@@ -15,7 +17,7 @@ export async function setupDnssec(node: Node): Promise<Signing> {
   const signing = await openSigning({ engine, ...world, secrets, logger });
   node.onStop(signing.stop);
   const { keys } = signing;
-  const keySync = await openKeySync({ engine, ...world, keys, secrets, node: world.log.node, logger });
+  const keySync = await openKeySync({ engine, ...world, keys, channel, node: world.log.node, logger });
   node.onStop(() => keySync.stop());
 
   let hadAllKeys = !enabled;

@@ -6,7 +6,15 @@ import { z } from 'zod';
 import { identityOf } from '../../../api/http/authentication.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { errorResponses, flag, noQuery, operatorAccess, responses, routeSchema, textLine, viewerAccess } from '../../../api/http/shapes.ts';
-import { commandEnvelope, commandHeaders, dryRunSchema, executeCommand, executeDryRun } from '../../../api/routes/execute-command.ts';
+import {
+  changeFields,
+  commandEnvelope,
+  commandHeaders,
+  dryRunSchema,
+  executeChange,
+  executeDryRun,
+  reasonText,
+} from '../../../api/routes/execute-command.ts';
 import type { RouteContext } from '../../../api/routes/route-context.ts';
 import { address, network } from '../../../events/values/scalars.ts';
 import type { Geography } from '../../../geography/geography.ts';
@@ -33,8 +41,11 @@ const setBody = z.strictObject({
   region: textLine(100).describe('Region in the configuration.'),
   comment: textLine(1000).optional(),
 });
-const setAnswer = mappingSchema.extend({ repeated: z.boolean().describe('Whether the request was executed before.') });
-const changeQuery = z.strictObject({ dry_run: flag.describe('Returns the effect without applying it.') });
+const setAnswer = mappingSchema.extend({ repeated: z.boolean().describe('Whether the request was executed before.'), ...changeFields });
+const changeQuery = z.strictObject({
+  reason: reasonText.optional().describe('Listed with the change.'),
+  dry_run: flag.describe('Returns the effect without applying it.'),
+});
 const testQuery = z.strictObject({ ip: address });
 export function geoRoutes(api: Api, context: RouteContext, geography: Geography): void {
   const { engine, generatedAt } = context;
@@ -61,13 +72,14 @@ export function geoRoutes(api: Api, context: RouteContext, geography: Geography)
     const command = { kind: 'removeGeoMapping', cidr: params.cidr } as const;
     const envelope = commandEnvelope(identityOf(request), headers['idempotency-key'], command);
     if (query.dry_run) return executeDryRun(engine, envelope);
-    await executeCommand(engine, envelope);
+    await executeChange(context, request, envelope);
     return reply.code(204).send();
   });
 }
 
 /** The original treats both methods the same. */
-function setRoutes(api: Api, { engine }: RouteContext): void {
+function setRoutes(api: Api, context: RouteContext): void {
+  const { engine } = context;
   const schema = {
     querystring: changeQuery,
     headers: commandHeaders,
@@ -81,8 +93,8 @@ function setRoutes(api: Api, { engine }: RouteContext): void {
       const mapping = { cidr: body.cidr, region: body.region, comment: body.comment ?? null };
       const envelope = commandEnvelope(identityOf(request), headers['idempotency-key'], { kind: 'setGeoMapping', ...mapping });
       if (query.dry_run) return reply.code(200).send(executeDryRun(engine, envelope));
-      const { repeated } = await executeCommand(engine, envelope);
-      return reply.code(201).send({ ...encodeMapping({ ...mapping, source: 'api' }), repeated });
+      const { repeated, change } = await executeChange(context, request, envelope);
+      return reply.code(201).send({ ...encodeMapping({ ...mapping, source: 'api' }), repeated, change });
     });
   }
 }

@@ -29,6 +29,7 @@ describe('a rejected command', () => {
     'service-alias': 404,
     'unknown-agent': 404,
     'unknown-change': 404,
+    'final-change': 409,
     'unknown-mapping': 404,
     'unknown-override': 404,
     'unknown-server': 404,

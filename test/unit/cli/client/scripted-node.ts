@@ -14,6 +14,7 @@ export function scriptedNode(endpoint: string, answer: (asked: Asked) => unknown
       asked.push(question);
       return shape.parse(answer(question));
     },
+    through: () => assert.fail('a scripted node has no peers'),
     download: () => assert.fail('a scripted node has no files'),
   };
 }

@@ -8,39 +8,47 @@
  *     other                     valid, by a pinned certificate         that peer, with a new certificate
  *     other                     anything else, or none                 unknown
  */
-import type { KeyPeer } from '../../../events/settings/overwatch.ts';
-import type { Rotation } from '../../../identity/agent-messages.ts';
-import { readCertificate } from '../../../identity/certificate.ts';
-import type { OwnIdentity } from '../../../identity/own-certificate.ts';
-import { verifyRotation } from '../../../identity/proofs.ts';
-import { keySyncLimits } from './protocol.ts';
+import type { TLSSocket } from 'node:tls';
+import type { Rotation } from '../identity/agent-messages.ts';
+import { readCertificate } from '../identity/certificate.ts';
+import type { OwnIdentity } from '../identity/own-certificate.ts';
+import { verifyRotation } from '../identity/proofs.ts';
+import type { Member } from '../projections/peers.ts';
+import { channelLimits } from './operation.ts';
 
-export interface RecognizedPeer {
-  readonly peer: KeyPeer;
+export interface RecognizedPeer<P> {
+  readonly peer: P;
   readonly fingerprint: string;
-  /** Whether the certificate differs from the configured one. */
-  readonly isNew: boolean;
 }
 
 /** `fingerprint`: null: no readable certificate. */
 export type UnknownPeer = { readonly fingerprint: string | null };
 
-export function recognizePeer(
+export function recognizePeer<P extends Member>(
   der: Uint8Array | undefined,
-  rotationText: string | undefined,
-  peers: readonly KeyPeer[],
-): RecognizedPeer | { readonly unrecognized: UnknownPeer } {
+  rotationText: string | readonly string[] | undefined,
+  peers: readonly P[],
+): RecognizedPeer<P> | { readonly unrecognized: UnknownPeer } {
   const certificate = der && readCertificate(der);
   if (certificate === undefined) return { unrecognized: { fingerprint: null } };
   const { fingerprint } = certificate;
   const pinned = peers.find((peer) => peer.fingerprint === fingerprint);
-  if (pinned !== undefined) return { peer: pinned, fingerprint, isNew: false };
-  const rotation = rotationText === undefined ? undefined : readRotation(rotationText);
+  if (pinned !== undefined) return { peer: pinned, fingerprint };
+  const rotation = typeof rotationText === 'string' ? readRotation(rotationText) : undefined;
   const previous = rotation && readCertificate(rotation.previousCertificate);
   const peer = previous && peers.find((one) => one.fingerprint === previous.fingerprint);
   if (rotation === undefined || previous === undefined || peer === undefined) return { unrecognized: { fingerprint } };
   if (!verifyRotation(previous.publicKey, previous.fingerprint, fingerprint, rotation.signature)) return { unrecognized: { fingerprint } };
-  return { peer, fingerprint, isNew: true };
+  return { peer, fingerprint };
+}
+
+/** Node returns the peer certificate of a connection only once. */
+const certificates = new WeakMap<TLSSocket, Uint8Array>();
+
+export function certificateOn(socket: TLSSocket): Uint8Array | undefined {
+  const known = certificates.get(socket) ?? socket.getPeerX509Certificate()?.raw;
+  if (known !== undefined) certificates.set(socket, known);
+  return known;
 }
 
 export function rotationText({ previousCertificate, signature }: Rotation): string {
@@ -48,7 +56,7 @@ export function rotationText({ previousCertificate, signature }: Rotation): stri
 }
 
 function readRotation(text: string): Rotation | undefined {
-  if (text.length > keySyncLimits.rotationTextMax) return undefined;
+  if (text.length > channelLimits.rotationTextMax) return undefined;
   const [certificate = '', signature = ''] = text.split('.');
   return {
     previousCertificate: new Uint8Array(Buffer.from(certificate, 'base64')),

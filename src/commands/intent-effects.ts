@@ -1,0 +1,138 @@
+/**
+ * The events that make a node follow its intent. Like a controller, this compares what is wanted with what exists, so the result does not
+ * depend on the order in which entries arrived, and a second pass changes nothing. Guards ran where a change was accepted, and do not run
+ * again. A subject that cannot apply here is suspended: it stays as it is, and applies in a later pass.
+ */
+
+import { z } from 'zod';
+import { agentCordoned } from '../events/agents.ts';
+import type { NewEvent } from '../events/event.ts';
+import { geoMappingSet } from '../events/geo.ts';
+import { overrideCleared, overrideSet } from '../events/overrides.ts';
+import { type Entry, entriesOf, type Intent, type Section, type Subject, subjectKey, wholeEntry } from '../projections/intent.ts';
+import { targetIn } from '../projections/intent-subjects.ts';
+import { decidingEntry, isOnlyHere } from '../projections/override-origin.ts';
+import { overrideOn } from '../projections/overrides.ts';
+import type { Steps } from '../projections/steps.ts';
+import { trusted } from '../projections/trust.ts';
+import { revokeAgent } from './agents.ts';
+import { isRejection } from './command.ts';
+import { serverEffects } from './intent-servers.ts';
+import { settingsEffects } from './intent-settings.ts';
+import { type Configured, isExpired } from './intent-values.ts';
+
+export interface Effects {
+  readonly events: readonly NewEvent[];
+  /** By `subjectKey`, why the subject does not apply here. */
+  readonly suspended: ReadonlyMap<string, string>;
+}
+
+/** The events for one subject, or why it is suspended. `isNew`: its entries have just changed. */
+type Rule = (name: string, state: Configured, isNew: boolean) => readonly NewEvent[] | string;
+
+const none: Rule = () => [];
+
+/** Domains and regions apply together, before the others: `intent-settings.ts`. Peers and serials are read where they are used. */
+const rules: Readonly<Record<Section, Rule>> = {
+  override: overrideEffects,
+  'local-override': overrideEffects,
+  cordon: cordonEffects,
+  revocation: revocationEffects,
+  network: networkEffects,
+  server: serverEffects,
+  domain: none,
+  region: none,
+  peer: none,
+  serial: none,
+};
+
+const invalid = 'this release cannot apply its value';
+
+export function subjectsOf(intent: Intent, sections: Iterable<string> = intent.keys()): readonly Subject[] {
+  return [...sections].flatMap((section) => Array.from(intent.get(section)?.keys() ?? [], (name) => ({ section, name })));
+}
+
+/** `changed`: the subjects whose entries are new; `others`: further ones to compare. */
+export function* effectsOf(state: Configured, changed: readonly Subject[], others: readonly Subject[] = []): Steps<Effects> {
+  const given = [...changed, ...others];
+  const ofSettings = yield* settingsEffects(state, given);
+  const suspended = new Map(ofSettings.suspended);
+  const dependents = ofSettings.events.length === 0 ? [] : subjectsOf(state.intent, ['server', 'network']);
+  const newKeys = new Set(changed.map(subjectKey));
+  const events = new Map<string, NewEvent>();
+  for (const [key, subject] of new Map([...given, ...dependents].map((each) => [subjectKey(each), each]))) {
+    const rule = Object.hasOwn(rules, subject.section) ? rules[subject.section as Section] : () => invalid;
+    const effects = rule(subject.name, ofSettings.state, newKeys.has(key));
+    if (typeof effects === 'string') suspended.set(key, effects);
+    // A local and a shared override have the same effects.
+    else for (const event of effects) events.set(JSON.stringify([event.type, event.data]), byAuthor(event, state, subject));
+    if (subject.section === 'override' && isOnlyHere(state, subject.name))
+      suspended.set(key, 'an override for this node only takes precedence');
+    yield;
+  }
+  const inPhase = (phase: number) => [...events.values()].filter(({ type }) => (phases[type] ?? 1) === phase);
+  return { events: [...inPhase(0), ...ofSettings.events, ...inPhase(1), ...inPhase(2)], suspended };
+}
+
+/** No server answers in between that should not, and no service is without servers in between. */
+const phases: Partial<Record<NewEvent['type'], number>> = { 'override.set': 0, 'agent.cordoned': 0, 'server.deregistered': 2 };
+
+function byAuthor(event: NewEvent, state: Configured, subject: Subject): NewEvent {
+  const entries = subject.section.endsWith('override') ? [decidingEntry(state, subject.name)] : entriesOf(state.intent, subject);
+  const [newest] = entries.flatMap((entry) => entry?.change ?? []).sort((a, b) => (a.version < b.version ? 1 : -1));
+  return newest?.actor === undefined ? event : { ...event, actor: newest.actor };
+}
+
+function overrideEffects(name: string, state: Configured, isNew: boolean): ReturnType<Rule> {
+  const entry = decidingEntry(state, name);
+  if (entry === undefined) return [];
+  const cleared = overrideCleared.data.safeParse({ ...targetIn(name), reason: entry.change.reason ?? null }).data;
+  if (cleared === undefined) return invalid;
+  const known = overrideOn(state.overrides, cleared.authority, cleared.service, cleared.address, cleared.port);
+  if (entry.value === null || isExpired(entry, state.at)) {
+    return known === undefined ? [] : [{ type: 'override.cleared', data: cleared, cause: known.position }];
+  }
+  const data = overrideSet.data.safeParse({ ...Object(entry.value), ...targetIn(name), until: entry.until ?? null }).data;
+  if (data === undefined) return invalid;
+  if (known?.action === data.action && known.reason === data.reason && known.until === data.until) return [];
+  // An `up` ends by itself when another agent takes the server over.
+  return known === undefined && data.action === 'up' && !isNew ? [] : [{ type: 'override.set', data }];
+}
+
+function storedValue({ intent }: Configured, section: Section, name: string): Entry['value'] {
+  return wholeEntry(entriesOf(intent, { section, name }))?.value ?? null;
+}
+
+/** Also for an agent that has not enrolled here yet, so that it never receives clients in between. */
+function cordonEffects(agent: string, state: Configured): ReturnType<Rule> {
+  const entry = wholeEntry(entriesOf(state.intent, { section: 'cordon', name: agent }));
+  const known = state.cordons.get(agent);
+  if (entry === undefined || entry.value === null) {
+    return known === undefined ? [] : [{ type: 'agent.uncordoned', data: { agent, reason: entry?.change.reason || 'uncordoned' } }];
+  }
+  const data = agentCordoned.data.safeParse({ ...Object(entry.value), agent }).data;
+  if (data === undefined) return invalid;
+  return known?.reason === data.reason ? [] : [{ type: 'agent.cordoned', data }];
+}
+
+const revocation = z.object({ reason: z.string().min(1).max(1_000), past: z.array(z.string()) });
+
+function revocationEffects(name: string, state: Configured): ReturnType<Rule> {
+  const [agent = '', fingerprint] = name.split(' ');
+  const value = revocation.safeParse(storedValue(state, 'revocation', name)).data;
+  if (value === undefined) return invalid;
+  const pin = trusted(state.trust, agent);
+  if (pin === undefined || ![fingerprint, ...value.past].includes(String(pin.fingerprint))) return [];
+  const decision = revokeAgent({ kind: 'revokeAgent', agent, reason: value.reason, force: true }, state);
+  return isRejection(decision) ? decision.error : decision;
+}
+
+function networkEffects(cidr: string, state: Configured): ReturnType<Rule> {
+  const value = storedValue(state, 'network', cidr);
+  const known = state.geoMappings.find((mapping) => mapping.cidr === cidr);
+  if (value === null) return known === undefined ? [] : [{ type: 'geo_mapping.removed', data: { cidr }, cause: known.position }];
+  const data = geoMappingSet.data.safeParse({ ...Object(value), cidr }).data;
+  if (data === undefined) return invalid;
+  if (known?.region === data.region && known.comment === data.comment) return [];
+  return state.configuration.regions.has(data.region) ? [{ type: 'geo_mapping.set', data }] : `there is no region named ${data.region}`;
+}

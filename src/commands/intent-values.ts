@@ -1,0 +1,84 @@
+/**
+ * The values of entries in each section, and the settings that the entries of a domain, region or server add up to. null is a tombstone
+ * in every section.
+ *
+ *     section                    name                       value of the whole subject
+ *     override, local-override   SERVICE TARGET AUTHORITY   {action, reason}
+ *     cordon                     AGENT                      {reason}
+ *     revocation                 AGENT FINGERPRINT          {reason, past}: earlier fingerprints, for a peer that missed a renewal
+ *     network                    CIDR                       {region, comment}
+ *     domain, region             NAME                       {settings}, "removed", or null: as in the file
+ *     server                     SERVICE ENDPOINT           the same, with the `order` among the servers of its service
+ *     peer                       FINGERPRINT                {url}
+ *     serial                     ZONE, or . for all         a number
+ *
+ * The value of a setting is {to}, {} for its default, or null: as in the whole subject.
+ */
+import { z } from 'zod';
+import type { IntentEntry, Json } from '../events/intent.ts';
+import { type ActiveConfiguration, isSame } from '../projections/configuration.ts';
+import { type Entry, entriesOf, isVoid, type Subject, wholeEntry } from '../projections/intent.ts';
+import { fileDigestOf, type Settings, settingsIn, targetIn, toJson, withoutFileSecrets } from '../projections/intent-subjects.ts';
+import { type Server, serverOf } from '../projections/registry.ts';
+import { serverOrder } from '../projections/server-order.ts';
+import type { State } from '../projections/state.ts';
+
+export type Valued = NonNullable<IntentEntry['previous']>;
+
+/** A state with a configuration. */
+export type Configured = State & { readonly configuration: ActiveConfiguration };
+
+const wholeValue = z.object({ settings: z.record(z.string(), z.unknown()) });
+
+export const isExpired = ({ until }: Valued, now: number): boolean => until !== undefined && until <= now;
+
+/** The entries of a subject that still count, whether or not they fit the file of this node. */
+export function liveEntries(entries: readonly Entry[], now: number): readonly Entry[] {
+  return entries.filter((entry) => entry.superseded === undefined && !isExpired(entry, now) && !isVoid(entries, entry));
+}
+
+/** Those that were made for the file of this node, or for any. */
+export function fittingEntries(entries: readonly Entry[], { configuration }: Configured, subject: Subject): readonly Entry[] {
+  const digest = entries.some(({ file }) => file !== undefined) ? fileDigestOf(configuration.file, subject) : undefined;
+  return entries.filter(({ file = digest }) => file === digest);
+}
+
+/** The settings after these live entries, not validated; undefined: the subject does not exist. `base`: the settings without entries. */
+export function settingsWith(entries: readonly Entry[], base: Settings | undefined): Settings | undefined {
+  const value = wholeEntry(entries)?.value ?? null;
+  const whole = value === null ? base : wholeValue.safeParse(value).data?.settings;
+  return whole && entries.reduce(withSetting, whole);
+}
+
+/** `health_check.interval` names a setting inside another. */
+function withSetting(settings: Settings, { setting, value }: Pick<Entry, 'setting' | 'value'>): Settings {
+  if (setting === undefined || value === null) return settings;
+  const [name = '', inner] = setting.split('.');
+  const { [name]: before, ...others } = settings;
+  const after =
+    inner === undefined ? Reflect.get(Object(value), 'to') : withSetting({ ...(before as Settings) }, { setting: inner, value });
+  return after === undefined ? others : { ...others, [name]: after };
+}
+
+export function serverNamed({ registry }: Pick<State, 'registry'>, name: string): Server | undefined {
+  const { service, address, port } = targetIn(name);
+  return port === null ? undefined : serverOf(registry, service, address, port);
+}
+
+export function settingsOfServer({ region, weight, host, healthCheck }: Server): Settings {
+  return { region, weight, host, health_check: healthCheck };
+}
+
+/** The entry of a whole domain, region or server that describes it as it is on this node. */
+export function currentValue(state: Configured, subject: Subject): Json {
+  const { configuration: active, intent } = state;
+  const ofFile = settingsIn(active.file, subject);
+  const server = subject.section === 'server' ? serverNamed(state, subject.name) : undefined;
+  const isDiscovered = subject.section === 'domain' && state.discovered.has(subject.name);
+  const settings = subject.section === 'server' ? server && settingsOfServer(server) : settingsIn(active, subject);
+  if (isDiscovered || isSame(settings, ofFile) || (server !== undefined && server.source !== 'api' && ofFile === undefined)) return null;
+  // A server of the file is also missing while its domain does not use its region.
+  if (settings === undefined)
+    return subject.section !== 'server' || wholeEntry(entriesOf(intent, subject))?.value === 'removed' ? 'removed' : null;
+  return toJson({ settings: withoutFileSecrets(settings), order: server && (serverOrder(intent, server) ?? server.registeredAt) });
+}

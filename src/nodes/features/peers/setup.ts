@@ -1,0 +1,70 @@
+/** Shares the intent of operators with other overwatches, and gives other features the channel to them. */
+import { randomBytes } from 'node:crypto';
+import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
+import type { Sharing } from '../../../api/routes/route-context.ts';
+import { type Channel, openChannel } from '../../../peers/channel.ts';
+import { createExchange, type Exchange } from '../../../peers/exchange.ts';
+import { exchangeLimits } from '../../../peers/intent-protocol.ts';
+import { createResumer } from '../../../peers/resume.ts';
+import { allZones, serialOf } from '../../../projections/serials.ts';
+import type { Node } from '../../node.ts';
+import { changeRoutes } from './change-routes.ts';
+import { openRelay } from './relay.ts';
+import { peerRoutes } from './routes.ts';
+
+export interface NodePeers extends Sharing {
+  readonly channel: Channel;
+  readonly exchange: Exchange;
+  /**
+   * Opens the port, after all features have registered their operations. Returns when DNS may open: a node that was away should not answer
+   * with a server that was drained meanwhile, but silent peers must not keep it from answering.
+   */
+  open(): Promise<void>;
+}
+
+/** `isNewFile`: whether this start has applied another configuration file. */
+export async function setupPeers(node: Node, isNewFile: boolean): Promise<NodePeers> {
+  const { engine, world, logger } = node;
+  const { state } = engine;
+  const { clock } = world;
+  const origin = { node: world.log.node, id: randomBytes(6).toString('hex') };
+  const channel = openChannel({ state, clock, secrets: join(node.folder, 'secrets'), node: origin.node, logger });
+  node.onStop(channel.close);
+  const exchange = createExchange({ engine, clock, channel, node: origin.node, logger });
+  node.onChange(exchange.listener);
+  node.onStop(exchange.stop);
+
+  const resumer = createResumer(engine, clock);
+  node.onChange(resumer.listener);
+  await resumer.resume();
+
+  const actor = { kind: 'system', name: 'overwatch' } as const;
+  const raiseSerials = () => engine.execute({ actor, origin, command: { kind: 'raiseSerials' } }, { mayBuffer: true });
+  if (isNewFile || serialOf(state.intent, allZones) === 0) await raiseSerials();
+  node.onChange(({ cause }) => void ('event' in cause && cause.event.type === 'configuration.applied' && raiseSerials()));
+
+  const { responded, merged } = exchange.start();
+  const after = (ms: number) => setTimeout(ms, undefined, { ref: false });
+  const caughtUp = Promise.race([merged, after(exchangeLimits.firstMergeMsMax)]);
+  const mayAnswer = Promise.race([responded.then(() => caughtUp), after(exchangeLimits.firstResponseMsMax).then(whileTransferring)]);
+  function whileTransferring(): Promise<void> | undefined {
+    return exchange.views().some(({ connection }) => connection === 'connected') ? caughtUp : undefined;
+  }
+
+  const peers: NodePeers = {
+    origin,
+    caughtUp,
+    confirm: exchange.confirm,
+    channel,
+    exchange,
+    async open() {
+      await channel.listen();
+      await mayAnswer;
+    },
+  };
+  node.routes((api, context) => peerRoutes(api, context, peers));
+  node.routes(changeRoutes);
+  node.routes(openRelay(channel, exchange, node.configuration.api.enabled));
+  return peers;
+}

@@ -1,0 +1,112 @@
+/**
+ * Requests to one peer, over connections that stay open. A message is sent only after the certificate of the peer was recognized. If that
+ * has changed, a request without content fetches the proof of its renewal first. Size and time are bounded.
+ */
+import type { IncomingMessage } from 'node:http';
+import { Agent, type RequestOptions } from 'node:https';
+import type { Duplex } from 'node:stream';
+import type { TLSSocket } from 'node:tls';
+import type { OwnIdentity } from '../identity/own-certificate.ts';
+import { isTimeout, type JsonResponse, requestJson } from '../platform/http-request.ts';
+import { truncateText } from '../platform/truncate-text.ts';
+import type { Member } from '../projections/peers.ts';
+import { channelLimits, type Operation, type Peer, PeerError, rotationHeader } from './operation.ts';
+import { certificateOn, type RecognizedPeer, recognizePeer, rotationText, tlsIdentity } from './peer-identity.ts';
+
+export interface PeerClient extends Peer {
+  /** Called whenever the peer has proven a certificate, also in its own requests. */
+  seen(fingerprint: string): void;
+  /** Cancels running requests. */
+  close(): void;
+}
+
+class OtherCertificate extends Error {}
+
+/** Hands a connection to a request only if the server has the expected certificate. */
+class PinnedAgent extends Agent {
+  expected: readonly Member[] = [];
+  readonly connecting = new Set<TLSSocket>();
+
+  override createConnection(options: RequestOptions, done: (error: Error | null, socket: Duplex) => void): undefined {
+    const socket = super.createConnection(options) as TLSSocket;
+    const finish = (error: Error | null) => {
+      if (!this.connecting.delete(socket)) return;
+      clearTimeout(timer);
+      if (error !== null) socket.destroy();
+      done(error, socket);
+    };
+    const timer = setTimeout(() => finish(new Error('no TLS handshake')), channelLimits.handshakeMsMax).unref();
+    this.connecting.add(socket);
+    socket.on('error', finish).once('close', () => finish(new Error('connection closed')));
+    socket.once('secureConnect', () =>
+      finish('unrecognized' in recognizePeer(certificateOn(socket), undefined, this.expected) ? new OtherCertificate() : null),
+    );
+  }
+}
+
+export function connectPeer(member: Member, identity: OwnIdentity, onRenewed: (fingerprint: string) => void): PeerClient {
+  // The peer is authenticated by its certificate, not by its name or address.
+  const tls = { ...tlsIdentity(identity), maxCachedSessions: 0, checkServerIdentity: () => undefined };
+  const agent = new PinnedAgent({
+    ...tls,
+    keepAlive: true,
+    maxSockets: channelLimits.connectionsPerPeer,
+    timeout: channelLimits.idleMsMax,
+  });
+  const closing = new AbortController();
+  const headers = identity.rotation === null ? {} : { [rotationHeader]: rotationText(identity.rotation) };
+  const common = { method: 'POST', headers, maxHeaderSize: channelLimits.headBytesMax, signal: closing.signal };
+  let current = member.fingerprint;
+  agent.expected = [member];
+
+  function seen(fingerprint: string): void {
+    if (fingerprint === current || fingerprint === member.fingerprint) return;
+    current = fingerprint;
+    agent.expected = [member, { ...member, fingerprint }];
+    onRenewed(fingerprint);
+  }
+
+  function checkRenewal({ socket, headers }: IncomingMessage): RecognizedPeer<Member> {
+    const recognized = recognizePeer(certificateOn(socket as TLSSocket), headers[rotationHeader], [member]);
+    if (!('unrecognized' in recognized)) return recognized;
+    throw new PeerError(`certificate fingerprint ${recognized.unrecognized.fingerprint ?? 'none'} does not match the configuration`);
+  }
+
+  async function send(operation: Operation, body: unknown, timeoutMs: number): Promise<JsonResponse> {
+    const url = new URL(operation.path, member.url);
+    const attempt = () => requestJson(url, { ...common, body, agent, timeoutMs, bytesMax: operation.responseBytesMax });
+    try {
+      return await attempt();
+    } catch (error) {
+      if (!(error instanceof OtherCertificate)) throw error;
+      const onResponse = (response: IncomingMessage) => seen(checkRenewal(response).fingerprint);
+      await requestJson(url, { ...common, agent: new Agent(tls), onResponse, timeoutMs, bytesMax: channelLimits.headBytesMax });
+      return attempt();
+    }
+  }
+
+  return {
+    ...member,
+    currentFingerprint: () => current,
+    seen,
+    async request(operation, message, timeoutMs) {
+      const { status, bytes, json } = await send(operation, message, timeoutMs).catch((cause) => {
+        if (cause instanceof PeerError) throw cause;
+        if (isTimeout(cause)) throw new PeerError(`no response within ${timeoutMs} ms`, { cause });
+        throw new PeerError(`request failed: ${cause instanceof Error ? cause.message || cause.name : String(cause)}`, { cause });
+      });
+      if (bytes === undefined) throw new PeerError('response too long', { status });
+      if (status === 403) throw new PeerError("rejected this node's certificate: add its fingerprint to the peers there", { status });
+      if (status === 503) throw new PeerError(truncateText(String(Object(json()).error), 300), { status });
+      if (status !== 200) throw new PeerError(`unexpected status ${status}`, { status });
+      const response = operation.response.safeParse(json());
+      if (!response.success) throw new PeerError('invalid response', { status });
+      return response.data;
+    },
+    close() {
+      closing.abort();
+      for (const socket of agent.connecting) socket.destroy();
+      agent.destroy();
+    },
+  };
+}

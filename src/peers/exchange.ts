@@ -1,0 +1,237 @@
+/**
+ * Keeps the intent of all peers the same. A change is pushed to every peer at once. Each node also compares digests with each peer at its
+ * start and every few seconds, and then fetches and sends what differs. That repairs lost pushes, carries entries through third nodes, and
+ * needs a connection in one direction only. Each peer has its own loop and queue, so a slow one delays no other.
+ */
+import { isRejection } from '../commands/command.ts';
+import type { Engine, Listener } from '../engine/engine.ts';
+import type { IntentChange } from '../events/intent.ts';
+import type { Clock } from '../platform/clock.ts';
+import type { Logger } from '../platform/logger.ts';
+import { changesOf, entriesIn, entriesOf, isShared, mergeInto, rivalOf, timeOf, wins } from '../projections/intent.ts';
+import { statusesOf } from './change-status.ts';
+import { createIntentDigests } from './intent-digests.ts';
+import { type ChangeStatus, compare, exchangeLimits, fromWire, pull, push, toWire } from './intent-protocol.ts';
+import { isUnsupported, type Peer, PeerError, type Peers } from './operation.ts';
+
+export interface ExchangeParts {
+  /** A running engine with a configuration. */
+  readonly engine: Engine;
+  readonly clock: Clock;
+  readonly channel: Peers;
+  /** The name of this node. */
+  readonly node: string;
+  readonly logger: Pick<Logger, 'info' | 'warn'>;
+}
+
+/** A peer, as this node has seen it since its start. */
+export interface PeerView {
+  readonly peer: Peer;
+  /** Its URL until it has responded. */
+  readonly name: string;
+  /** By the last request. `outdated`: it runs a release that exchanges no intent. */
+  readonly connection: 'connected' | 'unreachable' | 'outdated';
+  readonly error: string | null;
+  /** When both last had the same intent; null: not since the start. */
+  readonly syncedAt: number | null;
+  /** Its clock minus that of this node. */
+  readonly clockOffsetMs: number | null;
+}
+
+/** `missing`: the peer has not confirmed the change. It receives it as soon as it is reachable. */
+export interface Confirmation {
+  readonly node: string;
+  readonly status: ChangeStatus['status'] | 'missing';
+  readonly reason?: string | undefined;
+}
+
+export interface Exchange {
+  readonly listener: Listener;
+  /** Begins to compare. `responded`: any peer has; `merged`: the intent of one is merged. Both also resolve when all have failed. */
+  start(): { readonly responded: Promise<void>; readonly merged: Promise<void> };
+  views(): readonly PeerView[];
+  /** Compares with every peer now. */
+  syncNow(): Promise<void>;
+  /** The status of a change on this node and on each peer. Waits briefly, and only for connected peers. */
+  confirm(change: IntentChange): Promise<readonly Confirmation[]>;
+  stop(): void;
+}
+
+interface Link extends Pick<PeerView, 'peer'> {
+  view: Omit<PeerView, 'peer'>;
+  round: Promise<boolean> | undefined;
+  /** Changes that wait for the running push, by version. */
+  readonly queue: Map<string, { readonly change: IntentChange; readonly settlers: ((status: ChangeStatus | undefined) => void)[] }>;
+  isPushing: boolean;
+}
+
+export function createExchange({ engine, clock, channel, node, logger }: ExchangeParts): Exchange {
+  const { state } = engine;
+  const digests = createIntentDigests(state.intent);
+  const knownLinks = new WeakMap<Peer, Link>();
+  let onResponse = () => {};
+  let cancel: (() => void) | undefined;
+
+  function linkTo(peer: Peer): Link {
+    const view = { name: peer.url, connection: 'unreachable', error: 'not contacted yet', syncedAt: null, clockOffsetMs: null } as const;
+    const link = knownLinks.get(peer) ?? { peer, view, round: undefined, queue: new Map(), isPushing: false };
+    knownLinks.set(peer, link);
+    return link;
+  }
+  const links = () => channel.peers().map(linkTo);
+
+  function succeeded(link: Link, seen: Partial<Link['view']> = {}): void {
+    if (link.view.connection !== 'connected') logger.info({ peer: link.peer.url }, 'peer connected');
+    link.view = { ...link.view, ...seen, connection: 'connected', error: null };
+  }
+
+  function failed(link: Link, error: unknown): void {
+    if (!(error instanceof PeerError)) throw error;
+    const isOutdated = isUnsupported(error);
+    const reason = isOutdated ? 'it runs an earlier release' : error.message;
+    if (cancel !== undefined && link.view.error !== reason) logger.warn({ peer: link.peer.url, reason }, 'peer exchange failed');
+    link.view = { ...link.view, connection: isOutdated ? 'outdated' : 'unreachable', error: reason };
+  }
+
+  /** Returns the changes with the times of this node. */
+  async function merge(from: string, received: readonly IntentChange[]): Promise<readonly IntentChange[]> {
+    const changes = fromWire(received, clock.now());
+    if (changes.length === 0) return changes;
+    const outcome = await engine.execute({ actor: { kind: 'system', name: 'peer' }, command: { kind: 'mergeIntent', from, changes } });
+    if (isRejection(outcome)) throw new PeerError(`${node} cannot store changes: ${outcome.error}`);
+    const last = outcome.events.at(-1);
+    const merged = last?.type === 'intent.merged' ? last.data.changes : [];
+    const suspended = statusesOf(state, merged).filter(({ status }) => status === 'suspended');
+    if (suspended.length > 0)
+      logger.warn({ peer: from, changes: suspended.length, reason: suspended[0]?.reason }, 'change of a peer suspended');
+    const ahead = merged.find(({ version }) => timeOf(version) > clock.systemNow() + exchangeLimits.clockOffsetMsMax);
+    if (ahead !== undefined)
+      logger.warn({ change: ahead.id, origin: ahead.node, remedy: 'synchronize the clocks' }, 'change from the future merged');
+    return changes;
+  }
+
+  async function synchronize(link: Link): Promise<void> {
+    const { peer } = link;
+    const { node: name, now, buckets } = await peer.request(compare, { node, digest: digests.root() }, exchangeLimits.compareMsMax);
+    succeeded(link, { name, clockOffsetMs: now - clock.systemNow() });
+    onResponse();
+    const differing = digests.buckets().flatMap((digest, bucket) => (buckets === undefined || buckets[bucket] === digest ? [] : [bucket]));
+    if (differing.length > 0) {
+      const { changes: received } = await peer.request(pull, { buckets: differing }, exchangeLimits.transferMsMax);
+      const theirs = mergeInto(new Map(), await merge(name, received));
+      const missing = digests.entriesIn(differing).filter((entry) => wins(entry, rivalOf(entriesOf(theirs, entry), entry)));
+      const changes = toWire(changesOf(missing), clock.now());
+      if (changes.length > 0) await peer.request(push, { node, changes, confirm: false }, exchangeLimits.transferMsMax);
+    }
+    succeeded(link, { syncedAt: clock.now() });
+  }
+
+  /** Resolves to whether it succeeded. Concurrent calls share one round. */
+  function round(link: Link): Promise<boolean> {
+    link.round ??= synchronize(link)
+      .then(
+        () => true,
+        (error) => {
+          failed(link, error);
+          return false;
+        },
+      )
+      .finally(() => (link.round = undefined));
+    return link.round;
+  }
+
+  function compareAll(): readonly Promise<boolean>[] {
+    cancel = clock.schedule(clock.now() + exchangeLimits.compareEveryMs, compareAll);
+    return links().map(round);
+  }
+
+  /** Resolves to undefined if the push fails. The next comparison then repairs it. */
+  function send(link: Link, change: IntentChange): Promise<ChangeStatus | undefined> {
+    const queued = link.queue.get(change.version) ?? { change, settlers: [] };
+    link.queue.set(change.version, queued);
+    // In the next turn, so that the request that waits for this change has joined.
+    if (!link.isPushing) clock.schedule(clock.now(), () => void pushQueued(link));
+    link.isPushing = true;
+    return new Promise((settle) => queued.settlers.push(settle));
+  }
+
+  async function pushQueued(link: Link): Promise<void> {
+    while (link.queue.size > 0) {
+      const queued = [...link.queue.values()];
+      link.queue.clear();
+      const message = {
+        node,
+        changes: toWire(
+          queued.map(({ change }) => change),
+          clock.now(),
+        ),
+        confirm: true,
+      };
+      const isLarge = queued.some(({ change }) => change.entries.length > 100) || queued.length > 100;
+      const timeoutMs = isLarge ? exchangeLimits.transferMsMax : exchangeLimits.compareMsMax;
+      const response = await link.peer.request(push, message, timeoutMs).catch((error) => failed(link, error));
+      if (response) succeeded(link);
+      for (const [index, { settlers }] of queued.entries()) for (const settle of settlers) settle(response?.statuses[index]);
+    }
+    link.isPushing = false;
+  }
+
+  async function confirmation(link: Link, change: IntentChange): Promise<Confirmation> {
+    const sent = send(link, change);
+    let cancelWait = () => {};
+    const late = new Promise<undefined>((resolve) => {
+      cancelWait = clock.schedule(clock.now() + exchangeLimits.confirmMsMax, () => resolve(undefined));
+    });
+    const status = link.view.connection === 'connected' ? await Promise.race([sent, late]) : undefined;
+    cancelWait();
+    if (status !== undefined) return { node: link.view.name, ...status };
+    // Further changes do not wait for it until it responds.
+    if (link.view.connection === 'connected') link.view = { ...link.view, connection: 'unreachable', error: 'it responds too slowly' };
+    return { node: link.view.name, status: 'missing', reason: link.view.error ?? undefined };
+  }
+
+  channel.serve(compare, ({ node: name, digest }, peer) => {
+    const link = linkTo(peer);
+    link.view = { ...link.view, name };
+    // It has just started, or the network is back.
+    if (cancel !== undefined && link.view.connection !== 'connected') void round(link);
+    return { node, now: clock.systemNow(), ...(digest !== digests.root() && { buckets: [...digests.buckets()] }) };
+  });
+  channel.serve(pull, ({ buckets }) => ({ changes: toWire(changesOf(digests.entriesIn(buckets)), clock.now()) }));
+  channel.serve(push, async ({ node: from, changes, confirm }) => {
+    const merged = await merge(from, changes);
+    return { statuses: confirm ? statusesOf(state, merged) : [] };
+  });
+
+  return {
+    listener({ cause }) {
+      const event = 'event' in cause ? cause.event : undefined;
+      if (event?.type === 'intent.merged') for (const entry of event.data.changes.flatMap(entriesIn)) digests.changed(entry);
+      if (event?.type !== 'intent.changed') return;
+      const { change } = event.data;
+      for (const entry of change.entries) digests.changed(entry);
+      if (cancel !== undefined && change.entries.every(isShared)) for (const link of links()) void send(link, change);
+    },
+    start() {
+      const first = new Promise<void>((resolve) => (onResponse = resolve));
+      const merged = Promise.any(compareAll().map(async (result) => (await result) || Promise.reject())).then(
+        () => {},
+        () => {},
+      );
+      return { responded: Promise.race([first, merged]), merged };
+    },
+    views: () => links().map(({ peer, view }) => ({ peer, ...view })),
+    async syncNow() {
+      // A running round may have compared before the caller's change.
+      await Promise.all(links().map((link) => Promise.resolve(link.round).then(() => round(link))));
+    },
+    async confirm(change) {
+      const ofPeers = await Promise.all((change.entries.every(isShared) ? links() : []).map((link) => confirmation(link, change)));
+      return [{ node, ...(statusesOf(state, [change])[0] as ChangeStatus) }, ...ofPeers];
+    },
+    stop() {
+      cancel?.();
+      cancel = undefined;
+    },
+  };
+}

@@ -1,0 +1,37 @@
+/** Applies suspended entries as soon as they can apply: after the events that may have removed their obstacle. */
+import type { Change, Engine, Listener } from '../engine/engine.ts';
+import type { Clock } from '../platform/clock.ts';
+import { entriesOf } from '../projections/intent.ts';
+import { serverName } from '../projections/intent-subjects.ts';
+import { changesConfiguration } from '../projections/runtime-changes.ts';
+import type { State } from '../projections/state.ts';
+
+export interface Resumer {
+  readonly listener: Listener;
+  /** For a start, whose file may be another one. */
+  resume(): Promise<unknown>;
+}
+
+export function createResumer(engine: Engine, clock: Clock): Resumer {
+  const resume = () => engine.execute({ actor: { kind: 'system', name: 'peer' }, command: { kind: 'resumeIntent' } });
+  let isDue = false;
+  return {
+    resume,
+    listener(change, state) {
+      if (isDue || !mayResume(change, state)) return;
+      isDue = true;
+      clock.schedule(clock.now(), () => {
+        isDue = false;
+        void resume();
+      });
+    },
+  };
+}
+
+function mayResume({ cause }: Change, { intent }: State): boolean {
+  if ('deadline' in cause) return cause.deadline.kind === 'override-expires' && intent.has('local-override');
+  const { event } = cause;
+  if (event.type === 'agent.pinned' || event.type === 'agent.rotated') return intent.has('revocation');
+  if (event.type !== 'server.registered') return changesConfiguration(event);
+  return event.data.source === 'static' && entriesOf(intent, { section: 'server', name: serverName(event.data) }).length > 0;
+}
