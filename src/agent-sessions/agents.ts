@@ -16,7 +16,9 @@ import type { Gossip, MemberUpdate, UserMessage } from '../gossip/host/gossip.ts
 import type { OverwatchIdentity } from '../identity/handshake.ts';
 import { openOverwatchIdentity } from '../identity/node-identity.ts';
 import type { OwnIdentity } from '../identity/own-certificate.ts';
+import { sharedTokensOf } from '../projections/shared-tokens.ts';
 import type { State } from '../projections/state.ts';
+import { trusted } from '../projections/trust.ts';
 import { discovererOf, tokenNameOf } from '../projections/wildcards.ts';
 import { createRejoin, createStaleAgentRemoval } from './absent-agents.ts';
 import { createAgentLog, type RejectedAgent } from './agent-log.ts';
@@ -71,6 +73,8 @@ export interface AgentsOptions extends OverwatchGossipOptions {
   readonly engine: Engine;
   /** Plaintext of the digests in the active configuration. */
   readonly secrets: () => ReadonlyMap<string, string>;
+  /** A secret that peers share, by its digest. */
+  readonly sharedSecret?: (digest: string) => string | undefined;
   /** Default: the certificate in the data folder. */
   readonly identity?: OwnIdentity;
   /** See `MessageDispatcherOptions`. */
@@ -166,7 +170,10 @@ export async function openAgents(options: AgentsOptions): Promise<Agents> {
 }
 
 /** The certificate with the active tokens, which a reload may have changed. */
-function currentIdentity({ engine, world, secrets }: AgentsOptions, { certificate, rotation }: OwnIdentity): () => OverwatchIdentity {
+function currentIdentity(
+  { engine, world, secrets, sharedSecret }: AgentsOptions,
+  { certificate, rotation }: OwnIdentity,
+): () => OverwatchIdentity {
   const nonceKey = randomBytes(32);
   let tokens: ReadonlyMap<string, string> = new Map();
   let sources: readonly unknown[] = [];
@@ -174,12 +181,21 @@ function currentIdentity({ engine, world, secrets }: AgentsOptions, { certificat
     const { configuration } = engine.state;
     return configuration === undefined ? service : tokenNameOf(configuration, service);
   };
+  /** A replaced token enrolls no further agent, but those that proved it before keep working. */
+  const sharedTokens = (name: string, enrolled: string | undefined) => {
+    const { configuration, intent, trust } = engine.state;
+    if (!hasAgents(configuration, name)) return [];
+    const wasProven = enrolled !== undefined && trusted(trust, enrolled)?.services.includes(name);
+    return sharedTokensOf(intent, name).flatMap(({ digest, isReplaced }) =>
+      isReplaced && !wasProven ? [] : (sharedSecret?.(digest) ?? []),
+    );
+  };
   return () => {
     const { configuration } = engine.state;
     const plaintexts = secrets();
     if (sources[0] !== configuration || sources[1] !== plaintexts) {
-      const entries = Object.entries(configuration?.configuration.overwatch.agent_tokens ?? {}).filter(
-        ([name]) => configuration?.domains.has(name) || (configuration && discovererOf(configuration, name)),
+      const entries = Object.entries(configuration?.configuration.overwatch.agent_tokens ?? {}).filter(([name]) =>
+        hasAgents(configuration, name),
       );
       const digests = entries.map(([service, token]) => [service, typeof token === 'string' ? token : token.token] as const);
       // A digest without its secret must not be accepted as a token: events contain it.
@@ -192,8 +208,21 @@ function currentIdentity({ engine, world, secrets }: AgentsOptions, { certificat
       sources = [configuration, plaintexts];
     }
     const replaceLostCertificate = configuration?.configuration.overwatch.agents?.replace_lost_certificate ?? 'when-stale';
-    return { overwatch: world.log.node, certificate, rotation, tokens, nonceKey, replaceLostCertificate, tokenNameOf: nameOf };
+    return {
+      overwatch: world.log.node,
+      certificate,
+      rotation,
+      tokens,
+      nonceKey,
+      replaceLostCertificate,
+      tokenNameOf: nameOf,
+      sharedTokens,
+    };
   };
+}
+
+function hasAgents(configuration: State['configuration'], name: string): boolean {
+  return configuration !== undefined && (configuration.domains.has(name) || discovererOf(configuration, name) !== undefined);
 }
 
 function acceptsLegacy({ configuration }: State): boolean {

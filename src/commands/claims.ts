@@ -22,14 +22,14 @@ import type { AgentRejectionReason } from '../events/agents.ts';
 import type { DataOf, NewEvent } from '../events/event.ts';
 import type { AgentClaims, ClaimedBackend, Heartbeat } from '../events/heartbeats.ts';
 import { agentDrainOn } from '../projections/agent-drains.ts';
-import { listedAgents, termsOfService } from '../projections/agent-terms.ts';
+import { agentTermsOf, listedAgents, termsOfService } from '../projections/agent-terms.ts';
 import { backendKey, claimedServers } from '../projections/claims.ts';
 import type { ActiveConfiguration } from '../projections/configuration.ts';
 import { endpointText } from '../projections/endpoint.ts';
 import { type Server, serverOf, serversIn } from '../projections/registry.ts';
 import type { State } from '../projections/state.ts';
 import { isNewer, type Pin, trusted } from '../projections/trust.ts';
-import { hasProven } from '../projections/wildcards.ts';
+import { hasProven, tokenNameOf } from '../projections/wildcards.ts';
 import type { Decision, ReceiveClaims } from './command.ts';
 import { newRestarts } from './container-restarts.ts';
 import { newDomains, wildcardFor } from './discovered-domains.ts';
@@ -135,8 +135,8 @@ export function agentRejectionOf(state: State, server: Server): AgentRejectionRe
 }
 
 /** Whether agents may claim servers of a service at all. */
-export function hasToken({ configuration }: State, service: string): boolean {
-  return configuration !== undefined && termsOfService(configuration, service) !== undefined;
+export function hasToken(state: State, service: string): boolean {
+  return termsOfService(state, service) !== undefined;
 }
 
 /**
@@ -151,7 +151,7 @@ function isAllowed(active: ActiveConfiguration, service: string, address: string
   const key = `${service} ${address}`;
   const before = known.get(key);
   if (before !== undefined) return before;
-  const terms = termsOfService(active, service);
+  const terms = agentTermsOf(active.configuration, tokenNameOf(active, service));
   const isOwn = terms !== undefined && listedAgents(terms, address) !== undefined;
   const may = isOwn || serverNetworkProblem(active, address, terms?.networks) === undefined;
   // Agents choose what they claim, so the cache has a limit.

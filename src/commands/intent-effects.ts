@@ -32,12 +32,14 @@ type Rule = (name: string, state: Configured, isNew: boolean) => readonly NewEve
 
 const none: Rule = () => [];
 
-/** Domains and regions apply together, before the others: `intent-settings.ts`. Peers and serials are read where they are used. */
+/** Domains and regions apply together, before the others: `intent-settings.ts`. Peers, serials and secrets are read where they are used. */
 const rules: Readonly<Record<Section, Rule>> = {
   override: overrideEffects,
   'local-override': overrideEffects,
   cordon: cordonEffects,
   revocation: revocationEffects,
+  'agent-token': none,
+  'gossip-key': none,
   network: networkEffects,
   server: serverEffects,
   domain: none,

@@ -6,6 +6,7 @@
  *     override, local-override   SERVICE TARGET AUTHORITY   {action, reason}
  *     cordon                     AGENT                      {reason}
  *     revocation                 AGENT FINGERPRINT          {reason, past}: earlier fingerprints, for a peer that missed a renewal
+ *     agent-token                SERVICE                    see `projections/shared-tokens.ts`
  *     network                    CIDR                       {region, comment}
  *     domain, region             NAME                       {settings}, "removed", or null: as in the file
  *     server                     SERVICE ENDPOINT           the same, with the `order` among the servers of its service

@@ -47,8 +47,8 @@ export function mayWithdraw(
 }
 
 /** 2: listed. 1: reached at the address. 0: no known relation. Negative: the address is listed for other agents. */
-function relationOf({ configuration }: State, pin: Pin, { service, address }: Pick<Server, 'service' | 'address'>): number {
-  const terms = configuration === undefined ? undefined : termsOfService(configuration, service);
+function relationOf(state: State, pin: Pin, { service, address }: Pick<Server, 'service' | 'address'>): number {
+  const terms = termsOfService(state, service);
   const listed = terms === undefined ? undefined : listedAgents(terms, address);
   if (listed !== undefined) return listed.includes(pin.agent) && !pin.legacy ? 2 : -1;
   return isReachedAt(pin, address) ? 1 : 0;

@@ -166,6 +166,8 @@ export interface OverwatchIdentity extends Identity {
   readonly replaceLostCertificate: 'when-stale' | 'never';
   /** The name in `tokens` whose token covers the service: its own, or a wildcard above it. */
   readonly tokenNameOf: (service: string) => string;
+  /** Further valid tokens under such a name. `enrolled`: the name of the agent, if it has the pinned certificate or its successor. */
+  readonly sharedTokens?: (name: string, enrolled: string | undefined) => readonly string[];
 }
 
 /** Recorded state of the agent with that name. */
@@ -263,10 +265,10 @@ export function verifyEnrollment(
   const transcript = transcriptOf(self, message, certificate);
   const key = deriveSharedKey(self.certificate.privateKey, certificate.publicKey, [certificate.fingerprint, self.certificate.fingerprint]);
   if (!isAuthentic(decoded, key)) return reject('wrong-mac');
-  const services = verifyServices(self, message, transcript);
+  const as = comparePin(self, message, certificate, trust.agent, now);
+  const services = verifyServices(self, message, transcript, as === 'known' || as === 'rotated');
   if (services.accepted.length === 0) return reject(services.declined.some(isWrongToken) ? 'wrong-token' : 'unknown-service');
 
-  const as = comparePin(self, message, certificate, trust.agent, now);
   if (as === 'certificate-invalid' || as === 'fingerprint-mismatch') return reject(as);
   // A replacement starts a new sequence: the host lost its boot number together with its certificate.
   if (as === 'known' || as === 'rotated') {
@@ -312,14 +314,20 @@ const isWrongToken = ({ reason }: ServiceResults['declined'][number]) => reason 
  *     not proven                          declined: wrong-token
  *     proven                              accepted, with the proof of this overwatch
  */
-function verifyServices(self: OverwatchIdentity, { proofs }: EnrollMessage, transcript: Transcript): ServiceResults {
+function verifyServices(
+  self: OverwatchIdentity,
+  { agent, proofs }: EnrollMessage,
+  transcript: Transcript,
+  isEnrolled: boolean,
+): ServiceResults {
   const accepted: ServiceResults['accepted'][number][] = [];
   const declined: ServiceResults['declined'][number][] = [];
   // Each service is verified once, however often the message contains it: a proof costs time.
   for (const [service, proof] of new Map(proofs.map(({ service, proof }) => [service, proof]))) {
-    const token = self.tokens.get(self.tokenNameOf(service));
-    if (token === undefined) declined.push({ service, reason: 'unknown-service' });
-    else if (!isEqual(proof, agentProof(token, transcript, service))) declined.push({ service, reason: 'wrong-token' });
+    const name = self.tokenNameOf(service);
+    const tokens = [self.tokens.get(name) ?? [], self.sharedTokens?.(name, isEnrolled ? agent : undefined) ?? []].flat();
+    const token = tokens.find((each) => isEqual(proof, agentProof(each, transcript, service)));
+    if (token === undefined) declined.push({ service, reason: tokens.length === 0 ? 'unknown-service' : 'wrong-token' });
     else accepted.push({ service, proof: overwatchProof(token, transcript, service) });
   }
   return { accepted, declined };

@@ -34,7 +34,7 @@ export interface AddedServers {
 }
 
 export function addedServersOf(state: State, service: string, all: readonly Server[]): AddedServers {
-  const terms = state.configuration === undefined ? undefined : termsOfService(state.configuration, service);
+  const terms = termsOfService(state, service);
   const isAdded = ({ source, agent, address }: Server) =>
     source === 'agent' && !(terms !== undefined && agent !== undefined && listedAgents(terms, address)?.includes(agent));
   const others = all.filter((server) => !isAdded(server));

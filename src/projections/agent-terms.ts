@@ -7,27 +7,36 @@ import type { AgentToken } from '../events/settings/overwatch.ts';
 import { hostOf, splitHostPort } from '../events/values/host-port.ts';
 import type { ActiveConfiguration } from './configuration.ts';
 import { getOrCreate } from './endpoint.ts';
+import type { Intent } from './intent.ts';
+import { hasSharedToken } from './shared-tokens.ts';
 import type { Pin } from './trust.ts';
 import { tokenNameOf } from './wildcards.ts';
 
-const maxShareDefault = 50;
+type AgentTerms = Omit<AgentToken, 'token'>;
+
+const defaultTerms: AgentTerms = { addresses: {}, max_share: 50 };
 
 /** Of an entry of `overwatch.agent_tokens`; undefined: there is none. */
 export function agentTermsOf(configuration: Configuration, service: string): AgentToken | undefined {
   const { agent_tokens: tokens } = configuration.overwatch;
   const configured = Object.hasOwn(tokens, service) ? tokens[service] : undefined;
-  return typeof configured === 'string' ? { token: configured, addresses: {}, max_share: maxShareDefault } : configured;
+  return typeof configured === 'string' ? { token: configured, ...defaultTerms } : configured;
 }
 
-/** The same for a service that the token of a wildcard may cover. */
-export function termsOfService(active: ActiveConfiguration, service: string): AgentToken | undefined {
-  return agentTermsOf(active.configuration, tokenNameOf(active, service));
+/** The same for a service that the token of a wildcard, or a shared token, may cover. */
+export function termsOfService(
+  { configuration: active, intent }: { readonly configuration: ActiveConfiguration | undefined; readonly intent: Intent },
+  service: string,
+): AgentTerms | undefined {
+  if (active === undefined) return undefined;
+  const name = tokenNameOf(active, service);
+  return agentTermsOf(active.configuration, name) ?? (hasSharedToken(intent, name) ? defaultTerms : undefined);
 }
 
 const ownersByAddress = new WeakMap<AgentToken['addresses'], ReadonlyMap<string, readonly string[]>>();
 
 /** The agents that the configuration lists for this address; undefined: none are listed. */
-export function listedAgents({ addresses }: AgentToken, address: string): readonly string[] | undefined {
+export function listedAgents({ addresses }: AgentTerms, address: string): readonly string[] | undefined {
   let owners = ownersByAddress.get(addresses);
   if (owners === undefined) {
     const agents = new Map<string, string[]>();

@@ -5,7 +5,7 @@ import { historyAfter, mergeInto } from './intent.ts';
 import { targetIn } from './intent-subjects.ts';
 import type { State } from './state.ts';
 
-/** Returns the services whose servers may be in another order. */
+/** Returns the services whose servers may be in another order, or under other terms. */
 export function evolveIntent(state: State, event: EventOf<'intent.changed' | 'intent.merged'>): readonly string[] {
   const changes = event.type === 'intent.changed' ? [event.data.change] : event.data.changes;
   mergeInto(state.intent, changes);
@@ -15,6 +15,7 @@ export function evolveIntent(state: State, event: EventOf<'intent.changed' | 'in
     if (request !== undefined && event.at - at < rememberedMs)
       evolveExecutedCommands(state.executedCommands, state.deadlines, event, request, true);
   }
+  if (changes.some(({ entries }) => entries.some(({ section }) => section === 'agent-token'))) return [...state.registry.keys()];
   const servers = changes.flatMap(({ entries }) => entries.filter(({ section, setting }) => section === 'server' && setting === undefined));
   return [...new Set(servers.map(({ name }) => targetIn(name).service))].filter((service) => state.registry.has(service));
 }

@@ -18,6 +18,8 @@ export type Section =
   | 'local-override'
   | 'cordon'
   | 'revocation'
+  | 'agent-token'
+  | 'gossip-key'
   | 'network'
   | 'server'
   | 'domain'

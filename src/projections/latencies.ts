@@ -27,6 +27,7 @@ import { latencyLearning } from '../events/settings/overwatch.ts';
 import { termsOfService } from './agent-terms.ts';
 import type { ActiveConfiguration } from './configuration.ts';
 import { getOrCreate } from './endpoint.ts';
+import type { Intent } from './intent.ts';
 import { type AddressBits, addressBits, clientPrefixes, networkText } from './network-bits.ts';
 import { type Pin, type Trust, trusted } from './trust.ts';
 import { hasProven } from './wildcards.ts';
@@ -77,6 +78,7 @@ export function latencyLearningOf({ configuration }: Pick<ActiveConfiguration, '
 interface LatencySources {
   readonly configuration: ActiveConfiguration | undefined;
   readonly trust: Trust;
+  readonly intent: Intent;
   readonly latencies: Latencies;
 }
 
@@ -143,8 +145,8 @@ type RegionOrder = (agents: readonly AgentLatency[], nearestBefore: string | und
 
 /** Implements the other truth tables above. */
 function regionOrder(
-  { configuration, trust }: LatencySources,
-  regionOf: SourceRegions = sourceRegions({ configuration, trust }),
+  { configuration, trust, intent }: LatencySources,
+  regionOf: SourceRegions = sourceRegions({ configuration, trust, intent }),
 ): RegionOrder {
   const needed = configuration && latencyLearningOf(configuration).min_agents;
   const several = new Map<string, boolean>();
@@ -190,10 +192,11 @@ function learnedServicesOf(active: ActiveConfiguration): readonly string[] {
 }
 
 /** The region whose latency the agent measures; undefined: its measurements do not count. Implements the first truth table above. */
-function regionOfSource(configuration: ActiveConfiguration | undefined, pin: Pin | undefined): string | undefined {
+function regionOfSource(configuration: ActiveConfiguration | undefined, intent: Intent, pin: Pin | undefined): string | undefined {
   if (configuration === undefined || pin === undefined || !configuration.regions.has(pin.region)) return undefined;
   const learned = learnedServicesOf(configuration);
-  const isProven = (service: string) => hasProven(configuration, pin, service) && termsOfService(configuration, service) !== undefined;
+  const isProven = (service: string) =>
+    hasProven(configuration, pin, service) && termsOfService({ configuration, intent }, service) !== undefined;
   const isSource = latencyLearningOf(configuration).services?.some(isProven) ?? learned.every(isProven);
   return isSource && learned.length > 0 ? pin.region : undefined;
 }
@@ -202,20 +205,20 @@ function regionOfSource(configuration: ActiveConfiguration | undefined, pin: Pin
 export type SourceRegions = (agent: string) => string | undefined;
 
 /** Remembers the regions, because there may be a hundred thousand networks. */
-export function sourceRegions({ configuration, trust }: Pick<LatencySources, 'configuration' | 'trust'>): SourceRegions {
+export function sourceRegions({ configuration, trust, intent }: Pick<LatencySources, 'configuration' | 'trust' | 'intent'>): SourceRegions {
   const known = new Map<string, string | undefined>();
   return (agent) => {
-    if (!known.has(agent)) known.set(agent, regionOfSource(configuration, trusted(trust, agent)));
+    if (!known.has(agent)) known.set(agent, regionOfSource(configuration, intent, trusted(trust, agent)));
     return known.get(agent);
   };
 }
 
 /** Orders all regions again if other agents count with the new configuration. */
 export function applyConfigurationToLatencies(sources: LatencySources, before: ActiveConfiguration | undefined): void {
-  const { configuration, trust, latencies } = sources;
+  const { configuration, trust, intent, latencies } = sources;
   if (latencies.size === 0) return;
   const minAgents = [before, configuration].map((active) => active && latencyLearningOf(active).min_agents);
-  const isSame = [...trust.values()].every((pin) => regionOfSource(before, pin) === regionOfSource(configuration, pin));
+  const isSame = [...trust.values()].every((pin) => regionOfSource(before, intent, pin) === regionOfSource(configuration, intent, pin));
   if (isSame && minAgents[0] === minAgents[1]) return;
   const orderRegions = regionOrder(sources);
   for (const [network, { agents, regions }] of latencies) {

@@ -50,7 +50,7 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
     const answers = await setupAnswers(node, { countries, dnssec });
     setupAudit(node);
     const checks = setupChecks(node);
-    const gossip = await setupAgents(node);
+    const gossip = await setupAgents(node, peers);
     setupExports(node, exports);
     const leases = setupLeases(node);
     await peers.open();

@@ -19,7 +19,7 @@ export function latencyText(regions: readonly MeasuredRegion[]): string {
   return `measured latency: ${texts.join(', ')}`;
 }
 
-type Sources = Pick<State, 'configuration' | 'trust' | 'latencies'>;
+type Sources = Pick<State, 'configuration' | 'trust' | 'intent' | 'latencies'>;
 
 export function clientLatencyOf(state: Sources, address: string): ClientLatency {
   const latency = latencyOf(state.latencies, address);

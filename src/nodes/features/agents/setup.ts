@@ -3,6 +3,7 @@ import type { Agents } from '../../../agent-sessions/agents.ts';
 import { openAgents } from '../../../agent-sessions/agents.ts';
 import { gossipMetrics } from '../../../metrics/gossip.ts';
 import type { Node } from '../../node.ts';
+import type { NodePeers } from '../peers/setup.ts';
 import { clusterRoutes } from './cluster-routes.ts';
 import { gossipKeyRoutes } from './gossip-key-routes.ts';
 import { agentMetrics } from './metrics.ts';
@@ -10,8 +11,8 @@ import { agentRoutes } from './routes.ts';
 import { openTailscaleMembers } from './tailscale-members.ts';
 
 /** Undefined: gossip is disabled. */
-export async function setupAgents(node: Node): Promise<Agents['gossip'] | undefined> {
-  const agents = await joinGossip(node);
+export async function setupAgents(node: Node, peers: NodePeers): Promise<Agents['gossip'] | undefined> {
+  const agents = await joinGossip(node, peers);
   node.routes((api, context) => {
     for (const register of [agentRoutes, clusterRoutes, gossipKeyRoutes]) register(api, { ...context, agents });
   });
@@ -21,7 +22,7 @@ export async function setupAgents(node: Node): Promise<Agents['gossip'] | undefi
 }
 
 /** No message is processed before the node starts. */
-async function joinGossip(node: Node): Promise<Agents | undefined> {
+async function joinGossip(node: Node, peers: NodePeers): Promise<Agents | undefined> {
   const { configuration, engine, world, folder, version, logger, secrets } = node;
   const { gossip } = configuration.overwatch;
   if (gossip === undefined) return undefined;
@@ -29,7 +30,11 @@ async function joinGossip(node: Node): Promise<Agents | undefined> {
     logger.warn({ setting: 'overwatch.gossip.legacy_agents' }, 'accepting unauthenticated legacy agents');
   const tailscale = await openTailscaleMembers({ configuration, clock: world.clock, logger });
   node.onStop(() => tailscale?.stop());
-  const settings = { configuration: tailscale?.configuration ?? configuration, secrets: () => secrets.current };
+  const settings = {
+    configuration: tailscale?.configuration ?? configuration,
+    secrets: () => secrets.current,
+    sharedSecret: peers.secrets.get,
+  };
   const agents = await openAgents({ engine, world, ...settings, folder, version, logger });
   node.onStop(() => agents.stop());
   tailscale?.begin(() => agents.gossip);

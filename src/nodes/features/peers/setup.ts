@@ -7,6 +7,7 @@ import { type Channel, openChannel } from '../../../peers/channel.ts';
 import { createExchange, type Exchange } from '../../../peers/exchange.ts';
 import { exchangeLimits } from '../../../peers/intent-protocol.ts';
 import { createResumer } from '../../../peers/resume.ts';
+import { openSharedSecrets, type SharedSecrets } from '../../../peers/shared-secrets.ts';
 import { allZones, serialOf } from '../../../projections/serials.ts';
 import type { Node } from '../../node.ts';
 import { changeRoutes } from './change-routes.ts';
@@ -16,6 +17,7 @@ import { peerRoutes } from './routes.ts';
 export interface NodePeers extends Sharing {
   readonly channel: Channel;
   readonly exchange: Exchange;
+  readonly secrets: SharedSecrets;
   /**
    * Opens the port, after all features have registered their operations. Returns when DNS may open: a node that was away should not answer
    * with a server that was drained meanwhile, but silent peers must not keep it from answering.
@@ -34,6 +36,12 @@ export async function setupPeers(node: Node, isNewFile: boolean): Promise<NodePe
   const exchange = createExchange({ engine, clock, channel, node: origin.node, logger });
   node.onChange(exchange.listener);
   node.onStop(exchange.stop);
+
+  const ofFile = () => node.secrets.current;
+  const secrets = openSharedSecrets({ engine, clock, channel, origin, folder: join(node.folder, 'secrets'), ofFile, logger });
+  node.onChange(secrets.listener);
+  secrets.start();
+  node.onStop(secrets.stop);
 
   const resumer = createResumer(engine, clock);
   node.onChange(resumer.listener);
@@ -58,6 +66,7 @@ export async function setupPeers(node: Node, isNewFile: boolean): Promise<NodePe
     confirm: exchange.confirm,
     channel,
     exchange,
+    secrets,
     async open() {
       await channel.listen();
       await mayAnswer;
