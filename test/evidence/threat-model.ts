@@ -192,6 +192,8 @@ export const threatModel: Evidence<keyof typeof files> = {
         tests: { reload: ['replaces servers that the configuration lists now'] },
       },
     ],
+    'A join token': [],
+    'A peer, and a removed peer': [],
     "An operator's API token": [
       {
         claim: 'A token allows only what its role permits. A viewer cannot change anything',
