@@ -10,18 +10,17 @@ import { activeKeyOf, isSigned, keysOf, retiringKeyOf, successorOf, type ZoneKey
 import { membersOf } from '../projections/peers.ts';
 import { dnskeyKeptSeconds, recordsKeptSeconds } from '../projections/record-ttls.ts';
 import type { State } from '../projections/state.ts';
+import type { Decision, Rejection } from './command.ts';
 import type {
   AbortRotation,
   AddFirstKeys,
   ConfirmDs,
-  Decision,
   EnterKeyStage,
   ImportKey,
-  Rejection,
   RemoveRetiredKey,
   RemoveZoneKeys,
   StartRotation,
-} from './command.ts';
+} from './key-commands.ts';
 
 /** Adds a first key to each of these zones that has none; ignores the others. */
 export function addFirstKeys({ made }: AddFirstKeys, state: State): Decision {

@@ -106,8 +106,8 @@ export const catalogue = [
   { ...regionReset, affects: 'configuration', isSecurityEvent: false },
   { ...regionSuspended, affects: 'configuration', isSecurityEvent: false },
   { ...configurationChanged, affects: 'configuration', isSecurityEvent: false },
-  { ...intentChanged, affects: 'nothing', isSecurityEvent: false },
-  { ...intentMerged, affects: 'nothing', isSecurityEvent: false },
+  { ...intentChanged, affects: 'nothing', isSecurityEvent: true },
+  { ...intentMerged, affects: 'nothing', isSecurityEvent: true },
 ] as const satisfies readonly Treatment[];
 
 type Definition = (typeof catalogue)[number];

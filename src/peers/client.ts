@@ -20,7 +20,7 @@ export interface PeerClient extends Peer {
   close(): void;
 }
 
-class OtherCertificate extends Error {}
+class OtherCertificate extends PeerError {}
 
 /** Hands a connection to a request only if the server has the expected certificate. */
 class PinnedAgent extends Agent {
@@ -39,7 +39,11 @@ class PinnedAgent extends Agent {
     this.connecting.add(socket);
     socket.on('error', finish).once('close', () => finish(new Error('connection closed')));
     socket.once('secureConnect', () =>
-      finish('unrecognized' in recognizePeer(certificateOn(socket), undefined, this.expected) ? new OtherCertificate() : null),
+      finish(
+        'unrecognized' in recognizePeer(certificateOn(socket), undefined, this.expected)
+          ? new OtherCertificate('its certificate has changed')
+          : null,
+      ),
     );
   }
 }

@@ -19,6 +19,7 @@
  *     7     registration    health checks are disabled, and no agent is assigned  healthy
  *     8     nothing         not checked yet, or not claimed by its agent          unknown
  */
+
 import type { Vote } from '../events/event.ts';
 import { formatTime } from '../events/format-time.ts';
 import { durationText } from '../events/values/duration.ts';
@@ -28,7 +29,11 @@ import { isValidationEnabled, waitsForFirstCheck } from './checks.ts';
 import { type ActiveClaim, claimOn } from './claims.ts';
 import { cordonText } from './cordons.ts';
 import { type BackendHealth, healthOf } from './health.ts';
+import { type Entry, entriesOf, isShared, wholeEntry } from './intent.ts';
+import { overrideName } from './intent-subjects.ts';
+import { decidingEntry, isSet } from './override-origin.ts';
 import { decidingOverride } from './overrides.ts';
+import { membersOf } from './peers.ts';
 import type { Server } from './registry.ts';
 import type { State } from './state.ts';
 import { isPassing, votesText, withVotedChecks } from './votes.ts';
@@ -57,6 +62,8 @@ export interface EffectiveStatus {
   readonly causes: readonly number[];
   /** Votes of the vantage points, while health checks of this overwatch fail and decide the status. */
   readonly votes?: readonly Vote[];
+  /** On an overwatch with peers: who made the change that decides, and where. */
+  readonly origin?: string;
   /** Set if health checks find the server unhealthy, and only an `up` override keeps it healthy. */
   readonly failing?: true;
 }
@@ -74,13 +81,21 @@ export function effectiveStatusOf(state: State, server: Server): EffectiveStatus
       since: override.at,
       reason: failure === undefined ? override.reason : `${override.reason}, but its health checks fail: ${failure}`,
       causes: [override.position],
+      ...originOf(state, decidingEntry(state, overrideName(override))),
       ...(failure !== undefined && { failing: true }),
     };
   }
   const cordon = server.agent === undefined ? undefined : state.cordons.get(server.agent);
   if (cordon !== undefined && claimOn(state.claims, server) !== undefined) {
     const reason = cordonText(server.agent as string, cordon);
-    return { status: 'draining', decidedBy: 'cordon', since: cordon.at, reason, causes: [cordon.position] };
+    return {
+      status: 'draining',
+      decidedBy: 'cordon',
+      since: cordon.at,
+      reason,
+      causes: [cordon.position],
+      ...originOf(state, wholeEntry(entriesOf(state.intent, { section: 'cordon', name: server.agent ?? '' }))),
+    };
   }
   const drain = agentDrainOn(state.agentDrains, service, address, port);
   if (drain !== undefined && drain.agent === server.agent) {
@@ -93,6 +108,14 @@ export function effectiveStatusOf(state: State, server: Server): EffectiveStatus
 function failureOf(state: State, server: Server): string | undefined {
   const { status, decidedBy, reason } = observedStatusOf(state, server);
   return status === 'unhealthy' && decidedBy === 'validation' ? reason : undefined;
+}
+
+function originOf(state: State, entry: Entry | undefined): Pick<EffectiveStatus, 'origin'> {
+  if (!isSet(entry, state.at) || (isShared(entry) && membersOf(state).length === 0)) return {};
+  const { id, node, actor } = entry.change;
+  return {
+    origin: `change ${id}${actor === undefined ? '' : ` by ${actor.name}`} on ${node}${isShared(entry) ? '' : ', only for this node'}`,
+  };
 }
 
 /** Ranks 5 to 8: the status without overrides, cordons and agent drains. */

@@ -106,12 +106,12 @@ const sources: Readonly<Record<EffectiveStatus['decidedBy'], string>> = {
 
 function explainStatus({ servers }: Candidate): string {
   const [{ server, effectiveStatus, weight, baseWeight, awaitsFirstCheck, tier }] = servers;
-  const { status, decidedBy, reason } = effectiveStatus;
+  const { status, decidedBy, reason, origin } = effectiveStatus;
   const worst = servers.length > 1 ? `port ${server.port}, the worst of ${servers.length}, is ` : '';
   const limited = baseWeight === server.weight ? '' : `, limited from ${server.weight} (maximum for servers added by agents)`;
   const reduced = weight === baseWeight ? '' : `, reduced from ${baseWeight} by its agent's signals`;
   const weightText =
     status !== 'unhealthy' && (weight === 0 || `${reduced}${limited}` !== '') ? `, weight ${weight}${reduced}${limited}` : '';
   const isUnhealthyToo = status === 'draining' && tier !== 'draining' && !awaitsFirstCheck;
-  return `${worst}${status} (${sources[decidedBy]}${reason})${isUnhealthyToo ? ' and unhealthy' : ''}${weightText}`;
+  return `${worst}${status} (${sources[decidedBy]}${reason}${origin === undefined ? '' : `; ${origin}`})${isUnhealthyToo ? ' and unhealthy' : ''}${weightText}`;
 }

@@ -3,10 +3,12 @@
 import type { Event } from '../../events/event.ts';
 import { formatTime } from '../../events/format-time.ts';
 import type { Heartbeat } from '../../events/heartbeats.ts';
+import type { IntentChange } from '../../events/intent.ts';
 import { durationText } from '../../events/values/duration.ts';
 import { assertNever } from '../assert-never.ts';
 import type { Deadline } from '../deadlines.ts';
 import { endpointText, targetText } from '../endpoint.ts';
+import { isRequested } from '../intent.ts';
 import type { RuntimeChangeEvent } from '../runtime-changes.ts';
 import { votesText } from '../votes.ts';
 
@@ -174,15 +176,19 @@ export function describeEvent(event: Event): string {
       return `${servicesText(names)} changed${by}`;
     }
     case 'intent.changed':
-      return `change ${event.data.change.id} accepted${by}`;
+      return `${changeText(event.data.change)} accepted${by}`;
     case 'intent.merged': {
       const { from, changes } = event.data;
-      return `${changes.length === 1 ? `change ${changes[0]?.id}` : `${changes.length} changes`} received from ${from}`;
+      const [only] = changes;
+      if (only === undefined || changes.length > 1) return `${changes.length} changes received from ${from}`;
+      return `${changeText(only)} of ${only.node} received${from === only.node ? '' : ` from ${from}`}`;
     }
     default:
       return assertNever(event);
   }
 }
+
+const changeText = ({ id, entries }: IntentChange) => (entries.some(isRequested) ? `change ${id}` : 'new SOA serial');
 
 const subjectOf = ({ type }: RuntimeChangeEvent) => type.slice(0, type.indexOf('.'));
 

@@ -15,7 +15,7 @@ it('records one event with the complete state and the actor', () => {
 });
 
 it('rejects a checkpoint that exceeds the limit', () => {
-  const characters = JSON.stringify(restated(state).data).length;
+  const characters = JSON.stringify({ ...restated(state).data, intent: undefined }).length;
   assert.deepEqual(takeCheckpoint(state, characters), [restated(state)]);
   assert.deepEqual(takeCheckpoint(state, characters - 1), {
     rejected: 'checkpoint-too-large',

@@ -1,8 +1,9 @@
 /** DNSSEC keys: creation, rotation, and import from peers, one row for each row of the tables of `keys.ts`. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Command, ImportKey } from '../../../src/commands/command.ts';
+import type { Command } from '../../../src/commands/command.ts';
 import { decide } from '../../../src/commands/decide.ts';
+import type { ImportKey } from '../../../src/commands/key-commands.ts';
 import type { NewEvent, NewEventOf } from '../../../src/events/event.ts';
 import type { State } from '../../../src/projections/state.ts';
 import {

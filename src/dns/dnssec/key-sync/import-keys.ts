@@ -5,7 +5,8 @@
  */
 
 import { createPrivateKey, createPublicKey, type KeyObject, verify } from 'node:crypto';
-import { type ImportKey, isRejection, type Rejection } from '../../../commands/command.ts';
+import { isRejection, type Rejection } from '../../../commands/command.ts';
+import type { ImportKey } from '../../../commands/key-commands.ts';
 import { importKey } from '../../../commands/zone-keys.ts';
 import type { Engine } from '../../../engine/engine.ts';
 import { PeerError } from '../../../peers/operation.ts';

@@ -6,7 +6,7 @@
 import { createPrivateKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { lstatSync, readdirSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import type { GeneratedKey } from '../../../commands/command.ts';
+import type { GeneratedKey } from '../../../commands/key-commands.ts';
 import type { KeyAlgorithm } from '../../../events/keys.ts';
 import { checkPermissions, readPrivateFile, SecretsError, withSecretsErrors } from '../../../platform/secrets-folder.ts';
 import { addAllSynced, keepDamaged, makeSyncedFolder, replaceSynced } from '../../../platform/synced-files.ts';

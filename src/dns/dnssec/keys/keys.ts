@@ -1,6 +1,7 @@
 /** The DNSSEC keys of a running node, as its signer, API and key sync use them. `zone-keys.ts` implements this. */
 import type { KeyObject } from 'node:crypto';
-import type { ImportKey, Rejection } from '../../../commands/command.ts';
+import type { Rejection } from '../../../commands/command.ts';
+import type { ImportKey } from '../../../commands/key-commands.ts';
 import type { Listener, Outcome } from '../../../engine/engine.ts';
 import type { Actor, Event } from '../../../events/event.ts';
 import type { SecretsError } from '../../../platform/secrets-folder.ts';

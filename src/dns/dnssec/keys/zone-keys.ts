@@ -14,7 +14,8 @@
  */
 
 import type { KeyObject } from 'node:crypto';
-import { type CommandEnvelope, type GeneratedKey, type ImportKey, isRejection } from '../../../commands/command.ts';
+import { type CommandEnvelope, isRejection } from '../../../commands/command.ts';
+import type { GeneratedKey, ImportKey } from '../../../commands/key-commands.ts';
 import { rotationRefusal } from '../../../commands/zone-keys.ts';
 import type { Engine, Listener, Outcome } from '../../../engine/engine.ts';
 import type { Actor } from '../../../events/event.ts';

@@ -1,5 +1,5 @@
 /**
- * Keeps events about enrollment, rejections and overrides for longer than the log does, as JSON lines. Each event type has
+ * Keeps events about enrollment, rejections and operators' changes for longer than the log does, as JSON lines. Each event type has
  * two files of bounded size, so that many events of one type cannot displace another type.
  */
 import { appendFile, mkdir, rename, stat } from 'node:fs/promises';

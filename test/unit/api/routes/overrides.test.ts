@@ -21,6 +21,7 @@ const shown = {
   actor: { kind: 'human', name: 'local', address: '127.0.0.1' },
   created_at: startText,
   expires_at: null,
+  only_this_node: false,
   position: 5,
 };
 

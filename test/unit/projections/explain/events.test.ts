@@ -57,6 +57,14 @@ const digest = `0123456789ab${'f'.repeat(52)}`;
 const [keyA, keyB] = ['0123456789abcdef', 'fedcba9876543210'] as const;
 const by = <F extends NewEvent>(fact: F): F => ({ ...fact, actor: someone });
 
+const change = {
+  id: '0123456789ab',
+  version: '000000000000001-0123456789ab',
+  node: 'fra',
+  at: 0,
+  entries: [{ section: 'cordon', name: 'web-1', value: null }],
+};
+
 const table: readonly (readonly [fact: NewEvent, sentence: string])[] = [
   [started(), 'the node started (version 1.2.3)'],
   [
@@ -191,6 +199,17 @@ const table: readonly (readonly [fact: NewEvent, sentence: string])[] = [
   ],
   [{ type: 'domain.suspended', data: { name: app, reason: 'no region' } }, `change of domain ${app} suspended: no region`],
   [{ type: 'region.suspended', data: { name: 'eu', reason: 'no service' } }, 'change of region eu suspended: no service'],
+  [
+    {
+      type: 'configuration.changed',
+      data: { domains: { changed: [{ name: app, settings: null }], reset: [] }, regions: { changed: [], reset: ['eu'] } },
+    },
+    `${app}, eu changed`,
+  ],
+  [{ type: 'intent.changed', data: { change } }, 'change 0123456789ab accepted'],
+  [{ type: 'intent.merged', data: { from: 'ams', changes: [change] } }, 'change 0123456789ab of fra received from ams'],
+  [{ type: 'intent.merged', data: { from: 'fra', changes: [{ ...change, entries: [] }] } }, 'new SOA serial of fra received'],
+  [{ type: 'intent.merged', data: { from: 'fra', changes: [change, change] } }, '2 changes received from fra'],
 ];
 
 describe('describeEvent', () => {
