@@ -102,7 +102,7 @@ export interface State {
   history: ChangeHistory;
   readonly executedCommands: ExecutedCommands;
   readonly failoverStates: FailoverStates;
-  /** When the answer of each service may last have changed: the serial of its zone. */
+  /** When the answer of each service may last have changed. */
   readonly changedAt: Map<string, number>;
   /** Derived from the projections above. */
   readonly deadlines: Deadlines;

@@ -10,6 +10,7 @@ const files = {
   reply: 'test/unit/dns/protocol/reply.test.ts',
   names: 'test/unit/dns/protocol/names.test.ts',
   zones: 'test/unit/dns/zones/zones.test.ts',
+  serials: 'test/unit/nodes/features/dns/serials.test.ts',
   rules: 'test/unit/commands/configuration/zones.test.ts',
   export: 'test/unit/dns/authority/zone-contents.test.ts',
   places: 'test/unit/dns/authority/client-places.test.ts',
@@ -880,8 +881,8 @@ export const dnsConformance: Evidence<keyof typeof files> = {
     Others: [
       {
         section: '1982, 1912 2.2',
-        claim: "The SOA serial is the Unix time of the zone's last change, and never decreases",
-        tests: { zones: ['never decreases a serial', 'accepts single answers, and changes only the serial of the affected zone'] },
+        claim: 'The SOA serial increases with each change of a file or of the intent, and never decreases',
+        tests: { serials: ['increases in the zone of a change', 'never decreases', 'wraps around at 32 bits'] },
       },
       {
         section: '4343',

@@ -132,7 +132,7 @@ for (const udp of [undefined, plainUdp]) {
 
 describe('starting worker', () => {
   it('receives changes that are published while it starts', async (t) => {
-    const readers = createTableReaders(createAnswerTable(zonesWith(10), 0), 2);
+    const readers = createTableReaders(createAnswerTable(zonesWith(10)), 2);
     const logger = pino({ level: 'silent' });
     const starting = startTableServer({ listenAddress: '127.0.0.1:0', readers, clock: systemClock(), random: Math.random, logger });
     let isStarted = false;

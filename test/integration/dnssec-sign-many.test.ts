@@ -32,11 +32,8 @@ function manyNames(count: number, keys: Readonly<Record<string, SigningKey>> = {
   const configuration = configure({ listen_address: '192.0.2.53:53', zones: ['many.test', 'few.test'] }, [...names, 'app.few.test']);
   const signingOf = (zone: { readonly name: string }) => signings.get(zone.name);
   const signatures = createSignatureStore({ signingOf, now: () => Date.now(), random: () => 0.5 });
-  const table = createAnswerTable(zoneSet(configuration, '192.0.2.53:53'), 0, { signingOf, signatures });
-  table.publish(
-    [...names, 'app.few.test'].map((name) => serviceAnswer(name, { A: ['192.0.2.1', '192.0.2.2'] })),
-    1000,
-  );
+  const table = createAnswerTable(zoneSet(configuration, '192.0.2.53:53'), { signingOf, signatures });
+  table.publish([...names, 'app.few.test'].map((name) => serviceAnswer(name, { A: ['192.0.2.1', '192.0.2.2'] })));
   return { signings, signatures, table, signed: byLoop, names, signingOf };
 }
 
@@ -69,7 +66,7 @@ describe('signMany', () => {
 
   it('signs negative responses for withheld address families', async () => {
     const { signatures, table, signed } = manyNames(1);
-    table.publish([serviceAnswer('n0.many.test', { A: ['192.0.2.1'], AAAA: 'nodata' })], 2000);
+    table.publish([serviceAnswer('n0.many.test', { A: ['192.0.2.1'], AAAA: 'nodata' })]);
     await signMany(signatures, recordsToSign(table));
     const made = signed.count;
     const { reply } = asker(table)('n0.many.test', { type: types.AAAA, edns: { flags: 0x8000 } }, 'tcp');

@@ -87,7 +87,7 @@ describe("unbound with this server's DS as its trust anchor", { skip }, () => {
 
   it('returns a changed answer as secure', { timeout: 20_000 }, async () => {
     for (const address of ['192.0.2.201', '192.0.2.202']) {
-      table.publish([serviceAnswer('app.demo.local', { A: [address] })], Date.now());
+      table.publish([serviceAnswer('app.demo.local', { A: [address] })]);
       assert.deepEqual(await unbound.ask('app.demo.local', types.A), {
         rcode: 'NOERROR',
         isSecure: true,
@@ -115,7 +115,7 @@ describe('unbound with aggressive NSEC caching, when IPv6 of a name is unhealthy
   const names = ['first.short.test', 'second.short.test', 'third.short.test'] as const;
   const signed = signedZones(['short.test']);
   const configuration = configure({ default_ttl: 2, zones: [{ name: 'short.test' }] }, names);
-  const table = createAnswerTable(zoneSet(configuration, '127.0.0.1:53'), Date.now(), signed);
+  const table = createAnswerTable(zoneSet(configuration, '127.0.0.1:53'), signed);
   /** Queries that reached this server. */
   const heard: string[] = [];
   let folder = '';
@@ -147,8 +147,8 @@ describe('unbound with aggressive NSEC caching, when IPv6 of a name is unhealthy
     await rm(folder, { recursive: true });
   });
 
-  const dies = (name: string) => table.publish([{ ...serviceAnswer(name, { A: [a], AAAA: 'nodata' }), ttlSeconds: 2 }], Date.now());
-  const recovers = (name: string) => table.publish([{ ...serviceAnswer(name, { A: [a], AAAA: [aaaa] }), ttlSeconds: 2 }], Date.now());
+  const dies = (name: string) => table.publish([{ ...serviceAnswer(name, { A: [a], AAAA: 'nodata' }), ttlSeconds: 2 }]);
+  const recovers = (name: string) => table.publish([{ ...serviceAnswer(name, { A: [a], AAAA: [aaaa] }), ttlSeconds: 2 }]);
   const ask = async (name: string, type: keyof typeof types) => {
     const { rcode, isSecure, lines } = await unbound.ask(name, types[type]);
     assert.deepEqual([rcode, isSecure], ['NOERROR', true], unbound.said());
@@ -214,7 +214,7 @@ describe("unbound with this server's DS, and child zones on NSD", { skip: skipBe
     });
     const zones = zoneSet(configure({ zones: [{ name: 'ours.test', records }] }), '127.0.0.1:53');
     assert.deepEqual(zones.problems, []);
-    server = await serve(createAnswerTable(zones, Date.now(), signed));
+    server = await serve(createAnswerTable(zones, signed));
     const ports = others.map((zone) => zone.ports[0] ?? 0);
     await Promise.all(children.map((zone, index) => until(`${zone} is served`, () => isServed(ports[index] ?? 0, zone))));
     const { fields, digest } = dsOf(signed, 'ours.test');

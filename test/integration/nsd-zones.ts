@@ -59,17 +59,14 @@ export interface Twin {
 export async function twin(isSigned: boolean): Promise<Twin> {
   const zones = zoneSet(configuration, configuration.dns.listen_address);
   const names = configuration.dns.zones.map(({ name }) => name);
-  const source = createAnswerTable(zones, 0, isSigned ? signedZones(names) : undefined);
-  source.publish(
-    [
-      steady('app.demo.local', ['192.0.2.1', '192.0.2.2'], ['2001:db8::1']),
-      steady('v4.demo.local', ['192.0.2.4'], []),
-      steady('down.demo.local', ['192.0.2.5'], ['2001:db8::5']),
-      steady('silent.demo.local', [], ['2001:db8::6']),
-      steady('*.shops.demo.local', ['192.0.2.7'], []),
-    ],
-    1_000 * demoSerial,
-  );
+  const source = createAnswerTable(zones, isSigned ? signedZones(names) : undefined, () => demoSerial);
+  source.publish([
+    steady('app.demo.local', ['192.0.2.1', '192.0.2.2'], ['2001:db8::1']),
+    steady('v4.demo.local', ['192.0.2.4'], []),
+    steady('down.demo.local', ['192.0.2.5'], ['2001:db8::5']),
+    steady('silent.demo.local', [], ['2001:db8::6']),
+    steady('*.shops.demo.local', ['192.0.2.7'], []),
+  ]);
   const readers = createTableReaders(source, 1);
   const logger = pino({ level: 'silent' });
   const server = await startTableServer({ listenAddress: '127.0.0.1:0', readers, clock: systemClock(), random: () => 0, logger });

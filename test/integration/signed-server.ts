@@ -14,8 +14,8 @@ export const zoneNames = ['demo.local', 'inner.demo.local'] as const;
 /** Signed demo zones in which every service has an address, so that an export contains all types in its NSEC records. */
 export function answeringTable(signed: ZoneSigningSource): AnswerTable {
   const table = demoTable(signed);
-  table.publish([serviceAnswer('down.demo.local', { A: ['192.0.2.5'], AAAA: ['2001:db8::5'] })], 0);
-  table.publish([serviceAnswer('silent.demo.local', { A: ['192.0.2.6', '192.0.2.7'] })], 0);
+  table.publish([serviceAnswer('down.demo.local', { A: ['192.0.2.5'], AAAA: ['2001:db8::5'] })]);
+  table.publish([serviceAnswer('silent.demo.local', { A: ['192.0.2.6', '192.0.2.7'] })]);
   return table;
 }
 

@@ -182,7 +182,7 @@ describe('answer table with client regions', () => {
       fc.assert(
         fc.property(fc.array(round, { minLength: 2, maxLength: 4 }), fc.nat(), fc.boolean(), (rounds, seed, replaces) => {
           const zones = zoneSet(demoConfiguration, demoConfiguration.dns.listen_address);
-          const pair = pairOver(createAnswerTable(zones, 0, signed), seed);
+          const pair = pairOver(createAnswerTable(zones, signed), seed);
           for (const [index, { clients, answers, packets }] of rounds.entries()) {
             const before = pair.writer.clients.latencies?.keys() ?? [];
             pair.writer.setClients(clients);
@@ -203,7 +203,7 @@ describe('answer table with client regions', () => {
     const places = ['EU', 'NA', 'AS'].map((name) => ({ name, countries: [], continents: [name as 'EU'] }));
     const loaded = { type: database.type, builtAt: 0, digest: database.digest, position: 1, at: 0 };
     const clients = clientMapOf({ ...clientRegions(), places, database: loaded }, database);
-    const pair = pairOver(createAnswerTable(zoneSet(demoConfiguration, demoConfiguration.dns.listen_address), 0), 1);
+    const pair = pairOver(createAnswerTable(zoneSet(demoConfiguration, demoConfiguration.dns.listen_address)), 1);
     pair.writer.setClients(clients);
     const setOf = (address: string): AnswerSet => ({ selection: 'sequence', variants: [{ addresses: [address], weight: 1 }] });
     const regionAnswerSets = places.map(({ name }, index) => ({ region: name, answerSet: setOf(`203.0.113.${index}`) }));

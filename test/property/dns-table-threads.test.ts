@@ -29,9 +29,9 @@ describe('readers on other threads', () => {
     const versions = new Int32Array(new SharedArrayBuffer(4 * 2 * services));
     const progress = new Int32Array(new SharedArrayBuffer(4 * (readers + 1)));
     const ports = Array.from({ length: readers }, () => new MessageChannel());
-    const source = createAnswerTable(zonesWith(0), 0);
+    const source = createAnswerTable(zonesWith(0));
     const first = Array.from({ length: services }, (_, service) => versionedAnswer(service, 1));
-    source.publish(first, 0);
+    source.publish(first);
     versions.fill(1);
     const onBuffers = (buffers: TableBuffers) => {
       for (const { port1 } of ports) port1.postMessage(buffers);

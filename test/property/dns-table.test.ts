@@ -217,8 +217,8 @@ describe('answer table of any zones and answers', () => {
         fc.array(step, { minLength: 2, maxLength: 8 }),
         fc.nat(),
         (set, answers, signed, steps, seed) => {
-          const source = createAnswerTable(set, 0, signed.length === 0 ? undefined : signedZones(signed));
-          source.publish(answers, 1_000_000);
+          const source = createAnswerTable(set, signed.length === 0 ? undefined : signedZones(signed));
+          source.publish(answers);
           const slices = manualSteps();
           const pair = pairOver(source, seed, slices);
           let at = 1_000_000;
@@ -252,8 +252,8 @@ describe('load-balanced name without static records', () => {
     let compared = 0;
     fc.assert(
       fc.property(zones, fc.array(serviceAnswer, { maxLength: 20 }), fc.subarray([...zoneNames]), (set, answers, signed) => {
-        const source = createAnswerTable(set, 0, signed.length === 0 ? undefined : signedZones(signed));
-        source.publish(answers, 1_000_000);
+        const source = createAnswerTable(set, signed.length === 0 ? undefined : signedZones(signed));
+        source.publish(answers);
         const compiler = createCompiler(source);
         for (const zone of set.zones.values()) {
           for (const name of zone.nodes.keys()) {

@@ -54,13 +54,13 @@ function signedTable({ records, services, cut, inner, innerIsSigned }: Generated
   const set = zoneSet(configuration, '192.0.2.53:53');
   if (set.problems.length > 0) return undefined;
   const signed = signedZones(innerIsSigned ? names : names.slice(0, 1));
-  const table = createAnswerTable(set, 0, signed);
+  const table = createAnswerTable(set, signed);
   const addresses = (prefix: string, family: readonly number[] | undefined) =>
     family === undefined ? {} : { [prefix.includes(':') ? 'AAAA' : 'A']: [...new Set(family)].map((last) => `${prefix}${last}`) };
   for (const { name, A, AAAA, isKnown } of services) {
     if (!isKnown) continue;
     const known = A === undefined && AAAA === undefined ? [1] : A;
-    table.publish([serviceAnswer(`${name}.z.test`, { ...addresses('192.0.2.', known), ...addresses('2001:db8::', AAAA) })], 1000);
+    table.publish([serviceAnswer(`${name}.z.test`, { ...addresses('192.0.2.', known), ...addresses('2001:db8::', AAAA) })]);
   }
   return { table, signed };
 }

@@ -76,7 +76,7 @@ export async function openStage(threads: number, options: Partial<TableServerOpt
   const truth = new Int32Array(new SharedArrayBuffer(4 * clientCells));
   const lines: string[] = [];
   const logger = pino({ level: 'info' }, { write: (line: string) => void lines.push(line) });
-  const source = createAnswerTable(zones, 0);
+  const source = createAnswerTable(zones);
   const readers = createTableReaders(source, threads);
   let number = 0;
   let position = 0;

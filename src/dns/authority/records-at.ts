@@ -26,7 +26,7 @@ export interface AnswerSource {
   readonly clients: ClientMap;
   /** Undefined before the first publication for the service: the reply is SERVFAIL. */
   answerOf(service: string): ServiceAnswer | undefined;
-  /** The SOA serial: the second of the last change. */
+  /** The SOA serial. */
   serialOf(zone: Zone): number;
   /** Undefined: no zone is signed. */
   readonly dnssec: Dnssec | undefined;

@@ -7,18 +7,22 @@ import { isDeepStrictEqual } from 'node:util';
 import { type ClientMap, noClientRegions } from '../../geography/client-map.ts';
 import { families } from '../../projections/address-family.ts';
 import { type FamilyAnswer, nodataAnswer, type ServiceAnswer } from '../../projections/answers.ts';
+import { getOrCreate } from '../../projections/endpoint.ts';
 import type { AnswerSet, AnswerVariant } from '../../projections/routing/answer-variants.ts';
 import type { AnswerSource } from '../authority/records-at.ts';
 import { type ZoneSigningSource, zoneDnssec } from '../authority/records-at.ts';
-import { loadBalancedName, type ZoneSet } from '../zones/zone.ts';
+import type { Name } from '../protocol/names.ts';
+import { loadBalancedName, type Zone, type ZoneSet } from '../zones/zone.ts';
 
 export interface AnswerTable extends AnswerSource {
-  /** Stores answers that may have changed, as of `at` (milliseconds). Services without a name in the zones are ignored. */
-  publish(answers: Iterable<ServiceAnswer>, at: number): void;
+  /** Stores answers that may have changed. Services without a name in the zones are ignored. */
+  publish(answers: Iterable<ServiceAnswer>): void;
+  /** Reads the serials of these zones again. */
+  updateSerials(zones: Iterable<Name>): void;
   /** Replaces the regions of clients. Their names stay valid, so it does not matter whether answers change before or after it. */
   setClients(clients: ClientMap): void;
   /** Replaces the zones; answers of services that still exist are kept. */
-  replaceZones(zones: ZoneSet, at: number): void;
+  replaceZones(zones: ZoneSet): void;
 }
 
 /** Answers of services that have a name in the zones. */
@@ -33,15 +37,12 @@ function answersIn({ zones }: ZoneSet, answers: ReadonlyMap<string, PackedAnswer
   return kept;
 }
 
-/** `signed`: keys and signatures; without it no zone is signed. */
-export function createAnswerTable(initialZones: ZoneSet, at: number, signed?: ZoneSigningSource): AnswerTable {
+/** `signed`: keys and signatures; without it no zone is signed. `currentSerial` is read at a zone's first use, and by `updateSerials`. */
+export function createAnswerTable(initialZones: ZoneSet, signed?: ZoneSigningSource, currentSerial = (_zone: Zone) => 1): AnswerTable {
   let zones = initialZones;
   let answers = new Map<string, PackedAnswer>();
-  let serials = new Map<string, number>();
+  const serials = new Map<Name, number>();
   let clients: ClientMap = noClientRegions;
-
-  /** A serial never decreases, whatever the clock shows: a lower one would mean an older zone (RFC 1912 section 2.2). */
-  const raise = (before: number | undefined, time: number) => Math.max(before ?? 0, Math.floor(time / 1000) % 2 ** 32);
 
   const table: AnswerTable = {
     get zones() {
@@ -54,30 +55,25 @@ export function createAnswerTable(initialZones: ZoneSet, at: number, signed?: Zo
       const answer = answers.get(service);
       return answer && unpackAnswer(service, answer);
     },
-    serialOf: (zone) => serials.get(zone.name) ?? 0,
+    // Serials wrap around at 32 bits (RFC 1982).
+    serialOf: (zone) => getOrCreate(serials, zone.apex, () => currentSerial(zone) >>> 0),
     dnssec: signed === undefined ? undefined : zoneDnssec(signed, () => table),
-    publish(published, time) {
+    publish(published) {
       for (const answer of published) {
-        const zone = loadBalancedName(zones, answer.service)?.zone;
-        if (zone === undefined) continue;
-        const before = answers.get(answer.service);
-        const now = packAnswer(answer);
-        answers.set(answer.service, now);
-        if (before !== undefined && isSameResponse(before, now)) continue;
-        serials.set(zone.name, raise(serials.get(zone.name), time));
+        if (loadBalancedName(zones, answer.service) !== undefined) answers.set(answer.service, packAnswer(answer));
       }
+    },
+    updateSerials(apexes) {
+      for (const apex of apexes) serials.delete(apex);
     },
     setClients(replacement) {
       clients = replacement;
     },
-    replaceZones(replacement, time) {
+    replaceZones(replacement) {
       zones = replacement;
-      const names = [...zones.zones.values()].map((zone) => zone.name);
-      serials = new Map(names.map((name) => [name, raise(serials.get(name), time)]));
       answers = answersIn(zones, answers);
     },
   };
-  table.replaceZones(initialZones, at);
   return table;
 }
 
@@ -121,8 +117,8 @@ function isSameAnswerSet(one: AnswerSet | undefined, other: AnswerSet | undefine
 }
 
 /*
- * Packed answers: one short text for each of a hundred thousand services instead of some 700 bytes of objects. Equal texts
- * are equal answers. Answers with client regions, candidates or many variants stay objects; there are few of them.
+ * Packed answers: one short text for each of a hundred thousand services instead of some 700 bytes of objects. Answers with
+ * client regions, candidates or many variants stay objects; there are few of them.
  */
 
 declare const packed: unique symbol;
@@ -157,17 +153,6 @@ export function unpackAnswer(service: string, answer: PackedAnswer): ServiceAnsw
   if (typeof answer !== 'string') return answer;
   const [ttlSeconds, a, aaaa, algorithm] = JSON.parse(answer) as PackedFields;
   return { service, ttlSeconds, algorithm, families: { A: unpackFamily(a), AAAA: unpackFamily(aaaa) }, candidates: noCandidates };
-}
-
-/** Whether two packed answers are equal for clients. The routing algorithm, the last field, is ignored. */
-export function isSameResponse(one: PackedAnswer, other: PackedAnswer): boolean {
-  if (typeof one === 'string' && typeof other === 'string') {
-    const end = one.lastIndexOf(',');
-    return end === other.lastIndexOf(',') && one.slice(0, end) === other.slice(0, end);
-  }
-  const [a, b] = [unpackAnswer('', one), unpackAnswer('', other)];
-  if (a.ttlSeconds !== b.ttlSeconds || a.clientRegions !== b.clientRegions) return false;
-  return isDeepStrictEqual(a.families, b.families);
 }
 
 function packFamily(answer: FamilyAnswer | undefined): PackedFamily {

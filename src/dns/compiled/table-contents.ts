@@ -52,14 +52,14 @@ export interface TableSize {
 }
 
 export interface TableContents {
-  readonly zones: readonly Zone[];
-  /** Builds everything except the SOAs, one name per step. Changed names can be rebuilt between steps. */
+  /** Builds everything, one name per step. Changed names can be rebuilt between steps. */
   build(): Generator<undefined, void>;
   /** Rebuilds these names and those that depend on them; returns all of them. */
   rebuild(names: Iterable<Name>): ReadonlySet<Name>;
   /** Rebuilds the NSEC records of the name. */
   rebuildDenials(name: Name): void;
-  rebuildSoa(zone: Zone): void;
+  /** Does nothing unless the name is the apex of a zone. */
+  rebuildSoa(apex: Name): void;
   /** Rebuilds the layers of client regions that changed. */
   rebuildClients(): void;
   /** Updates the latencies of these client networks; undefined: of all. */
@@ -163,10 +163,10 @@ export function createTableContents(source: AnswerSource, options: TableContents
     replaceBlock(memory, pointerTo(memory, name) ?? assert.fail(), block, epochOf(control));
   };
   const zoneAt = (number: number) => (memory.words[header.zonesAt] as number) + zoneEntry.words * number;
-  const rebuildSoa = (zone: Zone): void => {
-    const number = layout.zoneNumbers.get(zone.apex);
+  const rebuildSoa = (apex: Name): void => {
+    const number = layout.zoneNumbers.get(apex);
     if (number === undefined) return;
-    const parts = soaRecords(zone, source);
+    const parts = soaRecords(layout.zones[number] as Zone, source);
     buildSoaBlock(builder, parts.ttls, parts.behindOwner);
     const block = storeBuilt(builder);
     replaceBlock(memory, zoneAt(number) + zoneEntry.soa, block, epochOf(control));
@@ -217,6 +217,7 @@ export function createTableContents(source: AnswerSource, options: TableContents
     updateLatencies();
     yield;
     for (const [number, zone] of layout.zones.entries()) {
+      rebuildSoa(zone.apex);
       for (const name of zone.nodes.keys()) {
         let known: Proof | undefined;
         // A nested zone may contain the name instead.
@@ -233,7 +234,6 @@ export function createTableContents(source: AnswerSource, options: TableContents
     }
   }
   return {
-    zones: layout.zones,
     build,
     rebuild(changed) {
       const all = withDependents(changed, dependents);

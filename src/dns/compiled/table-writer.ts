@@ -12,7 +12,7 @@ import { runSteps, type Steps } from '../../projections/steps.ts';
 import type { AnswerSource } from '../authority/records-at.ts';
 import type { Name } from '../protocol/names.ts';
 import type { Decision } from '../protocol/reply.ts';
-import { loadBalancedName, type Zone, type ZoneSet } from '../zones/zone.ts';
+import { loadBalancedName, type ZoneSet } from '../zones/zone.ts';
 import type { AnswerTable } from './answer-table.ts';
 import { isSameAnswer } from './answer-table.ts';
 import { createControl, epochOf, isEpochPast, leaveEpoch, nextEpoch, type Publication, setPublication } from './control.ts';
@@ -28,7 +28,7 @@ import { type InitialSizes, initialSizes } from './table-memory.ts';
 import type { TableBuffers } from './table-reader.ts';
 import { createVariantCounters, type Decisions } from './variant-counters.ts';
 
-export interface TableWriter extends AnswerTable {
+export interface TableWriter extends Omit<AnswerTable, 'publish' | 'replaceZones'> {
   /** `position`: log position of the answers, if known; it must not decrease. */
   publish(answers: Iterable<ServiceAnswer>, at: number, position?: number): void;
   replaceZones(zones: AnswerTable['zones'], at: number, position?: number): void;
@@ -147,26 +147,21 @@ export function createTableWriter(source: AnswerTable, options: TableWriterOptio
   const renewCounters = (service: string, before: ServiceAnswer | undefined): void => {
     counters.reassign(service, decisionsIn(before), epochOf(control));
   };
-  /** Returns the zone whose serial has increased; undefined: none. */
-  const publishOne = (answer: ServiceAnswer, at: number): Zone | undefined => {
+  const publishOne = (answer: ServiceAnswer): void => {
     const { service } = answer;
     const loadBalanced = loadBalancedName(source.zones, service);
     const location = loadBalanced ?? (pending && loadBalancedName(pending.view.zones, service));
-    if (location === undefined) return undefined;
+    if (location === undefined) return;
     const before = latest().answerOf(service);
-    const serial = loadBalanced && source.serialOf(loadBalanced.zone);
     if (loadBalanced === undefined) pending?.kept.set(service, answer);
-    else source.publish([answer], at);
-    // The serial also increases with the answer's tier, which is not part of the response.
-    const changedZone = loadBalanced === undefined || source.serialOf(loadBalanced.zone) === serial ? undefined : loadBalanced.zone;
-    if (before !== undefined && isSameAnswer(before, answer)) return changedZone;
+    else source.publish([answer]);
+    if (before !== undefined && isSameAnswer(before, answer)) return;
     renewCounters(service, before);
     const hasSameFamilies = families.every((family) => hasServersOf(before, family) === hasServersOf(answer, family));
     for (const each of allContents()) {
       each.rebuild([location.name]);
       if (!hasSameFamilies) each.rebuildDenials(location.name);
     }
-    return changedZone;
   };
 
   /** Starts a build of these zones and cancels a pending one. */
@@ -180,13 +175,12 @@ export function createTableWriter(source: AnswerTable, options: TableWriterOptio
   const finish = (build: PendingBuild): void => {
     const at = Math.max(build.at, publication.at);
     const removed = build.gone.map((service) => ({ service, answer: source.answerOf(service) }));
-    source.replaceZones(build.view.zones, at);
-    source.publish(build.kept.values(), at);
+    source.replaceZones(build.view.zones);
+    source.publish(build.kept.values());
     build.kept.clear();
     pending = undefined;
     contents = build.contents;
     for (const { service, answer } of removed) renewCounters(service, answer);
-    for (const zone of contents.zones) contents.rebuildSoa(zone);
     contents.activate();
     countersGrew = false;
     finishPublication(at, Math.max(build.position, publication.position));
@@ -201,7 +195,6 @@ export function createTableWriter(source: AnswerTable, options: TableWriterOptio
 
   for (const service of servicesIn(source)) renewCounters(service, undefined);
   runSteps(contents.build());
-  for (const zone of contents.zones) contents.rebuildSoa(zone);
   contents.activate();
   countersGrew = false;
   finishPublication(0, 0);
@@ -222,10 +215,15 @@ export function createTableWriter(source: AnswerTable, options: TableWriterOptio
     serialOf: (zone) => source.serialOf(zone),
     publish(answers, at, position = publication.position) {
       checkOrder(position);
-      const changedZone = new Set<Zone | undefined>();
-      for (const answer of answers) changedZone.add(publishOne(answer, at));
-      for (const zone of changedZone) if (zone !== undefined) contents.rebuildSoa(zone);
+      for (const answer of answers) publishOne(answer);
       finishPublication(at, position);
+    },
+    updateSerials(zones) {
+      for (const apex of zones) {
+        source.updateSerials([apex]);
+        for (const each of allContents()) each.rebuildSoa(apex);
+      }
+      finishPublication(publication.at, publication.position);
     },
     setClients(clients) {
       source.setClients(clients);
@@ -251,8 +249,7 @@ export function createTableWriter(source: AnswerTable, options: TableWriterOptio
       for (const each of allContents()) {
         for (const name of each.rebuild(changed)) {
           each.rebuildDenials(name);
-          const zone = source.zones.zones.get(name);
-          if (zone !== undefined && each === contents) each.rebuildSoa(zone);
+          each.rebuildSoa(name);
         }
       }
       finishPublication(publication.at, publication.position);

@@ -41,9 +41,8 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
     const nodeId = configuration.overwatch.identity.node_id;
     const { node, configure, serve, reportReady } = await runner.open({ folder, nodeId, firstNeeded: exports.firstNeeded });
     setupTraefik(node, traefik);
-    const previousFile = node.engine.state.configuration?.digest;
     const dnsNames = await setupDnsNames(node, configure);
-    const peers = await setupPeers(node, node.engine.state.configuration?.digest !== previousFile);
+    const peers = await setupPeers(node);
 
     const countries = await setupGeography(node);
     const dnssec = await setupDnssec(node, peers.channel);

@@ -36,11 +36,8 @@ const slotBytes = 4_096;
 function tableOf(count: number): AnswerTable {
   const names = Array.from({ length: count }, (_, index) => nameAt(index));
   const zone = { name: zoneName, nameservers: [{ name: `ns1.${zoneName}`, address: '127.0.0.1' }] };
-  const table = createAnswerTable(zoneSet(configure({ zones: [zone] }, names), '127.0.0.1:53'), 0);
-  table.publish(
-    names.map((name, index) => serviceAnswer(name, { A: addressesAt(index) })),
-    Date.now(),
-  );
+  const table = createAnswerTable(zoneSet(configure({ zones: [zone] }, names), '127.0.0.1:53'));
+  table.publish(names.map((name, index) => serviceAnswer(name, { A: addressesAt(index) })));
   return table;
 }
 

@@ -21,12 +21,9 @@ const millis = (since: number) => performance.now() - since;
 const signing: ZoneSigning = signingWith(named('gslb.example'), newKey());
 const signatures = createSignatureStore({ signingOf: () => signing, now: () => Date.now(), random: Math.random });
 const configuration = configure({ listen_address: '192.0.2.53:53', zones: ['gslb.example'] }, names);
-const table = createAnswerTable(zoneSet(configuration, '192.0.2.53:53'), 0, { signingOf: () => signing, signatures });
+const table = createAnswerTable(zoneSet(configuration, '192.0.2.53:53'), { signingOf: () => signing, signatures });
 const serversOf = (index: number) => [1, 2, 3].map((last) => `10.${(index >> 16) & 255}.${(index >> 8) & 255}.${(index & 63) * 4 + last}`);
-table.publish(
-  names.map((name, index) => serviceAnswer(name, { A: serversOf(index) })),
-  Date.now(),
-);
+table.publish(names.map((name, index) => serviceAnswer(name, { A: serversOf(index) })));
 const zone = table.zones.zones.get(named('gslb.example')) as Zone;
 
 let begun = performance.now();

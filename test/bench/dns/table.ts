@@ -107,13 +107,8 @@ const built = timed(() => zoneSet(configure({ zones: [zone] }, domains), '192.0.
 line('zones from the configuration', `${built.ms.toFixed(0)} ms`);
 held('zones');
 const signed = isSigned ? signedZones(['example.com']) : undefined;
-const source = createAnswerTable(built.result, 0, signed);
-const filled = timed(() =>
-  source.publish(
-    domains.map((_, index) => answerOf(index)),
-    1_700_000_000_000,
-  ),
-);
+const source = createAnswerTable(built.result, signed);
+const filled = timed(() => source.publish(domains.map((_, index) => answerOf(index))));
 line('answers into the reference table', `${filled.ms.toFixed(0)} ms`);
 held('answers');
 if (signed !== undefined) {

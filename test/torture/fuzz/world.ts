@@ -301,9 +301,9 @@ export function makeWorld(draws: Draws, workers: number): World {
 
   const signed = signing(drafts, draws);
   const zones = (of: Configuration) => zoneSet(of, of.dns.listen_address);
-  const source = createAnswerTable(zones(configuration), begin, signed);
+  const source = createAnswerTable(zones(configuration), signed);
   // Some services have no answer yet, as right after a new zone.
-  source.publish(answers(services.filter(() => happens(0.95))), moment);
+  source.publish(answers(services.filter(() => happens(0.95))));
   const slices = manualSteps();
   const writer = createTableWriter(source, {
     workers,

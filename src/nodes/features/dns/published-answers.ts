@@ -1,10 +1,11 @@
 /**
- * Publishes changed answers to the DNS answer table after each change of state, before any other work.
+ * Publishes changed answers and SOA serials to the DNS answer table after each change of state, before any other work.
  */
 
 import type { ZoneSigningSource } from '../../../dns/authority/records-at.ts';
 import { type AnswerTable, createAnswerTable } from '../../../dns/compiled/answer-table.ts';
 import type { TableWriter } from '../../../dns/compiled/table-writer.ts';
+import { type Name, nameOf } from '../../../dns/protocol/names.ts';
 import { checkedZoneSet } from '../../../dns/zones/zones.ts';
 import type { Listener } from '../../../engine/engine.ts';
 import { createGeography } from '../../../geography/geography.ts';
@@ -12,17 +13,16 @@ import { reachableListenAddresses } from '../../../platform/listen.ts';
 import { answerOf, type ServiceAnswer } from '../../../projections/answers.ts';
 import type { ActiveConfiguration } from '../../../projections/configuration.ts';
 import { changesConfiguration } from '../../../projections/runtime-changes.ts';
+import { allZones, raisedSerials, serialOf } from '../../../projections/serials.ts';
 import type { State } from '../../../projections/state.ts';
 import type { Steps } from '../../../projections/steps.ts';
 
-/** Builds the answer table from the state. The serial of each answer is the time of its last change. */
+/** Builds the answer table from the state. */
 export function answersOf(state: State, signed: ZoneSigningSource, geography = createGeography(state)): AnswerTable {
   const active = state.configuration as ActiveConfiguration;
-  const table = createAnswerTable(zonesOf(active), active.at, signed);
+  const table = createAnswerTable(zonesOf(active), signed, (zone) => serialOf(state.intent, zone.name));
   table.setClients(geography.clients());
-  for (const service of active.domains.keys()) {
-    table.publish(answersFor([service], state), state.changedAt.get(service) ?? active.at);
-  }
+  table.publish(answersFor(active.domains.keys(), state));
   return table;
 }
 
@@ -40,13 +40,15 @@ export interface AnswerPublisher {
 
 /** If a configuration changes more answers than this, they are published in slices. */
 const atOnceMax = 256;
+/** The same for the serials of zones. */
+const zonesAtOnceMax = 32;
 /** Duration of a slice, after which the event loop runs other work. */
 const sliceMs = 5;
 
 /**
  * Publishes changed answers in the microtask after the events that changed them, once per service, before a command is confirmed.
  * If a configuration changes many answers, they are published in slices, because compiling and signing a hundred thousand answers
- * would block the event loop.
+ * would block the event loop. So are the serials of many zones, because each needs a signature.
  */
 export function answerPublisher(state: State, geography = createGeography(state)): AnswerPublisher {
   let table: TableWriter | undefined;
@@ -57,11 +59,22 @@ export function answerPublisher(state: State, geography = createGeography(state)
   let latencies: string[] | undefined = [];
   /** Services whose answers are published in slices, each as it is at that time. */
   const later = new Set<string>();
+  /** The names of the serials that were raised, and the zones whose SOA is not published yet. */
+  const [raised, staleZones] = [new Set<string>(), new Set<Name>()];
   let nextSlice: NodeJS.Immediate | undefined;
   const publishSlice = () => {
     nextSlice = undefined;
-    table?.publish(answersFor(takeUntil(later, performance.now() + sliceMs), state), state.at, state.position);
-    if (later.size > 0) nextSlice = setImmediate(publishSlice);
+    const until = performance.now() + sliceMs;
+    if (later.size > 0) table?.publish(answersFor(takeUntil(later, until), state), state.at, state.position);
+    else table?.updateSerials(takeUntil(staleZones, until));
+    if (later.size + staleZones.size > 0) nextSlice = setImmediate(publishSlice);
+  };
+  const publishSerials = (to: TableWriter) => {
+    const zones = raised.has(allZones) ? [...to.zones.zones.keys()] : [...raised].flatMap((name) => nameOf(name) ?? []);
+    raised.clear();
+    if (zones.length <= zonesAtOnceMax) return to.updateSerials(zones);
+    for (const apex of zones) staleZones.add(apex);
+    nextSlice ??= setImmediate(publishSlice);
   };
   const postpone = () => {
     for (const service of changed) later.add(service);
@@ -97,15 +110,17 @@ export function answerPublisher(state: State, geography = createGeography(state)
     latencies = [];
     if (changed.size > 0) table.publish(answersFor(changed, state), state.at, state.position);
     changed.clear();
+    if (raised.size > 0) publishSerials(table);
   };
   return {
     listener({ cause, services }) {
       if ('event' in cause && changesConfiguration(cause.event)) zonesChanged = true;
       for (const service of services) changed.add(service);
+      if ('event' in cause) for (const name of raisedSerials(cause.event)) raised.add(name);
       if ('event' in cause && cause.event.type === 'latency.reported')
         latencies?.push(...cause.event.data.networks.map(({ network }) => network));
       if ('event' in cause && cause.event.type === 'agent.revoked') latencies = undefined;
-      if (isDue || (changed.size === 0 && !zonesChanged && latencies?.length === 0)) return;
+      if (isDue || (changed.size + raised.size === 0 && !zonesChanged && latencies?.length === 0)) return;
       isDue = true;
       queueMicrotask(publish);
     },
@@ -125,11 +140,11 @@ export function answerPublisher(state: State, geography = createGeography(state)
   };
 }
 
-/** Removes and yields services until the deadline; at least one. */
-function* takeUntil(services: Set<string>, until: number): Generator<string> {
-  for (const service of services) {
-    services.delete(service);
-    yield service;
+/** Removes and yields names until the deadline; at least one. */
+function* takeUntil<T>(names: Set<T>, until: number): Generator<T> {
+  for (const name of names) {
+    names.delete(name);
+    yield name;
     if (performance.now() >= until) return;
   }
 }

@@ -10,9 +10,8 @@
  */
 
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
-import type { ZoneSigningSource } from '../../../dns/authority/records-at.ts';
+import type { AnswerSource, ZoneSigningSource } from '../../../dns/authority/records-at.ts';
 import { recordsToSign } from '../../../dns/authority/zone-contents.ts';
-import type { AnswerTable } from '../../../dns/compiled/answer-table.ts';
 import type { TableWriter } from '../../../dns/compiled/table-writer.ts';
 import type { Keys } from '../../../dns/dnssec/keys/keys.ts';
 import { createServedKeyChanges } from '../../../dns/dnssec/keys/served-key-changes.ts';
@@ -47,7 +46,7 @@ export interface Signing {
   /** Listener for the engine, after the one that publishes answers. */
   readonly listener: Listener;
   /** Signs all records before the table is built from them. */
-  signAll(source: AnswerTable): Promise<void>;
+  signAll(source: AnswerSource): Promise<void>;
   /** Keeps the table signed from now on. */
   begin(table: TableWriter): void;
   stop(): Promise<void>;
@@ -90,7 +89,7 @@ export async function openSigning({ engine, clock, random, secrets, logger, wall
   const store = createSignatureStore({ signingOf, now: wall, random });
 
   /** Yields record sets without a valid signature, and adds their owners to `owners`. */
-  function* needed(source: AnswerTable, owners: Set<Name>): ReturnType<typeof recordsToSign> {
+  function* needed(source: AnswerSource, owners: Set<Name>): ReturnType<typeof recordsToSign> {
     for (const [zone, rrset] of recordsToSign(source)) {
       if (store.tasksFor(zone, rrset).length === 0) continue;
       owners.add(rrset.owner);

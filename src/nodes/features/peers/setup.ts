@@ -8,7 +8,7 @@ import { createExchange, type Exchange } from '../../../peers/exchange.ts';
 import { exchangeLimits } from '../../../peers/intent-protocol.ts';
 import { createResumer } from '../../../peers/resume.ts';
 import { openSharedSecrets, type SharedSecrets } from '../../../peers/shared-secrets.ts';
-import { allZones, serialOf } from '../../../projections/serials.ts';
+import { isRaiseDue } from '../../../projections/serials.ts';
 import type { Node } from '../../node.ts';
 import { changeRoutes } from './change-routes.ts';
 import { openRelay } from './relay.ts';
@@ -25,8 +25,7 @@ export interface NodePeers extends Sharing {
   open(): Promise<void>;
 }
 
-/** `isNewFile`: whether this start has applied another configuration file. */
-export async function setupPeers(node: Node, isNewFile: boolean): Promise<NodePeers> {
+export async function setupPeers(node: Node): Promise<NodePeers> {
   const { engine, world, logger } = node;
   const { state } = engine;
   const { clock } = world;
@@ -49,7 +48,7 @@ export async function setupPeers(node: Node, isNewFile: boolean): Promise<NodePe
 
   const actor = { kind: 'system', name: 'overwatch' } as const;
   const raiseSerials = () => engine.execute({ actor, origin, command: { kind: 'raiseSerials' } }, { mayBuffer: true });
-  if (isNewFile || serialOf(state.intent, allZones) === 0) await raiseSerials();
+  if (isRaiseDue(state)) await raiseSerials();
   node.onChange(({ cause }) => void ('event' in cause && cause.event.type === 'configuration.applied' && raiseSerials()));
 
   const { responded, merged } = exchange.start();

@@ -74,7 +74,7 @@ const rows: readonly Row[] = [
 function table(usesSubnet: boolean) {
   const made = demoTable();
   made.setClients(clientsOf(networks));
-  made.publish([placed(usesSubnet)], 2_000_000_000_000);
+  made.publish([placed(usesSubnet)]);
   return made;
 }
 
@@ -103,16 +103,13 @@ describe('answers by client region', () => {
       const { families, ...others } = placed(true);
       const views = [{ clients: ['eu'], allowed: ['eu'], answer }];
       const made = table(true);
-      made.publish(
-        [
-          {
-            ...others,
-            algorithm: 'failover',
-            families: { A: { ...families.A, tier: 'healthy', answerSet: answerSet('192.0.2.1'), views }, AAAA: undefined },
-          },
-        ],
-        2_000_000_001_000,
-      );
+      made.publish([
+        {
+          ...others,
+          algorithm: 'failover',
+          families: { A: { ...families.A, tier: 'healthy', answerSet: answerSet('192.0.2.1'), views }, AAAA: undefined },
+        },
+      ]);
       const responder = createResponder(made);
       const ask = (name: string, ...address: number[]) => {
         const option = subnet4(24, ...address);
@@ -139,13 +136,5 @@ describe('answers by client region', () => {
         .at(-1);
     const asked = ['10.1.1.1', '198.51.100.7', '10.1.1.1', '198.51.100.7', '2001:db8::1', '10.200.0.1', '198.51.100.7'];
     assert.deepEqual(asked.map(ask), ['11', '1', '12', '2', '11', '21', '1']);
-  });
-
-  it('change the zone serial when a network moves to another region', () => {
-    const made = table(true);
-    const zone = [...made.zones.zones.values()].find((each) => each.name === 'demo.local') as Parameters<typeof made.serialOf>[0];
-    const before = made.serialOf(zone);
-    made.publish([{ ...placed(true), clientRegions: clientRegions(true, networks.slice(1)) }], 2_000_000_005_000);
-    assert.equal(made.serialOf(zone), before + 5);
   });
 });

@@ -116,20 +116,16 @@ export function clientsOf(networks: readonly Mapping[]): ClientMap {
   return clientMapOf(clientRegions(true, networks), undefined);
 }
 
-/** The second of the last change of the demo table. */
 export const demoSerial = 1_700_000_000;
 
 export function demoTable(signed?: ZoneSigningSource): AnswerTable {
-  const table = createAnswerTable(zoneSet(demoConfiguration, demoConfiguration.dns.listen_address), 0, signed);
-  table.publish(
-    [
-      serviceAnswer('app.demo.local', { A: ['192.0.2.1', '192.0.2.2', '192.0.2.3'], AAAA: ['2001:db8::1', '2001:db8::2'] }),
-      serviceAnswer('v4.demo.local', { A: ['192.0.2.4'] }),
-      serviceAnswer('down.demo.local', { A: [], AAAA: [] }),
-      serviceAnswer('*.shops.demo.local', { A: ['192.0.2.6', '192.0.2.7'] }),
-    ],
-    demoSerial * 1000 + 999,
-  );
+  const table = createAnswerTable(zoneSet(demoConfiguration, demoConfiguration.dns.listen_address), signed, () => demoSerial);
+  table.publish([
+    serviceAnswer('app.demo.local', { A: ['192.0.2.1', '192.0.2.2', '192.0.2.3'], AAAA: ['2001:db8::1', '2001:db8::2'] }),
+    serviceAnswer('v4.demo.local', { A: ['192.0.2.4'] }),
+    serviceAnswer('down.demo.local', { A: [], AAAA: [] }),
+    serviceAnswer('*.shops.demo.local', { A: ['192.0.2.6', '192.0.2.7'] }),
+  ]);
   return table;
 }
 

@@ -121,7 +121,7 @@ const rows: readonly Row[] = [
     ask: 'x.inner.demo.local',
     type: 'A',
     rcode: 'NXDOMAIN',
-    authority: [`inner.demo.local SOA ns1.inner.demo.local hostmaster.inner.demo.local 0 3600 600 604800 30`],
+    authority: [`inner.demo.local SOA ns1.inner.demo.local hostmaster.inner.demo.local ${demoSerial} 3600 600 604800 30`],
   },
   { ask: 'inner.demo.local', type: 'DS', authority: soa() },
   { ask: 'demo.local', type: 'DS', authority: soa() },
@@ -239,7 +239,7 @@ describe('variant selection', () => {
       variants: [3, 1].map((weight, index) => ({ addresses: [`192.0.2.${index + 1}`], weight })),
       selection: 'random' as const,
     };
-    table.publish([{ ...answer, families: { A: { tier: 'healthy', answerSet }, AAAA: undefined } }], demoSerial * 1000);
+    table.publish([{ ...answer, families: { A: { tier: 'healthy', answerSet }, AAAA: undefined } }]);
     const responder = createResponder(table);
     const seen = new Map<string | undefined, number>();
     for (let step = 0; step < 1000; step += 1) {
@@ -254,10 +254,7 @@ describe('variant selection', () => {
     const table = demoTable();
     const answer = serviceAnswer('app.demo.local', {});
     const variants = [{ addresses: ['192.0.2.9', '192.0.2.8'], weight: 1 }];
-    table.publish(
-      [{ ...answer, families: { A: { tier: 'healthy', answerSet: { variants, selection: 'sequence' } }, AAAA: undefined } }],
-      0,
-    );
+    table.publish([{ ...answer, families: { A: { tier: 'healthy', answerSet: { variants, selection: 'sequence' } }, AAAA: undefined } }]);
     assert.deepEqual(lines(read(asker(table)('app.demo.local')).answers), ['app.demo.local A 192.0.2.9', 'app.demo.local A 192.0.2.8']);
   });
 });

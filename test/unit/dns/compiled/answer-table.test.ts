@@ -1,7 +1,7 @@
 /** One row for each difference that clients or counters can observe. Equal answers are not published again. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { isSameAnswer, isSameResponse, packAnswer, unpackAnswer } from '../../../../src/dns/compiled/answer-table.ts';
+import { isSameAnswer, packAnswer, unpackAnswer } from '../../../../src/dns/compiled/answer-table.ts';
 import { nodataAnswer, type ServiceAnswer } from '../../../../src/projections/answers.ts';
 import type { AnswerSet } from '../../../../src/projections/routing/answer-variants.ts';
 import { clientRegions } from '../authority/demo.ts';
@@ -119,16 +119,4 @@ describe('packAnswer', () => {
       assert.deepEqual(unpackAnswer('app', packed), whole);
     });
   }
-
-  it('ignores the algorithm when it compares responses, and nothing else', () => {
-    const same = (other: ServiceAnswer) => isSameResponse(packAnswer(one), packAnswer(other));
-    assert(same({ ...one, algorithm: 'failover' }));
-    assert(!same({ ...one, ttlSeconds: 61 }));
-    assert(!same(answerWith({ A: { tier: 'healthy', answerSet: setOf([1, '192.0.2.1'], [2, '192.0.2.2']) } })));
-    for (const [, other] of rows.slice(1)) assert(!same(other));
-    const [withheld, absent] = rows.slice(3).map(([, other]) => packAnswer(other));
-    assert(withheld !== undefined && absent !== undefined && !isSameResponse(withheld, absent));
-    const located = rows.at(-1)?.[1] as ServiceAnswer;
-    assert(isSameResponse(packAnswer(located), packAnswer({ ...located, algorithm: 'weighted' })));
-  });
 });

@@ -96,7 +96,7 @@ describe('answer table, compared with the reference', () => {
     for (const names of [[one], [other], [one, other]]) {
       const records = [...names.map((name) => record(name.split('.')[0] as string, name)), record('_dmarc', 'v=DMARC1')];
       const zones = zoneSet(configure({ zones: [{ name: 'demo.local', records }] }), '192.0.2.53:53');
-      const alike = pairOver(createAnswerTable(zones, 0));
+      const alike = pairOver(createAnswerTable(zones));
       for (const name of [one, other, `x.${one}`, `x.${other}`, '_dmarc.demo.local', '_DMARC.demo.local'])
         alike.compare(query(name, { type: types.TXT }), 'udp');
     }

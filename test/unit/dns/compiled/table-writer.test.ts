@@ -54,7 +54,7 @@ describe('publish', () => {
       [...app, ...other],
       [...other, ...app],
     ].entries()) {
-      source.publish([one(`192.0.2.${200 + index}`)], at + index);
+      source.publish([one(`192.0.2.${200 + index}`)]);
       pair.writer.refresh(names);
       assert.equal(addressesIn(pair.ask(query('far.demo.local'))).at(-1), `192.0.2.${200 + index}`);
     }
@@ -65,7 +65,6 @@ describe('publish', () => {
     const zones = ['demo.local', 'inner.demo.local'];
     const source = createAnswerTable(
       zoneSet(configure({ zones }), '192.0.2.53:53'),
-      0,
       signedZones(zones, () => now),
     );
     const pair = pairOver(source);
@@ -85,20 +84,6 @@ describe('publish', () => {
     assert.throws(() => writer.publish([one('192.0.2.201')], at + 1, 49), /I6/);
     assert.throws(() => writer.replaceZones(writer.zones, at + 1, 49), /I6/);
     assert.deepEqual(writer.answerOf('app.demo.local')?.families.A?.answerSet.variants[0]?.addresses, ['192.0.2.200']);
-  });
-
-  it('increases the zone serial as the reference does, also if only the tier changes', () => {
-    const pair = pairOver(demoTable());
-    const answer = one('192.0.2.200');
-    const drained = {
-      ...answer,
-      families: { ...answer.families, A: answer.families.A && { ...answer.families.A, tier: 'draining' as const } },
-    };
-    for (const [index, each] of [answer, drained, drained].entries()) {
-      pair.writer.publish([each], at + index * 5000);
-      pair.compare(query('demo.local', { type: types.SOA }), 'udp');
-      pair.compare(query('nowhere.demo.local'), 'udp');
-    }
   });
 
   it('counts queries by the number of the service, but not queries for aliases', () => {
@@ -147,8 +132,8 @@ describe('replaceZonesInBackground', () => {
   const zonesOf = (...domains: string[]) => zoneSet(configure({ zones: ['demo.local'] }, domains), '192.0.2.53:53');
   const answer = (name: string, address: string) => serviceAnswer(`${name}.demo.local`, { A: [address] });
   const before = () => {
-    const source = createAnswerTable(zonesOf('stays.demo.local', 'goes.demo.local'), 0, signedZones(['demo.local']));
-    source.publish([answer('stays', '192.0.2.1'), answer('goes', '192.0.2.2')], at);
+    const source = createAnswerTable(zonesOf('stays.demo.local', 'goes.demo.local'), signedZones(['demo.local']));
+    source.publish([answer('stays', '192.0.2.1'), answer('goes', '192.0.2.2')]);
     const slices = manualSteps();
     return { source, slices, pair: pairOver(source, 1, slices) };
   };
@@ -251,7 +236,7 @@ describe('full answer table', () => {
     const text = Array.from({ length: 10 }, (_, index) => `${index}`.repeat(200));
     const names = Array.from({ length: 200 }, (_, index) => `large-${index}`);
     const zone = { name: 'demo.local', records: names.map((name) => ({ name, type: 'TXT', text })) };
-    const pair = pairOver(createAnswerTable(zoneSet(configure({ zones: [zone] }), '192.0.2.53:53'), 0));
+    const pair = pairOver(createAnswerTable(zoneSet(configure({ zones: [zone] }), '192.0.2.53:53')));
     const estimated = 4 * (128 * names.length + (1 << 14));
     assert.ok(pair.writer.size().usedBytes > estimated, 'the buffer has to grow during compilation');
     for (const name of names) pair.compare(query(`${name}.demo.local`, { type: types.TXT }), 'tcp');
@@ -260,7 +245,7 @@ describe('full answer table', () => {
   it('continues in a larger buffer, which readers get before its generation is active', () => {
     const names = Array.from({ length: 200 }, (_, index) => `s${index}.demo.local`);
     const table = demoTable();
-    table.replaceZones(zoneSet(configure({ zones: ['demo.local'] }, names), '192.0.2.53:53'), at);
+    table.replaceZones(zoneSet(configure({ zones: ['demo.local'] }, names), '192.0.2.53:53'));
     const seen: TableBuffers[] = [];
     let control: Control | undefined;
     const onBuffers = (buffers: TableBuffers) => {
@@ -318,7 +303,7 @@ describe('query counters', () => {
   it('continue for every service when zones are added and memory grows', () => {
     const names = Array.from({ length: 20 }, (_, index) => `s${index}.demo.local`);
     const zonesWith = (count: number) => zoneSet(configure({ zones: ['demo.local'] }, names.slice(0, count)), '192.0.2.53:53');
-    const pair = pairOver(createAnswerTable(zonesWith(1), 0));
+    const pair = pairOver(createAnswerTable(zonesWith(1)));
     const addressOf = (index: number) => `192.0.2.${index}`;
     for (let count = 1; count <= names.length; count += 1) {
       pair.writer.replaceZones(zonesWith(count), at + count);
@@ -333,7 +318,7 @@ describe('query counters', () => {
   it('include the last queries of a removed service, and restart at zero when it is added again', () => {
     const zonesWith = (...names: string[]) => zoneSet(configure({ zones: ['demo.local'] }, names), '192.0.2.53:53');
     const [stays, goes] = ['stays.demo.local', 'goes.demo.local'];
-    const pair = pairOver(createAnswerTable(zonesWith(stays, goes), 0));
+    const pair = pairOver(createAnswerTable(zonesWith(stays, goes)));
     const counted = () => {
       const lines: string[] = [];
       pair.writer.collectDecisions(({ service, addresses }, times) => lines.push(`${service} ${addresses} ${times}`));

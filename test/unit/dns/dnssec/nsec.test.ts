@@ -129,9 +129,9 @@ describe('NSEC chain of a zone', () => {
 
   it('depends on the servers of a service, not on their health', () => {
     const before = textAt('v4.demo.local');
-    table.publish([serviceAnswer('v4.demo.local', { A: [] })], 0);
+    table.publish([serviceAnswer('v4.demo.local', { A: [] })]);
     assert.equal(textAt('v4.demo.local'), before);
-    table.publish([serviceAnswer('v4.demo.local', { A: ['192.0.2.4'], AAAA: [] })], 0);
+    table.publish([serviceAnswer('v4.demo.local', { A: ['192.0.2.4'], AAAA: [] })]);
     assert.match(textAt('v4.demo.local'), / A AAAA RRSIG/);
   });
 
@@ -144,7 +144,7 @@ describe('NSEC chain of a zone', () => {
       { name: 'safe', type: 'AAAA', address: '2001:db8::9' },
     ];
     const set = zoneSet(configure({ zones: [{ name: 'z.test', records }] }), '192.0.2.53:53');
-    const withGlue = createAnswerTable(set, 0, signedZones(['z.test']));
+    const withGlue = createAnswerTable(set, signedZones(['z.test']));
     const textOfNsec = (name: string) => {
       const nsec = withGlue.dnssec?.denialOf(set.zones.get(named('z.test')) as Zone)?.atOrBefore(named(name));
       return rdataText(types.NSEC, nsec?.rdata[0] ?? Buffer.alloc(0));

@@ -147,7 +147,7 @@ describe('response with DO', () => {
       ['AAAA', 'A'],
     ] as const) {
       const table = demoTable(signed);
-      table.publish([serviceAnswer('app.demo.local', { [other]: addresses[other], [family]: 'nodata' })], Date.now());
+      table.publish([serviceAnswer('app.demo.local', { [other]: addresses[other], [family]: 'nodata' })]);
       const askTable = asker(table);
       const outcomeOf = (name: string, type: keyof typeof types) => askTable(name, { type: types[type], ...dnssecOk }, 'tcp');
 
@@ -174,7 +174,7 @@ describe('response with DO', () => {
 
   it('returns NODATA with a valid proof for each family, and for ANY, if no server is available', () => {
     const table = demoTable(signed);
-    table.publish([serviceAnswer('app.demo.local', { A: 'nodata', AAAA: 'nodata' })], Date.now());
+    table.publish([serviceAnswer('app.demo.local', { A: 'nodata', AAAA: 'nodata' })]);
     for (const [type, other] of [
       ['A', 'AAAA'],
       ['AAAA', 'A'],
@@ -271,7 +271,7 @@ describe('nameserver addresses in a referral', () => {
   const zone = { name: 'example.net', nameservers: [{ name: 'ns.example.net', address: '192.0.2.53' }], records };
   const zones = zoneSet(configure({ zones: [zone] }), '192.0.2.53:53');
   const referral = (name: string, isSigned: boolean, edns: Asked = dnssecOk) =>
-    read(asker(createAnswerTable(zones, 0, isSigned ? signedZones(['example.net']) : undefined))(name, edns));
+    read(asker(createAnswerTable(zones, isSigned ? signedZones(['example.net']) : undefined))(name, edns));
   const rows: readonly (readonly [name: string, isSigned: boolean, asked: Asked, additional: readonly string[]])[] = [
     ['x.lent.example.net', true, dnssecOk, ['A', 'RRSIG']],
     ['x.lent.example.net', true, {}, ['A']],

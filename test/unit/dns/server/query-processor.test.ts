@@ -16,7 +16,7 @@ function randomAnswer(number: number): ServiceAnswer {
 }
 
 it('completes a response consistently while its name is published repeatedly, and then releases the blocks', () => {
-  const readers = createTableReaders(createAnswerTable(zonesWith(0), 0), 0);
+  const readers = createTableReaders(createAnswerTable(zonesWith(0)), 0);
   const { writer } = readers;
   let number = 0;
   const publish = () => {

@@ -24,7 +24,7 @@ const client = { address: '192.0.2.200', port: 1024, transport: 'tcp' } as const
 
 /** A real answer table on this thread, with access to its counters. */
 function counting() {
-  const readers = createTableReaders(createAnswerTable(zonesWith(3), 0), 1);
+  const readers = createTableReaders(createAnswerTable(zonesWith(3)), 1);
   readers.writer.publish([numbered(steady, 1), numbered(passing, 1)], 1, 1);
   const answer = readers.answerTcp({ random: () => 0, sample: 0, onSample: () => {}, onError: (error) => assert.fail(String(error)) });
   const numbers = readers.numbers({
@@ -96,7 +96,7 @@ describe('counters of all readers', () => {
     return { answers, ask, failures };
   }
   const running = () => {
-    const readers = createTableReaders(createAnswerTable(zonesWith(3), 0), 2);
+    const readers = createTableReaders(createAnswerTable(zonesWith(3)), 2);
     readers.writer.publish([numbered(steady, 1), numbered(passing, 1)], 1, 1);
     const dropped = { transport: 'tcp', reason: 'no-source-port', count: 5 } as const;
     const numbers = readers.numbers({

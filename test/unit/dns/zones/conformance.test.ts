@@ -69,11 +69,11 @@ function tableOf(dns: object = {}, signedAs?: ZoneSigningSource): AnswerTable {
   const configuration = configure({ listen_address: '192.0.2.53:53', zones, ...dns }, ['app.demo.local', 'app.inner.demo.local']);
   const set = zoneSet(configuration, configuration.dns.listen_address);
   assert.deepEqual(set.problems, []);
-  const table = createAnswerTable(set, 0, signedAs);
-  table.publish(
-    [serviceAnswer('app.demo.local', { A: ['192.0.2.1', '192.0.2.2'] }), serviceAnswer('app.inner.demo.local', { A: ['192.0.2.3'] })],
-    1_000,
-  );
+  const table = createAnswerTable(set, signedAs);
+  table.publish([
+    serviceAnswer('app.demo.local', { A: ['192.0.2.1', '192.0.2.2'] }),
+    serviceAnswer('app.inner.demo.local', { A: ['192.0.2.3'] }),
+  ]);
   return table;
 }
 
@@ -328,8 +328,8 @@ describe('RFC 4592', () => {
     ],
   };
   const zones = zoneSet(configure({ zones: [example] }, ['*.shop.example.test']), '192.0.2.53:53');
-  const tables = [createAnswerTable(zones, 0), createAnswerTable(zones, 0, signedZones(['example.test']))];
-  for (const table of tables) table.publish([serviceAnswer('*.shop.example.test', { A: ['192.0.2.1', '192.0.2.2'] })], 1000);
+  const tables = [createAnswerTable(zones), createAnswerTable(zones, signedZones(['example.test']))];
+  for (const table of tables) table.publish([serviceAnswer('*.shop.example.test', { A: ['192.0.2.1', '192.0.2.2'] })]);
   const [plain, secure] = tables.map((table) => both(table)) as [ReturnType<typeof both>, ReturnType<typeof both>];
   const said = (name: string, type: keyof typeof types) => {
     const { rcode, answers, authorities } = read(plain(`${name}.example.test`, { type: types[type] }));
@@ -380,7 +380,7 @@ describe('RFC 9460, 3597, 6698', () => {
       'no-default-alpn': true,
     };
     const records = [{ name: 'a', type: 'SVCB', priority: 16, target: 'foo.example.org', params }];
-    const table = createAnswerTable(zoneSet(configure({ zones: [{ name: 'z.test', records }] }), ':53'), 0);
+    const table = createAnswerTable(zoneSet(configure({ zones: [{ name: 'z.test', records }] }), ':53'));
     const [record] = recordsOf(both(table)('a.z.test', { type: types.SVCB }).reply ?? assert.fail());
     const expected = [
       '0010 03666f6f076578616d706c65036f726700',
@@ -489,7 +489,7 @@ describe('RFC 7871', () => {
   };
   const table = demoTable();
   table.setClients(clientsOf([{ cidr: '10.0.0.0/8', region: 'eu', comment: null, source: 'config' }]));
-  table.publish([placed], 2_000_000_000_000);
+  table.publish([placed]);
   const ofPlaces = both(table);
   const subnet = { edns: { options: option } };
 
@@ -529,7 +529,7 @@ describe('RFC 7871', () => {
     };
     const large = demoTable();
     large.setClients(table.clients);
-    large.publish([{ ...placed, families: { A: { ...many, tier: 'healthy' }, AAAA: undefined } }], 2_000_000_000_000);
+    large.publish([{ ...placed, families: { A: { ...many, tier: 'healthy' }, AAAA: undefined } }]);
     const reply = both(large)('app.demo.local', { edns: { options: subnetOption(1, 24, 0, [192, 0, 2]) } }).reply ?? assert.fail();
     assert.deepEqual([decode(reply).flag_tc, scopeOf(reply)], [true, 1]);
   });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { decode } from 'dns-packet';
 import { createAnswerTable } from '../../../../src/dns/compiled/answer-table.ts';
-import { nameOf, textOf } from '../../../../src/dns/protocol/names.ts';
+import { textOf } from '../../../../src/dns/protocol/names.ts';
 import { zoneSet } from '../../../../src/dns/zones/zones.ts';
 import type { ListenSetting } from '../../../../src/platform/listen.ts';
 import { asker, configure, demoConfiguration, lines, read, serviceAnswer } from '../authority/demo.ts';
@@ -10,7 +10,7 @@ import { asker, configure, demoConfiguration, lines, read, serviceAnswer } from 
 const zonesOf = (dns: object, domains: readonly string[] = [], listenAddress: ListenSetting = '192.0.2.53:53') =>
   zoneSet(configure(dns, domains), listenAddress);
 const askZones = (dns: object, domains: readonly string[] = [], listenAddress?: ListenSetting) =>
-  asker(createAnswerTable(zonesOf(dns, domains, listenAddress), 0));
+  asker(createAnswerTable(zonesOf(dns, domains, listenAddress)));
 
 describe('zones without configuration', () => {
   it('are created for each domain, with ns1 at the listen address', () => {
@@ -34,7 +34,7 @@ describe('zones without configuration', () => {
       const set = zonesOf({}, ['app.demo.local'], listenAddress);
       assert.equal(set.warnings.length, 1, listenAddress);
       assert.match(set.warnings[0] ?? '', /zone app\.demo\.local: nameserver ns1\.app\.demo\.local has no address.*dns\.zones/);
-      assert.equal(read(asker(createAnswerTable(set, 0))('ns1.app.demo.local')).rcode, 'NXDOMAIN');
+      assert.equal(read(asker(createAnswerTable(set))('ns1.app.demo.local')).rcode, 'NXDOMAIN');
     }
   });
 
@@ -234,45 +234,21 @@ describe('zoneSet reports', () => {
 
 describe('answer table', () => {
   const zones = zonesOf({ zones: ['demo.local', 'other.local'] }, ['app.demo.local', 'app.other.local']);
-  const serials = (table: ReturnType<typeof createAnswerTable>) =>
-    ['demo.local', 'other.local'].map((name) => {
-      const zone = table.zones.zones.get(nameOf(name) ?? assert.fail());
-      return table.serialOf(zone ?? assert.fail());
-    });
   const answer = serviceAnswer('app.demo.local', { A: ['192.0.2.1'] });
 
-  it('accepts single answers, and changes only the serial of the affected zone', () => {
-    const table = createAnswerTable(zones, 1_000_000);
-    assert.deepEqual(serials(table), [1000, 1000]);
-    table.publish([answer], 2_000_999);
-    assert.deepEqual(serials(table), [2000, 1000]);
-    table.publish([{ ...serviceAnswer('app.demo.local', { A: ['192.0.2.1'] }), algorithm: 'failover' }], 3_000_000);
-    assert.deepEqual(serials(table), [2000, 1000], 'the response is unchanged');
-    assert.equal(table.answerOf('app.demo.local')?.algorithm, 'failover');
-    table.publish([{ ...answer, ttlSeconds: 1 }], 4_000_000);
-    assert.deepEqual(serials(table), [4000, 1000]);
-  });
-
-  it('never decreases a serial', () => {
-    const table = createAnswerTable(zones, 9_000_000);
-    table.publish([answer], 1_000_000);
-    assert.deepEqual(serials(table), [9000, 9000]);
-  });
-
   it('ignores answers without a load-balanced name', () => {
-    const table = createAnswerTable(zones, 0);
+    const table = createAnswerTable(zones);
     for (const service of ['demo.local', 'gone.demo.local', 'example.com', '']) {
-      table.publish([serviceAnswer(service, { A: ['192.0.2.1'] })], 5000);
+      table.publish([serviceAnswer(service, { A: ['192.0.2.1'] })]);
       assert.equal(table.answerOf(service), undefined);
     }
-    assert.deepEqual(serials(table), [0, 0]);
   });
 
   it('keeps answers of names in the new zones, and switches zones and answers together', () => {
-    const table = createAnswerTable(zones, 0);
+    const table = createAnswerTable(zones);
     const ask = asker(table);
-    table.publish([answer, serviceAnswer('app.other.local', { A: ['192.0.2.2'] })], 1000);
-    table.replaceZones(zonesOf({ zones: ['demo.local'] }, ['app.demo.local']), 2000);
+    table.publish([answer, serviceAnswer('app.other.local', { A: ['192.0.2.2'] })]);
+    table.replaceZones(zonesOf({ zones: ['demo.local'] }, ['app.demo.local']));
     assert.deepEqual(lines(read(ask('app.demo.local')).answers), ['app.demo.local A 192.0.2.1']);
     assert.equal(read(ask('app.other.local')).rcode, 'REFUSED');
     assert.equal(table.answerOf('app.other.local'), undefined);
