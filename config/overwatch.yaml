@@ -38,16 +38,15 @@ overwatch:
     #   - { name: va, url: "https://monitor.va.example.com:8443", token: "${PROBE_TOKEN}" }
     #   - { name: sin, url: "https://monitor.sin.example.com:8443", token: "${PROBE_TOKEN}" }
 
-  # Overwatches that sign with the same keys. "opengslb dnssec identity --config FILE" prints the fingerprint of each.
+  # Overwatches that share changes and zone keys. "opengslb dnssec identity --config FILE" prints the fingerprint of each.
   # The list can be the same on all overwatches; exactly one has bootstrap: true.
+  # peer_address: ":8443"
+  # peers:
+  #   - url: https://192.0.2.53:8443
+  #     fingerprint: 4bba3a4e1e6c2a8b93f1c5a5a8f5d1d7a7d2d7e4b1f5ab3ab8ac7f5f8e1f9c02
   # dnssec:
   #   dnskey_ttl: 1h        # key rotations wait this long
   #   bootstrap: true
-  #   key_sync:
-  #     listen_address: ":8443"
-  #     peers:
-  #       - url: https://192.0.2.53:8443
-  #         fingerprint: 4bba3a4e1e6c2a8b93f1c5a5a8f5d1d7a7d2d7e4b1f5ab3ab8ac7f5f8e1f9c02
 
   # Client networks for geolocation routing. The longest matching prefix decides. The client address is the EDNS client
   # subnet, or else the resolver's address. "opengslb geo set" adds networks at run time. Countries and continents of regions

@@ -77,6 +77,8 @@ export const ownSettings: readonly string[] = [
   'overwatch.validation.wait_for_first_check',
   'overwatch.validation.vantage_points',
   'overwatch.dnssec.bootstrap',
+  'overwatch.peers',
+  'overwatch.peer_address',
   'overwatch.dnssec.rotate_every',
   'overwatch.dnssec.dnskey_ttl',
   'overwatch.dnssec.parent_interval',

@@ -2,9 +2,11 @@
  * Settings that have no effect with the routing algorithms in use. They are probably mistakes, but cannot change answers: a warning each.
  * Client regions have a file of their own: `client-regions.ts`.
  */
+
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import { durationMs } from '../../events/values/duration.ts';
+import { peerSettings } from '../../projections/peers.ts';
 import { type ConfigurationProblem, warning } from './problem.ts';
 
 export function* ignoredSettings(configuration: Configuration): Iterable<ConfigurationProblem> {
@@ -12,6 +14,18 @@ export function* ignoredSettings(configuration: Configuration): Iterable<Configu
   yield* ignoredWeights(configuration);
   yield* ignoredLatencies(configuration);
   yield* ignoredTailscale(configuration);
+  yield* ignoredPeers(configuration);
+}
+
+function* ignoredPeers({ overwatch }: Configuration): Iterable<ConfigurationProblem> {
+  const { enabled, key_sync: keySync } = overwatch.dnssec;
+  if (!enabled && keySync.peers.length > 0) {
+    const remedy = 'list them in overwatch.peers, and set overwatch.peer_address';
+    yield warning(['overwatch', 'dnssec', 'key_sync', 'peers'], 'no effect while DNSSEC is disabled', remedy);
+  }
+  if (overwatch.peers?.length && peerSettings(overwatch).listenAddress === undefined) {
+    yield warning(['overwatch', 'peers'], 'peers cannot connect to this node', 'set overwatch.peer_address, such as ":8443"');
+  }
 }
 
 interface DomainSetting {
