@@ -65,6 +65,11 @@ function isManual({ decidedBy }: EffectiveStatus): boolean {
   return decidedBy === 'human-override' || decidedBy === 'tool-override' || decidedBy === 'cordon' || decidedBy === 'agent-drain';
 }
 
+function statusText({ status, decidedBy, reason }: EffectiveStatus): string {
+  const isOverride = decidedBy.endsWith('override') && status !== 'draining';
+  return `${isOverride ? `set ${status === 'healthy' ? 'up' : 'down'} by an override` : status} (${reason})`;
+}
+
 function addressesText(candidates: readonly Candidate[]): string {
   const others = candidates.length - namedMax;
   const addresses = candidates.slice(0, namedMax).map(({ address }) => address);
@@ -74,7 +79,7 @@ function addressesText(candidates: readonly Candidate[]): string {
 function listed(servers: Candidate['servers'][number][]): string {
   const texts = servers
     .slice(0, namedMax)
-    .map(({ server, effectiveStatus: { status, reason } }) => `${endpointText(server.address, server.port)} is ${status} (${reason})`);
+    .map(({ server, effectiveStatus }) => `${endpointText(server.address, server.port)} is ${statusText(effectiveStatus)}`);
   const others = servers.length - texts.length;
   return `${texts.join(', ')}${others > 0 ? `, and ${others} more` : ''}`;
 }

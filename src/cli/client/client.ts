@@ -4,13 +4,13 @@
  */
 
 import assert from 'node:assert/strict';
-import type { IncomingMessage } from 'node:http';
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { setTimeout } from 'node:timers/promises';
 import { z } from 'zod';
 import { compatibilityHeader, noCompatibility } from '../../compatibility/mode.ts';
 import { printable, printableLines } from '../../configuration/problem.ts';
 import { durationText } from '../../events/values/duration.ts';
-import { type JsonResponse, openResponse, requestJson } from '../../platform/http-request.ts';
+import { isTimeout, type JsonResponse, openResponse, requestJson } from '../../platform/http-request.ts';
 import { parseJson } from '../../platform/parse-json.ts';
 import { readLimited } from '../../platform/read-limited.ts';
 import { clientLimits } from './limits.ts';
@@ -28,6 +28,8 @@ export interface ApiRequest<S extends z.ZodType> {
   readonly key?: string;
   /** Another status than 2xx with a regular response body. */
   readonly alsoStatus?: number;
+  /** Receives a regular response before it is validated. */
+  readonly onAnswer?: (headers: IncomingHttpHeaders, body: unknown) => void;
   readonly shape: S;
 }
 
@@ -56,12 +58,16 @@ export function createClient({ endpoint, token, timeoutMs }: ClientOptions): Nod
 
   const urlOf = ({ path, query = {} }: Omit<ApiRequest<z.ZodType>, 'shape'>) => `${endpoint}/api/v1${path}${queryText(query)}`;
 
-  async function failureOf(error: unknown, withinMs: number): Promise<NodeError> {
+  /** `key`: of a command. */
+  async function failureOf(error: unknown, withinMs: number, key?: string): Promise<NodeError> {
     if (isClosedByNode(error)) {
       const { expectsTls } = await import('./tls-probe.ts');
       if (await expectsTls(endpoint, timeoutMs)) return tlsRequired(endpoint);
     }
-    return unreachable(endpoint, error, durationText(withinMs));
+    const failure = unreachable(endpoint, error, durationText(withinMs));
+    if (key === undefined || !(isTimeout(error) || isClosedByNode(error))) return failure;
+    const remedy = `check the node. "opengslb changes" lists what has applied, and a repetition with --key ${key} has no second effect`;
+    return new NodeError('unreachable', endpoint, `${failure.message}; the change may have applied`, remedy);
   }
 
   async function* contentOf(response: IncomingMessage, pauseMs: number): AsyncGenerator<Uint8Array> {
@@ -80,7 +86,7 @@ export function createClient({ endpoint, token, timeoutMs }: ClientOptions): Nod
     const until = performance.now() + timeoutMs;
     for (;;) {
       const answer = await requestJson(urlOf(options), request).catch(async (error) => {
-        throw await failureOf(error, timeoutMs);
+        throw await failureOf(error, timeoutMs, key);
       });
       if (answer.status !== tooManyRequests || performance.now() + clientLimits.retryAfterMs > until) return answer;
       await setTimeout(clientLimits.retryAfterMs);
@@ -100,11 +106,12 @@ export function createClient({ endpoint, token, timeoutMs }: ClientOptions): Nod
       throw rejection(endpoint, status, parsedBody(await readLimited(response, clientLimits.answerBytesMax)));
     },
     async request(options) {
-      const { status, bytes } = await exchange(options);
+      const { status, headers, bytes } = await exchange(options);
       if (bytes === undefined) throw notANode(endpoint, `response larger than ${clientLimits.answerBytesMax / 1024 / 1024} MiB`);
       const isAnswer = (status >= 200 && status < 300) || status === options.alsoStatus;
       const body = parsedBody(bytes);
       if (!isAnswer) throw rejection(endpoint, status, body);
+      options.onAnswer?.(headers, body);
       const parsed = options.shape.safeParse(body);
       if (parsed.success) return parsed.data;
       const { path = [], message = '' } = parsed.error.issues[0] ?? {};

@@ -45,14 +45,14 @@ export const latenciesOf = (client: NodeClient) => client.request({ path: '/over
 export const locateClient = (client: NodeClient, ip: string) => client.request({ path: '/geo/test', query: { ip }, shape: locationShape });
 
 const setMappingShape = mappingShape.extend({ repeated: z.boolean() });
-export const setGeoMapping = (client: NodeClient, change: GeoMappingRequest, key: string) =>
-  client.request({ method: 'PUT', path: pathOfMappings, body: change, key, shape: setMappingShape });
+export const setGeoMapping = (client: NodeClient, change: GeoMappingRequest, key: string, reason?: string) =>
+  client.request({ method: 'PUT', path: pathOfMappings, query: { reason }, body: change, key, shape: setMappingShape });
 
 export const trySetGeoMapping = (client: NodeClient, change: GeoMappingRequest) =>
   client.request({ method: 'PUT', path: pathOfMappings, query: { dry_run: true }, body: change, shape: dryRunShape });
 
-export const removeGeoMapping = (client: NodeClient, cidr: string, key: string) =>
-  client.request({ method: 'DELETE', path: pathOfMapping(cidr), key, shape: z.undefined() });
+export const removeGeoMapping = (client: NodeClient, cidr: string, key: string, reason?: string) =>
+  client.request({ method: 'DELETE', path: pathOfMapping(cidr), query: { reason }, key, shape: z.undefined() });
 
 export const tryRemoveGeoMapping = (client: NodeClient, cidr: string) =>
   client.request({ method: 'DELETE', path: pathOfMapping(cidr), query: { dry_run: true }, shape: dryRunShape });

@@ -156,6 +156,9 @@ const overrideShape = z.looseObject({
   authority: z.string(),
   created_at: moment,
   expires_at: moment.nullable(),
+  /** Missing: the node has an older release. */
+  node: z.string().optional(),
+  only_this_node: z.boolean().optional(),
   position: z.number(),
 });
 const overridesShape = z.looseObject({ overrides: z.array(overrideShape) });
@@ -295,25 +298,60 @@ const overrideBody = ({ action, reason, expiresIn }: OverrideRequest) => ({
   ...(expiresIn !== undefined && { expires_in: expiresIn }),
 });
 
-const setShape = overrideShape.extend({ repeated: z.boolean() });
-export const setOverride = (client: NodeClient, target: OverrideTarget, change: OverrideRequest, { key, force }: CommandOptions) =>
-  client.request({ method: 'PUT', path: ofTarget(target), query: { force: yes(force) }, body: overrideBody(change), key, shape: setShape });
+export interface OverrideOptions {
+  readonly force?: boolean;
+  readonly onlyThisNode?: boolean;
+}
 
-export const trySetOverride = (client: NodeClient, target: OverrideTarget, change: OverrideRequest, force: boolean) =>
+const overrideQuery = ({ force, onlyThisNode }: OverrideOptions) => ({ force: yes(force), only_this_node: yes(onlyThisNode) });
+
+const setShape = overrideShape.extend({ repeated: z.boolean() });
+export const setOverride = (
+  client: NodeClient,
+  target: OverrideTarget,
+  change: OverrideRequest,
+  options: OverrideOptions & CommandOptions,
+) =>
+  client.request({
+    method: 'PUT',
+    path: ofTarget(target),
+    query: overrideQuery(options),
+    body: overrideBody(change),
+    key: options.key,
+    shape: setShape,
+  });
+
+export const trySetOverride = (client: NodeClient, target: OverrideTarget, change: OverrideRequest, options: OverrideOptions) =>
   client.request({
     method: 'PUT',
     path: ofTarget(target),
     body: overrideBody(change),
     shape: dryRunShape,
-    query: { dry_run: true, force: yes(force) },
+    query: { dry_run: true, ...overrideQuery(options) },
   });
 
 const nothing = z.undefined();
-export const clearOverride = (client: NodeClient, target: OverrideTarget, reason: string | undefined, { key, force }: CommandOptions) =>
-  client.request({ method: 'DELETE', path: ofTarget(target), query: { reason, force: yes(force) }, key, shape: nothing });
+export const clearOverride = (
+  client: NodeClient,
+  target: OverrideTarget,
+  reason: string | undefined,
+  options: OverrideOptions & CommandOptions,
+) =>
+  client.request({
+    method: 'DELETE',
+    path: ofTarget(target),
+    query: { reason, ...overrideQuery(options) },
+    key: options.key,
+    shape: nothing,
+  });
 
-export const tryClearOverride = (client: NodeClient, target: OverrideTarget, reason: string | undefined, force: boolean) =>
-  client.request({ method: 'DELETE', path: ofTarget(target), query: { reason, force: yes(force), dry_run: true }, shape: dryRunShape });
+export const tryClearOverride = (client: NodeClient, target: OverrideTarget, reason: string | undefined, options: OverrideOptions) =>
+  client.request({
+    method: 'DELETE',
+    path: ofTarget(target),
+    query: { reason, ...overrideQuery(options), dry_run: true },
+    shape: dryRunShape,
+  });
 
 /** A change of a server: omitted fields stay unchanged, or get the node's default. */
 export interface ServerAttributes {

@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import type { NodeClient } from './client.ts';
 import { requestEach } from './many-nodes.ts';
+import { NodeError } from './node-error.ts';
 
 const peerList = z.object({
   node: z.string(),
@@ -14,9 +15,26 @@ export function peersOf(client: NodeClient): Promise<PeerList> {
   return client.request({ path: '/peers', shape: peerList });
 }
 
+const keySync = z.looseObject({ sync: z.looseObject({ fingerprint: z.string().nullable() }).optional() });
+
+/** Also of a node with an earlier release. It lists no peers, but others know it by the fingerprint of its key sync. */
+export async function peersOfAnyRelease(client: NodeClient): Promise<PeerList> {
+  try {
+    return await peersOf(client);
+  } catch (error) {
+    if (!(error instanceof NodeError) || error.reason !== 'unknown-route') throw error;
+    const { sync } = await client.request({ path: '/dnssec/status', shape: keySync, alsoStatus: 404 });
+    return { node: client.endpoint, fingerprint: sync?.fingerprint ?? null, peers: [] };
+  }
+}
+
 /** The clients, and one that can only read for each peer that none of them reaches directly. */
 export async function withPeers(clients: readonly NodeClient[]): Promise<readonly NodeClient[]> {
-  const outcomes = await requestEach(clients, async (client) => ({ client, ...(await peersOf(client)) }));
+  return [...clients, ...(await readPeers(clients)).relayed];
+}
+
+async function readPeers(clients: readonly NodeClient[]) {
+  const outcomes = await requestEach(clients, async (client) => ({ client, ...(await peersOfAnyRelease(client)) }));
   const lists = outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : []));
   const direct = new Set(lists.map(({ fingerprint }) => fingerprint));
   const relayed = new Map<string, NodeClient>();
@@ -26,5 +44,21 @@ export async function withPeers(clients: readonly NodeClient[]): Promise<readonl
       relayed.set(fingerprint, client.through({ name, fingerprint }));
     }
   }
-  return [...clients, ...relayed.values()];
+  return { lists, relayed: [...relayed.values()], errors: outcomes.flatMap((outcome) => (outcome.ok ? [] : [outcome.error])) };
+}
+
+/** The same as `withPeers`, with the reasons why there may be further overwatches: a list is unreadable, or a peer has other peers. */
+export async function allOverwatches(
+  clients: readonly NodeClient[],
+): Promise<{ readonly overwatches: readonly NodeClient[]; readonly doubts: readonly NodeError[] }> {
+  const { lists, relayed, errors } = await readPeers(clients);
+  // A peer may not have seen the renewed certificate of another one yet.
+  const known = new Set(lists.flatMap(({ fingerprint, peers }) => [fingerprint, ...peers.flatMap((peer) => [peer.fingerprint, peer.url])]));
+  const doubts = (await requestEach(relayed, peersOf)).flatMap((outcome) => {
+    if (!outcome.ok) return [outcome.error];
+    const others = outcome.value.peers.filter(({ fingerprint, url }) => !known.has(fingerprint) && !known.has(url));
+    const remedy = 'add its API to the context, or give all overwatches the same peers';
+    return others.map(({ name }) => new NodeError('unreachable', name, `cannot read ${name}, a peer of ${outcome.endpoint} only`, remedy));
+  });
+  return { overwatches: [...clients, ...relayed], doubts: [...errors, ...doubts] };
 }

@@ -13,6 +13,7 @@ import {
 } from '../client/agents.ts';
 import type { NodeClient } from '../client/client.ts';
 import type { DrainedServer } from '../client/drained-servers.ts';
+import { requestEach } from '../client/many-nodes.ts';
 import { applyToNodes, type ChangeFlags, withChangeFlags, withWaitFlag } from '../terminal/change.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../terminal/node-flags.ts';
 import { requestOne } from '../terminal/node-selection.ts';
@@ -161,16 +162,17 @@ function changeCommand(verb: AgentChange['verb'], done: string, description: str
     .action((agent: string, flags: AgentChangeFlags) => {
       const { reason, force = false } = flags;
       const change = { verb, agent, reason };
+      const drain = async (clients: readonly NodeClient[]) => ({
+        servers: await backendsOf(clients, agent),
+        endWith: `opengslb agents uncordon ${agent} --reason TEXT`,
+      });
       return applyToNodes(flags, {
         apply: async (client, key) => {
           await changeAgent(client, change, { key, force });
           return done;
         },
         preview: (client) => tryChangeAgent(client, change, force),
-        drain: async (clients) => ({
-          servers: await backendsOf(clients, agent),
-          endWith: `opengslb agents uncordon ${agent} --reason TEXT`,
-        }),
+        drain: verb === 'cordon' ? drain : undefined,
       });
     });
 }
@@ -178,7 +180,11 @@ function changeCommand(verb: AgentChange['verb'], done: string, description: str
 /** The servers of an agent, on all nodes. */
 async function backendsOf(clients: readonly NodeClient[], agent: string): Promise<readonly DrainedServer[]> {
   const servers = new Map<string, DrainedServer>();
-  for (const { backends } of await Promise.all(clients.map((client) => agentOf(client, agent))))
-    for (const { service, address, accepted } of backends) if (accepted) servers.set(`${service} ${address}`, { service, address });
+  for (const outcome of await requestEach(clients, (client) => agentOf(client, agent))) {
+    // The agent need not have enrolled at every peer.
+    if (!outcome.ok && outcome.error.reason !== 'unknown-agent') throw outcome.error;
+    for (const { service, address, accepted } of outcome.ok ? outcome.value.backends : [])
+      if (accepted) servers.set(`${service} ${address}`, { service, address });
+  }
   return [...servers.values()];
 }

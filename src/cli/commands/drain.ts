@@ -7,9 +7,18 @@ import { targetText } from '../../projections/endpoint.ts';
 import type { NodeClient } from '../client/client.ts';
 import { clearOverride, overridesOf, tryClearOverride } from '../client/node-api.ts';
 import { NodeError } from '../client/node-error.ts';
-import { applyToNodes, type ChangeFlags, serverTarget, serviceName, withChangeFlags, withWaitFlag } from '../terminal/change.ts';
+import {
+  applyToNodes,
+  type ChangeFlags,
+  serverTarget,
+  serviceName,
+  withChangeFlags,
+  withLocalFlag,
+  withWaitFlag,
+} from '../terminal/change.ts';
 import { CommandFailure, exitCodes } from '../terminal/failure.ts';
 import { commandWith, durationFlag } from '../terminal/node-flags.ts';
+import { overrideNotes } from '../terminal/override-notes.ts';
 import { drainOffCommand, drainOnCommand } from './host-drain.ts';
 import { setOnEach } from './overrides.ts';
 
@@ -28,7 +37,7 @@ export function drainCommand(): Command {
   ];
   const description = 'Drain a server or this host';
   return (
-    withWaitFlag(withChangeFlags(commandWith('drain', description, ...examples)))
+    withLocalFlag(withWaitFlag(withChangeFlags(commandWith('drain', description, ...examples))))
       .usage('[options] <service> <server>\n       opengslb drain on|off [options] [service]')
       // An option after "on" or "off" belongs to that subcommand: both forms have a --reason.
       .enablePositionalOptions()
@@ -40,8 +49,7 @@ export function drainCommand(): Command {
       .option('--expires-in <duration>', 'lifetime, such as 30m', durationFlag)
       .option('--end', 'end of the drain')
       .action((service: string, target: string, flags: DrainFlags) => {
-        const { reason, end, expiresIn, force, wait } = flags;
-        if (end && wait) throw new CommandFailure('--end and --wait exclude each other', exitCodes.usage, 'use one of them');
+        const { reason, end, expiresIn, force } = flags;
         if (end && expiresIn !== undefined)
           throw new CommandFailure('--end and --expires-in exclude each other', exitCodes.usage, 'use one of them');
         if (reason === undefined && (!end || force)) throw new CommandFailure('missing reason', exitCodes.usage, 'add --reason "..."');
@@ -53,17 +61,18 @@ export function drainCommand(): Command {
 type Target = { readonly service: string; readonly target: string };
 
 function endDrain(target: Target, flags: DrainFlags): Promise<void> {
-  const { reason, force = false } = flags;
+  const { reason } = flags;
   return applyToNodes(flags, {
     apply: async (client, key) => {
       await assertDrain(client, target);
-      await clearOverride(client, target, reason, { key, force });
+      await clearOverride(client, target, reason, { ...flags, key });
       return 'drain ended';
     },
     preview: async (client) => {
       await assertDrain(client, target);
-      return tryClearOverride(client, target, reason, force);
+      return tryClearOverride(client, target, reason, flags);
     },
+    notes: overrideNotes,
   });
 }
 

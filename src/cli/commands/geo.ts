@@ -1,5 +1,5 @@
 /**
- * `opengslb geo`: shows the region of a client network, and sets or removes the mapping on every node of the context.
+ * `opengslb geo`: shows the region of a client network, and sets or removes the mapping.
  */
 import { type Command, InvalidArgumentError } from 'commander';
 import { canonicalAddress, canonicalNetwork } from '../../events/values/scalars.ts';
@@ -20,7 +20,8 @@ import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../termin
 import { requestOne } from '../terminal/node-selection.ts';
 import { columns, momentOf, plain, style } from '../terminal/table.ts';
 
-interface SetFlags extends ChangeFlags {
+interface MappingFlags extends ChangeFlags {
+  readonly reason?: string;
   readonly comment?: string;
 }
 
@@ -55,10 +56,11 @@ function setCommand(): Command {
     .argument('<network>', 'network, such as 10.1.0.0/16 (longest prefix wins)', networkOf)
     .argument('<region>', 'region name')
     .option('--comment <text>', 'comment')
-    .action((cidr: string, region: string, flags: SetFlags) => {
+    .option('--reason <text>', 'reason, listed with the change')
+    .action((cidr: string, region: string, flags: MappingFlags) => {
       const mapping = { cidr, region, ...(flags.comment !== undefined && { comment: flags.comment }) };
       return applyToNodes(flags, {
-        apply: async (client, key) => ((await setGeoMapping(client, mapping, key)).repeated ? 'already set' : 'set'),
+        apply: async (client, key) => ((await setGeoMapping(client, mapping, key, flags.reason)).repeated ? 'already set' : 'set'),
         preview: (client) => trySetGeoMapping(client, mapping),
       });
     });
@@ -68,10 +70,11 @@ function removeCommand(): Command {
   const description = 'Remove a network mapping';
   return withDryRunFlags(commandWith('remove', description, 'opengslb geo remove 10.1.0.0/16'))
     .argument('<network>', 'network', networkOf)
-    .action((cidr: string, flags: ChangeFlags) =>
+    .option('--reason <text>', 'reason, listed with the change')
+    .action((cidr: string, flags: MappingFlags) =>
       applyToNodes(flags, {
         apply: async (client, key) => {
-          await removeGeoMapping(client, cidr, key);
+          await removeGeoMapping(client, cidr, key, flags.reason);
           return 'removed';
         },
         preview: (client) => tryRemoveGeoMapping(client, cidr),

@@ -1,10 +1,19 @@
-/** `opengslb overrides`: lists active overrides, and sets or clears them on every node of the context. */
+/** `opengslb overrides`: lists active overrides, and sets or clears them. */
 import { Argument, type Command } from 'commander';
 import { parseTarget } from '../../api/http/shapes.ts';
 import { clearOverride, overridesOf, setOverride, tryClearOverride, trySetOverride } from '../client/node-api.ts';
-import { applyToNodes, type ChangeFlags, requireReason, serverTarget, serviceName, withChangeFlags } from '../terminal/change.ts';
+import {
+  applyToNodes,
+  type ChangeFlags,
+  requireReason,
+  serverTarget,
+  serviceName,
+  withChangeFlags,
+  withLocalFlag,
+} from '../terminal/change.ts';
 import { commandWith, durationFlag, type NodeFlags, printJson, withNodeFlags } from '../terminal/node-flags.ts';
 import { requestOne } from '../terminal/node-selection.ts';
+import { overrideNotes } from '../terminal/override-notes.ts';
 import { overrideRows } from '../terminal/override-rows.ts';
 
 export interface SetFlags extends ChangeFlags {
@@ -34,7 +43,7 @@ function listCommand(): Command {
 
 function setCommand(): Command {
   const example = 'opengslb overrides set app.example.com 192.0.2.7 down --reason "disk failure" --expires-in 2h';
-  return withChangeFlags(commandWith('set', 'Set an override', example))
+  return withLocalFlag(withChangeFlags(commandWith('set', 'Set an override', example)))
     .argument('<service>', 'service name', serviceName)
     .argument('<server>', 'ADDRESS, for all of its ports, or ADDRESS:PORT', serverTarget)
     .addArgument(new Argument('<action>', 'status to set').choices(['up', 'down', 'drain']))
@@ -45,25 +54,25 @@ function setCommand(): Command {
 
 /** `drain` is this command with a fixed action. */
 export function setOnEach(target: { readonly service: string; readonly target: string }, action: string, flags: SetFlags): Promise<void> {
-  const { reason, expiresIn, force = false } = flags;
+  const { reason, expiresIn } = flags;
   const request = { action, reason, ...(expiresIn !== undefined && { expiresIn }) };
+  const { service, target: server } = target;
+  const address = parseTarget(server)?.address ?? server;
+  const endWith = `opengslb drain ${service} ${server} --end${flags.onlyThisNode ? ' --only-this-node' : ''}`;
   return applyToNodes(flags, {
     apply: async (client, key) => {
-      const { repeated, action: set } = await setOverride(client, target, request, { key, force });
+      const { repeated, action: set } = await setOverride(client, target, request, { ...flags, key });
       return repeated ? `already set: ${set}` : `set: ${set}`;
     },
-    preview: (client) => trySetOverride(client, target, request, force),
-    drain: async () => {
-      const { service, target: server } = target;
-      const address = parseTarget(server)?.address ?? server;
-      return { servers: [{ service, address }], endWith: `opengslb drain ${service} ${server} --end` };
-    },
+    preview: (client) => trySetOverride(client, target, request, flags),
+    notes: overrideNotes,
+    drain: action === 'drain' ? async () => ({ servers: [{ service, address }], endWith }) : undefined,
   });
 }
 
 function clearCommand(): Command {
   const example = 'opengslb overrides clear app.example.com 192.0.2.7 --reason "disk replaced"';
-  return withChangeFlags(commandWith('clear', 'Clear overrides', example))
+  return withLocalFlag(withChangeFlags(commandWith('clear', 'Clear overrides', example)))
     .argument('<service>', 'service name', serviceName)
     .argument('<server>', 'ADDRESS, including all of its ports, or ADDRESS:PORT', serverTarget)
     .option('--reason <text>', 'reason, required with --force')
@@ -72,10 +81,11 @@ function clearCommand(): Command {
       requireReason(force, reason);
       return applyToNodes(flags, {
         apply: async (client, key) => {
-          await clearOverride(client, { service, target }, reason, { key, force });
+          await clearOverride(client, { service, target }, reason, { ...flags, key });
           return 'cleared';
         },
-        preview: (client) => tryClearOverride(client, { service, target }, reason, force),
+        preview: (client) => tryClearOverride(client, { service, target }, reason, flags),
+        notes: overrideNotes,
       });
     });
 }

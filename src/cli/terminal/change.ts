@@ -1,6 +1,7 @@
 /**
  * Applies a change to each node of the context. All nodes get the same idempotency key, so a repeated command has no
- * second effect. The output has one result per node; the exit code is 0 only if all nodes succeeded.
+ * second effect, and peers count it as one change. The output has one result per node, and the overwatches that have applied the
+ * change; the exit code is 0 only if all nodes of the context succeeded.
  */
 
 import assert from 'node:assert/strict';
@@ -10,14 +11,18 @@ import { parseTarget } from '../../api/http/shapes.ts';
 import { serviceName as serviceNameSchema } from '../../events/values/scalars.ts';
 import { targetText } from '../../projections/endpoint.ts';
 import { answerText } from '../client/answer-text.ts';
+import { type Receipt, withReceipts } from '../client/changes.ts';
 import type { NodeClient } from '../client/client.ts';
+import { type Acceptance, confirmationReader } from '../client/confirmations.ts';
 import { type NodeOutcome, noneReachable, requestEach } from '../client/many-nodes.ts';
 import type { DryRun } from '../client/node-api.ts';
 import type { NodeError } from '../client/node-error.ts';
 import { withPeers } from '../client/peers.ts';
+import { clientSettings } from '../client/settings.ts';
+import { confirmationRows, requireApplied, waitForAll } from './confirmations.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 import { type FollowedDrain, followDrain, notSafe, printStep } from './follow-drain.ts';
-import { type NodeFlags, printJson, withNodeFlags } from './node-flags.ts';
+import { type NodeFlags, printJson, warn, withNodeFlags } from './node-flags.ts';
 import { nodesOf } from './node-selection.ts';
 import { remedyOf } from './remedies.ts';
 import { columns, plain, plainLines, style } from './table.ts';
@@ -27,6 +32,7 @@ export interface ChangeFlags extends NodeFlags {
   readonly force?: true;
   readonly dryRun?: true;
   readonly wait?: true;
+  readonly onlyThisNode?: true;
 }
 
 export interface Change {
@@ -34,8 +40,14 @@ export interface Change {
   readonly apply: (client: NodeClient, key: string) => Promise<string>;
   /** The dry run of the command; undefined only if the command has no `--dry-run`. */
   readonly preview?: (client: NodeClient) => Promise<DryRun>;
-  /** With `--wait`: the drain that the command has started. */
-  readonly drain?: (clients: readonly NodeClient[]) => Promise<Omit<FollowedDrain, 'json'>>;
+  /** With `--wait`: the drain that the command has started. It receives the nodes and their peers. */
+  readonly drain?: ((clients: readonly NodeClient[]) => Promise<Omit<FollowedDrain, 'json'>>) | undefined;
+  /** What else the user has to know about the change, read from a node that has it. */
+  readonly notes?: (client: NodeClient, id: string) => Promise<readonly string[]>;
+  /** Default: the nodes that the flags select. */
+  readonly clients?: readonly NodeClient[];
+  /** What the command does: a text that is shown first if a node accepts it, and further fields for `--json`. */
+  readonly summary?: { readonly text: string; readonly fields: object };
 }
 
 export function withChangeFlags(command: Command): Command {
@@ -46,34 +58,88 @@ export function withChangeFlags(command: Command): Command {
 export function withDryRunFlags(command: Command): Command {
   return withNodeFlags(command)
     .option('--dry-run', 'preview without changes')
+    .option('--wait', 'wait until all overwatches have applied it, up to --timeout')
     .option('--key <key>', 'idempotency key of an earlier request', idempotencyKey);
 }
 
+/** For a drain, `--wait` means more. */
 export function withWaitFlag(command: Command): Command {
-  return command.option('--wait', 'follow the drain until the server is safe to stop');
+  const description = 'follow the drain until the server is safe to stop';
+  const option = command.options.find(({ long }) => long === '--wait');
+  if (option === undefined) return command.option('--wait', description);
+  option.description = description;
+  return command;
 }
 
-export async function applyToNodes(flags: ChangeFlags, { apply, preview, drain }: Change): Promise<void> {
-  const clients = await nodesOf(flags);
+export function withLocalFlag(command: Command): Command {
+  return command.option('--only-this-node', 'override of the selected overwatch, which its peers do not receive');
+}
+
+export async function applyToNodes(flags: ChangeFlags, { apply, preview, drain, notes, clients: given, summary }: Change): Promise<void> {
+  const clients = given ?? (await nodesOf(flags));
   const { json = false, wait = false } = flags;
   if (wait && flags.dryRun) throw new CommandFailure('--wait and --dry-run exclude each other', exitCodes.usage, 'use one of them');
+  if (flags.onlyThisNode && clients.length > 1)
+    throw new CommandFailure(`--only-this-node requires one node, not ${clients.length}`, exitCodes.usage, 'select it with --api URL');
   if (flags.dryRun) {
     assert(preview !== undefined, 'a command with --dry-run needs a preview, so that it never applies the change');
-    return showPreview(flags, await requestEach(clients, preview));
+    return showPreview(flags, await requestEach(clients, preview), summary);
   }
   const key = flags.key ?? randomUUID();
   const unreachable = flags.force || clients.length === 1 || preview === undefined ? new Map() : await checkShift(clients, preview);
-  const outcomes = await requestEach(clients, (client) => {
-    const error = unreachable.get(client);
-    return error === undefined ? apply(client, key) : Promise.reject(error);
+  const sent = await requestEach(clients, async (client): Promise<Executed> => {
+    if (unreachable.has(client)) throw unreachable.get(client);
+    let receipt: Receipt | undefined;
+    const result = await apply(
+      withReceipts(client, (received) => (receipt = received)),
+      key,
+    );
+    return { client, receipt, result };
   });
+  const accepted = sent.flatMap((outcome) => (outcome.ok ? [outcome.value] : []));
+  const outcomes = sent.map((outcome) => (outcome.ok ? { ...outcome, value: resultOf(outcome.value, accepted) } : outcome));
+  const { client: holder, receipt: { id } = {} } = accepted.find(({ receipt }) => receipt !== undefined) ?? {};
+  const read = confirmationReader(accepted);
+  const isAwaited = wait && accepted.length === clients.length;
+  const overwatches = isAwaited ? await waitForAll(read, (await clientSettings(flags, process.env)).timeoutMs) : id ? await read() : [];
+
   const results = outcomes.map((outcome) => (outcome.ok ? { ...where(outcome), result: outcome.value } : failed(outcome)));
-  const text = `${resultRows(outcomes)}\n${style.dim(`idempotency key ${key}`)}`;
-  if (wait) printStep(json, 'accepted', { key, results }, text);
-  else if (json) printJson({ key, results });
+  const details = { key, results, ...(id !== undefined && { change: { id, overwatches } }), ...summary?.fields };
+  const head = `change ${id}${flags.onlyThisNode ? ', only on this node' : ''}`;
+  const shared = id === undefined ? [] : confirmationRows(overwatches).map((row, index) => (index === 0 ? `${head}: ${row}` : `  ${row}`));
+  const text = [...summaryLines(summary, outcomes), resultRows(outcomes), ...shared, style.dim(`idempotency key ${key}`)].join('\n');
+  const followed = wait ? drain : undefined;
+  if (followed !== undefined) printStep(json, 'accepted', details, text);
+  else if (json) printJson(details);
   else process.stdout.write(`${text}\n`);
-  failIfAny(outcomes, { retry: `repeat the command with --key ${key}; it has no second effect on the other nodes`, wait });
-  if (wait && drain !== undefined) await followDrain(await withPeers(clients), { ...(await drain(clients)), json });
+  // The change has applied, whether or not its notes can be read.
+  if (notes !== undefined && holder !== undefined && id !== undefined)
+    for (const outcome of await requestEach([holder], (client) => notes(client, id))) if (outcome.ok) outcome.value.forEach(warn);
+
+  failIfAny(outcomes, { retry: retryText(key, outcomes, overwatches.length - accepted.length), wait, isDrain: followed !== undefined });
+  if (wait) requireApplied(overwatches, followed === undefined ? '' : `${notSafe}: `);
+  if (followed !== undefined) await followDrain(clients, { ...(await followed(await withPeers(clients))), json });
+}
+
+interface Executed extends Acceptance {
+  readonly result: string;
+}
+
+/** For a node that received the change from a peer a moment before the command, the command is no repetition. */
+function resultOf({ receipt, result }: Executed, all: readonly Executed[]): string {
+  if (!receipt?.repeated) return result;
+  const [own] = receipt.overwatches ?? [];
+  const isOrigin = ({ receipt: other }: Executed) =>
+    other?.id === receipt.id && !other.repeated && other.overwatches?.slice(1).some(({ node }) => node === own?.node);
+  return all.find(isOrigin)?.result ?? result;
+}
+
+/** A peer is not known by the URL of its API, so only the number of `otherPeers` shows that the nodes without a response are peers. */
+function retryText(key: string, outcomes: readonly NodeOutcome<unknown>[], otherPeers: number): string {
+  const errors = outcomes.flatMap((outcome) => (outcome.ok ? [] : [outcome.error]));
+  if (errors.length <= otherPeers && errors.every(({ kind }) => kind === 'unreachable'))
+    return 'The peers named above receive the change without a further command';
+  return `Then repeat the command with --key ${key}; it has no second effect on the other nodes`;
 }
 
 /**
@@ -91,6 +157,9 @@ async function checkShift(
   return new Map(errors.filter(([, { kind }]) => kind === 'unreachable'));
 }
 
+const summaryLines = (summary: Change['summary'], outcomes: readonly NodeOutcome<unknown>[]) =>
+  summary !== undefined && outcomes.some(({ ok }) => ok) ? [summary.text, ''] : [];
+
 const where = ({ endpoint, ok }: NodeOutcome<unknown>) => ({ endpoint, ok });
 
 function failed(outcome: Extract<NodeOutcome<unknown>, { ok: false }>) {
@@ -107,15 +176,18 @@ function resultRows(outcomes: readonly NodeOutcome<string>[]): string {
   return columns(['node', 'result', outcomes.every(({ ok }) => ok) ? '' : 'error'], rows);
 }
 
-function showPreview(flags: ChangeFlags, outcomes: readonly NodeOutcome<DryRun>[]): void {
+function showPreview(flags: ChangeFlags, outcomes: readonly NodeOutcome<DryRun>[], summary: Change['summary']): void {
   if (flags.json)
-    printJson({ dry_run: outcomes.map((outcome) => (outcome.ok ? { ...where(outcome), ...outcome.value } : failed(outcome))) });
+    printJson({
+      dry_run: outcomes.map((outcome) => (outcome.ok ? { ...where(outcome), ...outcome.value } : failed(outcome))),
+      ...summary?.fields,
+    });
   else {
     const shifts = outcomes.flatMap((outcome) =>
       outcome.ok && outcome.value.shift ? [`${outcome.endpoint} ${shiftText(outcome.value.shift)}`] : [],
     );
     const table = columns(['node', 'new events', 'answer before', 'answer after'], outcomes.flatMap(previewRows));
-    process.stdout.write(`${[table, ...(shifts.length === 0 ? [] : ['', ...shifts])].join('\n')}\n`);
+    process.stdout.write(`${[...summaryLines(summary, outcomes), table, ...(shifts.length === 0 ? [] : ['', ...shifts])].join('\n')}\n`);
   }
   failIfAny(outcomes);
 }
@@ -141,12 +213,16 @@ function shiftText({ moved, moved_at_least: least, queries, seconds: period }: N
 interface FailureOptions {
   /** What to do if only some nodes failed. */
   readonly retry?: string;
-  /** Whether the command reports if the server can stop. */
   readonly wait?: boolean;
+  /** Whether the command reports if the server can stop. */
+  readonly isDrain?: boolean;
 }
 
 /** Successful changes are kept; the exit code reports a partial failure. */
-function failIfAny(outcomes: readonly NodeOutcome<unknown>[], { retry: retryRemedy, wait = false }: FailureOptions = {}): void {
+function failIfAny(
+  outcomes: readonly NodeOutcome<unknown>[],
+  { retry: retryRemedy, wait = false, isDrain = false }: FailureOptions = {},
+): void {
   const errors = outcomes.flatMap((outcome) => (outcome.ok ? [] : [outcome.error]));
   const [first] = errors;
   if (first === undefined) return;
@@ -156,9 +232,9 @@ function failIfAny(outcomes: readonly NodeOutcome<unknown>[], { retry: retryReme
   const remedies = [...new Set(errors.map(remedyOf))].join('; or ');
   const isUnsafe = wait && errors.every(({ kind }) => kind !== 'rejected');
   throw new CommandFailure(
-    `${wait ? `${notSafe}: ` : ''}change failed on ${errors.length} of ${outcomes.length} nodes`,
+    `${isDrain ? `${notSafe}: ` : ''}change failed on ${errors.length} of ${outcomes.length} nodes`,
     isUnsafe ? exitCodes.unreachable : exitCodes.failed,
-    retry === undefined ? remedies : `${remedies}. Then ${retry}`,
+    retry === undefined ? remedies : `${remedies}. ${retry}`,
   );
 }
 

@@ -1,7 +1,7 @@
 /** Overrides as a table. */
 import { targetText } from '../../projections/endpoint.ts';
 import type { ShownOverride } from '../client/node-api.ts';
-import { columns, momentOf, plain, style } from './table.ts';
+import { filledColumns, momentOf, plain, style } from './table.ts';
 
 export function overrideRows(overrides: readonly ShownOverride[]): string {
   const rows = overrides.map((override) => {
@@ -12,13 +12,14 @@ export function overrideRows(overrides: readonly ShownOverride[]): string {
       plain(targetText(address, port)),
       action === 'up' ? style.good(action) : action === 'down' ? style.bad(action) : style.odd(plain(action)),
       applies === 'yes' ? applies : style.odd(applies),
+      override.only_this_node ? style.odd(`only ${plain(override.node ?? 'this node')}`) : '',
       `${plain(authority)} ${plain(source)}`,
       momentOf(at),
       until === null ? 'never' : momentOf(until),
       plain(reason),
     ];
   });
-  return columns(['service', 'server', 'override', 'applies', 'set by', 'since', 'expires', 'reason'], rows);
+  return filledColumns(['service', 'server', 'override', 'applies', 'where', 'set by', 'since', 'expires', 'reason'], rows);
 }
 
 /**

@@ -8,6 +8,7 @@ const byReason: Readonly<Record<string, string>> = {
   'unknown-service': 'list services with "opengslb status"',
   'unknown-server': 'list servers with "opengslb servers list"',
   'unknown-agent': 'list agents with "opengslb agents list"',
+  'unknown-change': 'list changes with "opengslb changes"',
   'unknown-mapping': 'list networks with "opengslb geo list"',
   'unknown-monitor': 'list monitors with "opengslb monitors list"',
   'unknown-zone': 'list signed zones with "opengslb dnssec status"',

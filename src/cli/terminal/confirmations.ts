@@ -1,0 +1,49 @@
+/**
+ * Shows which overwatches have applied a change, and waits for the others.
+ *
+ *     with --wait, the change is              exit code
+ *     applied on all                          0
+ *     replaced or suspended on one            1, at once
+ *     not confirmed by one in the timeout     3
+ */
+import { setTimeout } from 'node:timers/promises';
+import { confirmationLines, confirmationText } from '../../history/change-text.ts';
+import type { Confirmation } from '../client/changes.ts';
+import { CommandFailure, exitCodes } from './failure.ts';
+import { progress } from './progress.ts';
+import { plain, style } from './table.ts';
+
+const queryEveryMs = 500;
+
+const isPending = ({ status }: Confirmation) => status === 'missing' || status === 'unknown';
+const notApplied = (overwatches: readonly Confirmation[]) => overwatches.filter(({ status }) => status !== 'applied');
+
+export async function waitForAll(read: () => Promise<readonly Confirmation[]>, timeoutMs: number): Promise<readonly Confirmation[]> {
+  const line = progress();
+  const until = performance.now() + timeoutMs;
+  try {
+    for (; ; await setTimeout(queryEveryMs)) {
+      const overwatches = await read();
+      const others = notApplied(overwatches);
+      const leftMs = until - performance.now();
+      if (others.length === 0 || !others.every(isPending) || leftMs <= 0) return overwatches;
+      line.show(() => `accepted; waiting for ${plain(others.map(({ node }) => node).join(', '))}: ${Math.ceil(leftMs / 1_000)} s left`);
+    }
+  } finally {
+    line.clear();
+  }
+}
+
+/** `prefix`: of the message. */
+export function requireApplied(overwatches: readonly Confirmation[], prefix: string): void {
+  const others = notApplied(overwatches);
+  if (others.length === 0) return;
+  const message = plain(`${prefix}the change is ${others.map(confirmationText).join(', ')}`);
+  if (!others.every(isPending)) throw new CommandFailure(message, exitCodes.failed, 'list the changes with "opengslb changes"');
+  const remedy = 'check that overwatch, or wait longer with --timeout. The change stays in effect on the others';
+  throw new CommandFailure(message, exitCodes.unreachable, remedy);
+}
+
+export function confirmationRows(overwatches: readonly Confirmation[]): readonly string[] {
+  return confirmationLines(overwatches).map(({ isApplied, text }) => (isApplied ? style.good : style.odd)(plain(text)));
+}

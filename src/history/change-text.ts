@@ -1,0 +1,105 @@
+/** Changes of operators in words, for the command line and the dashboard. The texts contain those of users, unescaped. */
+import { targetIn } from '../projections/intent-subjects.ts';
+
+export interface ShownConfirmation {
+  readonly node: string;
+  readonly status: string;
+  readonly reason?: string | undefined;
+}
+
+/** One line for the overwatches that have applied a change, and one for each other. */
+export function confirmationLines(
+  overwatches: readonly ShownConfirmation[],
+): readonly { readonly isApplied: boolean; readonly text: string }[] {
+  const applied = overwatches.filter(({ status }) => status === 'applied').map(({ node }) => node);
+  const others = overwatches.filter(({ status }) => status !== 'applied');
+  return [
+    ...(applied.length === 0 ? [] : [{ isApplied: true, text: `applied on ${applied.join(', ')}` }]),
+    ...others.map((other) => ({
+      isApplied: false,
+      text: `${confirmationText(other)}${other.status === 'missing' ? '; it receives the change from its peers later' : ''}`,
+    })),
+  ];
+}
+
+export function confirmationText({ node, status, reason }: ShownConfirmation): string {
+  return `${status} on ${node}${reason === undefined ? '' : ` (${reason})`}`;
+}
+
+/** As the API returns it. `commands/intent-values.ts` describes the values. */
+export interface ShownEntry {
+  readonly section: string;
+  readonly name: string;
+  readonly setting?: string | undefined;
+  readonly value: unknown;
+  /** Undefined: the change is final. */
+  readonly previous?: unknown;
+}
+
+interface Wording {
+  readonly subject: (name: string) => string;
+  /** Of the whole subject. */
+  readonly value: (value: Readonly<Record<string, unknown>>) => string;
+  /** For a tombstone. */
+  readonly none: string;
+}
+
+const withReason = (text: unknown, reason: unknown) => (reason == null ? String(text) : `${text} ("${reason}")`);
+
+function serverText(name: string): string {
+  const [service, target] = name.split(' ');
+  return `${target} of ${service}`;
+}
+
+const override: Wording = {
+  subject: (name) => `override ${targetIn(name).authority === 'tool' ? 'of a tool ' : ''}on ${serverText(name)}`,
+  value: ({ action, reason }) => withReason(action, reason),
+  none: 'none',
+};
+const ofFile = (subject: Wording['subject']): Wording => ({
+  subject,
+  value: ({ settings }) => valueText(settings),
+  none: 'not set at run time',
+});
+
+const wordings: Readonly<Record<string, Wording>> = {
+  override,
+  'local-override': override,
+  cordon: { subject: (name) => `agent ${name}`, value: ({ reason }) => withReason('cordoned', reason), none: 'not cordoned' },
+  revocation: { subject: (name) => `agent ${name.split(' ')[0]}`, value: ({ reason }) => withReason('revoked', reason), none: 'trusted' },
+  network: { subject: (name) => `network ${name}`, value: ({ region, comment }) => withReason(`region ${region}`, comment), none: 'none' },
+  server: ofFile((name) => `server ${serverText(name)}`),
+  domain: ofFile((name) => `domain ${name}`),
+  region: ofFile((name) => `region ${name}`),
+};
+
+/** Such as `ttl of domain app.example.com: from 30 to 60`. */
+export function entryText({ section, name, setting, value, previous }: ShownEntry): string {
+  const generic: Wording = { subject: () => `${section} ${name}`, value: valueText, none: 'none' };
+  const wording = (Object.hasOwn(wordings, section) && wordings[section]) || generic;
+  const textOf = (shown: unknown): string => {
+    if (setting !== undefined) return shown === null ? 'its configured value' : settingText(Object(shown).to);
+    if (shown === null) return previous === undefined ? 'removed' : wording.none;
+    return typeof shown === 'object' ? wording.value(shown as Record<string, unknown>) : String(shown);
+  };
+  const subject = `${setting === undefined ? '' : `${setting} of `}${wording.subject(name)}`;
+  return `${subject}: ${previous === undefined ? textOf(value) : `from ${textOf(previous)} to ${textOf(value)}`}`;
+}
+
+/** The entry of the undo. */
+export const reversed = (entry: ShownEntry): ShownEntry => ({ ...entry, value: entry.previous ?? null, previous: entry.value });
+
+const settingText = (value: unknown): string => (value === undefined ? 'the default' : valueText(value));
+
+/** As the command line takes settings: `ttl=30 regions=eu,us health_check.interval=5s`. */
+function valueText(value: unknown, prefix = ''): string {
+  if (Array.isArray(value)) return value.map((each) => valueText(each)).join(',') || '[]';
+  if (typeof value !== 'object' || value === null) return String(value);
+  const texts = Object.entries(value).flatMap(([name, inner]) => {
+    if (inner === null) return [];
+    return typeof inner === 'object' && !Array.isArray(inner)
+      ? valueText(inner, `${prefix}${name}.`)
+      : `${prefix}${name}=${valueText(inner)}`;
+  });
+  return texts.join(' ') || (prefix === '' ? 'set' : `${prefix.slice(0, -1)}={}`);
+}
