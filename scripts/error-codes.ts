@@ -99,6 +99,11 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
     'Change fewer servers at a time, or use `force` with a reason',
   ],
   'static-mapping': ['The configuration defines this mapping', 'Change the file and reload'],
+  'local-setting': [
+    'An applied file has a zone, a `dns_name` or a secret that differs from the configuration',
+    'Change the configuration of each overwatch',
+  ],
+  'unknown-record': ['The name has no static record of that type', 'See `opengslb records list`'],
   'static-region': ['Health checks of the region contain secrets, so only the configuration can change them', 'Change the file and reload'],
   'static-server': ['The configuration defines this server', 'Change the file and reload; until then, drain it with an override'],
   'gossip-key-rejected': [

@@ -13,17 +13,19 @@ import { routingDecisionRoutes } from './compat/routing-decisions.ts';
 import { compatRoutingRoutes } from './compat/routing-test.ts';
 import { compatServerRoutes } from './compat/servers.ts';
 import { settingsRoutes } from './compat/settings.ts';
+import { applyRoute } from './routes/apply.ts';
 import { bundleRoutes } from './routes/bundle.ts';
 import { commandRoutes } from './routes/commands.ts';
 import { domainAndRegionRoutes } from './routes/domains-and-regions.ts';
 import { historyRoutes } from './routes/history.ts';
 import { readinessRoute } from './routes/node.ts';
 import { overrideRoutes } from './routes/overrides.ts';
+import { recordRoutes } from './routes/records.ts';
 import type { OverwatchContext, Routes } from './routes/route-context.ts';
 import { serverRoutes } from './routes/servers.ts';
 import { serviceRoutes } from './routes/services.ts';
 
-interface OverwatchSources extends Pick<OverwatchContext, 'geography' | 'dnsNames' | 'gossip' | 'recentQueries'> {
+interface OverwatchSources extends Pick<OverwatchContext, 'geography' | 'dnsNames' | 'gossip' | 'recentQueries' | 'redactionKey'> {
   /** Snapshots of the state, which make questions about the past faster. Undefined: none. */
   readonly snapshots: SnapshotPlace | undefined;
 }
@@ -36,6 +38,8 @@ const subjects = [
   bundleRoutes,
   serverRoutes,
   domainAndRegionRoutes,
+  recordRoutes,
+  applyRoute,
   commandRoutes,
   compatServerRoutes,
   compatDomainRoutes,

@@ -18,7 +18,7 @@ export function settingsAfter(
   before: Settings = {},
 ): Settings | Rejection {
   const requested = action === 'update' ? merged(before, settings) : settings;
-  const checked = subject === 'region' ? withFileSecrets(requested, before.health_check ?? {}) : requested;
+  const checked = subject === 'region' ? withFileSecrets(requested, before.health_check ?? {}, subject) : requested;
   if (isRejection(checked)) return checked;
   const parsed = (subject === 'domain' ? domainSettings : regionSettings).safeParse(checked);
   if (parsed.success) return parsed.data;
@@ -49,7 +49,7 @@ const harmless: ReadonlySet<string> = new Set([
   ] satisfies (keyof HealthCheck)[]),
 ]);
 
-function withFileSecrets(settings: Settings, before: HealthCheck): Settings | Rejection {
+export function withFileSecrets(settings: Settings, before: HealthCheck, subject: 'region' | 'server'): Settings | Rejection {
   const { headers, ca_path, client_cert_path, client_key_path } = before;
   const ofFile = Object.entries({ headers, ca_path, client_cert_path, client_key_path }).filter(([, value]) => value !== undefined);
   const after: HealthCheck = { ...Object.fromEntries(ofFile), ...settings.health_check };
@@ -58,6 +58,6 @@ function withFileSecrets(settings: Settings, before: HealthCheck): Settings | Re
     (setting) => !harmless.has(setting) && !isSame(Reflect.get(before, setting), Reflect.get(after, setting)),
   );
   if (!hasSecrets || changed === undefined) return { ...settings, health_check: after };
-  const error = `health_check.${changed}: the checks of this region contain secrets, so only the configuration file can change it`;
-  return { rejected: 'static-region', error, remedy: 'change it in the configuration file and reload' };
+  const error = `health_check.${changed}: the checks of this ${subject} contain secrets, so only the configuration file can change it`;
+  return { rejected: `static-${subject}`, error, remedy: 'change it in the configuration file and reload' };
 }

@@ -7,6 +7,7 @@ import type { OperatorEvent } from '../events/operator-events.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import type { HealthCheck } from '../events/settings/health-check.ts';
 import type { MonitorSettings } from '../events/settings/monitor.ts';
+import type { StaticRecord } from '../events/settings/zones.ts';
 import type { GeoDatabase } from '../projections/geo-mappings.ts';
 import type { Authority } from '../projections/overrides.ts';
 import type { KeyCommand } from './key-commands.ts';
@@ -266,6 +267,30 @@ export interface SetEntries {
   readonly force: boolean;
 }
 
+/** Sections of a configuration, with digests instead of secrets. Undefined: the file lacks the section. */
+export interface AppliedFile {
+  readonly regions?: Configuration['regions'] | undefined;
+  readonly domains?: Configuration['domains'] | undefined;
+  readonly zones?: Configuration['dns']['zones'] | undefined;
+}
+
+/** Makes the subjects of a file the intent. `prune`: removes the others. */
+export interface ApplyFile {
+  readonly kind: 'applyFile';
+  readonly file: AppliedFile;
+  readonly prune: boolean;
+  readonly force: boolean;
+}
+
+/** Replaces the static records of a name and type; null removes them. */
+export interface SetRecords {
+  readonly kind: 'setRecords';
+  readonly owner: string;
+  readonly type: string;
+  readonly records: readonly StaticRecord[] | null;
+  readonly force: boolean;
+}
+
 /** Merges changes of other overwatches. Their times are those of this node. */
 export interface MergeIntent {
   readonly kind: 'mergeIntent';
@@ -277,6 +302,8 @@ export interface MergeIntent {
 export type Command =
   | UndoChange
   | SetEntries
+  | ApplyFile
+  | SetRecords
   | MergeIntent
   | { readonly kind: 'resumeIntent' }
   | { readonly kind: 'raiseSerials' }

@@ -11,8 +11,10 @@ import type { Domain } from '../events/settings/domains.ts';
 import { publishedZones } from '../events/settings/publishers.ts';
 import { withoutServers } from '../projections/compact-configuration.ts';
 import type { ActiveConfiguration } from '../projections/configuration.ts';
+import { recordSetName } from '../projections/record-sets.ts';
 import type { Steps } from '../projections/steps.ts';
 import type { ChangeAtRunTime } from './command.ts';
+import { changedRecordProblems } from './configuration/changed-records.ts';
 import type { ConfigurationProblem } from './configuration/problem.ts';
 import { configurationErrors } from './configuration/validate.ts';
 
@@ -25,7 +27,12 @@ export interface Inconsistency {
 }
 
 /** The errors of the first rule that fails; empty: the configuration is valid. `changed`: the only change; undefined: any. */
-export function* inconsistenciesOf({ configuration, named }: ActiveConfiguration, changed?: Changed): Steps<readonly Inconsistency[]> {
+export function* inconsistenciesOf(
+  { configuration, named, changedRecords }: ActiveConfiguration,
+  changed?: Changed,
+): Steps<readonly Inconsistency[]> {
+  const ofRecords = changed === undefined ? [...changedRecordProblems(configuration.dns.zones, changedRecords)] : [];
+  if (ofRecords.length > 0) return ofRecords;
   const servers = [...named.values()].flat();
   const regions = configuration.regions.map((region): Configuration['regions'][number] => ({
     ...withoutServers(region),
@@ -55,6 +62,9 @@ function concerned(domains: readonly Domain[], changed: string): Domain[] {
 /** `ttl: ` of the changed domain or region itself, `domain www.example.com, behind: ` of another. */
 function placeOf({ path }: ConfigurationProblem, configuration: Configuration, changed: Changed | undefined): string {
   const [section, index, ...setting] = path;
+  const zone = section === 'dns' && index === 'zones' && setting[1] === 'records' ? configuration.dns.zones[Number(setting[0])] : undefined;
+  const record = zone?.records[Number(setting[2])];
+  if (zone !== undefined && record !== undefined) return `record ${recordSetName(record, zone.name)}: `;
   if ((section !== 'domains' && section !== 'regions') || typeof index !== 'number') return `${path.join('.')}: `;
   const subject = section === 'domains' ? 'domain' : 'region';
   const name = configuration[section][index]?.name;
@@ -66,14 +76,20 @@ function placeOf({ path }: ConfigurationProblem, configuration: Configuration, c
 export function blamed(subjects: readonly string[], problems: readonly Inconsistency[]): ReadonlyMap<string, string> {
   const errors = problems.map(({ error }) => error.slice(0, 1_000));
   const bySubject = new Map([...errors].reverse().flatMap((error) => subjectsIn(error).map((subject) => [subject, error] as const)));
-  const named = subjects.filter((subject) => bySubject.has(subject));
-  return new Map((named.length > 0 ? named : subjects).map((subject) => [subject, bySubject.get(subject) ?? errors[0] ?? '']));
+  // A record of the file may conflict with another type of the same name, or with a delegation above it.
+  const byOwner = (subject: string) => (subject.startsWith('record ') ? bySubject.get(`domain ${subject.split(' ')[1]}`) : undefined);
+  for (const errorOf of [(subject: string) => bySubject.get(subject), byOwner]) {
+    const named = subjects.filter((subject) => errorOf(subject) !== undefined);
+    if (named.length > 0) return new Map(named.map((subject) => [subject, errorOf(subject) ?? '']));
+  }
+  return new Map(subjects.map((subject) => [subject, errors[0] ?? '']));
 }
 
 /** What a sentence may name. Regions have names such as `no`, so these count only where one is expected. */
 function subjectsIn(sentence: string): readonly string[] {
   return sentence.split(/[\s,:]+/).flatMap((word, index, words) => {
     const before = words[index - 1];
+    if (before === 'record') return [`record ${word} ${words[index + 1]}`, `domain ${word}`];
     return before === 'region' || before === 'named' ? [`domain ${word}`, `region ${word}`] : [`domain ${word}`];
   });
 }

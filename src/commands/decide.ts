@@ -14,6 +14,7 @@ import type { State } from '../projections/state.ts';
 import { runSteps, type Steps } from '../projections/steps.ts';
 import { agentLeft, forgetAgent, pinAgent, revokeAgent, rotateAgent } from './agents.ts';
 import { applyConfiguration } from './apply-configuration.ts';
+import { fileEntries } from './apply-file.ts';
 import { takeCheckpoint } from './checkpoint.ts';
 import { receiveClaims } from './claims.ts';
 import { type Command, type CommandEnvelope, type Decision, isRejection, type Rejection, type RepeatCommand } from './command.ts';
@@ -39,6 +40,7 @@ import type { Configured } from './intent-values.ts';
 import { defineMonitors } from './monitors.ts';
 import { attestAnswers, recordPrimaries, startNode, stopNode } from './node.ts';
 import { clearOverride, setOverride } from './overrides.ts';
+import { recordEntries } from './records.ts';
 import { changeAtRunTime } from './runtime-changes.ts';
 import { deregisterServer, registerServer, updateServer } from './servers.ts';
 import {
@@ -135,6 +137,8 @@ const kinds: { readonly [C in Command as C['kind']]: CommandKind<C> } = {
   updateServer: { rule: updateServer, from: 'operator', action: 'servers' },
   deregisterServer: { rule: deregisterServer, from: 'operator', action: 'servers' },
   changeAtRunTime: { rule: changeAtRunTime, from: 'operator', action: 'domains' },
+  setRecords: { entries: recordEntries, from: 'operator', action: 'records' },
+  applyFile: { entries: fileEntries, from: 'administrator' },
   undoChange: { entries: undoEntries, from: 'administrator' },
   setEntries: { entries: ({ entries }) => entries, from: 'administrator' },
   raiseSerials: { entries: (_command, state) => [serialEntry(allZones, state)], from: 'node' },

@@ -16,7 +16,7 @@ import { overrideOn } from '../projections/overrides.ts';
 import type { Steps } from '../projections/steps.ts';
 import { trusted } from '../projections/trust.ts';
 import { revokeAgent } from './agents.ts';
-import { isRejection } from './command.ts';
+import { isRejection, type Rejection } from './command.ts';
 import { serverEffects } from './intent-servers.ts';
 import { settingsEffects } from './intent-settings.ts';
 import { type Configured, isExpired } from './intent-values.ts';
@@ -25,14 +25,16 @@ export interface Effects {
   readonly events: readonly NewEvent[];
   /** By `subjectKey`, why the subject does not apply here. */
   readonly suspended: ReadonlyMap<string, string>;
+  /** The same for what to do about it, where that is known. */
+  readonly remedies: ReadonlyMap<string, string>;
 }
 
 /** The events for one subject, or why it is suspended. `isNew`: its entries have just changed. */
-type Rule = (name: string, state: Configured, isNew: boolean) => readonly NewEvent[] | string;
+type Rule = (name: string, state: Configured, isNew: boolean) => readonly NewEvent[] | string | Rejection;
 
 const none: Rule = () => [];
 
-/** Domains and regions apply together, before the others: `intent-settings.ts`. Peers, serials and secrets are read where they are used. */
+/** Domains, regions and records apply together, first: `intent-settings.ts`. Peers, serials and secrets are read where they are used. */
 const rules: Readonly<Record<Section, Rule>> = {
   override: overrideEffects,
   'local-override': overrideEffects,
@@ -44,6 +46,7 @@ const rules: Readonly<Record<Section, Rule>> = {
   server: serverEffects,
   domain: none,
   region: none,
+  record: none,
   peer: none,
   serial: none,
 };
@@ -59,6 +62,7 @@ export function* effectsOf(state: Configured, changed: readonly Subject[], other
   const given = [...changed, ...others];
   const ofSettings = yield* settingsEffects(state, given);
   const suspended = new Map(ofSettings.suspended);
+  const remedies = new Map(ofSettings.remedies);
   const dependents = ofSettings.events.length === 0 ? [] : subjectsOf(state.intent, ['server', 'network']);
   const newKeys = new Set(changed.map(subjectKey));
   const events = new Map<string, NewEvent>();
@@ -66,14 +70,19 @@ export function* effectsOf(state: Configured, changed: readonly Subject[], other
     const rule = Object.hasOwn(rules, subject.section) ? rules[subject.section as Section] : () => invalid;
     const effects = rule(subject.name, ofSettings.state, newKeys.has(key));
     if (typeof effects === 'string') suspended.set(key, effects);
-    // A local and a shared override have the same effects.
-    else for (const event of effects) events.set(JSON.stringify([event.type, event.data]), byAuthor(event, state, subject));
+    else if (isRejection(effects)) {
+      suspended.set(key, effects.error);
+      remedies.set(key, effects.remedy);
+    } else {
+      // A local and a shared override have the same effects.
+      for (const event of effects) events.set(JSON.stringify([event.type, event.data]), byAuthor(event, state, subject));
+    }
     if (subject.section === 'override' && isOnlyHere(state, subject.name))
       suspended.set(key, 'an override for this node only takes precedence');
     yield;
   }
   const inPhase = (phase: number) => [...events.values()].filter(({ type }) => (phases[type] ?? 1) === phase);
-  return { events: [...inPhase(0), ...ofSettings.events, ...inPhase(1), ...inPhase(2)], suspended };
+  return { events: [...inPhase(0), ...ofSettings.events, ...inPhase(1), ...inPhase(2)], suspended, remedies };
 }
 
 /** No server answers in between that should not, and no service is without servers in between. */

@@ -7,21 +7,14 @@ import type { NewEvent, NewEventOf } from '../events/event.ts';
 import type { IntentEntry } from '../events/intent.ts';
 import { isSame } from '../projections/configuration.ts';
 import { entriesOf, nextTime, rivalOf, type Subject } from '../projections/intent.ts';
-import {
-  fileDigestOf,
-  overrideName,
-  type Settings,
-  serverName,
-  settingsIn,
-  toJson,
-  withoutFileSecrets,
-} from '../projections/intent-subjects.ts';
+import { overrideName, type Settings, serverName, settingsIn, toJson, withoutFileSecrets } from '../projections/intent-subjects.ts';
 import { overrideOn } from '../projections/overrides.ts';
 import { serverOf } from '../projections/registry.ts';
 import type { Command } from './command.ts';
 import {
   type Configured,
   currentValue,
+  fileOf,
   fittingEntries,
   liveEntries,
   settingsOfServer,
@@ -109,8 +102,7 @@ function serverEntries(
 
 /** The entry of a whole domain, region or server, for the file of this node. */
 export function wholeSubject(subject: Subject, value: IntentEntry['value'], state: Configured): IntentEntry {
-  const file = value === null ? undefined : fileDigestOf(state.configuration.file, subject);
-  return { ...subject, value, previous: { value: currentValue(state, subject) }, ...(file !== undefined && { file }) };
+  return { ...subject, value, previous: { value: currentValue(state, subject) }, ...(value !== null && fileOf(state, subject)) };
 }
 
 /** Undefined: the intent does not describe the settings before the change, so the entries would lead to others. */
@@ -123,7 +115,7 @@ function updateEntries(subject: Subject, before: Settings, after: Settings, stat
   return changedSettings(subject, before, after).map((entry) => ({
     ...entry,
     previous: { value: rivalOf(all, entry)?.value ?? null },
-    file: fileDigestOf(file, subject),
+    ...fileOf(state, subject),
   }));
 }
 

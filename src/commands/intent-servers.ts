@@ -12,12 +12,14 @@ import type { NewEvent } from '../events/event.ts';
 import { serverDeregistered, serverUpdated } from '../events/servers.ts';
 import { isSame } from '../projections/configuration.ts';
 import { type Entry, entriesOf, wholeEntry } from '../projections/intent.ts';
-import { type Settings, settingsIn, targetIn } from '../projections/intent-subjects.ts';
+import { hasSecretPath, type Settings, settingsIn, targetIn, withoutFileSecrets } from '../projections/intent-subjects.ts';
+import { withFileSecrets } from './changed-settings.ts';
+import { isRejection, type Rejection } from './command.ts';
 import { anotherFile } from './intent-settings.ts';
 import { type Configured, fittingEntries, liveEntries, serverNamed, settingsOfServer, settingsWith } from './intent-values.ts';
 import { serverProblem } from './servers.ts';
 
-export function serverEffects(name: string, state: Configured): readonly NewEvent[] | string {
+export function serverEffects(name: string, state: Configured): readonly NewEvent[] | string | Rejection {
   const subject = { section: 'server', name };
   const entries = liveEntries(entriesOf(state.intent, subject), state.at);
   if (entries.length === 0) return [];
@@ -36,16 +38,30 @@ export function serverEffects(name: string, state: Configured): readonly NewEven
     return settingsWith(some, listed ?? (known?.source === 'api' && whole !== undefined ? undefined : current));
   }
 
-  const wanted = wantedBy(entries);
+  const shared = wantedBy(entries);
+  const hasOwnCheck = entries.some(({ setting, value }) => setting === 'health_check' && value !== null);
+  const wanted = shared === undefined || hasOwnCheck ? shared : withSecretsOf(ofFile, shared);
+  if (wanted !== undefined && isRejection(wanted)) return wanted;
   if (isSame(wanted, current)) return [];
-  if (!isSame(wanted, wantedBy(fittingEntries(entries, state, subject)))) return anotherFile;
+  if (!isSame(shared, wantedBy(fittingEntries(entries, state, subject)))) return anotherFile;
   if (wanted === undefined) return [{ type: 'server.deregistered', data: backend }];
   if (!active.domains.has(service)) return `there is no domain ${service}`;
   const parsed = serverUpdated.data.safeParse({ ...wanted, ...backend, agent: known?.agent });
   if (!parsed.success) return `${parsed.error.issues[0]?.path.join('.')}: ${parsed.error.issues[0]?.message}`;
   const { data } = parsed;
   const problem = isSame(wanted, listed) ? undefined : serverProblem(active, data, known);
-  if (problem !== undefined) return problem.error;
+  if (problem !== undefined) return problem;
   if (known !== undefined) return [{ type: 'server.updated', data }];
   return [{ type: 'server.registered', data: { ...data, source: listed === undefined ? 'api' : 'static' } }];
+}
+
+/** Entries contain no secrets, so those of the file remain. */
+function withSecretsOf(ofFile: Settings | undefined, wanted: Settings): Settings | Rejection {
+  const check = ofFile?.health_check;
+  if (ofFile === undefined || check === undefined || isSame(ofFile, withoutFileSecrets(ofFile))) return wanted;
+  return withFileSecrets(
+    { ...wanted, health_check: { ...(hasSecretPath(check) && { path: check.path }), ...wanted.health_check } },
+    check,
+    'server',
+  );
 }

@@ -1,15 +1,24 @@
 /**
- * The events that make domains and regions follow their entries. They apply together, because they refer to each other, and the result
+ * The events that make domains, regions and static records follow their entries. They apply together, because they refer to each other, and the result
  * must be as valid as a configuration file. Those that validation names are suspended, until the others are valid.
  */
-import type { Event, NewEvent, NewEventOf } from '../events/event.ts';
-import { domainChanged, regionChanged } from '../events/runtime-changes.ts';
+import type { Event, NewEvent } from '../events/event.ts';
+import { domainChanged, recordSettings, recordType, regionChanged } from '../events/runtime-changes.ts';
+import { serviceName } from '../events/values/scalars.ts';
 import { isSame } from '../projections/configuration.ts';
 import { withDiscovered } from '../projections/discovered-domains.ts';
 import { entriesOf, type Subject, subjectKey } from '../projections/intent.ts';
 import { hasSecretPath, type Settings, settingsIn, withoutFileSecrets } from '../projections/intent-subjects.ts';
+import { recordSetOf } from '../projections/record-sets.ts';
 import { copyOfServers, evolveRegistry } from '../projections/registry.ts';
-import { type ConfigurationChange, configurationAfter, type RuntimeChange } from '../projections/runtime-changes.ts';
+import {
+  type ConfigurationChange,
+  changedSections,
+  configurationAfter,
+  type Edit,
+  editEvent,
+  type RuntimeChange,
+} from '../projections/runtime-changes.ts';
 import type { Steps } from '../projections/steps.ts';
 import { domainConsequences } from './apply-configuration.ts';
 import { settingsAfter } from './changed-settings.ts';
@@ -22,23 +31,25 @@ export const anotherFile = 'the configuration file of this node defines it diffe
 
 /** `settings`: null: removed; undefined: as in the file. */
 interface Wanted extends Subject {
-  readonly section: 'domain' | 'region';
+  readonly section: Edit['section'];
   readonly settings: Settings | null | undefined;
 }
 
 interface SettingsEffects {
   readonly events: readonly NewEvent[];
   readonly suspended: ReadonlyMap<string, string>;
+  readonly remedies: ReadonlyMap<string, string>;
   /** With the configuration and the servers after the events. */
   readonly state: Configured;
 }
 
-/** If any of the subjects is a domain or region, all are compared: a suspended one may have waited for it. */
+/** If any of the subjects is of these sections, all are compared: a suspended one may have waited for it. */
 export function* settingsEffects(state: Configured, subjects: readonly Subject[]): Steps<SettingsEffects> {
   const suspended = new Map<string, string>();
+  const remedies = new Map<string, string>();
   let candidates: Wanted[] = [];
-  for (const section of subjects.some(isOfSettings) ? (['region', 'domain'] as const) : []) {
-    const changes: readonly RuntimeChange<unknown>[] = state.runtimeChanges[`${section}s`];
+  for (const section of subjects.some(isOfSettings) ? changedSections : []) {
+    const changes: readonly RuntimeChange<unknown>[] = state.runtimeChanges[`${section}s`] ?? [];
     const current = new Map(changes.map((change) => [change.name, change]));
     for (const name of state.intent.get(section)?.keys() ?? []) {
       const wanted = differenceOf(state, section, name, current.get(name));
@@ -53,17 +64,23 @@ export function* settingsEffects(state: Configured, subjects: readonly Subject[]
     const problems = yield* inconsistenciesOf(next);
     if (problems.length === 0) {
       const services = new Set(candidates.flatMap(({ section, name }) => (section === 'domain' ? [name] : [])));
-      const events = services.size === 0 ? [event] : yield* domainConsequences(services, event, next, state);
+      const events = candidates.every(({ section }) => section === 'region')
+        ? [event]
+        : yield* domainConsequences(services, event, next, state);
       const configuration = withDiscovered(next, discoveredUnder(next, state).kept);
-      return { events, suspended, state: { ...state, configuration, registry: registryAfter(events, state) } };
+      return { events, suspended, remedies, state: { ...state, configuration, registry: registryAfter(events, state) } };
     }
-    for (const [key, reason] of blamed(candidates.map(subjectKey), problems)) suspended.set(key, reason);
+    const remedyOf = new Map(problems.map(({ error, remedy }) => [error, remedy]));
+    for (const [key, reason] of blamed(candidates.map(subjectKey), problems)) {
+      suspended.set(key, reason);
+      remedies.set(key, remedyOf.get(reason) ?? 'change the settings');
+    }
     candidates = candidates.filter((candidate) => !suspended.has(subjectKey(candidate)));
   }
-  return { events: [], suspended, state };
+  return { events: [], suspended, remedies, state };
 }
 
-const isOfSettings = ({ section }: Subject) => section === 'domain' || section === 'region';
+const isOfSettings = ({ section }: Subject) => changedSections.some((each) => each === section);
 
 /** Undefined: the subject follows its entries. A text: why it cannot. */
 function differenceOf(
@@ -83,41 +100,41 @@ function differenceOf(
   if (current !== undefined && current.suspended === undefined && isSame(wanted ?? null, applied && withoutFileSecrets(applied)))
     return undefined;
   if (!isSame(wanted, settingsWith(fittingEntries(entries, state, subject), base))) return anotherFile;
-  if ((section === 'domain' ? domainChanged : regionChanged).data.shape.name.safeParse(name).data !== name) return 'its name is invalid';
+  if (!isValidName(section, name)) return 'its name is invalid';
   if (wanted === undefined) return { section, name, settings: null };
-  const secretPath = hasSecretPath(ofFile?.health_check) && { health_check: { path: ofFile?.health_check?.path, ...wanted.health_check } };
-  const settings = settingsAfter(section, { action: 'replace', settings: { ...wanted, ...secretPath } }, ofFile);
-  if (isRejection(settings)) return settings.error;
+  const settings = section === 'record' ? validRecords(name, wanted) : validSettings(section, wanted, ofFile);
+  if (typeof settings === 'string') return settings;
   // Defaults were completed.
   if (isSame(settings, ofFile)) return current && { section, name, settings: undefined };
   return current?.suspended === undefined && isSame(settings, applied) ? undefined : { section, name, settings };
 }
 
-/** One event for several, because each rebuilds the tables of all names. */
+function isValidName(section: Wanted['section'], name: string): boolean {
+  if (section !== 'record') return (section === 'domain' ? domainChanged : regionChanged).data.shape.name.safeParse(name).data === name;
+  const [owner, type] = name.split(' ');
+  return `${serviceName.safeParse(owner).data} ${recordType.safeParse(type).data}` === name;
+}
+
+function validSettings(section: 'domain' | 'region', wanted: Settings, ofFile: Settings | undefined): Settings | string {
+  const secretPath = hasSecretPath(ofFile?.health_check) && { health_check: { path: ofFile?.health_check?.path, ...wanted.health_check } };
+  const settings = settingsAfter(section, { action: 'replace', settings: { ...wanted, ...secretPath } }, ofFile);
+  return isRejection(settings) ? settings.error : settings;
+}
+
+function validRecords(name: string, wanted: Settings): Settings | string {
+  const [owner = '', type] = name.split(' ');
+  const records = recordSettings.safeParse(wanted).data?.records;
+  return records?.every((record) => record.type === type) ? recordSetOf(owner, records) : 'its records are invalid';
+}
+
 function eventOf(wanted: readonly Wanted[], { intent }: Configured): NewEvent {
-  const [newest] = wanted.flatMap((subject) => entriesOf(intent, subject)).sort((a, b) => (a.change.version < b.change.version ? 1 : -1));
-  const actor = newest?.change.actor && { actor: newest.change.actor };
-  const [only] = wanted;
-  if (only !== undefined && wanted.length === 1) {
-    const { section, name, settings } = only;
-    const event =
-      settings === undefined
-        ? { type: `${section}.reset`, data: { name, reason: null } }
-        : { type: `${section}.changed`, data: { name, settings } };
-    return { ...event, ...actor } as NewEvent;
-  }
-  const of = (section: Wanted['section']) => {
-    const all = wanted.filter((each) => each.section === section);
-    return {
-      changed: all.flatMap(({ name, settings }) => (settings === undefined ? [] : [{ name, settings }])),
-      reset: all.flatMap(({ name, settings }) => (settings === undefined ? [name] : [])),
-    };
-  };
-  return {
-    type: 'configuration.changed',
-    data: { domains: of('domain'), regions: of('region') },
-    ...actor,
-  } as NewEventOf<'configuration.changed'>;
+  const changes = wanted.flatMap((subject) => entriesOf(intent, subject)).map(({ change }) => change);
+  const { actor } = changes.reduce((newest, change) => (change.version > newest.version ? change : newest));
+  const edits = wanted.map(
+    ({ section, name, settings }): Edit =>
+      settings === undefined ? { section, name, action: 'reset', reason: null } : { section, name, action: 'changed', settings },
+  );
+  return { ...editEvent(edits), ...(actor && { actor }) };
 }
 
 function placed(event: NewEvent, { position, at }: Configured): Event {

@@ -9,7 +9,8 @@
  *     agent-token                SERVICE                    see `projections/shared-tokens.ts`
  *     network                    CIDR                       {region, comment}
  *     domain, region             NAME                       {settings}, "removed", or null: as in the file
- *     server                     SERVICE ENDPOINT           the same, with the `order` among the servers of its service
+ *     record                     OWNER TYPE                 the same
+ *     server                     SERVICE ENDPOINT           the same, with the `order` of its addition or its `position` in an applied file
  *     peer                       FINGERPRINT                {url}
  *     serial                     ZONE, or . for all         a number
  *
@@ -21,7 +22,7 @@ import { type ActiveConfiguration, isSame } from '../projections/configuration.t
 import { type Entry, entriesOf, isVoid, type Subject, wholeEntry } from '../projections/intent.ts';
 import { fileDigestOf, type Settings, settingsIn, targetIn, toJson, withoutFileSecrets } from '../projections/intent-subjects.ts';
 import { type Server, serverOf } from '../projections/registry.ts';
-import { serverOrder } from '../projections/server-order.ts';
+import { appliedPosition, serverOrder } from '../projections/server-order.ts';
 import type { State } from '../projections/state.ts';
 
 export type Valued = NonNullable<IntentEntry['previous']>;
@@ -70,16 +71,35 @@ export function settingsOfServer({ region, weight, host, healthCheck }: Server):
   return { region, weight, host, health_check: healthCheck };
 }
 
-/** The entry of a whole domain, region or server that describes it as it is on this node. */
+/** Whether an entry defines the whole subject, even if it is suspended here. */
+export function isWanted({ intent, at }: Configured, subject: Subject): boolean {
+  return wholeValue.safeParse(wholeEntry(liveEntries(entriesOf(intent, subject), at))?.value).success;
+}
+
+/** Whether an entry replaces the subject in any configuration file, as those of an applied file do. */
+function isForAnyFile({ intent, at }: Configured, subject: Subject): boolean {
+  const whole = wholeEntry(liveEntries(entriesOf(intent, subject), at));
+  return whole !== undefined && whole.value !== null && whole.file === undefined;
+}
+
+/** For an entry that changes the subject as it is on this node. */
+export function fileOf(state: Configured, subject: Subject): Pick<IntentEntry, 'file'> {
+  return isForAnyFile(state, subject) ? {} : { file: fileDigestOf(state.configuration.file, subject) };
+}
+
+/** The entry of a whole domain, region, server or record set that describes it as it is on this node. */
 export function currentValue(state: Configured, subject: Subject): Json {
   const { configuration: active, intent } = state;
   const ofFile = settingsIn(active.file, subject);
   const server = subject.section === 'server' ? serverNamed(state, subject.name) : undefined;
   const isDiscovered = subject.section === 'domain' && state.discovered.has(subject.name);
   const settings = subject.section === 'server' ? server && settingsOfServer(server) : settingsIn(active, subject);
-  if (isDiscovered || isSame(settings, ofFile) || (server !== undefined && server.source !== 'api' && ofFile === undefined)) return null;
+  const isOfAgent = isDiscovered || (server !== undefined && server.source !== 'api' && ofFile === undefined);
+  if (isOfAgent || (isSame(settings, ofFile) && !isForAnyFile(state, subject))) return null;
   // A server of the file is also missing while its domain does not use its region.
   if (settings === undefined)
     return subject.section !== 'server' || wholeEntry(entriesOf(intent, subject))?.value === 'removed' ? 'removed' : null;
-  return toJson({ settings: withoutFileSecrets(settings), order: server && (serverOrder(intent, server) ?? server.registeredAt) });
+  const position = server && appliedPosition(intent, server);
+  const order = server && position === undefined ? (serverOrder(intent, server) ?? server.registeredAt) : undefined;
+  return toJson({ settings: withoutFileSecrets(settings), order, position });
 }

@@ -26,13 +26,14 @@ import {
 } from '../projections/intent.ts';
 import { fileDigestOf, serverName, targetIn } from '../projections/intent-subjects.ts';
 import { decidingEntry, isSet } from '../projections/override-origin.ts';
+import { ownerOfSet } from '../projections/record-sets.ts';
 import { allZones, nextSerial } from '../projections/serials.ts';
 import type { Steps } from '../projections/steps.ts';
 import type { CommandEnvelope, Decision, MergeIntent, Origin, Rejection, UndoChange } from './command.ts';
 import { effectsOf, subjectsOf } from './intent-effects.ts';
 import { wholeSubject } from './intent-entries.ts';
 import { type Configured, serverNamed } from './intent-values.ts';
-import { lostNames } from './runtime-changes.ts';
+import { beyondLimits, lostNames } from './runtime-changes.ts';
 
 /** Tombstones count too. At this size the intent takes about half of the largest checkpoint that the log can store (I9). */
 const subjectsMax = 100_000;
@@ -84,6 +85,7 @@ function serialEntries(entries: readonly IntentEntry[], state: Configured): read
   const names = new Set(
     entries.flatMap(({ section, name }) => {
       const domain = ofService.has(section) ? domains.get(targetIn(name).service) : undefined;
+      if (section === 'record') return [zoneOf(ownerOfSet(name))];
       return ofNoZone.has(section) ? [] : domain === undefined ? [allZones] : namesOf(domain).map(zoneOf);
     }),
   );
@@ -116,15 +118,17 @@ function withChanges(state: Configured, changes: readonly IntentChange[]): Confi
 /** A change that consists of these entries. It is rejected unless all of them apply on this node. */
 export function* commitEntries(entries: readonly IntentEntry[], force: boolean, state: Configured): Steps<IntentDecision | Rejection> {
   const draft = { id: '', version: versionOf(nextTime(state), ''), node: '', at: state.at, entries: [...entries] };
-  const { events, suspended } = yield* effectsOf(withChanges(state, [draft]), entries);
-  const misfit = entries.map(subjectKey).find((key) => suspended.has(key));
-  if (misfit !== undefined) {
-    return { rejected: 'configuration-inconsistent', error: `${misfit}: ${suspended.get(misfit)}`, remedy: 'correct that first' };
+  const { events, suspended, remedies } = yield* effectsOf(withChanges(state, [draft]), entries);
+  const keys = new Set(entries.map(subjectKey));
+  // The first is the cause: others may only refer to it.
+  const [key, reason] = [...suspended].find(([each]) => keys.has(each)) ?? [];
+  if (key !== undefined && reason !== undefined) {
+    const error = /^(?:domain|region|record) [^:]+: /.test(reason) ? reason : `${key}: ${reason}`;
+    return { rejected: 'configuration-inconsistent', error, remedy: remedies.get(key) ?? 'correct that first' };
   }
-  const lost = force ? undefined : lostNames(events, state);
+  const lost = beyondLimits(events, state) ?? (force ? undefined : lostNames(events, state));
   if (lost !== undefined) return lost;
   // The servers of a removed domain do not return with a later domain of the same name.
-  const keys = new Set(entries.map(subjectKey));
   const orphans = events
     .flatMap(({ type, data }): readonly Subject[] =>
       type === 'server.deregistered' ? [{ section: 'server', name: serverName(data) }] : [],
@@ -176,7 +180,7 @@ export function undoEntries({ id, authority }: UndoChange, state: Configured): r
   return entries.map(({ section, name, setting, value, until, previous, file }) => {
     const subject = { section, name };
     const restored = { value: null, ...previous };
-    const isOfFile = (file !== undefined || value === null) && restored.value !== null && /^(domain|region|server)$/.test(section);
+    const isOfFile = (file !== undefined || value === null) && restored.value !== null && /^(domain|region|server|record)$/.test(section);
     return {
       ...subject,
       ...(setting !== undefined && { setting }),

@@ -19,13 +19,15 @@ import { runtimeChangesMax } from '../events/runtime-changes.ts';
 import { answerOf } from '../projections/answers.ts';
 import { type ActiveConfiguration, isSame } from '../projections/configuration.ts';
 import { settingsIn } from '../projections/intent-subjects.ts';
-import { configurationAfter } from '../projections/runtime-changes.ts';
+import { serversIn } from '../projections/registry.ts';
+import { changedSections, configurationAfter } from '../projections/runtime-changes.ts';
 import type { State } from '../projections/state.ts';
 import type { Steps } from '../projections/steps.ts';
 import { domainConsequences } from './apply-configuration.ts';
 import { settingsAfter } from './changed-settings.ts';
 import { type ChangeAtRunTime, type Decision, isRejection, type Rejection } from './command.ts';
 import { inconsistenciesOf } from './consistency.ts';
+import { serversMax, tooManyServers } from './servers.ts';
 import { unknownService } from './unknown-service.ts';
 
 type Subject = Pick<ChangeAtRunTime, 'subject' | 'name'>;
@@ -81,6 +83,21 @@ export function lostNames(events: readonly NewEvent[], state: State): Rejection 
   return undefined;
 }
 
+/** The limits of single changes, for events that change many subjects. */
+export function beyondLimits(events: readonly NewEvent[], state: State): Rejection | undefined {
+  const event = events.find((each) => affects(each, 'configuration'));
+  const { runtimeChanges: after } =
+    event === undefined ? state : configurationAfter(state, { ...event, position: state.position, at: state.at });
+  const full = changedSections.find(
+    (section) => (after[`${section}s`]?.length ?? 0) > Math.max(runtimeChangesMax, state.runtimeChanges[`${section}s`]?.length ?? 0),
+  );
+  if (full !== undefined) return tooMany(full);
+  const count = (type: NewEvent['type']) => events.filter((each) => each.type === type).length;
+  const added = count('server.registered') - count('server.deregistered');
+  const isByCommand = events.some(({ type, data }) => type === 'server.registered' && data.source === 'api');
+  return isByCommand && added > 0 && serversIn(state.registry) + added > serversMax ? tooManyServers : undefined;
+}
+
 /** Clients may still query a name with healthy servers. */
 function lostName(name: string, state: State, next: ActiveConfiguration): Rejection | undefined {
   const { configuration: active } = state;
@@ -115,7 +132,7 @@ function discovered(name: string): Rejection {
   return { rejected: 'discovered-domain', error, remedy: 'stop its containers, or remove their labels' };
 }
 
-function tooMany(subject: Subject['subject']): Rejection {
+function tooMany(subject: string): Rejection {
   const error = `the limit of ${runtimeChangesMax} ${subject}s that are changed at run time is reached`;
   return { rejected: 'too-many-changes', error, remedy: 'move them to the configuration file: opengslb config export' };
 }

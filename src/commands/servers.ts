@@ -42,6 +42,12 @@ import { unknownService } from './unknown-service.ts';
 /** Maximum number of servers of all services together for registration by command (I9). */
 export const serversMax = 20_000;
 
+export const tooManyServers: Rejection = {
+  rejected: 'too-many-servers',
+  error: `the limit of ${serversMax} servers is reached`,
+  remedy: 'deregister unused servers',
+};
+
 type Target = Pick<RegisterServer, 'service' | 'address' | 'port'>;
 
 export function registerServer(command: RegisterServer, state: State): OperatorDecision {
@@ -52,9 +58,7 @@ export function registerServer(command: RegisterServer, state: State): OperatorD
   if (serverOf(state.registry, service, address, port) !== undefined) {
     return { rejected: 'server-exists', error: `${name} already exists`, remedy: 'update it, or deregister it first' };
   }
-  if (serversIn(state.registry) >= serversMax) {
-    return { rejected: 'too-many-servers', error: `the limit of ${serversMax} servers is reached`, remedy: 'deregister unused servers' };
-  }
+  if (serversIn(state.registry) >= serversMax) return tooManyServers;
   const data = { service, address, port, ...attributes(command.region ?? onlyRegion(active, service), weight, host, healthCheck) };
   return serverProblem(active, data, undefined) ?? [{ type: 'server.registered', data: { ...data, source: 'api' } }];
 }

@@ -1,14 +1,16 @@
 /**
- * The active domains and regions in the form of a configuration file, so that changes at run time can be moved into it. Servers that
+ * The active domains, regions and static records in the form of a configuration file, so that changes at run time can be moved into it. Servers that
  * were added by API are included, those of agents are not. Defaults and secrets are left out.
  */
 import { domainSettings, regionSettings } from '../events/runtime-changes.ts';
 import type { HealthCheck } from '../events/settings/health-check.ts';
 import { withoutServers } from '../projections/compact-configuration.ts';
-import { isSame } from '../projections/configuration.ts';
+import { type ActiveConfiguration, isSame } from '../projections/configuration.ts';
 import { getOrCreate } from '../projections/endpoint.ts';
-import { allServers, type Server } from '../projections/registry.ts';
+import { recordSetName } from '../projections/record-sets.ts';
+import { type Server, serversOf } from '../projections/registry.ts';
 import { activeChanges } from '../projections/runtime-changes.ts';
+import { inAnswerOrder } from '../projections/server-order.ts';
 import type { State } from '../projections/state.ts';
 
 type Settings = Readonly<Record<string, unknown>>;
@@ -16,6 +18,8 @@ type Settings = Readonly<Record<string, unknown>>;
 export interface ExportedConfiguration {
   readonly regions: readonly Settings[];
   readonly domains: readonly Settings[];
+  /** Only if records were changed at run time: a file that includes the export may define the zones itself. */
+  readonly dns?: { readonly zones: Settings[] };
   /** Settings with secrets. */
   readonly omitted: readonly string[];
 }
@@ -44,7 +48,18 @@ export function exportedConfiguration(state: State, changed: boolean): ExportedC
   const domains = [...active.domains.values()]
     .filter(({ name }) => isWantedDomain(name) && !discovered.has(name))
     .map(({ name, ...settings }) => ({ name, ...withoutDefaults(settings, domainDefaults) }));
-  return { regions, domains, omitted };
+  const zones = zonesWith(active, changed ? active.changedRecords : undefined);
+  return { regions, domains, ...(changes.records?.length && { dns: { zones } }), omitted };
+}
+
+/** `names`: of the record sets; undefined: all. */
+function zonesWith({ configuration }: ActiveConfiguration, names: readonly string[] | undefined): Settings[] {
+  const wanted = names && new Set(names);
+  return configuration.dns.zones.flatMap(({ name, nameservers, records: all }) => {
+    const records = all.filter((record) => wanted?.has(recordSetName(record, name)) ?? true);
+    if (wanted !== undefined) return records.length === 0 ? [] : [{ name, records }];
+    return [{ name, ...(nameservers.length > 0 && { nameservers }), records }];
+  });
 }
 
 const regionDefaults: Settings = regionSettings.parse({});
@@ -55,18 +70,19 @@ function withoutDefaults(settings: Settings, defaults: Settings): Settings {
 }
 
 function serversByRegion(state: State, changed: boolean, omitted: string[]): ReadonlyMap<string, readonly Settings[]> {
-  const { configuration: active, registry } = state;
+  const { configuration: active, registry, intent } = state;
   const servers = new Map<string, Settings[]>();
   const add = (region: string, { health_check: check, ...server }: Settings & { readonly health_check?: HealthCheck | undefined }) => {
     const ofServer = check && withoutSecrets(check, `the server ${server.address ?? server.dns_name} of ${server.service}`, omitted);
     const settings = { ...withoutDefaults(server, { port: 80, weight: 100 }), ...(ofServer !== undefined && { health_check: ofServer }) };
     getOrCreate(servers, region, () => []).push(settings);
   };
-  const isExported = ({ source, service, dnsName }: Server) => {
-    if (dnsName !== undefined || active?.domains.has(service) !== true) return false;
-    return source === 'api' || (source === 'static' && !changed);
+  const isExported = ({ source, dnsName }: Server) => dnsName === undefined && (source === 'api' || (source === 'static' && !changed));
+  const inOrder = (service: string) => {
+    const domain = active?.domains.get(service);
+    return active && domain ? inAnswerOrder(intent, active, domain, [...serversOf(registry, service)]) : [];
   };
-  for (const server of allServers(registry).filter(isExported)) {
+  for (const server of [...registry.keys()].flatMap(inOrder).filter(isExported)) {
     const { service, address, port, weight, host, healthCheck, region } = server;
     add(region, { service, address, port, weight, host, health_check: healthCheck });
   }

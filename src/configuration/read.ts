@@ -130,7 +130,7 @@ function withNote(problem: ConfigurationProblem, notes: ReadonlyMap<string, stri
   return note === undefined ? problem : { ...problem, message: `${problem.message} (${note})` };
 }
 
-function located({ path, message, remedy, related }: ConfigurationProblem, tree: MapTree): Problem {
+export function located({ path, message, remedy, related }: ConfigurationProblem, tree: MapTree): Problem {
   const other = related === undefined ? '' : `; the other is at ${formatLocation(locationAt(tree, related))}`;
   const problem = { ...locationAt(tree, path), path: pathText(path), message: `${message}${other}` };
   return remedy === undefined ? problem : { ...problem, remedy };
@@ -166,7 +166,7 @@ function problemsOfRest(
 const digestInText = /(?:^|[/?&=:])hmac-sha256:[0-9a-f]{64}(?:$|[/?&=@])/;
 
 /** Rejects digests that were copied from an export or from the API: they are not the secret and would never match. */
-function rejectDigests(tree: MapTree, plain: object, report: (problem: Problem) => void): void {
+export function rejectDigests(tree: MapTree, plain: object, report: (problem: Problem) => void): void {
   for (const path of [...secretLocations(plain), ...checkPathLocations(plain), ...urlLocations(plain)]) {
     const text = path.reduce<unknown>((value, step) => Reflect.get(value as object, step), plain);
     if (!digestInText.test(String(text))) continue;

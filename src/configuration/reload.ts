@@ -16,6 +16,7 @@ import type { Region } from '../events/settings/regions.ts';
 import type { Logger } from '../platform/logger.ts';
 import { truncateText } from '../platform/truncate-text.ts';
 import { workerUrl } from '../platform/worker-url.ts';
+import { editsIn } from '../projections/runtime-changes.ts';
 import { logVariables } from './restart-required.ts';
 import type { RedactedConfiguration } from './secrets.ts';
 
@@ -106,11 +107,9 @@ export function createReload(options: ReloadOptions): Reload {
 
 /** The changes at run time that a new configuration file replaced or suspended. */
 export function replacedIn(events: readonly Event[]): readonly string[] {
-  return events.flatMap((event) => {
-    if (event.type === 'domain.suspended' || event.type === 'region.suspended')
-      return [`${event.type.replace('.suspended', '')} ${event.data.name} is suspended: ${event.data.reason}`];
-    if ((event.type !== 'domain.reset' && event.type !== 'region.reset') || event.data.reason === null) return [];
-    return [`${event.type.replace('.reset', '')} ${event.data.name}: ${event.data.reason}`];
+  return events.flatMap(editsIn).flatMap((edit) => {
+    if (edit.action === 'changed' || edit.reason === null) return [];
+    return [`${edit.section} ${edit.name}${edit.action === 'suspended' ? ' is suspended' : ''}: ${edit.reason}`];
   });
 }
 

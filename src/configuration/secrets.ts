@@ -39,6 +39,11 @@ export function redactMonitors(monitors: readonly MonitorSettings[], key: Uint8A
   return { monitors: redacted.monitor.monitors, secrets };
 }
 
+/** The same for some sections of a configuration. Without a key, all secrets have one digest. */
+export function redactSections<C extends object>(sections: C, key: Uint8Array | undefined): C {
+  return redact(sections, key === undefined ? () => '0'.repeat(64) : keyedDigest(key)).redacted;
+}
+
 const keyedDigest = (key: Uint8Array) => (plaintext: string) => createHmac('sha256', key).update(plaintext).digest('hex');
 
 /** `digestOf`: 64 hexadecimal digits. */

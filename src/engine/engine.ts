@@ -104,7 +104,8 @@ const manyEntries = 1_000;
 
 function isLarge(command: Command, { configuration, intent }: State): boolean {
   if (command.kind === 'mergeIntent') return command.changes.reduce((sum, { entries }) => sum + entries.length, 0) >= manyEntries;
-  if (command.kind === 'resumeIntent') return subjectsIn(intent) >= manyEntries;
+  if (command.kind === 'applyFile') return true;
+  if (command.kind === 'resumeIntent' || command.kind === 'undoChange') return subjectsIn(intent) >= manyEntries;
   if (command.kind === 'attestAnswers' || command.kind === 'changeAtRunTime') return (configuration?.domains.size ?? 0) >= manyNames;
   return command.kind === 'applyConfiguration' && command.configuration.domains.length >= manyNames;
 }

@@ -21,7 +21,7 @@ import { intentChange } from './intent.ts';
 import { keyParts, keyStages } from './keys.ts';
 import { leaseGained, monitorChecked, monitorDefined } from './monitors.ts';
 import { overrideSet } from './overrides.ts';
-import { domainChanged, regionChanged } from './runtime-changes.ts';
+import { domainChanged, recordChange, regionChanged } from './runtime-changes.ts';
 import { serverRegistered } from './servers.ts';
 import { configuration } from './settings/configuration.ts';
 import { address, agentName, network, serviceName, sha256, timestamp } from './values/scalars.ts';
@@ -305,6 +305,10 @@ const version8 = {
 
 const version9 = {
   ...version8,
+  runtimeChanges: version7.runtimeChanges
+    .unwrap()
+    .extend({ records: z.array(z.strictObject({ ...recordChange.shape, ...eventPosition.shape, suspended })).optional() })
+    .optional(),
   /** The entries that won, by change. */
   intent: z.array(intentChange).optional(),
   history: z.strictObject({ clock: z.int(), changes: z.array(intentChange.extend({ count: z.int(), position })) }).optional(),

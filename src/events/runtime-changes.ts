@@ -1,8 +1,9 @@
-/** Events about domains and regions that were changed at run time, in addition to the configuration file. */
+/** Events about domains, regions and static records that were changed at run time, in addition to the configuration file. */
 import { z } from 'zod';
 import { defineEvent } from './define-event.ts';
 import { domain } from './settings/domains.ts';
 import { region } from './settings/regions.ts';
+import { staticRecord } from './settings/zones.ts';
 import { serviceName } from './values/scalars.ts';
 
 /** All settings of a domain except its name, as in the configuration file. */
@@ -13,7 +14,19 @@ export type DomainSettings = z.output<typeof domainSettings>;
 export const regionSettings = region.omit({ name: true, servers: true });
 export type RegionSettings = z.output<typeof regionSettings>;
 
-/** Maximum number of domains, and of regions, that are changed at run time. */
+/** All static records of one name and type, with absolute names. */
+export const recordSettings = z.strictObject({ records: z.array(staticRecord).min(1) });
+export type RecordSettings = z.output<typeof recordSettings>;
+
+export const recordType = z
+  .string()
+  .toUpperCase()
+  .regex(
+    /^(?:A|AAAA|CAA|CNAME|DS|HTTPS|MX|NS|PTR|SRV|SVCB|TLSA|TXT|TYPE[1-9]\d{0,4})$/,
+    'expected a record type such as A, TXT or TYPE65280',
+  );
+
+/** Maximum number of domains, of regions, and of record sets that are changed at run time. */
 export const runtimeChangesMax = 10_000;
 
 const regionName = region.shape.name;
@@ -64,12 +77,23 @@ export const regionSuspended = defineEvent({
   data: z.strictObject({ name: regionName, reason: suspendedReason }),
 });
 
+/** `reset`: without a reason. `replaced`: reset with one. */
+function editsOf<S extends z.ZodType>(name: z.ZodType<string, string>, settings: S) {
+  const withReasons = z.array(z.strictObject({ name, reason: suspendedReason })).optional();
+  const changed = z.array(z.strictObject({ name, settings: settings.nullable() }));
+  return z.strictObject({ changed, reset: z.array(name), replaced: withReasons, suspended: withReasons });
+}
+
+/** `name`: the owner and the type, such as `www.example.com TXT`. */
+export const recordChange = z.strictObject({ name: z.string().max(300), settings: recordSettings.nullable() });
+
 export const configurationChanged = defineEvent({
   type: 'configuration.changed',
   code: 98,
-  meaning: 'Several domains and regions changed at once, each as by its own `changed` or `reset` event.',
+  meaning: 'Static records changed, or several domains and regions at once, each as by its own `changed`, `reset` or `suspended` event.',
   data: z.strictObject({
-    domains: z.strictObject({ changed: z.array(domainChanged.data), reset: z.array(serviceName) }),
-    regions: z.strictObject({ changed: z.array(regionChanged.data), reset: z.array(regionName) }),
+    domains: editsOf(serviceName, domainSettings),
+    regions: editsOf(regionName, regionSettings),
+    records: editsOf(recordChange.shape.name, recordSettings).optional(),
   }),
 });

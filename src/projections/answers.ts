@@ -51,7 +51,7 @@ import { type AddedServers, addedServersOf, isAdmitted } from './added-servers.t
 import { type Family, families, familyOf, otherFamily } from './address-family.ts';
 import { assertNever } from './assert-never.ts';
 import { type ClientView, clientViewsOf, viewKey } from './client-views.ts';
-import { type ActiveConfiguration, fallbackPolicyOf, fileOrderIn, ttlSecondsOf } from './configuration.ts';
+import { type ActiveConfiguration, fallbackPolicyOf, ttlSecondsOf } from './configuration.ts';
 import { withFullWeightOfNames } from './dns-names.ts';
 import { type EffectiveStatus, effectiveStatusOf, observedStatusOf } from './effective-status.ts';
 import { type ClientRegions, clientRegionsOf } from './geo-mappings.ts';
@@ -61,7 +61,7 @@ import { type Server, serversOf } from './registry.ts';
 import { routeFamily } from './route-family.ts';
 import { answerAddressesMax, type Route } from './routing/answer-variants.ts';
 import { latencyOfServer, type ServerLatency } from './server-latencies.ts';
-import { inSharedOrder } from './server-order.ts';
+import { inAnswerOrder } from './server-order.ts';
 import { rampedWeight, rampMsOf } from './slow-start.ts';
 import type { FailoverMemory, State } from './state.ts';
 import { reducedWeight, remainingTenths } from './weight-reduction.ts';
@@ -245,7 +245,7 @@ function evaluatedServers(
   allowed: ClientView['allowed'],
 ): EvaluatedServer[] {
   const memory = failoverMemoryOf(state, domain.name, allowed);
-  return inAnswerOrder(state, active, domain, servers).map((server) => {
+  return inAnswerOrder(state.intent, active, domain, servers).map((server) => {
     const effectiveStatus = effectiveStatusOf(state, server);
     const isOverridden = effectiveStatus.decidedBy === 'human-override' || effectiveStatus.decidedBy === 'tool-override';
     const baseWeight = isOverridden ? server.weight : added.weightOf(server);
@@ -261,21 +261,6 @@ function evaluatedServers(
       tier: awaitsFirstCheck ? undefined : tierOf({ state, active, domain, memory }, { server, effectiveStatus, weight }),
     };
   });
-}
-
-/**
- * Regions in the order of the domain; within a region, servers in file order, then the others in order of
- * registration.
- */
-function inAnswerOrder({ intent }: State, active: ActiveConfiguration, domain: Domain, servers: readonly Server[]): Server[] {
-  const fileOrderOf = fileOrderIn(active, domain.name);
-  return inSharedOrder(intent, servers)
-    .map((server) => {
-      const fileOrder = fileOrderOf(server) ?? Number.MAX_SAFE_INTEGER;
-      return { server, region: domain.regions.indexOf(server.region), fileOrder };
-    })
-    .sort((a, b) => a.region - b.region || a.fileOrder - b.fileOrder)
-    .map(({ server }) => server);
 }
 
 /** Implements the first truth table above. */

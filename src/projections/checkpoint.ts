@@ -133,7 +133,11 @@ const sections: { readonly [Field in keyof Restated]: Section<Restated[Field], D
     restore: (domains) => new Map(domains?.map(({ service, ...domain }) => [service, domain])),
   },
   runtimeChanges: {
-    restate: ({ domains, regions }) => ({ domains: [...domains], regions: [...regions] }),
+    restate: ({ domains, regions, records }) => ({
+      domains: [...domains],
+      regions: [...regions],
+      ...(records && { records: [...records] }),
+    }),
     restore: (changes) => changes ?? noChanges,
   },
   weightReductions: {

@@ -27,6 +27,8 @@ export interface ActiveConfiguration {
   readonly listed: ReadonlyMap<string, string>;
   /** service -> its servers with a DNS name, in file order. Their addresses are in the state: `dns-names.ts`. */
   readonly named: ReadonlyMap<string, readonly NamedServer[]>;
+  /** The names of the record sets that were set at run time: `record-sets.ts`. */
+  readonly changedRecords: readonly string[];
   /** The same for the configuration file alone, without changes at run time: `runtime-changes.ts`. */
   readonly file: LookupTables;
 }
@@ -94,6 +96,7 @@ function* lookupTablesOf(configuration: Configuration): Steps<LookupTables> {
     staticServers: configuration.regions.reduce((sum, { servers }) => sum + servers.length, 0),
     listed: yield* listedIn(configuration.regions, compact.domains),
     named: yield* namedIn(configuration.regions),
+    changedRecords: [],
   };
   lookupTablesCache.set(configuration, lookupTables);
   return lookupTables;
@@ -145,7 +148,7 @@ export function* servicesChangedInSteps(before: ActiveConfiguration | undefined,
  */
 function* compare(before: ActiveConfiguration | undefined, after: ActiveConfiguration): Steps<readonly string[]> {
   const services = [...new Set([...(before?.domains.keys() ?? []), ...after.domains.keys()])];
-  if (before === undefined || settingsText(before.configuration) !== settingsText(after.configuration)) return services;
+  if (before === undefined || settingsText(before) !== settingsText(after)) return services;
   const [regionsBefore, regions] = [regionTexts(before.configuration), regionTexts(after.configuration)];
   const isRegionSame = (name: string) => regionsBefore.get(name) === regions.get(name);
   // Servers are listed with the number of their region in the file.
@@ -176,7 +179,9 @@ export function isSame(one: unknown, other: unknown): boolean {
 }
 
 /** Everything but domains and regions, except the settings of regions that concern clients of any service. */
-function settingsText({ domains: _domains, regions, ...settings }: Configuration): string {
+function settingsText({ configuration: { regions }, file }: ActiveConfiguration): string {
+  // Records that change at run time affect no service.
+  const { domains: _domains, regions: _regions, ...settings } = file.configuration;
   const forClients = regions.map(({ name, allowed_regions, nearest, coordinates }) => ({ name, allowed_regions, nearest, coordinates }));
   const isUsed = forClients.some(({ allowed_regions, nearest, coordinates }) => allowed_regions ?? nearest ?? coordinates);
   return JSON.stringify(sorted(isUsed ? { settings, forClients } : settings));

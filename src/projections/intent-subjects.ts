@@ -15,6 +15,7 @@ import { splitHostPort } from '../events/values/host-port.ts';
 import { isSame, type LookupTables, sorted } from './configuration.ts';
 import { endpointText, targetText } from './endpoint.ts';
 import type { Intent, Section, Subject } from './intent.ts';
+import { recordSetsIn } from './record-sets.ts';
 
 /** With the names of the configuration file. */
 export interface Settings {
@@ -43,6 +44,7 @@ export function targetIn(name: string): { service: string; address: string; port
 /** Everything but the name and the servers; undefined: the tables do not contain the subject. */
 export function settingsIn(tables: LookupTables, { section, name }: Subject): Settings | undefined {
   if (section === 'server') return listedServer(tables, name);
+  if (section === 'record') return recordSetsIn(tables.configuration.dns.zones).get(name);
   const item = section === 'domain' ? tables.domains.get(name) : section === 'region' ? tables.regions.get(name) : undefined;
   if (item === undefined) return undefined;
   const names = Object.keys(item).filter((setting) => setting !== 'name' && setting !== 'servers');
@@ -90,7 +92,7 @@ export function fileDigestOf(file: LookupTables, subject: Subject): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 16);
 }
 
-export const sectionsOfFile = ['region', 'domain', 'server'] as const satisfies readonly Section[];
+export const sectionsOfFile = ['region', 'domain', 'server', 'record'] as const satisfies readonly Section[];
 
 /** Implements the table above. */
 export function supersedeEntries(intent: Intent, before: LookupTables, after: LookupTables): void {

@@ -24,6 +24,7 @@ export type Section =
   | 'server'
   | 'domain'
   | 'region'
+  | 'record'
   | 'peer'
   | 'serial';
 

@@ -1,5 +1,5 @@
 /**
- * Domains and regions that were changed at run time, by API. The active configuration follows from the configuration file and these
+ * Domains, regions and static records that were changed at run time, by API. The active configuration follows from the configuration file and these
  * changes:
  *
  *     changed at run time   in the file   active
@@ -12,8 +12,8 @@
  * it: `commands/replaced-changes.ts`.
  * Servers belong to the file. Those whose domain was removed, or no longer uses their region, are not active either.
  */
-import { type Affecting, affects, type Event, type EventOf } from '../events/event.ts';
-import type { DomainSettings, RegionSettings } from '../events/runtime-changes.ts';
+import { type Affecting, affects, type Event, type EventOf, type NewEventOf } from '../events/event.ts';
+import type { DomainSettings, RecordSettings, RegionSettings } from '../events/runtime-changes.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import type { Domain } from '../events/settings/domains.ts';
 import type { Region } from '../events/settings/regions.ts';
@@ -22,6 +22,7 @@ import { withoutServers, withSettings } from './compact-configuration.ts';
 import { type ActiveConfiguration, evolveConfiguration, type LookupTables, namesIn } from './configuration.ts';
 import { type DiscoveredDomains, withDiscovered } from './discovered-domains.ts';
 import { getOrCreate } from './endpoint.ts';
+import { recordSetsIn, withRecordSets } from './record-sets.ts';
 
 export interface RuntimeChange<Settings> {
   readonly name: string;
@@ -38,25 +39,85 @@ export interface RuntimeChange<Settings> {
 export interface RuntimeChanges {
   readonly domains: readonly RuntimeChange<DomainSettings>[];
   readonly regions: readonly RuntimeChange<RegionSettings>[];
+  /** Omitted: none. */
+  readonly records?: readonly RuntimeChange<RecordSettings>[] | undefined;
 }
 
 export const noChanges: RuntimeChanges = { domains: [], regions: [] };
 
-export function hasChanges({ domains, regions }: RuntimeChanges): boolean {
-  return domains.length + regions.length > 0;
+export function hasChanges({ domains, regions, records = [] }: RuntimeChanges): boolean {
+  return domains.length + regions.length + records.length > 0;
 }
 
 /** Those that apply. */
-export function activeChanges({ domains, regions }: RuntimeChanges): RuntimeChanges {
-  return { domains: domains.filter((change) => !isSuspended(change)), regions: regions.filter((change) => !isSuspended(change)) };
+export const activeChanges = (changes: RuntimeChanges): RuntimeChanges => selected(changes, false);
+export const suspendedChanges = (changes: RuntimeChanges): RuntimeChanges => selected(changes, true);
+
+function selected({ domains, regions, records }: RuntimeChanges, areSuspended: boolean): RuntimeChanges {
+  const isSelected = ({ suspended }: RuntimeChange<unknown>) => (suspended !== undefined) === areSuspended;
+  return {
+    domains: domains.filter(isSelected),
+    regions: regions.filter(isSelected),
+    ...(records && { records: records.filter(isSelected) }),
+  };
 }
 
-export function suspendedChanges({ domains, regions }: RuntimeChanges): RuntimeChanges {
-  return { domains: domains.filter(isSuspended), regions: regions.filter(isSuspended) };
+/** Regions first, because domains refer to them. */
+export const changedSections = ['region', 'domain', 'record'] as const;
+
+interface ChangedSubject {
+  readonly section: (typeof changedSections)[number];
+  readonly name: string;
 }
 
-function isSuspended({ suspended }: RuntimeChange<unknown>): boolean {
-  return suspended !== undefined;
+export function listOfChanges(changes: RuntimeChanges): readonly (ChangedSubject & RuntimeChange<object>)[] {
+  return changedSections.flatMap((section) => (changes[`${section}s`] ?? []).map((change) => ({ ...change, section })));
+}
+
+/** What an event does to one subject. */
+export type Edit = ChangedSubject &
+  (
+    | { readonly action: 'changed'; readonly settings: object | null }
+    | { readonly action: 'reset'; readonly reason: string | null }
+    | { readonly action: 'suspended'; readonly reason: string }
+  );
+
+/** One event for several, because each rebuilds the tables of all names. */
+export function editEvent(edits: readonly Edit[]): NewEventOf<RuntimeChangeEvent['type']> {
+  const [only] = edits;
+  if (only !== undefined && edits.length === 1 && only.section !== 'record') {
+    const { section, action, ...data } = only;
+    return { type: `${section}.${action}`, data } as NewEventOf<RuntimeChangeEvent['type']>;
+  }
+  const of = (wanted: ChangedSubject['section']) => {
+    const lists: Record<string, unknown[]> = { changed: [], reset: [] };
+    for (const { section, action, ...data } of edits) {
+      if (section !== wanted) continue;
+      if ('reason' in data && data.reason === null) lists.reset?.push(data.name);
+      else (lists[action === 'reset' ? 'replaced' : action] ??= []).push(data);
+    }
+    return lists;
+  };
+  const hasRecords = edits.some(({ section }) => section === 'record');
+  const data = { domains: of('domain'), regions: of('region'), ...(hasRecords && { records: of('record') }) };
+  return { type: 'configuration.changed', data } as NewEventOf<'configuration.changed'>;
+}
+
+/** The inverse of `editEvent`. */
+export function editsIn(event: Event): readonly Edit[] {
+  if (!changesConfiguration(event) || event.type === 'configuration.applied') return [];
+  if (event.type !== 'configuration.changed') {
+    const [section, action] = event.type.split('.');
+    return [{ section, action, ...event.data } as Edit];
+  }
+  return changedSections.flatMap((section): readonly Edit[] => {
+    const { changed = [], reset = [], replaced = [], suspended = [] }: Edits<object> = event.data[`${section}s`] ?? {};
+    return [
+      ...changed.map((data) => ({ section, action: 'changed' as const, ...data })),
+      ...[...reset.map((name) => ({ name, reason: null })), ...replaced].map((data) => ({ section, action: 'reset' as const, ...data })),
+      ...suspended.map((data) => ({ section, action: 'suspended' as const, ...data })),
+    ];
+  });
 }
 
 export type ConfigurationEvent = EventOf<Affecting<'configuration'>>;
@@ -79,39 +140,48 @@ export function changesAfter(changes: RuntimeChanges, event: Placed<RuntimeChang
     case 'domain.reset':
       return { ...changes, domains: changes.domains.filter(({ name }) => name !== event.data.name) };
     case 'domain.suspended':
-      return { ...changes, domains: suspendedIn(changes.domains, event.data) };
+      return { ...changes, domains: allReplaced(changes.domains, { suspended: [event.data] }, event, file.domains) };
     case 'region.changed':
       return { ...changes, regions: allReplaced(changes.regions, { changed: [event.data] }, event, file.regions) };
     case 'region.reset':
       return { ...changes, regions: changes.regions.filter(({ name }) => name !== event.data.name) };
     case 'region.suspended':
-      return { ...changes, regions: suspendedIn(changes.regions, event.data) };
-    case 'configuration.changed':
+      return { ...changes, regions: allReplaced(changes.regions, { suspended: [event.data] }, event, file.regions) };
+    case 'configuration.changed': {
+      const { records: before = [] } = changes;
+      const edits = event.data.records;
+      const records = edits === undefined ? before : allReplaced(before, edits, event, recordSetsIn(file.configuration.dns.zones));
       return {
         domains: allReplaced(changes.domains, event.data.domains, event, file.domains),
         regions: allReplaced(changes.regions, event.data.regions, event, file.regions),
+        ...(records.length > 0 && { records }),
       };
+    }
     default:
       return assertNever(event);
   }
 }
 
-function suspendedIn<S>(
-  changes: readonly RuntimeChange<S>[],
-  { name, reason }: { readonly name: string; readonly reason: string },
-): readonly RuntimeChange<S>[] {
-  return changes.map((change) => (change.name === name ? { ...change, suspended: reason } : change));
+interface Edits<S> {
+  readonly changed?: readonly Pick<RuntimeChange<S>, 'name' | 'settings'>[];
+  readonly reset?: readonly string[];
+  readonly replaced?: readonly { readonly name: string; readonly reason: string }[] | undefined;
+  readonly suspended?: Edits<S>['replaced'];
 }
 
 function allReplaced<S>(
   changes: readonly RuntimeChange<S>[],
-  { changed, reset = [] }: { readonly changed: readonly Pick<RuntimeChange<S>, 'name' | 'settings'>[]; readonly reset?: readonly string[] },
+  { changed = [], reset = [], replaced = [], suspended = [] }: Edits<S>,
   { position, at }: Pick<Event, 'position' | 'at'>,
   file: ReadonlyMap<string, unknown>,
 ): readonly RuntimeChange<S>[] {
-  const names = new Set([...reset, ...changed.map(({ name }) => name)]);
+  const names = new Set([...reset, ...[...changed, ...replaced].map(({ name }) => name)]);
+  const reasons = new Map(suspended.map(({ name, reason }) => [name, reason]));
+  const kept = changes
+    .filter(({ name }) => !names.has(name))
+    .map((change) => (reasons.has(change.name) ? { ...change, suspended: reasons.get(change.name) } : change));
   const added = changed.filter(({ name, settings }) => settings !== null || file.has(name)).map((change) => ({ ...change, position, at }));
-  return [...changes.filter(({ name }) => !names.has(name)), ...added].sort((a, b) => (a.name < b.name ? -1 : 1));
+  return [...kept, ...added].sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
 interface Sources {
@@ -156,12 +226,16 @@ function tablesWith(file: LookupTables, all: RuntimeChanges): LookupTables {
   const changes = activeChanges(all);
   if (!hasChanges(changes)) return file;
   const omitted = omittedServers(file, changes);
+  const { dns } = file.configuration;
+  const { records = [] } = changes;
   const configuration: Configuration = {
     ...file.configuration,
+    dns: records.length === 0 ? dns : { ...dns, zones: withRecordSets(dns.zones, records) },
     domains: merged(file.configuration.domains, changes.domains, (name, settings): Domain => ({ name, ...settings })),
     regions: changedRegions(file, changes, omitted),
   };
-  const tables = { ...file, ...namesIn(configuration), named: namedWithout(file.named, omitted) };
+  const changedRecords = records.flatMap(({ name, settings }) => (settings === null ? [] : [name]));
+  const tables = { ...file, ...namesIn(configuration), named: namedWithout(file.named, omitted), changedRecords };
   knownTables.set(file, { changes: all, tables });
   return tables;
 }

@@ -1,17 +1,44 @@
 /** Overwatches receive servers that were added at run time in different orders, and `failover` must prefer the same one on all. */
+import type { Domain } from '../events/settings/domains.ts';
+import { type ActiveConfiguration, fileOrderIn } from './configuration.ts';
 import { entriesOf, type Intent, wholeEntry } from './intent.ts';
 import { serverName } from './intent-subjects.ts';
 import type { Server } from './registry.ts';
 
 /** Lower comes first; undefined: the intent does not order the server. */
 export function serverOrder(intent: Intent, server: Server): number | undefined {
-  if (server.source !== 'api') return undefined;
-  const { order } = Object(wholeEntry(entriesOf(intent, { section: 'server', name: serverName(server) }))?.value);
-  return typeof order === 'number' ? order : undefined;
+  return server.source === 'api' ? numberIn(intent, server, 'order') : undefined;
+}
+
+/** Its position among the servers of its service in an applied file; undefined: none lists it. */
+export function appliedPosition(intent: Intent, server: Server): number | undefined {
+  return intent.has('server') ? numberIn(intent, server, 'position') : undefined;
+}
+
+function numberIn(intent: Intent, server: Server, field: 'order' | 'position'): number | undefined {
+  const entry = wholeEntry(entriesOf(intent, { section: 'server', name: serverName(server) }));
+  const number = Object(entry?.value)[field];
+  return typeof number === 'number' && (field === 'order' || entry?.superseded === undefined) ? number : undefined;
+}
+
+/**
+ * Regions in the order of the domain. Within a region, servers in the order of the applied file or the configuration file, then the
+ * others. Equal positions come from different files.
+ */
+export function inAnswerOrder(intent: Intent, active: ActiveConfiguration, domain: Domain, servers: readonly Server[]): Server[] {
+  const fileOrderOf = fileOrderIn(active, domain.name);
+  return inSharedOrder(intent, servers)
+    .map((server) => {
+      const applied = appliedPosition(intent, server);
+      const position = applied ?? (fileOrderOf(server) ?? Number.MAX_SAFE_INTEGER) + 0.5;
+      return { server, region: domain.regions.indexOf(server.region), position, name: applied === undefined ? '' : serverName(server) };
+    })
+    .sort((a, b) => a.region - b.region || a.position - b.position || Number(a.name > b.name) - Number(a.name < b.name))
+    .map(({ server }) => server);
 }
 
 /** The order of registration, in which the servers of the intent exchange their places according to it. */
-export function inSharedOrder(intent: Intent, servers: readonly Server[]): readonly Server[] {
+function inSharedOrder(intent: Intent, servers: readonly Server[]): readonly Server[] {
   const registered = [...servers].sort((a, b) => a.position - b.position);
   if (!intent.has('server')) return registered;
   const orders = registered.map((server) => ({ server, order: serverOrder(intent, server) }));

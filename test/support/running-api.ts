@@ -122,10 +122,14 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
   const geography = createGeography(engine.state);
   const ofFeatures: Routes = (api, context) => {
     if (monitors !== undefined) return monitorRoutes(api, context, monitors);
-    overwatchRoutes({ geography, recentQueries, dnsNames: { problems: new Map() }, gossip: agents?.gossip, snapshots: undefined })(
-      api,
-      context,
-    );
+    overwatchRoutes({
+      geography,
+      recentQueries,
+      dnsNames: { problems: new Map() },
+      gossip: agents?.gossip,
+      snapshots: undefined,
+      redactionKey: new Uint8Array(32),
+    })(api, context);
     for (const register of [agentRoutes, clusterRoutes, gossipKeyRoutes]) register(api, { ...context, agents });
     backendRoutes(api, { ...context, checkNow });
     dnssecRoutes(api, { ...context, keys, keySync });

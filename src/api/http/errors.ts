@@ -82,6 +82,8 @@ const rejectionStatuses: Readonly<Record<RejectionReason, number>> = {
   'stage-not-due': 409,
   'static-mapping': 409,
   'static-region': 409,
+  'local-setting': 422,
+  'unknown-record': 404,
   'static-server': 409,
   'too-many-agents': 409,
   'too-many-changes': 409,
@@ -219,7 +221,11 @@ export function sendError(reply: FastifyReply, { body }: ApiError): FastifyReply
 
 /** Converts errors of fastify into API errors. */
 const frameworkErrors: Readonly<Record<string, ConstructorParameters<typeof ApiError>>> = {
-  FST_ERR_CTP_BODY_TOO_LARGE: ['body-too-large', `request body exceeds ${apiLimits.bodyBytesMax} bytes`, 'send a smaller body'],
+  FST_ERR_CTP_BODY_TOO_LARGE: [
+    'body-too-large',
+    `request body exceeds ${apiLimits.bodyBytesMax} bytes, or ${apiLimits.fileBytesMax} for an applied file`,
+    'send a smaller body',
+  ],
   FST_ERR_CTP_INVALID_MEDIA_TYPE: [
     'media-type-unsupported',
     'request body is not application/json',

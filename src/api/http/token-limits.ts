@@ -27,7 +27,8 @@ export interface TokenLimits {
 /** Returns the command, perhaps restricted. `name`: of the token. */
 export function permitted(command: Command, { actions: allowed, services }: TokenLimits, name: string): Command {
   if (services !== undefined) {
-    const changed = servicesOf(command);
+    // Tokens that were limited to services before records could be set do not gain that right.
+    const changed = command.kind === 'setRecords' && allowed !== undefined ? [command.owner] : servicesOf(command);
     const isPermitted = (service: string) => services.some((each) => each === service || isBelow(service, each));
     if (changed.length === 0 || !changed.every(isPermitted))
       throw tokenLimited(name, `changes only ${services.join(', ')}`, 'api.tokens[].services');

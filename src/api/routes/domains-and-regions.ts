@@ -88,7 +88,12 @@ function itemsOf(state: State, subject: Subject, name?: string): readonly z.outp
 }
 
 const inFile = z.array(z.looseObject({}));
-const exported = z.strictObject({ regions: inFile, domains: inFile, omitted: z.array(z.string()).describe('Settings with secrets.') });
+const exported = z.strictObject({
+  regions: inFile,
+  domains: inFile,
+  dns: z.strictObject({ zones: inFile }).optional().describe('Omitted: no record was changed at run time.'),
+  omitted: z.array(z.string()).describe('Settings with secrets.'),
+});
 
 export function domainAndRegionRoutes(api: Api, context: RouteContext): void {
   subjectRoutes(api, context, 'domain');
@@ -96,8 +101,8 @@ export function domainAndRegionRoutes(api: Api, context: RouteContext): void {
   const querystring = z.strictObject({ changed: flag.describe('Only what the configuration file does not contain.') });
   const exportRoute = routeSchema('Get the active domains and regions as in a configuration file', querystring, exported);
   api.get('/config/export', { config: viewerAccess, schema: exportRoute }, ({ query: { changed } }) => {
-    const { regions, domains, omitted } = exportedConfiguration(context.engine.state, changed);
-    return { regions: [...regions], domains: [...domains], omitted: [...omitted] };
+    const { regions, domains, dns, omitted } = exportedConfiguration(context.engine.state, changed);
+    return { regions: [...regions], domains: [...domains], dns, omitted: [...omitted] };
   });
 }
 

@@ -69,6 +69,8 @@ export interface OverwatchContext extends RouteContext {
   readonly restore: PastStateOptions['restore'] | undefined;
   /** Answers a question about the past. It ends with the connection, and counts as a read of the log. */
   readonly history: <T>(identity: Identity, socket: Socket, ask: (past: HistoryQueries) => Promise<T>) => Promise<T>;
+  /** The key of the digests that replace secrets in the configuration. */
+  readonly redactionKey: Uint8Array;
   /** The regions of clients. */
   readonly geography: Geography;
   readonly dnsNames: Pick<NameResolver, 'problems'>;

@@ -64,6 +64,7 @@ export const tryChangeItem = (client: NodeClient, subject: Subject, change: Item
 const exportShape = z.looseObject({
   regions: z.array(z.looseObject({})),
   domains: z.array(z.looseObject({})),
+  dns: z.looseObject({}).optional(),
   omitted: z.array(z.string()),
 });
 export const exportOf = (client: NodeClient, changed: boolean) =>

@@ -9,13 +9,13 @@ interface ExportFlags extends NodeFlags {
 }
 
 export function configExportCommand(): Command {
-  return withNodeFlags(commandWith('export', 'Export domains and regions as YAML', 'opengslb config export --changed'))
+  return withNodeFlags(commandWith('export', 'Export domains, regions and records as YAML', 'opengslb config export --changed'))
     .option('--changed', 'only what the configuration file does not contain')
     .action(async ({ changed = false, ...flags }: Omit<ExportFlags, 'changed'> & { readonly changed?: boolean }) => {
-      const { regions, domains, omitted } = await requestOne(flags, (client) => exportOf(client, changed));
+      const { regions, domains, dns, omitted } = await requestOne(flags, (client) => exportOf(client, changed));
       for (const setting of omitted) warn(`secret not exported: ${setting}`);
-      if (flags.json) return printJson({ regions, domains, omitted });
+      if (flags.json) return printJson({ regions, domains, dns, omitted });
       const { yamlText } = await import('../../configuration/yaml-text.ts');
-      process.stdout.write(yamlText({ regions, domains }));
+      process.stdout.write(yamlText({ regions, domains, ...(dns && { dns }) }));
     });
 }

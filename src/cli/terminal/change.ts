@@ -202,7 +202,7 @@ function previewRows(outcome: NodeOutcome<DryRun>): string[][] {
 }
 
 /** Each node counts its own queries. */
-function shiftText({ moved, moved_at_least: least, queries, seconds: period }: NonNullable<DryRun['shift']>): string {
+export function shiftText({ moved, moved_at_least: least, queries, seconds: period }: NonNullable<DryRun['shift']>): string {
   const during = `the last ${period < 90 ? `${period} seconds` : `${Math.round(period / 60)} minutes`}`;
   if (queries === 0) return `answered no queries in ${during}`;
   const percent = (share: number) => Math.round(100 * share);

@@ -9,6 +9,7 @@ import { genericTypeNumber } from '../../events/values/record-data.ts';
 import { isServiceName } from '../../events/values/scalars.ts';
 import { isInZone, namesOf, zoneOfDomain } from '../../projections/configuration.ts';
 import { getOrCreate } from '../../projections/endpoint.ts';
+import { closestZoneName, ownerName } from '../../projections/record-sets.ts';
 import { wrongDigestLength } from './ds-digest.ts';
 import { genericTypeProblem } from './generic-types.ts';
 import { type ConfigurationPath, type ConfigurationProblem, domainNames, error, warning } from './problem.ts';
@@ -25,7 +26,7 @@ export function* zoneProblems({ dns, domains }: Configuration): Iterable<Configu
   const apexes = new Set(dns.zones.map(({ name }) => name));
   const domainsByZone = new Map<string, Map<string, ConfigurationPath>>();
   for (const { key: name, path } of names) {
-    const zone = closestOf(apexes, name);
+    const zone = closestZoneName(apexes, name);
     if (zone !== undefined) getOrCreate(domainsByZone, zone, () => new Map()).set(name, path);
     else {
       const remedy = `add its zone to dns.zones, or use a name in ${[...apexes].slice(0, 5).join(', ')}`;
@@ -109,7 +110,7 @@ type Owner = { readonly name: string } | { readonly message: string; readonly re
 export function ownerOf(text: string, zone: string): Owner {
   if (text === '@') return { name: zone };
   const whole = text.endsWith('.');
-  const name = whole ? text.slice(0, -1) : `${text}.${zone}`;
+  const name = ownerName(text, zone);
   if (!isServiceName(name)) {
     const remedy =
       'use labels of up to 63 letters, digits, - and _, at most 253 characters with the zone; the first label may be *, and @ is the zone itself';
@@ -222,7 +223,7 @@ function* nameserverProblems(
         domains.get(name),
       );
     else if (types.has('CNAME')) yield error(at, `${name} is a CNAME, which a nameserver cannot be`, 'give it A or AAAA records instead');
-    else if (closestOf(apexes, name) === zone.name && address === undefined && !types.has('A') && !types.has('AAAA')) {
+    else if (closestZoneName(apexes, name) === zone.name && address === undefined && !types.has('A') && !types.has('AAAA')) {
       yield error(at, `${name} is inside the zone and requires a glue address`, 'add its address');
     }
   }
@@ -274,7 +275,7 @@ function* delegationProblems(
     );
   }
   for (const [index, { name }] of zone.nameservers.entries()) {
-    const cut = closestOf(apexes, name) === zone.name ? cutAbove(name) : undefined;
+    const cut = closestZoneName(apexes, name) === zone.name ? cutAbove(name) : undefined;
     if (cut === undefined) continue;
     const message = `${name} is at or below the NS record of ${cut}, so it cannot be resolved`;
     yield error([...path, 'nameservers', index, 'name'], message, 'use another name for the nameserver', cuts.get(cut));
@@ -308,10 +309,4 @@ function* ancestorsOf(name: string): Iterable<string> {
     if (dot === -1) return;
     start = dot + 1;
   }
-}
-
-/** The longest of `zones` that contains the name. */
-function closestOf(zones: ReadonlySet<string>, name: string): string | undefined {
-  for (const ancestor of ancestorsOf(name)) if (zones.has(ancestor)) return ancestor;
-  return undefined;
 }

@@ -32,7 +32,7 @@ export const api = z.strictObject({
          * `mappings`: client regions. Default: all.
          */
         actions: z
-          .array(z.enum(['drains', 'overrides', 'servers', 'domains', 'agents', 'mappings']))
+          .array(z.enum(['drains', 'overrides', 'servers', 'domains', 'agents', 'mappings', 'records']))
           .min(1)
           .optional(),
         /** Token. */

@@ -134,7 +134,7 @@ const recordWithFields = z.discriminatedUnion('type', [
 ]);
 
 /** Static records, beside the load-balanced names. Types without fields have the generic form of RFC 3597. */
-const staticRecord = z.union(
+export const staticRecord = z.union(
   [
     recordWithFields,
     z.strictObject({

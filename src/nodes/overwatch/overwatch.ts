@@ -56,7 +56,16 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
     const dnsPort = await setupDns(node, answers);
     setupPublishers(node, { answerOf: answers.readers.writer.answerOf, isReady: checks.isReady, permission: leases.permission, traefik });
     const { snapshots, recentQueries } = node;
-    node.routes(overwatchRoutes({ geography: countries.geography, dnsNames, gossip, snapshots, recentQueries: recentQueries.mix }));
+    node.routes(
+      overwatchRoutes({
+        geography: countries.geography,
+        dnsNames,
+        gossip,
+        snapshots,
+        recentQueries: recentQueries.mix,
+        redactionKey: node.redactionKey,
+      }),
+    );
 
     const running = await serve(peers);
     const gossipPort = gossip?.port ?? null;

@@ -10,6 +10,7 @@ import type { Deadline } from '../deadlines.ts';
 import { endpointText, targetText } from '../endpoint.ts';
 import { isRequested } from '../intent.ts';
 import type { RuntimeChangeEvent } from '../runtime-changes.ts';
+import { editsIn } from '../runtime-changes.ts';
 import { votesText } from '../votes.ts';
 
 /** One sentence without a full stop; short enough for a line. */
@@ -172,7 +173,7 @@ export function describeEvent(event: Event): string {
     case 'region.suspended':
       return `change of ${subjectOf(event)} ${event.data.name} suspended: ${event.data.reason}`;
     case 'configuration.changed': {
-      const names = Object.values(event.data).flatMap(({ changed, reset }) => [...changed.map(({ name }) => name), ...reset]);
+      const names = editsIn(event).map(({ name }) => name);
       return `${servicesText(names)} changed${by}`;
     }
     case 'intent.changed':

@@ -1,0 +1,91 @@
+/** Applies the regions, servers, domains and static records of a file to all overwatches, as one change. */
+import { z } from 'zod';
+import { planOf } from '../../commands/apply-file.ts';
+import { type AppliedFile, isRejection } from '../../commands/command.ts';
+import { appliedFileProblems } from '../../commands/configuration/applied-file.ts';
+import type { Configured } from '../../commands/intent-values.ts';
+import { localSettings } from '../../commands/local-settings.ts';
+import { pathText } from '../../configuration/problem.ts';
+import { redactSections } from '../../configuration/secrets.ts';
+import { domain } from '../../events/settings/domains.ts';
+import { region } from '../../events/settings/regions.ts';
+import { zone } from '../../events/settings/zones.ts';
+import { identityOf } from '../http/authentication.ts';
+import { ApiError, rejectionError } from '../http/errors.ts';
+import { apiLimits } from '../http/limits.ts';
+import type { Api } from '../http/server.ts';
+import { flag, operatorAccess, responses } from '../http/shapes.ts';
+import {
+  changeFields,
+  commandEnvelope,
+  commandHeaders,
+  commandQuery,
+  dryRunSchema,
+  executeChange,
+  executeDryRun,
+} from './execute-command.ts';
+import type { OverwatchContext } from './route-context.ts';
+
+const body = z.strictObject({
+  regions: z.array(region).optional().describe('With their servers. Omitted: regions and servers are not pruned.'),
+  domains: z.array(domain).optional().describe('Omitted: domains are not pruned.'),
+  dns: z.strictObject({ zones: z.array(zone).describe('Records are pruned in these zones only.') }).optional(),
+});
+
+const settings = z.record(z.string(), z.unknown());
+const answer = z.strictObject({
+  differences: z.array(
+    z.strictObject({
+      section: z.string().describe('`region`, `domain`, `server` or `record`.'),
+      name: z.string(),
+      action: z
+        .enum(['added', 'changed', 'removed', 'shared', 'left'])
+        .describe('`shared`: this node had it already, and now all do. `left`: the file lacks it, and it is not pruned.'),
+      before: settings.optional(),
+      after: settings.optional(),
+    }),
+  ),
+  notes: z.array(z.string()).describe('Settings that each overwatch takes from its own configuration file.'),
+  changes: dryRunSchema.shape.changes,
+  shift: dryRunSchema.shape.shift,
+  repeated: z.boolean().describe('Whether the request was executed before.'),
+  ...changeFields,
+});
+
+export function applyRoute(api: Api, context: OverwatchContext): void {
+  const { engine, logger, redactionKey } = context;
+  const schema = {
+    summary: 'Apply regions, servers, domains and static records in the form of a configuration file',
+    querystring: commandQuery.safeExtend({ prune: flag.describe('Removes what the file lacks, except what agents added.') }),
+    headers: commandHeaders,
+    body,
+    response: responses(answer),
+  };
+  api.post('/config/apply', { config: operatorAccess, bodyLimit: apiLimits.fileBytesMax, schema }, async (request) => {
+    const { prune, force, reason, dry_run: isDryRun } = request.query;
+    const { dns, ...sections } = request.body;
+    const written: AppliedFile = { ...sections, zones: dns?.zones };
+    const identity = identityOf(request);
+    // The digest of the command must be the same on all nodes, and must not depend on secrets.
+    const file = redactSections(written, undefined);
+    const envelope = commandEnvelope(identity, request.headers['idempotency-key'], { kind: 'applyFile', file, prune, force });
+    await context.sharing?.caughtUp;
+    const state = engine.state as Configured;
+    const [problem] = appliedFileProblems(written);
+    if (problem !== undefined) {
+      throw new ApiError(
+        'configuration-inconsistent',
+        `${pathText(problem.path)}: ${problem.message}`,
+        problem.remedy ?? 'correct the file',
+      );
+    }
+    const notes = localSettings({ file: redactSections(written, redactionKey), prune }, state);
+    if (isRejection(notes)) throw rejectionError(notes);
+    const { events: _events, ...preview } = executeDryRun(engine, envelope);
+    const planned = { differences: [...planOf({ file, prune }, state).differences], notes: [...notes], ...preview };
+    if (isDryRun) return { ...planned, repeated: false };
+    const { repeated, change } = await executeChange(context, request, envelope);
+    if (force) logger.warn({ actor: identity.actor, reason }, 'file applied with force');
+    return { ...planned, ...(repeated && { differences: [] }), repeated, change };
+  });
+}

@@ -1,0 +1,78 @@
+/** The data of static records as in a zone file (RFC 1035 section 5.1), and with the fields of the configuration. */
+import { CommandFailure, exitCodes } from './failure.ts';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+const binding = ['priority', 'target', 'params'];
+
+/** In the order of a zone file. The last field takes the rest of the text. */
+const fieldsByType: Readonly<Record<string, readonly string[]>> = {
+  A: ['address'],
+  AAAA: ['address'],
+  CNAME: ['target'],
+  NS: ['target'],
+  PTR: ['target'],
+  MX: ['preference', 'target'],
+  SRV: ['priority', 'weight', 'port', 'target'],
+  TXT: ['text'],
+  CAA: ['flags', 'tag', 'value'],
+  DS: ['key_tag', 'algorithm', 'digest_type', 'digest'],
+  TLSA: ['usage', 'selector', 'matching_type', 'certificate'],
+  SVCB: binding,
+  HTTPS: binding,
+};
+const fieldsOf = (type: string) => fieldsByType[type] ?? ['data'];
+const textFields: ReadonlySet<string> = new Set(['address', 'target', 'tag', 'digest', 'certificate', 'data']);
+
+export function recordText(type: string, record: Fields): string {
+  const parameter = ([key, value]: [string, unknown]) => (value === false ? [] : value === true ? [key] : [`${key}=${value}`]);
+  const words = fieldsOf(type).flatMap((field) => {
+    if (field === 'params') return Object.entries(record.params ?? {}).flatMap(parameter);
+    return field === 'text' || field === 'value' ? [record[field]].flat().map((text) => JSON.stringify(text)) : [String(record[field])];
+  });
+  return words.join(' ');
+}
+
+/** The text of a TXT record is taken as it is. The node validates the fields. */
+export function recordFields(type: string, text: string): Fields {
+  if (type === 'TXT') return { text: characterStrings(text) };
+  const fields = fieldsOf(type);
+  const record: Record<string, unknown> = {};
+  let rest = text.trim();
+  for (const field of fields) {
+    const word = field === fields.at(-1) ? rest : (rest.split(/\s/, 1)[0] ?? '');
+    rest = rest.slice(word.length).trimStart();
+    if (field === 'params') record.params = parametersIn(word);
+    else if (field === 'value' && word !== '') record.value = unquoted(word);
+    else if (textFields.has(field) && word !== '') record[field] = word;
+    else if (/^\d+$/.test(word)) record[field] = Number(word);
+    else throw new CommandFailure(`invalid ${type} record: ${text}`, exitCodes.usage, `write "${fields.join(' ').toUpperCase()}"`);
+  }
+  return record;
+}
+
+const unquoted = (text: string) => text.replace(/^"(.*)"$/s, '$1');
+
+/** Each has at most 255 bytes; clients join them. */
+function characterStrings(text: string): string | readonly string[] {
+  const strings = [''];
+  for (const character of text) {
+    if (Buffer.byteLength(`${strings.at(-1)}${character}`) > 255) strings.push(character);
+    else strings[strings.length - 1] += character;
+  }
+  return strings.length === 1 ? text : strings;
+}
+
+/** `alpn=h3,h2 port=8443 ohttp` */
+function parametersIn(text: string): Fields {
+  const entries = (text.match(/\S+/g) ?? []).map((word) => {
+    const [, key = '', written] = /^([^=]*)(?:=(.*))?$/.exec(word) ?? [];
+    if (written === undefined) return [key, true];
+    const value = unquoted(written);
+    return [
+      key,
+      /^(?:mandatory|alpn|ipv[46]hint)$/.test(key) ? value.split(',') : key === 'port' && /^\d+$/.test(value) ? Number(value) : value,
+    ];
+  });
+  return Object.fromEntries(entries);
+}

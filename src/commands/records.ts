@@ -1,0 +1,21 @@
+/** Sets or removes the static records of one name and type. `intent-settings.ts` validates them with the whole configuration. */
+import type { IntentEntry } from '../events/intent.ts';
+import { isSame } from '../projections/configuration.ts';
+import { entriesOf } from '../projections/intent.ts';
+import { settingsIn, toJson } from '../projections/intent-subjects.ts';
+import { recordSetOf } from '../projections/record-sets.ts';
+import type { Rejection, SetRecords } from './command.ts';
+import { wholeSubject } from './intent-entries.ts';
+import { type Configured, isWanted, liveEntries, settingsWith } from './intent-values.ts';
+
+export function recordEntries({ owner, type, records }: SetRecords, state: Configured): readonly IntentEntry[] | Rejection {
+  const subject = { section: 'record', name: `${owner} ${type}` };
+  const before = settingsIn(state.configuration, subject);
+  if (records === null) {
+    if (before !== undefined || isWanted(state, subject)) return [wholeSubject(subject, 'removed', state)];
+    return { rejected: 'unknown-record', error: `${owner} has no ${type} record`, remedy: '"opengslb records list" lists the records' };
+  }
+  const settings = recordSetOf(owner, records);
+  const wanted = settingsWith(liveEntries(entriesOf(state.intent, subject), state.at), before);
+  return isSame(settings, before) && isSame(settings, wanted) ? [] : [wholeSubject(subject, toJson({ settings }), state)];
+}
