@@ -5,6 +5,7 @@ import { type Dashboard, DashboardContext } from './parts/dashboard-context.ts';
 import { Failure, PageLink } from './parts/elements.tsx';
 import { usePeriod } from './parts/loaded.ts';
 import { addressText, type Page, type PageAddress, parseAddress } from './parts/page-address.ts';
+import { PeerNotices } from './parts/peers.tsx';
 import { type HistorySource, RequestError } from './sources/history-source.ts';
 import { openNode } from './sources/node-source.ts';
 import { Entrance } from './views/entrance.tsx';
@@ -135,6 +136,7 @@ function Opened({ source, onFile, onClose }: OpenedProps) {
         {address.problem !== undefined && (
           <Failure error={{ message: 'Cannot read the moment in the URL, so this page shows the newest state', remedy: address.problem }} />
         )}
+        <PeerNotices />
         <View address={shown} />
       </main>
       {live?.mode !== 'monitor' && <TimeDock />}

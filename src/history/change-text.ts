@@ -1,5 +1,4 @@
 /** Changes of operators in words, for the command line and the dashboard. The texts contain those of users, unescaped. */
-import { targetIn } from '../projections/intent-subjects.ts';
 
 export interface ShownConfirmation {
   readonly node: string;
@@ -34,14 +33,16 @@ export interface ShownEntry {
   readonly value: unknown;
   /** Undefined: the change is final. */
   readonly previous?: unknown;
+  /** What null stands for. */
+  readonly configured?: unknown;
 }
 
 interface Wording {
   readonly subject: (name: string) => string;
   /** Of the whole subject. */
   readonly value: (value: Readonly<Record<string, unknown>>) => string;
-  /** For a tombstone. */
-  readonly none: string;
+  /** For a tombstone. Default: `none`. */
+  readonly none?: string;
 }
 
 const withReason = (text: unknown, reason: unknown) => (reason == null ? String(text) : `${text} ("${reason}")`);
@@ -52,34 +53,29 @@ function serverText(name: string): string {
 }
 
 const override: Wording = {
-  subject: (name) => `override ${targetIn(name).authority === 'tool' ? 'of a tool ' : ''}on ${serverText(name)}`,
+  subject: (name) => `override ${name.endsWith(' tool') ? 'of a tool ' : ''}on ${serverText(name)}`,
   value: ({ action, reason }) => withReason(action, reason),
-  none: 'none',
 };
-const ofFile = (subject: Wording['subject']): Wording => ({
-  subject,
-  value: ({ settings }) => valueText(settings),
-  none: 'not set at run time',
-});
 
 const wordings: Readonly<Record<string, Wording>> = {
   override,
   'local-override': override,
   cordon: { subject: (name) => `agent ${name}`, value: ({ reason }) => withReason('cordoned', reason), none: 'not cordoned' },
-  revocation: { subject: (name) => `agent ${name.split(' ')[0]}`, value: ({ reason }) => withReason('revoked', reason), none: 'trusted' },
-  network: { subject: (name) => `network ${name}`, value: ({ region, comment }) => withReason(`region ${region}`, comment), none: 'none' },
-  server: ofFile((name) => `server ${serverText(name)}`),
-  domain: ofFile((name) => `domain ${name}`),
-  region: ofFile((name) => `region ${name}`),
+  revocation: { subject: (name) => `agent ${name.split(' ')[0]}`, value: ({ reason }) => withReason('revoked', reason) },
+  network: { subject: (name) => `network ${name}`, value: ({ region, comment }) => withReason(`region ${region}`, comment) },
+  server: { subject: (name) => `server ${serverText(name)}`, value: ({ settings }) => valueText(settings) },
 };
 
 /** Such as `ttl of domain app.example.com: from 30 to 60`. */
-export function entryText({ section, name, setting, value, previous }: ShownEntry): string {
-  const generic: Wording = { subject: () => `${section} ${name}`, value: valueText, none: 'none' };
+export function entryText({ section, name, setting, value, previous, configured }: ShownEntry): string {
+  // The digest of a secret means nothing to a reader.
+  if (typeof Object(value).secret === 'string') return `${section} ${name}: new secret`;
+  const generic: Wording = { subject: () => `${section} ${name}`, value: (whole) => valueText(whole.settings ?? whole) };
   const wording = (Object.hasOwn(wordings, section) && wordings[section]) || generic;
   const textOf = (shown: unknown): string => {
+    if (shown === null && configured !== undefined) return `${textOf(configured)} (as configured)`;
     if (setting !== undefined) return shown === null ? 'its configured value' : settingText(Object(shown).to);
-    if (shown === null) return previous === undefined ? 'removed' : wording.none;
+    if (shown === null) return previous === undefined ? 'removed' : (wording.none ?? 'none');
     return typeof shown === 'object' ? wording.value(shown as Record<string, unknown>) : String(shown);
   };
   const subject = `${setting === undefined ? '' : `${setting} of `}${wording.subject(name)}`;

@@ -9,6 +9,7 @@ import { answerOf, type ServiceAnswer } from '../projections/answers.ts';
 import { servicesOf } from '../projections/configuration.ts';
 import { dnsAnswerOf } from '../projections/dns-answer.ts';
 import { isSelected } from '../projections/explain/candidates.ts';
+import { originOfOverride } from '../projections/override-origin.ts';
 import { suspendedChanges } from '../projections/runtime-changes.ts';
 import type { State } from '../projections/state.ts';
 import { encodeFamilies, encodeStatus, familiesSchema, statusSchema, timestamp } from './answer-shapes.ts';
@@ -82,6 +83,7 @@ export const overviewSchema = z.strictObject({
       since: timestamp,
       until: timestamp.nullable(),
       position: count,
+      only_this_node: z.literal(true).optional().describe('Set if peers do not have it.'),
     }),
   ),
 });
@@ -169,8 +171,8 @@ function encodeSuspended({ configuration, runtimeChanges }: State): Overview['su
   ];
 }
 
-function encodeOverrides({ overrides }: State): Overview['overrides'] {
-  const all = [...overrides.values()].flatMap((ofService) => [...ofService.values()]);
+function encodeOverrides(state: State): Overview['overrides'] {
+  const all = [...state.overrides.values()].flatMap((ofService) => [...ofService.values()]);
   return all
     .sort((a, b) => a.position - b.position)
     .map(({ service, address, port, action, reason, authority, actor, at, until, position }) => ({
@@ -183,5 +185,6 @@ function encodeOverrides({ overrides }: State): Overview['overrides'] {
       position,
       since: formatTime(at),
       until: until === null ? null : formatTime(until),
+      ...(originOfOverride(state, { service, address, port, authority })?.onlyHere && { only_this_node: true as const }),
     }));
 }

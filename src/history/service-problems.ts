@@ -65,9 +65,9 @@ function isManual({ decidedBy }: EffectiveStatus): boolean {
   return decidedBy === 'human-override' || decidedBy === 'tool-override' || decidedBy === 'cordon' || decidedBy === 'agent-drain';
 }
 
-function statusText({ status, decidedBy, reason }: EffectiveStatus): string {
+function statusText({ status, decidedBy, reason, origin }: EffectiveStatus): string {
   const isOverride = decidedBy.endsWith('override') && status !== 'draining';
-  return `${isOverride ? `set ${status === 'healthy' ? 'up' : 'down'} by an override` : status} (${reason})`;
+  return `${isOverride ? `set ${status === 'healthy' ? 'up' : 'down'} by an override` : status} (${reason}${origin === undefined ? '' : `; ${origin}`})`;
 }
 
 function addressesText(candidates: readonly Candidate[]): string {

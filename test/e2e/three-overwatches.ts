@@ -1,12 +1,13 @@
 /**
- * Three real overwatches with the same configuration, each in its own process and on its own address, as in production: they
- * do not know each other. Each can be killed and restarted.
+ * Three real overwatches with the same configuration, each in its own process and on its own address, as in production. They
+ * know each other only if they are peers. Each can be killed and restarted.
  */
 import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { unsignedAcknowledgment } from '../../src/commands/configuration/validate.ts';
+import { identityOfConfiguration } from '../../src/configuration/overwatch-fingerprint.ts';
 import { freePort, type RunningOverwatch, startOverwatchProcess } from './overwatch-process.ts';
 
 export interface Member {
@@ -36,20 +37,27 @@ export async function threeOverwatches(
   addresses: readonly [string, string, string],
   common: readonly string[],
   overwatch: readonly string[] = [],
+  { arePeers = false } = {},
 ): Promise<Trio> {
   const folder = await mkdtemp(join(tmpdir(), 'opengslb-three-'));
   // As nameservers of one zone, they use the same port.
   const dnsPort = await freePort(addresses[0]);
+  const peers: { url: string; fingerprint: string }[] = [];
+  const writers: (() => Promise<void>)[] = [];
   const member = async (address: string, index: number): Promise<Member> => {
     const name = `overwatch-${index + 1}`;
     const apiPort = await freePort(address);
     const own = join(folder, name);
     await mkdir(own);
     const configFile = join(own, 'config.yaml');
-    await writeFile(
-      configFile,
-      nodeConfiguration({ name, own, dns: `${address}:${dnsPort}`, api: `${address}:${apiPort}`, common, overwatch }),
-    );
+    const peerAddress = `${address}:${await freePort(address)}`;
+    const parts = { name, own, dns: `${address}:${dnsPort}`, api: `${address}:${apiPort}`, common };
+    await writeFile(configFile, nodeConfiguration({ ...parts, overwatch }));
+    if (arePeers) {
+      peers.push({ url: `https://${peerAddress}`, fingerprint: identityOfConfiguration(configFile, {}) });
+      const withPeers = () => [...overwatch, `peer_address: "${peerAddress}"`, `peers: ${JSON.stringify(peers)}`];
+      writers.push(() => writeFile(configFile, nodeConfiguration({ ...parts, overwatch: withPeers() })));
+    }
     let running: RunningOverwatch | undefined;
     return {
       name,
@@ -69,6 +77,7 @@ export async function threeOverwatches(
   };
   const [first, second, third] = addresses;
   const members = [await member(first, 0), await member(second, 1), await member(third, 2)] as const;
+  for (const write of writers) await write();
   return {
     folder,
     members,

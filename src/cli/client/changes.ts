@@ -25,6 +25,7 @@ const changeShape = z.looseObject({
       setting: z.string().optional(),
       value: z.unknown(),
       previous: z.unknown().optional(),
+      configured: z.unknown().optional(),
       expires_at: z.string().optional(),
     }),
   ),

@@ -81,10 +81,10 @@ function serverRows({ servers }: ShownState['services'][number]): string {
 }
 
 function overrideRows(overrides: ShownState['overrides']): string {
-  const rows = overrides.map(({ service, address, port, action, by, since, until, reason }) => [
+  const rows = overrides.map(({ service, address, port, action, by, since, until, reason, only_this_node: isLocal }) => [
     plain(service),
     plain(targetText(address, port)),
-    plain(action),
+    `${plain(action)}${isLocal === true ? style.odd(', only on this node') : ''}`,
     plain(by),
     momentOf(since),
     until === null ? 'never' : momentOf(until),

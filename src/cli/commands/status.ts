@@ -115,7 +115,8 @@ const servicesShown = 20;
 /** What is wrong comes first, then the services, and last the details of the nodes. */
 function statusText(nodes: readonly [NodeView, ...NodeView[]], problems: readonly SeenProblem[], available: number, all: number): string {
   const [{ status, overview }] = nodes;
-  const { services, overrides, agents, leases } = status;
+  const { services, agents, leases } = status;
+  const overrides = nodes.flatMap((node, index) => node.status.overrides.filter(({ only_this_node: isLocal }) => index === 0 || isLocal));
   const counts = countProblems(problems, nodes);
   const parts = [summary(problems, counts, overview.totals?.services ?? services.length, available, all), ''];
   for (const problem of problems.slice(0, problemsShown)) parts.push(...problemLines(problem, nodes.length));

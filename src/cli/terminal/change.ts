@@ -105,8 +105,8 @@ export async function applyToNodes(flags: ChangeFlags, { apply, preview, drain, 
 
   const results = outcomes.map((outcome) => (outcome.ok ? { ...where(outcome), result: outcome.value } : failed(outcome)));
   const details = { key, results, ...(id !== undefined && { change: { id, overwatches } }), ...summary?.fields };
-  const head = `change ${id}${flags.onlyThisNode ? ', only on this node' : ''}`;
-  const shared = id === undefined ? [] : confirmationRows(overwatches).map((row, index) => (index === 0 ? `${head}: ${row}` : `  ${row}`));
+  const head = id === undefined ? '' : `change ${id}${flags.onlyThisNode ? ', only on this node' : ''}: `;
+  const shared = confirmationRows(overwatches).map((row, index) => `${index === 0 ? head : '  '}${row}`);
   const text = [...summaryLines(summary, outcomes), resultRows(outcomes), ...shared, style.dim(`idempotency key ${key}`)].join('\n');
   const followed = wait ? drain : undefined;
   if (followed !== undefined) printStep(json, 'accepted', details, text);

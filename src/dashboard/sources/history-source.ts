@@ -54,6 +54,8 @@ export interface LiveNode {
   follow(onChange: () => void, onConnection: (isOpen: boolean) => void): () => void;
   /** Requests a path below `/api/v1`. Rejects with a `RequestError`. */
   request<T>(method: string, path: string, body?: object): Promise<T>;
+  /** The same for a command, with its idempotency key. Returns the id of the change; undefined: nothing changed. */
+  execute(method: string, path: string, key: string, body?: object): Promise<string | undefined>;
 }
 
 /** Why a request was rejected, in the words of the API. */

@@ -34,19 +34,25 @@ export async function openNode(token: string | undefined): Promise<HistorySource
   let clockOffsetMs = 0;
   const now = () => Date.now() + clockOffsetMs;
 
-  async function request<T>(method: string, path: string, body?: object): Promise<T> {
-    const json = body === undefined ? {} : { body: JSON.stringify(body), headers: { ...headers, 'content-type': 'application/json' } };
+  async function send(method: string, path: string, body?: object, key?: string): Promise<Response> {
+    const all = { ...headers, ...(body && { 'content-type': 'application/json' }), ...(key !== undefined && { 'idempotency-key': key }) };
     const sentAt = now();
-    const response = await fetch(`${prefix}${path}`, { method, headers, cache: 'no-store', ...json }).catch(() => {
-      throw new RequestError('unreachable', 'the node does not respond', 'check whether it runs and whether this machine can reach it');
+    const response = await fetch(`${prefix}${path}`, {
+      method,
+      headers: all,
+      cache: 'no-store',
+      body: body ? JSON.stringify(body) : null,
+    }).catch(() => {
+      const message = `the node does not respond${key === undefined ? '' : '; the change may have applied'}`;
+      throw new RequestError('unreachable', message, 'check whether it runs and whether this machine can reach it');
     });
     // The header has whole seconds, and was written between the request and now. Otherwise the clock is wrong.
     const date = Date.parse(response.headers.get('date') ?? '');
     if (date > now() || date + dateAgeMsMax < sentAt) clockOffsetMs = date - Date.now();
-    const text = await response.text();
-    if (response.ok) return (text === '' ? undefined : JSON.parse(text)) as T;
-    throw errorOf(response.status, text);
+    if (response.ok) return response;
+    throw errorOf(response.status, await response.text());
   }
+  const request = async <T>(method: string, path: string, body?: object): Promise<T> => (await send(method, path, body)).json();
   const get = <T>(path: string, query: Readonly<Record<string, string | number | undefined>> = {}) =>
     request<T>('GET', `${path}${queryText(query)}`);
 
@@ -62,6 +68,7 @@ export async function openNode(token: string | undefined): Promise<HistorySource
       byToken,
       now,
       request,
+      execute: async (method, path, key, body) => (await send(method, path, body, key)).headers.get('opengslb-change') ?? undefined,
       follow: (onChange, onConnection) => followChanges(token, mode, onChange, onConnection),
     },
     now,

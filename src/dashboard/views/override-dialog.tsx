@@ -1,5 +1,5 @@
 /** Takes a server out of DNS, drains it, or keeps it in. The effect is shown first; only then can it be applied. */
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { Overview } from '../../history/overview.ts';
 import { Answer } from '../parts/answer.tsx';
 import { sharesOf } from '../parts/answer-shares.ts';
@@ -38,10 +38,13 @@ export interface OverrideDialogProps {
   /** Address and port. */
   readonly server: string;
   readonly isOverridden: boolean;
-  readonly onClose: () => void;
+  /** Whether its override is for this node only. */
+  readonly isLocal: boolean;
+  /** Receives the id of the change, if there is one. */
+  readonly onClose: (change?: string) => void;
 }
 
-export function OverrideDialog({ node, service, server, isOverridden, onClose }: OverrideDialogProps) {
+export function OverrideDialog({ node, service, server, isOverridden, isLocal, onClose }: OverrideDialogProps) {
   const element = useRef<HTMLDialogElement>(null);
   const [action, setAction] = useState<string>(isOverridden ? 'clear' : 'drain');
   const [reason, setReason] = useState('');
@@ -50,14 +53,17 @@ export function OverrideDialog({ node, service, server, isOverridden, onClose }:
   useEffect(() => element.current?.showModal(), []);
   const settings = JSON.stringify([action, reason, duration]);
   const { preview, error } = outcome?.settings === settings ? outcome : {};
+  // A second attempt after a lost response has no second effect. `randomUUID` is missing on pages without HTTPS.
+  const key = useMemo(() => crypto.getRandomValues(new Uint32Array(4)).join('-'), [settings]);
 
   async function send(isDryRun: boolean): Promise<void> {
-    const path = `/overrides/${encodeURIComponent(service)}/${encodeURIComponent(server)}?dry_run=${isDryRun}`;
-    const body = { action, reason, ...(duration !== '' && { expires_in: duration }) };
+    const isClear = action === 'clear';
+    const path = `/overrides/${encodeURIComponent(service)}/${encodeURIComponent(server)}?dry_run=${isDryRun}${isLocal && isClear ? '&only_this_node=true' : ''}`;
+    const method = isClear ? 'DELETE' : 'PUT';
+    const body = isClear ? undefined : { action, reason, ...(duration !== '' && { expires_in: duration }) };
     try {
-      const changed = await (action === 'clear' ? node.request<Preview>('DELETE', path) : node.request<Preview>('PUT', path, body));
-      if (isDryRun) setOutcome({ settings, preview: changed });
-      else onClose();
+      if (isDryRun) setOutcome({ settings, preview: await node.request<Preview>(method, path, body) });
+      else onClose(await node.execute(method, path, key, body));
     } catch (cause) {
       const problem = cause instanceof RequestError ? cause : new RequestError('internal', String(cause), 'reload the page');
       setOutcome({ settings, error: problem });
@@ -65,7 +71,7 @@ export function OverrideDialog({ node, service, server, isOverridden, onClose }:
   }
 
   return (
-    <dialog ref={element} onClose={onClose} aria-labelledby="override-title">
+    <dialog ref={element} onClose={() => onClose()} aria-labelledby="override-title">
       <form
         onSubmit={(event) => {
           event.preventDefault();
@@ -78,7 +84,13 @@ export function OverrideDialog({ node, service, server, isOverridden, onClose }:
         <fieldset>
           <legend>Action</legend>
           {isOverridden && (
-            <Choice name="clear" label="Clear the override" effect="health checks decide again" chosen={action} onChoose={setAction} />
+            <Choice
+              name="clear"
+              label="Clear the override"
+              effect={isLocal ? 'on this overwatch, the only one that has it' : 'health checks decide again'}
+              chosen={action}
+              onChoose={setAction}
+            />
           )}
           {actions.map(([name, label, effect]) => (
             <Choice key={name} name={name} label={label} effect={effect} chosen={action} onChoose={setAction} />

@@ -1,20 +1,33 @@
 /** Why each server of a service is in DNS or not, with the overrides that people set. */
 import { useState } from 'preact/hooks';
+import { confirmationLines, type ShownConfirmation } from '../../history/change-text.ts';
 import type { Explanation } from '../../history/explanation.ts';
 import { endpointText } from '../../projections/endpoint.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
+import { useCurrent } from '../parts/loaded.ts';
 import { StatusMark } from '../parts/marks.tsx';
+import { type PeerAnswers, usePeerAnswers } from '../parts/peers.tsx';
 import { momentText } from '../parts/time-text.ts';
 import { OverrideDialog } from './override-dialog.tsx';
 
 type Candidate = Explanation['candidates'][number];
 type Server = Candidate['servers'][number];
 
+/** As `GET /api/v1/overrides` returns it. */
+interface Override {
+  readonly position: number;
+  readonly only_this_node: boolean;
+}
+
 const rowsMax = 200;
 
 export function ServerTable({ explanation: { name, candidates, at } }: { readonly explanation: Explanation }) {
   const { source, address } = useDashboard();
   const [chosen, setChosen] = useState<Server>();
+  const [change, setChange] = useState<string>();
+  const peers = usePeerAnswers(name);
+  const overrides = useCurrent<{ readonly overrides: readonly Override[] }>('/overrides')?.overrides ?? [];
+  const localOf = ({ health }: Server) => overrides.find((each) => each.only_this_node && health.causes.includes(each.position));
   const mayChange = source.live !== undefined && source.live.role !== 'viewer' && address.at === undefined;
   const rows = candidates.flatMap((candidate) => candidate.servers.map((server) => ({ candidate, server })));
   return (
@@ -22,6 +35,7 @@ export function ServerTable({ explanation: { name, candidates, at } }: { readonl
       <header class="section">
         <h2>Servers</h2>
       </header>
+      {change !== undefined && <Confirmations id={change} />}
       <table class="servers">
         <thead>
           <tr>
@@ -41,7 +55,14 @@ export function ServerTable({ explanation: { name, candidates, at } }: { readonl
                 <code>{endpointText(server.address, server.port)}</code>
               </th>
               <td data-label="Site">{server.region}</td>
-              <td data-label="In DNS">{placeOf(candidate)}</td>
+              <td data-label="In DNS">
+                {placeOf(candidate)}
+                {[...(localOf(server) ? ['override only on this overwatch'] : []), ...reservationsOf(candidate, peers)].map((text) => (
+                  <small key={text} class="reservation">
+                    <StatusMark of="warning" /> {text}
+                  </small>
+                ))}
+              </td>
               <td data-label="Why">{reasonOf(candidate, server)}</td>
               <td data-label="Since">{momentText(Date.parse(server.health.since), Date.parse(at))}</td>
               {mayChange && (
@@ -65,12 +86,46 @@ export function ServerTable({ explanation: { name, candidates, at } }: { readonl
           node={source.live}
           service={name}
           server={endpointText(chosen.address, chosen.port)}
-          isOverridden={chosen.health.decided_by.endsWith('override')}
-          onClose={() => setChosen(undefined)}
+          isOverridden={isOverridden(chosen)}
+          isLocal={localOf(chosen) !== undefined}
+          onClose={(id) => {
+            setChosen(undefined);
+            if (id !== undefined) setChange(id);
+          }}
         />
       )}
     </section>
   );
+}
+
+/** Read again with each refresh, so that a peer that returns is shown. */
+function Confirmations({ id }: { readonly id: string }) {
+  const overwatches = useCurrent<{ readonly overwatches: readonly ShownConfirmation[] }>(`/changes/${id}`)?.overwatches ?? [];
+  return (
+    <div class="confirmations" role="status">
+      <b>Change {id}</b>
+      {confirmationLines(overwatches).map(({ isApplied, text }) => (
+        <p key={text}>
+          <StatusMark of={isApplied ? 'fine' : 'warning'} /> {text}
+        </p>
+      ))}
+    </div>
+  );
+}
+
+const isOverridden = ({ health }: Server) => health.decided_by.endsWith('override');
+
+/** Why clients of other overwatches may receive an address that this one does not answer with. */
+function reservationsOf({ address, answers, servers: [own] }: Candidate, peers: readonly PeerAnswers[] | undefined): readonly string[] {
+  if (answers) return [];
+  if (peers === undefined) return ['other overwatches are not read yet'];
+  return peers.flatMap(({ name, candidates }) => {
+    if (candidates === undefined) return `${name} cannot be read, and may still answer`;
+    const theirs = candidates.find((each) => each.address === address);
+    if (theirs?.answers) return `${name} still answers`;
+    const lacksOverride = own !== undefined && isOverridden(own) && theirs?.servers.some(isOverridden) === false;
+    return lacksOverride ? `${name} does not have the override` : [];
+  });
 }
 
 function placeOf({ answers, standby, tier }: Candidate): string {

@@ -14,13 +14,15 @@ import {
   guardedCommand,
 } from '../../../api/routes/execute-command.ts';
 import type { RouteContext } from '../../../api/routes/route-context.ts';
+import { type Configured, settingsWith } from '../../../commands/intent-values.ts';
 import { actor } from '../../../events/event.ts';
 import { formatTime } from '../../../events/format-time.ts';
 import type { IntentChange, IntentEntry } from '../../../events/intent.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
 import { statusesOf } from '../../../peers/change-status.ts';
 import { type ChangeStatus, changeStatus } from '../../../peers/intent-protocol.ts';
-import { allEntries, changesOf, isRequested, isShared, type ListedChange } from '../../../projections/intent.ts';
+import { allEntries, changesOf, entriesOf, isRequested, isShared, type ListedChange, wholeEntry } from '../../../projections/intent.ts';
+import { fileDigestOf, settingsIn, withoutFileSecrets } from '../../../projections/intent-subjects.ts';
 import type { State } from '../../../projections/state.ts';
 
 const entrySchema = z.strictObject({
@@ -29,6 +31,7 @@ const entrySchema = z.strictObject({
   setting: z.string().optional().describe('Omitted: the whole subject.'),
   value: z.unknown().describe('null: ended, or as in the configuration file.'),
   previous: z.unknown().optional().describe('The value that an undo restores. Omitted: the change is final.'),
+  configured: z.unknown().optional().describe('What null stands for: the value without this entry. Omitted: none, or unknown.'),
   expires_at: timestamp.optional(),
 });
 
@@ -59,17 +62,31 @@ function completed({ intent }: State, changes: readonly ListedChange[]): readonl
   return changes.map((change) => ({ ...change, entries: current.find(({ id }) => id === change.id)?.entries ?? change.entries }));
 }
 
+/** In the form of the entry's value. Unknown if the file or the whole subject has changed since. */
+function configuredValue({ intent, configuration: { file } }: Configured, entry: IntentEntry, version: string): unknown {
+  const { setting, file: digest } = entry;
+  if (digest !== undefined && digest !== fileDigestOf(file, entry)) return undefined;
+  const ofFile = settingsIn(file, entry);
+  if (setting === undefined) return ofFile && { settings: withoutFileSecrets(ofFile) };
+  const whole = wholeEntry(entriesOf(intent, entry));
+  if (whole !== undefined && whole.change.version > version) return undefined;
+  const settings = settingsWith(whole === undefined ? [] : [whole], ofFile);
+  return settings && { to: setting.split('.').reduce<unknown>((outer, name) => Object(outer)[name], withoutFileSecrets(settings)) };
+}
+
 export function changeRoutes(api: Api, context: RouteContext): void {
   const { engine, clock, sharing, generatedAt } = context;
   const { state } = engine;
 
-  function encodeEntry({ section, name, setting, value, previous, until }: IntentEntry): z.output<typeof entrySchema> {
+  function encodeEntry(entry: IntentEntry, version: string): z.output<typeof entrySchema> {
+    const { section, name, setting, value, previous, until } = entry;
     return {
       section,
       name,
       setting,
       value,
       previous: previous?.value,
+      configured: value === null || previous?.value === null ? configuredValue(state as Configured, entry, version) : undefined,
       expires_at: until === undefined ? until : formatDeadline(clock, until),
     };
   }
@@ -86,7 +103,7 @@ export function changeRoutes(api: Api, context: RouteContext): void {
       only_this_node: !entries.every(isShared),
       status: here?.status ?? 'replaced',
       status_reason: here?.reason,
-      entries: entries.map(encodeEntry),
+      entries: entries.map((entry) => encodeEntry(entry, change.version)),
       entry_count: count,
     };
   }

@@ -1,0 +1,60 @@
+/** The peers of a running overwatch. They answer clients too, so a page about this node alone can mislead. */
+import type { Explanation } from '../../history/explanation.ts';
+import type { LiveNode } from '../sources/history-source.ts';
+import { useDashboard } from './dashboard-context.ts';
+import { Failure } from './elements.tsx';
+import { useLoaded } from './loaded.ts';
+
+/** As `GET /api/v1/peers` returns it. */
+interface Peer {
+  readonly name: string;
+  readonly fingerprint: string;
+  readonly connection: 'connected' | 'unreachable' | 'outdated';
+  readonly error: string | null;
+}
+
+const peersOf = async (node: LiveNode) => (await node.request<{ readonly peers: readonly Peer[] }>('GET', '/peers')).peers;
+
+/** Undefined: not loaded yet, or the last attempt failed. Empty: an earlier moment, a recording, or a monitor node. */
+function useOfPeers<T>(load: (node: LiveNode) => Promise<readonly T[]>, subject: string): readonly T[] | undefined {
+  const { source, address, revision } = useDashboard();
+  const node = address.at === undefined && source.live?.mode === 'overwatch' ? source.live : undefined;
+  const { value, error } = useLoaded(async () => node && load(node), `${node !== undefined} ${subject}`, [revision]);
+  if (node === undefined) return [];
+  return error === undefined ? value : undefined;
+}
+
+export function PeerNotices() {
+  const absent = useOfPeers(peersOf, 'peers')?.filter(({ connection }) => connection !== 'connected') ?? [];
+  return (
+    <>
+      {absent.map(({ name, fingerprint, connection, error }) => (
+        <Failure
+          key={fingerprint}
+          error={{
+            message: `The overwatch ${name} ${connection === 'outdated' ? 'runs an earlier release' : `is unreachable: ${error}`}`,
+            remedy: 'It may give its clients other answers than this page shows, and receives changes later.',
+          }}
+        />
+      ))}
+    </>
+  );
+}
+
+export interface PeerAnswers {
+  readonly name: string;
+  /** Undefined: the peer cannot be read. */
+  readonly candidates: Explanation['candidates'] | undefined;
+}
+
+export function usePeerAnswers(service: string): readonly PeerAnswers[] | undefined {
+  const path = encodeURIComponent(`/services/${encodeURIComponent(service)}/answers`);
+  async function read(node: LiveNode, { name, fingerprint, connection }: Peer): Promise<PeerAnswers> {
+    if (connection !== 'connected') return { name, candidates: undefined };
+    return node.request<Explanation>('GET', `/peers/${fingerprint}/read?path=${path}`).then(
+      ({ candidates }) => ({ name, candidates }),
+      ({ reason }) => ({ name, candidates: reason === 'unknown-service' ? [] : undefined }),
+    );
+  }
+  return useOfPeers(async (node) => Promise.all((await peersOf(node)).map((peer) => read(node, peer))), service);
+}
