@@ -11,16 +11,7 @@ import { overrideName, type Settings, serverName, settingsIn, toJson, withoutFil
 import { overrideOn } from '../projections/overrides.ts';
 import { serverOf } from '../projections/registry.ts';
 import type { Command } from './command.ts';
-import {
-  type Configured,
-  currentValue,
-  fileOf,
-  fittingEntries,
-  liveEntries,
-  settingsOfServer,
-  settingsWith,
-  type Valued,
-} from './intent-values.ts';
+import { type Configured, currentValue, fileOf, liveEntries, settingsOfServer, settingsWith, type Valued } from './intent-values.ts';
 
 /** An agent states its servers itself, so a change of them is for the overwatches that are running now. */
 const agentServerMs = 5 * 60_000;
@@ -111,7 +102,7 @@ function updateEntries(subject: Subject, before: Settings, after: Settings, stat
   const all = liveEntries(entriesOf(state.intent, subject), state.at);
   const described = settingsWith(all, settingsIn(file, subject));
   const isDescribed = described !== undefined && isSame(withoutFileSecrets(described), withoutFileSecrets(before));
-  if (!isDescribed || fittingEntries(all, state, subject).length < all.length) return undefined;
+  if (!isDescribed) return undefined;
   return changedSettings(subject, before, after).map((entry) => ({
     ...entry,
     previous: { value: rivalOf(all, entry)?.value ?? null },

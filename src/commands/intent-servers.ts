@@ -5,7 +5,7 @@
  *     settings                    any                 any                 registered or updated
  *     "removed"                   any                 yes                 deregistered; that of an agent only by an entry that expires
  *     null or none                yes                 any                 as in the file, with the changed settings
- *     null                        no                  by API              deregistered
+ *     null, or superseded         no                  by API              deregistered
  *     null or none                no                  otherwise           updated with the changed settings
  */
 import type { NewEvent } from '../events/event.ts';
@@ -16,13 +16,14 @@ import { hasSecretPath, type Settings, settingsIn, targetIn, withoutFileSecrets 
 import { withFileSecrets } from './changed-settings.ts';
 import { isRejection, type Rejection } from './command.ts';
 import { anotherFile } from './intent-settings.ts';
-import { type Configured, fittingEntries, liveEntries, serverNamed, settingsOfServer, settingsWith } from './intent-values.ts';
+import { type Configured, fittingEntries, isExpired, liveEntries, serverNamed, settingsOfServer, settingsWith } from './intent-values.ts';
 import { serverProblem } from './servers.ts';
 
 export function serverEffects(name: string, state: Configured): readonly NewEvent[] | string | Rejection {
   const subject = { section: 'server', name };
+  const unexpired = entriesOf(state.intent, subject).filter((entry) => !isExpired(entry, state.at));
   const entries = liveEntries(entriesOf(state.intent, subject), state.at);
-  if (entries.length === 0) return [];
+  if (unexpired.length === 0) return [];
   const { configuration: active } = state;
   const { service, address, port } = targetIn(name);
   const backend = serverDeregistered.data.safeParse({ service, address, port }).data;
@@ -35,7 +36,7 @@ export function serverEffects(name: string, state: Configured): readonly NewEven
   function wantedBy(some: readonly Entry[]): Settings | undefined {
     const whole = wholeEntry(some);
     if (whole?.value === 'removed' && known?.source === 'agent' && whole.until === undefined) return current;
-    return settingsWith(some, listed ?? (known?.source === 'api' && whole !== undefined ? undefined : current));
+    return settingsWith(some, listed ?? (known?.source === 'api' && wholeEntry(unexpired) !== undefined ? undefined : current));
   }
 
   const shared = wantedBy(entries);

@@ -91,7 +91,6 @@ function differenceOf(
 ): Wanted | string | undefined {
   const subject = { section, name };
   const entries = liveEntries(entriesOf(state.intent, subject), state.at);
-  if (entries.length === 0) return undefined;
   const ofFile = settingsIn(state.configuration.file, subject);
   const base = ofFile && withoutFileSecrets(ofFile);
   const wanted = settingsWith(entries, base);

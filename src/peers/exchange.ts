@@ -4,11 +4,13 @@
  * needs a connection in one direction only. Each peer has its own loop and queue, so a slow one delays no other.
  */
 import { isRejection } from '../commands/command.ts';
+import { subjectsOf } from '../commands/intent-effects.ts';
 import type { Engine, Listener } from '../engine/engine.ts';
 import type { IntentChange } from '../events/intent.ts';
 import type { Clock } from '../platform/clock.ts';
 import type { Logger } from '../platform/logger.ts';
 import { changesOf, entriesIn, entriesOf, isShared, mergeInto, rivalOf, timeOf, wins } from '../projections/intent.ts';
+import { sectionsOfFile } from '../projections/intent-subjects.ts';
 import { statusesOf } from './change-status.ts';
 import { createIntentDigests } from './intent-digests.ts';
 import { type ChangeStatus, compare, exchangeLimits, fromWire, pull, push, toWire } from './intent-protocol.ts';
@@ -206,6 +208,7 @@ export function createExchange({ engine, clock, channel, node, logger }: Exchang
   return {
     listener({ cause }) {
       const event = 'event' in cause ? cause.event : undefined;
+      if (event?.type === 'configuration.applied') for (const subject of subjectsOf(state.intent, sectionsOfFile)) digests.changed(subject);
       if (event?.type === 'intent.merged') for (const entry of event.data.changes.flatMap(entriesIn)) digests.changed(entry);
       if (event?.type !== 'intent.changed') return;
       const { change } = event.data;

@@ -31,7 +31,8 @@ export function createIntentDigests(intent: Intent): IntentDigests {
     if (!isUsed || !isShared(subject)) return;
     const key = subjectKey(subject);
     const bucket = hashOf(key) % bucketCount;
-    const hash = sumOf(entriesOf(intent, subject).map(({ setting = '', change }) => hashOf(`${key} ${setting} ${change.version}`)));
+    const hashOfEntry = ({ setting = '', change, superseded }: Entry) => hashOf(`${key} ${setting} ${change.version} ${!superseded}`);
+    const hash = sumOf(entriesOf(intent, subject).map(hashOfEntry));
     sums[bucket] = sumOf([sums[bucket] ?? 0, hash, modulus - (hashes[bucket]?.get(key)?.hash ?? 0)]);
     hashes[bucket]?.set(key, { section, name, hash });
   }

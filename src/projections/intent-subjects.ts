@@ -4,7 +4,7 @@
  *
  *     the entry was made for          a new file changes the subject   the entry
  *     this file, or any               no                               applies
- *     this file, or any               yes                              is superseded on this node, for good
+ *     this file, or any               yes                              is superseded for good, also on peers with the new file
  *     another file                    any                              is suspended until this node has that file
  */
 import { createHash } from 'node:crypto';

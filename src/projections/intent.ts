@@ -5,7 +5,7 @@
  *     section     of two entries for one key, the winner is
  *     serial      the greater value, then the greater version
  *     peer        a removal, then the greater version
- *     any other   the greater version
+ *     any other   the greater version, then the copy that a file has superseded
  *
  * Tombstones are kept for ever, so an absence of any length revives nothing. `commands/intent-effects.ts` applies the entries.
  */
@@ -95,7 +95,9 @@ export function nextTime({ history, at }: { readonly history: ChangeHistory; rea
 
 /** Implements the table above. */
 export function wins(entry: Entry, over: Entry | undefined): boolean {
-  return over === undefined || (rankOf(entry) === rankOf(over) ? entry.change.version > over.change.version : rankOf(entry) > rankOf(over));
+  if (over === undefined) return true;
+  if (entry.change.version === over.change.version) return entry.superseded !== undefined && over.superseded === undefined;
+  return rankOf(entry) === rankOf(over) ? entry.change.version > over.change.version : rankOf(entry) > rankOf(over);
 }
 
 function rankOf({ section, value }: Entry): number {

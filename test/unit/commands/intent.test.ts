@@ -4,6 +4,7 @@ import { describe, it } from 'node:test';
 import { isRejection } from '../../../src/commands/command.ts';
 import { decide } from '../../../src/commands/decide.ts';
 import { statusesOf } from '../../../src/peers/change-status.ts';
+import { createIntentDigests } from '../../../src/peers/intent-digests.ts';
 import { fromWire, toWire } from '../../../src/peers/intent-protocol.ts';
 import { answerOf } from '../../../src/projections/answers.ts';
 import { advance, evolve } from '../../../src/projections/evolve.ts';
@@ -196,6 +197,35 @@ describe('domains and servers of a peer', () => {
     fra.reload(file());
     ams.receive(fra);
     assert.deepEqual([fra.domain(www), ams.domain(www)], [undefined, undefined]);
+  });
+
+  it('end on a node that never had the file that ended them', () => {
+    const [fra, ams] = [nodeOf('fra'), nodeOf('ams')];
+    fra.run(changing('domain', www, { action: 'add', settings: { regions: ['eu'] } }));
+    fra.run(adding(c));
+    ams.receive(fra);
+    fra.reload({ ...oneDomain([a, b, c], {}, { overwatch: file().overwatch }), domains: [fra.domain(), fra.domain(www)] });
+    fra.reload(file());
+    const digestOf = ({ state }) => createIntentDigests(state.intent).root();
+    assert.notEqual(digestOf(ams), digestOf(fra));
+    ams.receive(fra);
+    assert.deepEqual([ams.domain(www), ams.order(), digestOf(ams)], [undefined, [a, b], digestOf(fra)]);
+  });
+
+  it('are not suspended for ever when they arrive after the file that ends them', () => {
+    const [fra, ams] = [nodeOf('fra'), nodeOf('ams', file({ ttl: 20 }))];
+    const change = fra.run(changing('domain', app, { answers: 'all' }));
+    ams.receive(fra);
+    fra.reload(file({ ttl: 20 }));
+    ams.receive(fra);
+    assert.deepEqual(ams.status(change), { status: 'replaced', reason: 'by the configuration file' });
+  });
+
+  it('are updated by setting beside an entry for another file', () => {
+    const [fra, ams] = [nodeOf('fra'), nodeOf('ams', file({ ttl: 20 }))];
+    fra.run(changing('domain', app, { ttl: 20 }));
+    ams.receive(fra);
+    assert.equal(ams.run(changing('domain', app, { answers: 'all' })).entries[0].setting, 'answers');
   });
 
   it('of a later release are kept, and suspended', () => {
