@@ -58,6 +58,22 @@ groups:
         annotations:
           summary: Overwatches count different numbers of healthy servers for {{ $labels.service }}
           runbook: docs/runbooks/overwatches-disagree.md
+      - alert: OpengslbPeerDrift
+        expr: opengslb_peer_drift == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} and {{ $labels.peer }} differ in the section {{ $labels.section }}"
+          runbook: docs/runbooks/peer-drift.md
+      - alert: OpengslbPeerUnreachable
+        expr: opengslb_peer_connected == 0 or opengslb_peer_compared == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} cannot exchange changes with {{ $labels.peer }}, or cannot compare with it"
+          runbook: docs/runbooks/peer-unreachable.md
       - alert: OpengslbAgentStale
         expr: opengslb_overwatch_stale_agents_total > 0
         for: 5m

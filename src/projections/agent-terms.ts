@@ -14,7 +14,7 @@ import { tokenNameOf } from './wildcards.ts';
 
 type AgentTerms = Omit<AgentToken, 'token'>;
 
-const defaultTerms: AgentTerms = { addresses: {}, max_share: 50 };
+export const defaultTerms: AgentTerms = { addresses: {}, max_share: 50 };
 
 /** Of an entry of `overwatch.agent_tokens`; undefined: there is none. */
 export function agentTermsOf(configuration: Configuration, service: string): AgentToken | undefined {

@@ -32,6 +32,7 @@ import { backendRoutes } from '../../src/nodes/features/checks/backend-routes.ts
 import { healthRoutes } from '../../src/nodes/features/checks/routes.ts';
 import { trafficRoutes } from '../../src/nodes/features/dns/routes.ts';
 import { dnssecRoutes } from '../../src/nodes/features/dnssec/routes.ts';
+import { driftRoutes } from '../../src/nodes/features/drift/routes.ts';
 import { geoRoutes } from '../../src/nodes/features/geography/routes.ts';
 import { leaseRoutes } from '../../src/nodes/features/leases/routes.ts';
 import type { MonitorAccess } from '../../src/nodes/features/monitors/routes.ts';
@@ -41,6 +42,7 @@ import { openRelay } from '../../src/nodes/features/peers/relay.ts';
 import { peerRoutes } from '../../src/nodes/features/peers/routes.ts';
 import { publisherRoutes } from '../../src/nodes/features/publishers/routes.ts';
 import { openChannel } from '../../src/peers/channel.ts';
+import { createDrift } from '../../src/peers/drift.ts';
 import { createExchange } from '../../src/peers/exchange.ts';
 import { type VirtualClock, virtualClock } from '../../src/platform/clock.ts';
 import type { QueryMix } from '../../src/projections/query-mix.ts';
@@ -113,6 +115,8 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
   const keys = options.keys ? await openKeys({ engine, clock, logger, secrets: join(folder, 'secrets') }) : noKeys;
   const channel = openChannel({ state: engine.state, clock, secrets: join(folder, 'secrets'), node: log.node, logger });
   const exchange = createExchange({ engine, clock, channel, node: log.node, logger });
+  const drift = createDrift({ state: engine.state, clock, channel, exchange });
+  listeners.push(drift.listener);
   const keySync = await openKeySync({ engine, clock, random: () => 0, keys, channel, node: log.node, logger });
   if (options.keys) {
     listeners.push(keys.listener);
@@ -133,6 +137,7 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
     for (const register of [agentRoutes, clusterRoutes, gossipKeyRoutes]) register(api, { ...context, agents });
     backendRoutes(api, { ...context, checkNow });
     dnssecRoutes(api, { ...context, keys, keySync });
+    driftRoutes(api, context, drift);
     geoRoutes(api, context, geography);
     healthRoutes(api, context, () => []);
     leaseRoutes(api, context, () => []);

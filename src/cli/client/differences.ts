@@ -2,6 +2,7 @@
  * Finds differences between the responses of several nodes. A pure function: responses in, differing values per
  * subject out. Timestamps and log positions are specific to each node and are not compared.
  */
+import { overrideSubject } from '../../projections/drift/override-subject.ts';
 import type { ShownAgent } from './agents.ts';
 import type { ServiceSummary, ShownOverride } from './node-api.ts';
 
@@ -18,34 +19,53 @@ export interface NodeValues {
 }
 
 export interface Difference {
-  readonly kind: 'answer' | 'settings' | 'override' | 'agent' | 'key';
-  /** The service, the server with an override, the agent, or the zone. */
+  /** `answer`, `settings` (algorithm and TTL), `agent`, or a section of `projections/drift/sections.ts`. */
+  readonly kind: string;
+  /** Such as a service, a record set, or a domain with one of its settings. */
   readonly subject: string;
   /** All values with the nodes that returned them, most common value first. */
   readonly versions: readonly { readonly value: string; readonly nodes: readonly string[] }[];
+  /** Whether the configuration files differ, or what was changed at run time. Omitted: unknown. */
+  readonly cause?: 'file' | 'run-time';
 }
 
+/** An override for one node only is meant to differ, so that node is left out for the override and for the answer of its service. */
 export function differencesBetween(nodes: readonly NodeValues[]): readonly Difference[] {
+  const local = ({ overrides }: NodeValues) => overrides.filter((override) => override.only_this_node === true);
   return [
-    ...differing('answer', nodes, ({ answers }) => answers, 'not served'),
+    ...differing(
+      'answer',
+      nodes,
+      ({ answers }) => answers,
+      'not served',
+      (node) => local(node).map(({ service }) => service),
+    ),
     ...differing('settings', nodes, ({ services }) => settingsTexts(services), 'not served'),
-    ...differing('override', nodes, ({ overrides }) => overrideTexts(overrides), 'none'),
+    ...differing(
+      'override',
+      nodes,
+      ({ overrides }) => overrideTexts(overrides),
+      'none',
+      (node) => local(node).map(overrideSubject),
+    ),
     ...differing('agent', nodes, ({ agents }) => agentTexts(agents), 'left or unknown'),
     ...differing('key', nodes, ({ zoneKeys }) => keyTexts(zoneKeys), 'not signed'),
   ];
 }
 
-function differing(
+export function differing<Node extends { readonly endpoint: string }>(
   kind: Difference['kind'],
-  nodes: readonly NodeValues[],
-  valuesOf: (node: NodeValues) => ReadonlyMap<string, string>,
+  nodes: readonly Node[],
+  valuesOf: (node: Node) => ReadonlyMap<string, string>,
   absent: string,
+  exemptOf: (node: Node) => readonly string[] = () => [],
 ): readonly Difference[] {
-  const all = nodes.map((node) => ({ endpoint: node.endpoint, values: valuesOf(node) }));
+  const all = nodes.map((node) => ({ endpoint: node.endpoint, values: valuesOf(node), exempt: new Set(exemptOf(node)) }));
   const subjects = [...new Set(all.flatMap(({ values }) => [...values.keys()]))].sort();
   return subjects.flatMap((subject) => {
     const versions = new Map<string, string[]>();
-    for (const { endpoint, values } of all) {
+    for (const { endpoint, values, exempt } of all) {
+      if (exempt.has(subject)) continue;
       const value = values.get(subject) ?? absent;
       versions.set(value, [...(versions.get(value) ?? []), endpoint]);
     }
@@ -60,14 +80,8 @@ function settingsTexts(services: NodeValues['services']): ReadonlyMap<string, st
   return new Map(services.map(({ name, algorithm, ttl }) => [name, `${algorithm}, TTL ${ttl} s`]));
 }
 
-/** A human and a tool override on one server are two subjects. */
 function overrideTexts(overrides: readonly ShownOverride[]): ReadonlyMap<string, string> {
-  return new Map(
-    overrides.map(({ service, address, port, authority, action }) => [
-      `${service} ${address}${port === null ? '' : ` port ${port}`} (${authority} override)`,
-      action,
-    ]),
-  );
+  return new Map(overrides.map((override) => [overrideSubject(override), override.action]));
 }
 
 /**

@@ -7,6 +7,7 @@ import { durationText } from '../../events/values/duration.ts';
 import { type Severity, severities } from '../../history/severities.ts';
 import { dnsNameProblems } from './answer-text.ts';
 import type { NodeClient } from './client.ts';
+import { driftWarnings, type ShownDrift } from './drift.ts';
 import type { NodeOutcome } from './many-nodes.ts';
 import type { NodeStatus } from './node-status.ts';
 
@@ -54,6 +55,8 @@ export const serviceOverviewOf = (client: NodeClient) =>
 export interface NodeView {
   readonly status: NodeStatus;
   readonly overview: ServiceOverview;
+  /** Undefined: the node has an earlier release. */
+  readonly drift?: ShownDrift | undefined;
 }
 
 export function problemsOfNodes(outcomes: readonly NodeOutcome<NodeView>[]): readonly SeenProblem[] {
@@ -85,7 +88,7 @@ export function countProblems(problems: readonly SeenProblem[], nodes: readonly 
   return { critical: count('critical'), warning: count('warning'), notice: count('notice') };
 }
 
-function problemsOfNode({ status, overview }: NodeView): readonly Problem[] {
+function problemsOfNode({ status, overview, drift }: NodeView): readonly Problem[] {
   const {
     endpoint,
     ready,
@@ -119,6 +122,9 @@ function problemsOfNode({ status, overview }: NodeView): readonly Problem[] {
       text: `${effect}its change at run time is suspended until the configuration file fits: ${reason}`,
     });
   }
+  const listed = new Set(overview.suspended_changes?.map(({ subject, name }) => `${subject} ${name}`));
+  for (const warning of drift === undefined ? [] : [...peerWarnings(drift), ...driftWarnings(drift)])
+    if (!listed.has(warning.subject)) problems.push({ severity: 'warning', ...warning });
   for (const { name, dns_names: names } of services)
     for (const text of dnsNameProblems(names)) problems.push({ severity: 'warning', subject: name, text });
   for (const { name, error } of vantagePoints)
@@ -159,6 +165,15 @@ function problemsOfNode({ status, overview }: NodeView): readonly Problem[] {
   if (unsigned !== null) problems.push({ severity: 'notice', subject: 'zones', text: unsigned, command: 'opengslb dnssec status' });
   if (Math.abs(eventTimeOffset) >= 2) problems.push({ severity: 'notice', subject: endpoint, text: offsetText(eventTimeOffset) });
   return problems;
+}
+
+function peerWarnings({ peers }: ShownDrift): readonly Omit<Problem, 'severity'>[] {
+  return peers.flatMap(({ name, connection, error, differing }) => {
+    const subject = `peer ${name}`;
+    if (connection !== 'connected') return [{ subject, text: `${connection}: ${error}`, command: 'opengslb peers list' }];
+    const text = differing === null ? 'not compared yet' : `differs in: ${differing.join(', ')}`;
+    return differing?.length === 0 ? [] : [{ subject, text, command: 'opengslb status --all' }];
+  });
 }
 
 /** The address distinguishes two hosts with one name. A name without a pin is unverified: any holder of the gossip key can send it. */

@@ -1,5 +1,6 @@
 /** `opengslb diff`: shows what differs between two moments: answers, servers, overrides, agents and settings. */
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
+import { getOrCreate } from '../../projections/endpoint.ts';
 import type { ShownAnswer } from '../../projections/explain/timeline.ts';
 import { differencesOf, differencesShape, entriesMax, type ShownDifferences } from '../client/history.ts';
 import { shownAnswerText } from '../terminal/answer-text.ts';
@@ -7,19 +8,23 @@ import { exitCodes } from '../terminal/failure.ts';
 import { momentText, nodeMoment } from '../terminal/moment-flag.ts';
 import { commandWith, printJson } from '../terminal/node-flags.ts';
 import { askPast, notRunningText, type PastFlags, recomputedText, withPastFlags } from '../terminal/past.ts';
+import { beforeLog, commonMoment, failIfIncomplete, failureOf, overwatchesOf } from '../terminal/side-by-side.ts';
 import { columns, momentOf, plain, style } from '../terminal/table.ts';
 
 interface DiffFlags extends PastFlags {
+  readonly all?: true;
   readonly from: string;
   readonly to?: string;
 }
 
 export function diffCommand(): Command {
-  const examples = ['opengslb diff --from 03:00 --to 03:15'];
+  const examples = ['opengslb diff --from 03:00 --to 03:15', 'opengslb diff --from -1h --all'];
   return withPastFlags(commandWith('diff', 'Show what differs between two moments', ...examples))
     .requiredOption('--from <moment>', 'time, duration before now, or position', momentText)
     .option('--to <moment>', 'later moment; default: now', momentText)
+    .addOption(new Option('--all', 'all nodes and their peers side by side').conflicts('log'))
     .action(async (flags: DiffFlags) => {
+      if (flags.all) return diffOfAll(flags);
       const { from, to } = flags;
       const { origin, found } = await askPast(
         flags,
@@ -29,16 +34,64 @@ export function diffCommand(): Command {
       const rows = rowsOf(found);
       if (rows.length > 0) process.exitCode = exitCodes.difference;
       if (flags.json) return printJson({ source: origin, ...found });
-      const head = `${style.strong(momentOf(found.from.at))} to ${style.strong(momentOf(found.to.at))} (${plain(origin)})`;
-      const down = [found.from, found.to].flatMap(({ at, position, not_running: notRunning, recomputed }) => [
-        ...(position === 0 ? [style.bad(`${momentOf(at)} is before the first event`)] : []),
-        ...(notRunning === undefined ? [] : [style.bad(`at ${momentOf(at)}, ${notRunningText(notRunning)}`)]),
-        ...(recomputed === undefined ? [] : [style.odd(`at ${momentOf(at)}, ${recomputedText(recomputed)}`)]),
-      ]);
       const table = rows.length === 0 ? 'no differences' : columns(['', 'subject', 'before', 'after'], rows);
       const omitted = found.omitted === 0 ? '' : `\n\n${found.omitted} more differences`;
-      process.stdout.write(`${[head, ...down].join('\n')}\n\n${table}${omitted}\n`);
+      process.stdout.write(`${headLines(origin, found).join('\n')}\n\n${table}${omitted}\n`);
     });
+}
+
+function headLines(origin: string, found: ShownDifferences): readonly string[] {
+  const head = `${style.strong(momentOf(found.from.at))} to ${style.strong(momentOf(found.to.at))} (${plain(origin)})`;
+  const down = [found.from, found.to].flatMap(({ at, position, not_running: notRunning, recomputed }) => [
+    ...(position === 0 ? [style.bad(`${momentOf(at)} is before the first event`)] : []),
+    ...(notRunning === undefined ? [] : [style.bad(`at ${momentOf(at)}, ${notRunningText(notRunning)}`)]),
+    ...(recomputed === undefined ? [] : [style.odd(`at ${momentOf(at)}, ${recomputedText(recomputed)}`)]),
+  ]);
+  return [head, ...down];
+}
+
+/** Nodes with the same change share a row. */
+async function diffOfAll(flags: DiffFlags): Promise<void> {
+  const period = { from: commonMoment(flags.from), to: commonMoment(flags.to, 'end') };
+  const outcomes = await overwatchesOf(flags, async (client) => {
+    const found = await differencesOf(client, period);
+    if (found.from.position === 0) throw beforeLog(client);
+    return found;
+  });
+  const nodes = outcomes.flatMap((outcome) => (outcome.ok ? [outcome] : []));
+  const subjects = new Map<string, Map<string, readonly string[]>>();
+  for (const { endpoint, value } of nodes) {
+    for (const [kind, subject, ...change] of rowsOf(value))
+      getOrCreate(subjects, `${kind} ${subject}`, () => new Map()).set(endpoint, change);
+  }
+  if (flags.json)
+    printJson({ nodes: outcomes.map((each) => (each.ok ? { endpoint: each.endpoint, ...each.value } : failureOf(each.error))) });
+  else {
+    const rows = [...subjects].flatMap(([subject, changes]) => {
+      const groups = new Map<string, string[]>();
+      for (const { endpoint, value } of nodes) {
+        const change = changes.get(endpoint) ?? [style.odd(value.omitted === 0 ? 'unchanged' : 'not listed'), ''];
+        getOrCreate(groups, JSON.stringify(change), () => [...change]).push(endpoint);
+      }
+      return [...groups.values()].map(([before = '', after = '', ...endpoints], index) => [
+        index === 0 ? subject : '',
+        endpoints.join(' '),
+        before,
+        after,
+      ]);
+    });
+    const heads = outcomes.flatMap((each) => {
+      if (!each.ok) return [style.bad(plain(`${each.endpoint}: ${each.error.message}`))];
+      return [...headLines(each.endpoint, each.value), ...(each.value.omitted === 0 ? [] : [`${each.value.omitted} more differences`])];
+    });
+    const table =
+      rows.length === 0
+        ? `no differences on ${nodes.length} of ${outcomes.length} nodes`
+        : columns(['subject', 'nodes', 'before', 'after'], rows);
+    process.stdout.write(`${heads.join('\n')}\n\n${table}\n`);
+  }
+  if (subjects.size > 0) process.exitCode = exitCodes.difference;
+  else failIfIncomplete(outcomes);
 }
 
 function rowsOf({ services, servers, overrides, agents, settings }: ShownDifferences): readonly string[][] {

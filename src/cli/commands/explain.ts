@@ -2,7 +2,7 @@
  * `opengslb explain NAME`: shows the DNS answers of a name at any moment, for all clients or one, with the source, time and
  * events of each server's effective status.
  */
-import { type Command, InvalidArgumentError } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
 import { canonicalAddress, canonicalNetwork } from '../../events/values/scalars.ts';
 import { networkOfClient } from '../../history/client-location.ts';
 import { endpointText } from '../../projections/endpoint.ts';
@@ -32,26 +32,34 @@ import {
   withPastFlags,
 } from '../terminal/past.ts';
 import { filledColumns, moment, momentOf, plain, style } from '../terminal/table.ts';
+import { explainAll } from './explain-all.ts';
 
 /** Limit of events shown per effective status; the newest are kept. */
 const eventsShownMax = 5;
 
 interface ExplainFlags extends PastFlags {
+  readonly all?: true;
   readonly at?: string;
   readonly client?: string;
   readonly selection?: number;
 }
 
 export function explainCommand(): Command {
-  const examples = ['opengslb explain app.example.com', 'opengslb explain app.example.com --client 192.0.2.70 --at 03:12'];
+  const examples = [
+    'opengslb explain app.example.com',
+    'opengslb explain app.example.com --client 192.0.2.70 --at 03:12',
+    'opengslb explain app.example.com --at 03:12 --all',
+  ];
   return withPastFlags(commandWith('explain', 'Explain a DNS answer at any moment', ...examples))
     .argument('<name>', 'service name', serviceName)
     .option('--at <moment>', 'time, duration before now, or position; default: now', momentText)
     .option('--client <address>', 'client address or network, such as 192.0.2.0/24', clientOf)
     .option('--selection <number>', 'selection number of a query log entry, with --client', selectionOf)
+    .addOption(new Option('--all', 'all nodes and their peers side by side; exit code 4 if they differ').conflicts('log'))
     .action(async (name: string, flags: ExplainFlags) => {
       if (flags.selection !== undefined && flags.client === undefined)
         throw new CommandFailure('--selection requires --client', exitCodes.usage, 'add the client of the query log entry with --client');
+      if (flags.all) return explainAll(name, flags);
       const { origin, found } = await askPast(
         flags,
         async (client) => {

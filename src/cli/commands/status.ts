@@ -5,11 +5,11 @@
 import type { Command } from 'commander';
 import { unavailableText } from '../client/answer-text.ts';
 import type { NodeClient } from '../client/client.ts';
-import { type Difference, differencesBetween } from '../client/differences.ts';
+import { driftOf } from '../client/drift.ts';
 import { type NodeOutcome, noneReachable, requestEach } from '../client/many-nodes.ts';
 import { activeMonitors } from '../client/monitors.ts';
 import { readinessOf, versionOf } from '../client/node-api.ts';
-import { answerTextsOf, type NodeStatus, statusOf } from '../client/node-status.ts';
+import { type NodeStatus, statusOf } from '../client/node-status.ts';
 import {
   counted,
   countProblems,
@@ -24,8 +24,9 @@ import { CommandFailure, exitCodes } from '../terminal/failure.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../terminal/node-flags.ts';
 import { nodesOf } from '../terminal/node-selection.ts';
 import { overrideRows } from '../terminal/override-rows.ts';
-import { columns, filledColumns, plain, style } from '../terminal/table.ts';
+import { filledColumns, plain, style } from '../terminal/table.ts';
 import { monitorRows } from './monitors.ts';
+import { failIfUnavailable, statusOfAll } from './status-all.ts';
 
 interface StatusFlags extends NodeFlags {
   readonly all?: true;
@@ -34,7 +35,7 @@ interface StatusFlags extends NodeFlags {
 export function statusCommand(): Command {
   const examples = ['opengslb status', 'opengslb status --all --context production'];
   return withNodeFlags(commandWith('status', 'Show node status', ...examples))
-    .option('--all', 'comparison of all nodes; exit code 4 if they differ')
+    .option('--all', 'comparison of all nodes and their peers; exit code 4 if they differ')
     .action(async (flags: StatusFlags) => {
       if (flags.all) return statusOfAll(flags);
       const nodes = await nodesOf(flags);
@@ -51,8 +52,8 @@ export function statusCommand(): Command {
 /** Exit code 3 before 1: without all nodes, the status of the services is incomplete. */
 async function statusOfNodes(clients: readonly NodeClient[], { json }: StatusFlags): Promise<void> {
   const outcomes = await requestEach(clients, async (client): Promise<NodeView> => {
-    const [status, overview] = await Promise.all([statusOf(client), serviceOverviewOf(client)]);
-    return { status, overview };
+    const [status, overview, drift] = await Promise.all([statusOf(client), serviceOverviewOf(client), driftOf(client)]);
+    return { status, overview, drift };
   });
   const [first, ...others] = outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : []));
   const errors = outcomes.flatMap((outcome) => (outcome.ok ? [] : [outcome.error]));
@@ -96,16 +97,6 @@ function nodeProblem(outcome: NodeOutcome<Pick<NodeStatus, 'ready'> & { readonly
   const { endpoint } = outcome;
   if (!outcome.ok) return { endpoint, problem: outcome.error.message };
   return outcome.value.ready ? undefined : { endpoint, problem: `not ready: ${outcome.value.message ?? 'no reason given'}` };
-}
-
-/** A node that serves nothing is a failure of the command, so that scripts can rely on its exit code. */
-function failIfUnavailable(unavailable: number, all: number, exitCode: number): void {
-  if (unavailable === 0) return;
-  throw new CommandFailure(
-    all === 1 ? 'the node is not ready' : `${unavailable} of ${all} nodes are unreachable or not ready`,
-    exitCode,
-    'start them, wait until they are ready, or remove them from the context',
-  );
 }
 
 /** Longer lists are for `--json`: the status fits on a screen. */
@@ -235,80 +226,4 @@ function proxiedText(tiers: Readonly<Record<string, string | null>>, behind: str
   const active = [...new Set(Object.values(tiers))].map((tier) => tier ?? 'no server');
   const text = `${active.join(', ') || 'no server'}, behind ${plain(behind)}`;
   return active.every((tier) => tier === 'healthy') && active.length > 0 ? style.good(text) : style.odd(text);
-}
-
-/** 4 if nodes differ; otherwise 3 if a node is unreachable or not ready, because its data is unknown or incomplete. */
-async function statusOfAll(flags: StatusFlags): Promise<void> {
-  const outcomes = await requestEach(await nodesOf(flags), async (client) => {
-    const status = await statusOf(client);
-    return { status, answers: await answerTextsOf(client, status.services) };
-  });
-  const answered = outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : []));
-  const failed = outcomes.flatMap((outcome) => (outcome.ok ? [] : [outcome.error]));
-  const differences = differencesBetween(answered.map(({ status, answers }) => ({ ...status, answers })));
-  if (flags.json) {
-    const nodes = outcomes.map((outcome) =>
-      outcome.ok ? { ...outcome.value.status, answers: Object.fromEntries(outcome.value.answers) } : failure(outcome),
-    );
-    printJson({ nodes, differences });
-  } else {
-    process.stdout.write(`${nodeRows(outcomes.map((outcome) => (outcome.ok ? { ...outcome, value: outcome.value.status } : outcome)))}\n`);
-    process.stdout.write(`\n${differencesText(differences, answered.length)}\n`);
-  }
-  if (differences.length > 0) throw new CommandFailure('the nodes differ', exitCodes.difference, remedyOf(differences));
-  if (failed.length === outcomes.length) throw noneReachable(failed);
-  const exitCode = failed.length > 0 ? exitCodes.unreachable : findingExitCode(exitCodes.unreachable);
-  failIfUnavailable(failed.length + answered.filter(({ status }) => !status.ready).length, outcomes.length, exitCode);
-}
-
-/** Most likely causes first: a difference of one kind often explains those of the kinds below it. */
-const remedies: Readonly<Record<Difference['kind'], string>> = {
-  key: 'let the overwatches share their keys: configure overwatch.dnssec.key_sync, and check "opengslb dnssec status"',
-  settings: 'use the same configuration on all nodes, and apply it with "opengslb config reload"',
-  override: 'a node missed a change: run "opengslb sync", or set or clear the override with --api URL on that node',
-  agent: 'compare "opengslb agents list --api URL" of the nodes, and "opengslb agent status" on the host of the agent',
-  answer: 'compare "opengslb explain NAME --api URL" of the nodes',
-};
-
-function remedyOf(differences: readonly Difference[]): string {
-  const kind = (Object.keys(remedies) as Difference['kind'][]).find((each) => differences.some((difference) => difference.kind === each));
-  return kind === undefined ? '' : remedies[kind];
-}
-
-function failure({ endpoint, error: { kind, message, remedy } }: Extract<NodeOutcome<unknown>, { ok: false }>) {
-  return { endpoint, error: { kind, message, remedy } };
-}
-
-function nodeRows(outcomes: readonly NodeOutcome<NodeStatus>[]): string {
-  const rows = outcomes.map((outcome) => {
-    if (!outcome.ok) return [outcome.endpoint, style.bad(outcome.error.kind), '', '', '', '', '', '', plain(outcome.error.message)];
-    const { endpoint, node, version, ready, missing, unsigned, position, services, overrides, agents } = outcome.value;
-    const notes = [missing, unsigned].filter((note) => note !== null);
-    const readiness = !ready ? style.bad('not ready') : missing === null ? style.good('ready') : style.odd('ready');
-    return [
-      endpoint,
-      readiness,
-      plain(node ?? '-'),
-      plain(version),
-      String(position),
-      String(services.length),
-      String(overrides.length),
-      String(agents.filter(({ status }) => status === 'healthy').length),
-      plain(notes.join(', ')),
-    ];
-  });
-  return columns(['endpoint', 'status', 'node', 'version', 'position', 'services', 'overrides', 'healthy agents', 'details'], rows);
-}
-
-function differencesText(differences: readonly Difference[], nodes: number): string {
-  if (nodes < 2) return 'not compared: fewer than two nodes responded';
-  if (differences.length === 0) return style.good(`answers, settings, overrides, agents and DNSSEC keys of ${nodes} nodes agree`);
-  const rows = differences.flatMap(({ kind, subject, versions }) =>
-    versions.map(({ value, nodes: endpoints }, index) => [
-      index === 0 ? `${kind} ${plain(subject)}` : '',
-      style.odd(plain(value)),
-      endpoints.join(' '),
-    ]),
-  );
-  return columns(['difference', 'value', 'nodes'], rows);
 }

@@ -16,6 +16,7 @@ import { setupChecks } from '../features/checks/setup.ts';
 import { setupAnswers, setupDns } from '../features/dns/setup.ts';
 import { setupDnsNames } from '../features/dns-names/setup.ts';
 import { setupDnssec } from '../features/dnssec/setup.ts';
+import { setupDrift } from '../features/drift/setup.ts';
 import { prepareExports, setupExports } from '../features/exports/setup.ts';
 import { setupGeography } from '../features/geography/setup.ts';
 import { setupLeases } from '../features/leases/setup.ts';
@@ -52,6 +53,7 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
     const gossip = await setupAgents(node, peers);
     setupExports(node, exports);
     const leases = setupLeases(node);
+    setupDrift(node, peers);
     await peers.open();
     const dnsPort = await setupDns(node, answers);
     setupPublishers(node, { answerOf: answers.readers.writer.answerOf, isReady: checks.isReady, permission: leases.permission, traefik });

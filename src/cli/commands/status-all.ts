@@ -1,0 +1,207 @@
+/** `opengslb status --all`: compares the nodes of a context and their peers, and states what it compared. */
+
+import { overrideSubject } from '../../projections/drift/override-subject.ts';
+import type { NodeClient } from '../client/client.ts';
+import { type Difference, differencesBetween } from '../client/differences.ts';
+import { commonSections, driftOf, driftWarnings, sectionDifferences, sectionsOf } from '../client/drift.ts';
+import { type NodeOutcome, noneReachable } from '../client/many-nodes.ts';
+import type { NodeError } from '../client/node-error.ts';
+import { answerTextsOf, statusOf } from '../client/node-status.ts';
+import { counted } from '../client/problems.ts';
+import { findingExitCode } from '../terminal/compatibility.ts';
+import { CommandFailure, exitCodes } from '../terminal/failure.ts';
+import { type NodeFlags, printJson } from '../terminal/node-flags.ts';
+import { failureOf, overwatchesOf } from '../terminal/side-by-side.ts';
+import { columns, plain, style } from '../terminal/table.ts';
+
+/** Longer lists are for `--json`. */
+const differencesShown = 40;
+const notesShown = 10;
+const charactersShown = 80;
+
+async function readNode(client: NodeClient) {
+  const [status, sections, drift] = await Promise.all([statusOf(client), sectionsOf(client), driftOf(client)]);
+  return { client, status, sections, drift, answers: await answerTextsOf(client, status.services) };
+}
+type ReadNode = Awaited<ReturnType<typeof readNode>>;
+
+/** 4 if nodes differ; otherwise 3 if a node is unreachable or not ready, because its data is unknown or incomplete. */
+export async function statusOfAll(flags: NodeFlags): Promise<void> {
+  const outcomes = await overwatchesOf(flags, readNode);
+  const answered = outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : []));
+  const failed = outcomes.flatMap((outcome) => (outcome.ok ? [] : [outcome.error]));
+  const described = answered.flatMap(({ client, sections }) => (sections === undefined ? [] : [{ client, sections }]));
+  const ofStatus = differencesBetween(answered.map(({ status, answers }) => ({ ...status, answers })));
+  const known = new Set(ofStatus.map(({ kind, subject }) => `${kind} ${subject}`));
+  const ofSections = (await sectionDifferences(described)).filter(({ kind, subject }) => !known.has(`${kind} ${subject}`));
+  const differences = [...ofStatus, ...ofSections];
+  const compared = {
+    nodes: answered.map(({ client }) => client.endpoint),
+    sections: described.length < 2 ? [] : commonSections(described),
+    nodes_with_sections: described.map(({ client }) => client.endpoint),
+  };
+  const notes = notesOf(answered);
+  if (flags.json) {
+    const nodes = outcomes.map((outcome) =>
+      outcome.ok ? { ...outcome.value.status, answers: Object.fromEntries(outcome.value.answers) } : failureOf(outcome.error),
+    );
+    printJson({ nodes, differences, compared, notes });
+  } else {
+    // Sections name the setting itself.
+    const others = ofStatus.filter(({ kind }) => kind !== 'settings' || described.length < answered.length || ofSections.length === 0);
+    const parts = [nodeRows(outcomes), differenceRows([...ofSections, ...others]), noteLines(notes)];
+    const scope = scopeText(compared, failed, differences.length === 0);
+    process.stdout.write(`${[...parts, scope].filter((part) => part !== '').join('\n\n')}\n`);
+  }
+  const hasSuspended = answered.some(({ drift }) => (drift?.suspended_count ?? 0) > 0);
+  if (differences.length > 0) throw new CommandFailure('the nodes differ', exitCodes.difference, remedyOf(differences, hasSuspended));
+  if (failed.length === outcomes.length) throw noneReachable(failed);
+  const exitCode = failed.length > 0 ? exitCodes.unreachable : findingExitCode(exitCodes.unreachable);
+  failIfUnavailable(failed.length + answered.filter(({ status }) => !status.ready).length, outcomes.length, exitCode);
+}
+
+/** A node that serves nothing is a failure of the command, so that scripts can rely on its exit code. */
+export function failIfUnavailable(unavailable: number, all: number, exitCode: number): void {
+  if (unavailable === 0) return;
+  throw new CommandFailure(
+    all === 1 ? 'the node is not ready' : `${unavailable} of ${all} nodes are unreachable or not ready`,
+    exitCode,
+    'start them, wait until they are ready, or remove them from the context and from the peers',
+  );
+}
+
+const remedies = {
+  key: 'let the overwatches share their keys: configure overwatch.peers, and check "opengslb dnssec status"',
+  file: 'the configuration files differ: use the same on all nodes and run "opengslb config reload". For domains, regions, servers and records, "opengslb apply FILE" also does it',
+  suspended:
+    'a change is suspended: correct the configuration file of that node and run "opengslb config reload", or run "opengslb undo ID"',
+  missed: 'a node missed a change: run "opengslb sync". Only overwatches in "opengslb peers list" share changes',
+  agent: 'compare "opengslb agents list --api URL" of the nodes, and "opengslb agent status" on the host of the agent',
+  answer: 'compare the reasons with "opengslb explain NAME --all"',
+} as const;
+
+/** One for each cause. Agents and answers count only without another, which often explains them. */
+export function remedyOf(differences: readonly Difference[], hasSuspended: boolean): string {
+  const has = (wanted: string) => differences.some(({ kind, cause }) => (kind !== 'key' && cause === wanted) || kind === wanted);
+  const isOfRunTime = has('run-time') || has('override');
+  const causes = [
+    has('key') && remedies.key,
+    (has('file') || (has('settings') && !has('run-time'))) && remedies.file,
+    isOfRunTime && (hasSuspended ? remedies.suspended : remedies.missed),
+  ].filter((remedy) => remedy !== false);
+  return causes.length > 0 ? causes.join('\n    ') : has('agent') ? remedies.agent : remedies.answer;
+}
+
+function nodeRows(outcomes: readonly NodeOutcome<ReadNode>[]): string {
+  const rows = outcomes.map((outcome) => {
+    if (!outcome.ok) return [plain(outcome.endpoint), style.bad(outcome.error.kind), '', '', '', '', '', '', plain(outcome.error.message)];
+    const { endpoint, node, version, ready, missing, unsigned, position, services, overrides, agents } = outcome.value.status;
+    const notes = [missing, unsigned].filter((note) => note !== null);
+    const readiness = !ready ? style.bad('not ready') : missing === null ? style.good('ready') : style.odd('ready');
+    return [
+      endpoint,
+      readiness,
+      plain(node ?? '-'),
+      plain(version),
+      String(position),
+      String(services.length),
+      String(overrides.length),
+      String(agents.filter(({ status }) => status === 'healthy').length),
+      plain(notes.join(', ')),
+    ];
+  });
+  return columns(['endpoint', 'status', 'node', 'version', 'position', 'services', 'overrides', 'healthy agents', 'details'], rows);
+}
+
+function differenceRows(differences: readonly Difference[]): string {
+  if (differences.length === 0) return '';
+  const rows = differences.slice(0, differencesShown).flatMap(({ kind, subject, versions }) => {
+    const excerpts = excerptsOf(versions.map(({ value }) => value));
+    return versions.map(({ nodes }, index) => [
+      index === 0 ? plain(`${kind} ${subject}`) : '',
+      style.odd(plain(excerpts[index] ?? '')),
+      nodes.join(' '),
+    ]);
+  });
+  return [columns(['difference', 'value', 'nodes'], rows), ...moreLine(differences.length - differencesShown, 'more difference')].join(
+    '\n',
+  );
+}
+
+/** Long texts from shortly before the place where they differ. */
+export function excerptsOf(texts: readonly string[]): readonly string[] {
+  const [first = ''] = texts;
+  let common = 0;
+  while (common < first.length && texts.every((text) => text[common] === first[common])) common += 1;
+  const start = common > charactersShown / 2 && texts.some(({ length }) => length > charactersShown) ? common - charactersShown / 4 : 0;
+  const end = start + charactersShown;
+  return texts.map((text) => `${start > 0 ? '...' : ''}${text.slice(start, end)}${text.length > end ? '...' : ''}`);
+}
+
+const moreLine = (count: number, what: string) => (count > 0 ? [`${counted(count, what)}: opengslb status --all --json`] : []);
+
+interface Note {
+  readonly subject: string;
+  readonly text: string;
+  readonly command: string | undefined;
+  readonly nodes: readonly string[];
+}
+
+/** Findings that are no difference by themselves. */
+function notesOf(nodes: readonly ReadNode[]): readonly Note[] {
+  const notes = new Map<string, Note>();
+  for (const { status, drift, answers } of nodes) {
+    const local = status.overrides
+      .filter((override) => override.only_this_node === true)
+      .map((override) => ({
+        subject: overrideSubject(override),
+        text: `${override.action}, for this node only, so its answer is not compared: ${answers.get(override.service) ?? 'not served'}`,
+        command: undefined,
+      }));
+    const cutOff = (drift?.peers ?? [])
+      .filter(({ name, connection }) => connection === 'unreachable' && nodes.some((other) => other.status.node === name))
+      .map(({ name, error }) => ({ subject: `peer ${name}`, text: `running, but unreachable: ${error}`, command: 'opengslb peers list' }));
+    for (const note of [...(drift === undefined ? [] : driftWarnings(drift)), ...cutOff, ...local]) {
+      const key = JSON.stringify(note);
+      notes.set(key, { ...note, nodes: [...(notes.get(key)?.nodes ?? []), status.endpoint] });
+    }
+  }
+  return [...notes.values()];
+}
+
+function noteLines(notes: readonly Note[]): string {
+  const lines = notes
+    .slice(0, notesShown)
+    .flatMap(({ subject, text, command, nodes }) => [
+      style.odd(plain(`${subject}: ${text} (at ${nodes.join(', ')})`)),
+      ...(command === undefined ? [] : [`  ${style.dim(plain(command))}`]),
+    ]);
+  return [...lines, ...moreLine(notes.length - notesShown, 'more note')].join('\n');
+}
+
+function scopeText(
+  { nodes, sections, nodes_with_sections: described }: Record<'nodes' | 'sections' | 'nodes_with_sections', readonly string[]>,
+  failed: readonly NodeError[],
+  agree: boolean,
+): string {
+  const missing = failed.length === 0 ? [] : [style.bad(plain(`not compared: ${failed.map(({ endpoint }) => endpoint).join(', ')}`))];
+  if (nodes.length < 2) return ['not compared: fewer than two nodes responded', ...missing].join('\n');
+  const line = (what: string, count: number) =>
+    agree ? style.good(`${what} of ${count} nodes agree`) : `compared on ${count} nodes: ${what}`;
+  const earlier = nodes.filter((node) => !described.includes(node));
+  const ofSections = plain(sections.map((section) => sectionWords[section] ?? `${section}s`).join(', '));
+  return [
+    ...(earlier.length === 0
+      ? [line(`answers, agents, ${ofSections}`, nodes.length)]
+      : [
+          line('answers, algorithms, TTLs, overrides, agents and signing keys', nodes.length),
+          ...(sections.length === 0 ? [] : [line(ofSections, described.length)]),
+          style.odd(
+            `not compared on ${earlier.join(', ')} (an earlier release): records, zones, regions, servers, networks and other settings`,
+          ),
+        ]),
+    ...missing,
+  ].join('\n');
+}
+
+const sectionWords: Readonly<Record<string, string>> = { configuration: 'settings', network: 'client networks', key: 'DNSSEC keys' };

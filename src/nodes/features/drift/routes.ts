@@ -1,0 +1,127 @@
+/** What differs between this overwatch and its peers, and the digests and items by which a client compares any overwatches. */
+import { setTimeout } from 'node:timers/promises';
+import { z } from 'zod';
+import type { Api } from '../../../api/http/server.ts';
+import { noQuery, responses, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
+import type { RouteContext } from '../../../api/routes/route-context.ts';
+import { timestamp } from '../../../history/answer-shapes.ts';
+import type { Drift } from '../../../peers/drift.ts';
+import { exchangeLimits } from '../../../peers/intent-protocol.ts';
+import { runInSlices } from '../../../platform/run-in-slices.ts';
+import { bucketCount, itemsIn } from '../../../projections/drift/digests.ts';
+import { emptiedNames } from '../../../projections/drift/emptied-names.ts';
+import { sectionNames } from '../../../projections/drift/sections.ts';
+
+const listedMax = 100;
+const changesMax = 5;
+const itemsMax = 20_000;
+/** After this time, the response has the previous result of a slow peer. */
+const compareMsMax = 2_000;
+
+const section = z.enum(sectionNames);
+const value = z.union([z.string(), z.record(z.string(), z.string())]).nullable();
+
+const driftAnswer = z.strictObject({
+  peers: z.array(
+    z.strictObject({
+      name: z.string(),
+      connection: z.enum(['connected', 'unreachable', 'outdated']),
+      error: z.string().nullable(),
+      wrong_clock_ms: z.int().nullable().describe('Its clock minus that of this node; null: at most a minute, or unknown.'),
+      differing: z.array(section).nullable().describe('null: not compared.'),
+    }),
+  ),
+  suspended: z
+    .array(z.strictObject({ section: z.string(), name: z.string(), reason: z.string() }))
+    .describe(`The first ${listedMax} subjects whose shared changes cannot apply on this node.`),
+  suspended_count: z.int(),
+  emptied: z
+    .array(z.strictObject({ service: z.string(), changes: z.array(z.strictObject({ id: z.string(), node: z.string() })) }))
+    .describe(`The first ${listedMax} services without a healthy server after changes on several overwatches, with the newest of these.`),
+  generated_at: timestamp,
+});
+
+const sectionsAnswer = z.strictObject({
+  sections: z.array(
+    z.strictObject({
+      section,
+      digest: z.int().describe('Equal on overwatches with equal items.'),
+      count: z.int(),
+      buckets: z.array(z.int()).describe(`The digests of its ${bucketCount} parts.`),
+    }),
+  ),
+  generated_at: timestamp,
+});
+
+const itemsQuery = z.strictObject({
+  buckets: z
+    .string()
+    .regex(/^\d{1,3}(?:,\d{1,3})*$/, 'expected numbers such as 0,17')
+    .transform((text) => text.split(',').map(Number))
+    .refine((numbers) => numbers.every((number) => number < bucketCount), `expected numbers below ${bucketCount}`)
+    .optional()
+    .describe('Numbers of parts, such as 0,17. Default: all.'),
+});
+
+const itemsAnswer = z.strictObject({
+  items: z.array(
+    z.strictObject({
+      name: z.string(),
+      value: value.describe('A text, or texts by setting; null: removed at run time.'),
+      file: value.describe('The value without changes at run time; null: none.'),
+    }),
+  ),
+  omitted: z.int().describe(`Items after the first ${itemsMax}: request fewer parts.`),
+  generated_at: timestamp,
+});
+
+export function driftRoutes(api: Api, { engine: { state }, generatedAt }: RouteContext, drift: Drift): void {
+  const config = { ...viewerAccess, takesTurns: true };
+
+  api.get('/drift', { config, schema: routeSchema('Compare this overwatch with its peers', noQuery, driftAnswer) }, async () => {
+    await Promise.race([drift.compareNow(), setTimeout(compareMsMax, undefined, { ref: false })]);
+    const suspended = await drift.suspended();
+    const emptied = await runInSlices(emptiedNames(state));
+    return {
+      peers: drift.peers().map(({ name, connection, error, clockOffsetMs, differs }) => ({
+        name,
+        connection,
+        error,
+        wrong_clock_ms: Math.abs(clockOffsetMs ?? 0) > exchangeLimits.clockOffsetMsMax ? clockOffsetMs : null,
+        differing: differs === undefined ? null : sectionNames.filter((each) => differs.get(each)),
+      })),
+      suspended: suspended.slice(0, listedMax),
+      suspended_count: suspended.length,
+      emptied: emptied
+        .slice(0, listedMax)
+        .map(({ service, changes }) => ({ service, changes: changes.slice(0, changesMax).map(({ id, node }) => ({ id, node })) })),
+      generated_at: generatedAt(),
+    };
+  });
+
+  const sectionsRoute = routeSchema('Get digests of everything that decides answers', noQuery, sectionsAnswer);
+  api.get('/drift/sections', { config, schema: sectionsRoute }, async () => {
+    const sections: z.output<typeof sectionsAnswer>['sections'] = [];
+    for (const name of sectionNames) {
+      const { digest, count, buckets } = await drift.digest(name);
+      sections.push({ section: name, digest, count, buckets: [...buckets] });
+    }
+    return { sections, generated_at: generatedAt() };
+  });
+
+  const schema = {
+    summary: 'List the items of a section',
+    params: z.strictObject({ section }),
+    querystring: itemsQuery,
+    response: responses(itemsAnswer),
+  };
+  // One at a time, because each reads a whole section.
+  let previous: Promise<unknown> = Promise.resolve();
+  api.get('/drift/sections/:section', { config, schema }, async ({ params, query }) => {
+    const buckets = new Set(query.buckets ?? Array(bucketCount).keys());
+    const listing = previous.then(() => runInSlices(itemsIn(state, params.section, buckets)));
+    previous = listing.catch(() => {}).then(() => {});
+    const items = await listing;
+    return { items: items.slice(0, itemsMax), omitted: Math.max(0, items.length - itemsMax), generated_at: generatedAt() };
+  });
+}

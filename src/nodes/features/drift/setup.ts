@@ -1,0 +1,13 @@
+/** Detects differences between overwatches in everything that decides their answers. */
+import { createDrift, type DriftParts } from '../../../peers/drift.ts';
+import type { Node } from '../../node.ts';
+import { driftMetrics } from './metrics.ts';
+import { driftRoutes } from './routes.ts';
+
+export function setupDrift(node: Node, { channel, exchange }: Pick<DriftParts, 'channel' | 'exchange'>): void {
+  const drift = createDrift({ state: node.engine.state, clock: node.world.clock, channel, exchange });
+  node.onChange(drift.listener);
+  node.onStart(drift.start, drift.stop);
+  node.routes((api, context) => driftRoutes(api, context, drift));
+  node.metrics((exposition) => driftMetrics(exposition, drift));
+}

@@ -1,0 +1,146 @@
+/**
+ * Compares the digests of sections with each peer, soon after they change and once a minute. One request gives both sides the result. Equal
+ * intent does not imply equal answers: files differ, and entries can be suspended.
+ */
+import { z } from 'zod';
+import { effectsOf, subjectsOf } from '../commands/intent-effects.ts';
+import type { Configured } from '../commands/intent-values.ts';
+import type { Listener } from '../engine/engine.ts';
+import type { Clock } from '../platform/clock.ts';
+import { runInSlices } from '../platform/run-in-slices.ts';
+import { digestOf, type SectionDigest, sectionsChangedBy } from '../projections/drift/digests.ts';
+import { type SectionName, sectionNames } from '../projections/drift/sections.ts';
+import { isOnlyHere } from '../projections/override-origin.ts';
+import type { State } from '../projections/state.ts';
+import type { Steps } from '../projections/steps.ts';
+import type { Exchange, PeerView } from './exchange.ts';
+import { type Peer, PeerError, type Peers } from './operation.ts';
+
+const limits = {
+  /** Interval between checks for changed digests, and between comparisons without a change. */
+  checkEveryMs: 5_000,
+  compareEveryMs: 60_000,
+  /** The peer may have to compute its digests first. */
+  requestMsMax: 30_000,
+} as const;
+
+const digestsMessage = z.record(z.string().max(40), z.int());
+type Digests = z.output<typeof digestsMessage>;
+
+const compare = { path: '/v1/drift', request: digestsMessage, response: digestsMessage, requestBytesMax: 4_096, responseBytesMax: 4_096 };
+
+export interface DriftParts {
+  /** With a configuration. */
+  readonly state: State;
+  readonly clock: Clock;
+  readonly channel: Peers;
+  readonly exchange: Pick<Exchange, 'views'>;
+}
+
+export interface PeerDrift extends PeerView {
+  /** Whether each section differs. Undefined: the last comparison failed, or the peer is not connected. */
+  readonly differs: ReadonlyMap<SectionName, boolean> | undefined;
+}
+
+export interface Suspension {
+  readonly section: string;
+  readonly name: string;
+  readonly reason: string;
+}
+
+export interface Drift {
+  readonly listener: Listener;
+  /** Computed in slices, and kept until the section changes. */
+  digest(section: SectionName): Promise<SectionDigest>;
+  suspended(): Promise<readonly Suspension[]>;
+  peers(): readonly PeerDrift[];
+  /** Compares with every connected peer. */
+  compareNow(): Promise<void>;
+  start(): void;
+  stop(): void;
+}
+
+export function createDrift({ state, clock, channel, exchange }: DriftParts): Drift {
+  const digests = new Map<SectionName, Promise<SectionDigest>>();
+  const results = new WeakMap<Peer, { readonly own: Digests; readonly theirs: Digests; readonly at: number }>();
+  const running = new WeakMap<Peer, Promise<void>>();
+  let suspended: Promise<readonly Suspension[]> | undefined;
+  let cancel: (() => void) | undefined;
+
+  function digest(section: SectionName): Promise<SectionDigest> {
+    const known = digests.get(section) ?? runInSlices(digestOf(state, section));
+    digests.set(section, known);
+    return known;
+  }
+
+  async function ownDigests(): Promise<Digests> {
+    const own: Digests = {};
+    for (const section of sectionNames) own[section] = (await digest(section)).digest;
+    return own;
+  }
+
+  async function compareWith(peer: Peer, isForced: boolean): Promise<void> {
+    const own = await ownDigests();
+    const last = results.get(peer);
+    const isCurrent = last && clock.now() - last.at < limits.compareEveryMs && sectionNames.every((name) => own[name] === last.own[name]);
+    if (isCurrent && !isForced) return;
+    try {
+      results.set(peer, { own, theirs: await peer.request(compare, own, limits.requestMsMax), at: clock.now() });
+    } catch (error) {
+      if (!(error instanceof PeerError)) throw error;
+      results.delete(peer);
+    }
+  }
+
+  async function compareAll(isForced: boolean): Promise<void> {
+    const rounds = exchange.views().map(({ peer, connection }) => {
+      // It may return with another file.
+      if (connection !== 'connected') return void results.delete(peer);
+      const round = running.get(peer) ?? compareWith(peer, isForced).finally(() => running.delete(peer));
+      running.set(peer, round);
+      return round;
+    });
+    await Promise.all(rounds);
+  }
+
+  function check(): void {
+    cancel = clock.schedule(clock.now() + limits.checkEveryMs, check);
+    void compareAll(false);
+  }
+
+  channel.serve(compare, async (theirs, peer) => {
+    const own = await ownDigests();
+    results.set(peer, { own, theirs, at: clock.now() });
+    return own;
+  });
+
+  return {
+    listener({ cause }) {
+      for (const section of sectionsChangedBy(cause, state)) {
+        digests.delete(section);
+        suspended = undefined;
+      }
+    },
+    digest,
+    suspended: () => (suspended ??= runInSlices(suspensionsOf(state as Configured))),
+    peers: () =>
+      exchange.views().map((view) => {
+        const result = view.connection === 'connected' ? results.get(view.peer) : undefined;
+        // Another release may have other sections.
+        const common = sectionNames.filter((name) => result?.theirs[name] !== undefined);
+        return { ...view, differs: result && new Map(common.map((name) => [name, result.own[name] !== result.theirs[name]])) };
+      }),
+    compareNow: () => compareAll(true),
+    start: check,
+    stop: () => cancel?.(),
+  };
+}
+
+/** Without shared overrides that one for this node hides on purpose. */
+function* suspensionsOf(state: Configured): Steps<readonly Suspension[]> {
+  const { suspended } = yield* effectsOf(state, [], subjectsOf(state.intent));
+  return Array.from(suspended, ([key, reason]) => {
+    const separator = key.indexOf(' ');
+    return { section: key.slice(0, separator), name: key.slice(separator + 1), reason };
+  }).filter(({ section, name }) => section !== 'override' || !isOnlyHere(state, name));
+}

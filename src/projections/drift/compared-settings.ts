@@ -1,0 +1,135 @@
+/**
+ * The settings that must be equal on all overwatches, in a form that does not depend on how a file spells them. The compiler requires a
+ * decision about each new setting beside those in the table; one inside a compared setting, a zone, a region or a domain is compared.
+ */
+import type { Configuration } from '../../events/settings/configuration.ts';
+import type { AgentToken } from '../../events/settings/overwatch.ts';
+import { durationMs, durationPattern, durationText } from '../../events/values/duration.ts';
+import { agentTermsOf, defaultTerms } from '../agent-terms.ts';
+import { sorted } from '../configuration.ts';
+
+/**
+ * `elsewhere`: compared in another form. `of-node`: the addresses, files, secrets, capacity and network paths of one node. `no-answers`:
+ * it has no effect on DNS answers.
+ */
+type Treatment = 'compared' | 'elsewhere' | 'of-node' | 'no-answers';
+type Treatments<T> = { readonly [Name in keyof T]-?: Treatment | Treatments<NonNullable<T[Name]>> };
+
+const treatments: Treatments<Configuration> = {
+  mode: 'of-node',
+  compatibility: 'no-answers',
+  monitor: 'no-answers',
+  postgres: 'no-answers',
+  etcd: 'no-answers',
+  tailscale: 'of-node',
+  publishers: 'no-answers',
+  webhooks: 'no-answers',
+  agent: 'no-answers',
+  api: 'of-node',
+  logging: 'no-answers',
+  metrics: 'no-answers',
+  log: 'no-answers',
+  guards: 'compared',
+  regions: 'elsewhere',
+  domains: 'elsewhere',
+  dns: {
+    listen_address: 'of-node',
+    default_ttl: 'compared',
+    apex_ttl: 'compared',
+    return_last_healthy: 'compared',
+    zones: 'elsewhere',
+    workers: 'of-node',
+    cookies: 'of-node',
+    rate_limit: 'of-node',
+    query_log: 'no-answers',
+    dnstap: 'no-answers',
+  },
+  overwatch: {
+    identity: 'of-node',
+    peers: 'of-node',
+    peer_address: 'of-node',
+    agent_tokens: 'elsewhere',
+    gossip: 'of-node',
+    agents: 'compared',
+    server_networks: 'compared',
+    resolvers: 'of-node',
+    validation: {
+      enabled: 'compared',
+      check_interval: 'compared',
+      check_timeout: 'compared',
+      failure_threshold: 'compared',
+      success_threshold: 'compared',
+      max_concurrent: 'of-node',
+      send_secrets_to: 'compared',
+      wait_for_first_check: 'compared',
+      vantage_points: 'of-node',
+    },
+    latency_learning: 'compared',
+    stale: 'compared',
+    dnssec: {
+      enabled: 'compared',
+      security_acknowledgment: 'no-answers',
+      algorithm: 'compared',
+      bootstrap: 'of-node',
+      rotate_every: 'of-node',
+      dnskey_ttl: 'compared',
+      parent_interval: 'of-node',
+      parents: 'of-node',
+      key_sync: 'of-node',
+    },
+    geolocation: { database_path: 'of-node', default_region: 'compared', ecs_enabled: 'compared', custom_mappings: 'elsewhere' },
+    lease: 'no-answers',
+    leader: 'no-answers',
+    data_dir: 'of-node',
+  },
+};
+
+/** By dotted path, each value as text. */
+export type SettingTexts = Record<string, string>;
+
+export function comparedSettings(configuration: Configuration): SettingTexts {
+  return { ...settingTexts(comparedOf(configuration, treatments)), ...agentLimits(configuration) };
+}
+
+function comparedOf(settings: unknown, table: object): object {
+  const entries = Object.entries(table).map(([name, treatment]: [string, Treatment | object]) => {
+    const value: unknown = Reflect.get(Object(settings), name);
+    return [name, typeof treatment === 'object' ? comparedOf(value, treatment) : treatment === 'compared' ? value : undefined];
+  });
+  return Object.fromEntries(entries);
+}
+
+/** Only limits other than the defaults, because a token may be in one file and reach the peers as a secret. */
+function agentLimits(configuration: Configuration): SettingTexts {
+  const limits = Object.keys(configuration.overwatch.agent_tokens).map((service) => {
+    const { token: _token, max_share: share, ...others } = agentTermsOf(configuration, service) as AgentToken;
+    return [service, { ...others, max_share: share === defaultTerms.max_share ? undefined : share }];
+  });
+  return settingTexts({ overwatch: { agent_tokens: Object.fromEntries(limits) } });
+}
+
+const durations = /(?:interval|timeout|delay|slow_start|threshold|after|ttl)$/;
+/** Lists whose order has no meaning. */
+const sets = /^(?:aliases|allowed_regions|continents|countries|expected_status|networks|server_networks|services)$/;
+
+/** Secrets and the paths of files count only by their presence: each node has its own digests of secrets, and its own disk. */
+export function settingTexts(settings: object, prefix = '', texts: SettingTexts = {}): SettingTexts {
+  for (const name of Object.keys(settings).sort()) {
+    const value: unknown = Reflect.get(settings, name);
+    if (value === undefined) continue;
+    if (value instanceof Object && !Array.isArray(value)) settingTexts(value, `${prefix}${name}.`, texts);
+    else texts[prefix + name] = textOf(name, value);
+  }
+  return texts;
+}
+
+function textOf(name: string, value: unknown): string {
+  if (Array.isArray(value)) {
+    const items = value.map((item) => (item instanceof Object ? JSON.stringify(sorted(item)) : String(item)));
+    return `[${(sets.test(name) ? items.sort() : items).join(', ')}]`;
+  }
+  if (typeof value !== 'string') return String(value);
+  if (name.endsWith('_path')) return '(a file)';
+  if (durations.test(name) && durationPattern.test(value)) return durationText(durationMs(value));
+  return value.replace(/hmac-sha256:[0-9a-f]{64}/g, '(secret)');
+}

@@ -1,0 +1,100 @@
+/**
+ * Digests of sections, by which a client finds the few items that differ among very many. Items are spread over buckets by their name. The
+ * digest of a bucket is the sum of the hashes of its items, so their order does not matter.
+ */
+import { createHash } from 'node:crypto';
+import { affects, type Event } from '../../events/event.ts';
+import type { Deadline } from '../deadlines.ts';
+import { putServer, type Registry, serverOf } from '../registry.ts';
+import type { State } from '../state.ts';
+import type { Steps } from '../steps.ts';
+import { itemsOf, type SectionName, sectionNames, serverOfFile, type Value } from './sections.ts';
+
+export const bucketCount = 256;
+
+export interface SectionDigest {
+  readonly digest: number;
+  readonly count: number;
+  readonly buckets: readonly number[];
+}
+
+const hashOf = (text: string): number => Number.parseInt(createHash('sha256').update(text).digest('hex').slice(0, 12), 16);
+const add = (one: number, other: number): number => (one + other) % 2 ** 48;
+
+function bucketOf(name: string): number {
+  let hash = 0;
+  for (let index = 0; index < name.length; index += 1) hash = (hash * 31 + name.charCodeAt(index)) % 65_521;
+  return hash % bucketCount;
+}
+
+export function* digestOf(state: State, section: SectionName): Steps<SectionDigest> {
+  const buckets = new Array<number>(bucketCount).fill(0);
+  let count = 0;
+  for (const item of itemsOf(state, section)) {
+    yield;
+    if (item === undefined) continue;
+    const bucket = bucketOf(item[0]);
+    buckets[bucket] = add(buckets[bucket] ?? 0, hashOf(JSON.stringify(item)));
+    count += 1;
+  }
+  return { digest: buckets.reduce(add), count, buckets };
+}
+
+/** `file`: the value without changes at run time. null: there is none. */
+export interface ListedItem {
+  readonly name: string;
+  readonly value: Value | null;
+  readonly file: Value | null;
+}
+
+export function* itemsIn(state: State, section: SectionName, buckets: ReadonlySet<number>): Steps<ListedItem[]> {
+  const listed = new Map<string, ListedItem>();
+  const ofFile = yield* stateOfFile(state, section);
+  for (const [field, source] of [['value', state] as const, ['file', ofFile] as const]) {
+    for (const item of itemsOf(source, section)) {
+      yield;
+      if (item === undefined || !buckets.has(bucketOf(item[0]))) continue;
+      const [name, value] = item;
+      listed.set(name, { name, value: null, file: null, ...listed.get(name), [field]: value });
+    }
+  }
+  return [...listed.values()];
+}
+
+/** As far as this section reads it. */
+function* stateOfFile(state: State, section: SectionName): Steps<State> {
+  const configuration = state.configuration && { ...state.configuration, ...state.configuration.file };
+  const registry: Registry = new Map();
+  for (const { name: region, servers } of section === 'server' ? (configuration?.configuration.regions ?? []) : []) {
+    for (const server of servers) {
+      putServer(registry, serverOfFile(server, region));
+      yield;
+    }
+  }
+  const none = { overrides: new Map(), cordons: new Map(), trust: new Map(), keys: new Map(), intent: new Map(), geoMappings: [] };
+  return { ...state, ...none, configuration, registry };
+}
+
+/** The sections that an event or a timer may have changed. `state`: after it. */
+export function sectionsChangedBy(
+  cause: { readonly event: Event } | { readonly deadline: Deadline },
+  state: State,
+): readonly SectionName[] {
+  if ('deadline' in cause) return cause.deadline.kind === 'override-expires' ? ['override'] : [];
+  const { event } = cause;
+  if (affects(event, 'configuration')) return sectionNames;
+  if (affects(event, 'clients')) return ['network'];
+  if (event.type.startsWith('key.')) return ['key'];
+  if (event.type.startsWith('override.')) return ['override'];
+  if (event.type.startsWith('agent.')) return ['override', 'cordon', 'revocation'];
+  if (event.type === 'intent.changed' || event.type === 'intent.merged') {
+    const changes = event.type === 'intent.changed' ? [event.data.change] : event.data.changes;
+    const hasServers = changes.some(({ entries }) => entries.some(({ section }) => section === 'server'));
+    return ['override', 'revocation', ...(hasServers ? (['server'] as const) : [])];
+  }
+  if (event.type === 'server.deregistered' || event.type === 'server.registered') return ['server', 'override'];
+  if (event.type !== 'server.updated') return [];
+  // Agents may update their weights all the time.
+  const { service, address, port } = event.data;
+  return serverOf(state.registry, service, address, port)?.source === 'agent' ? ['override'] : ['server', 'override'];
+}

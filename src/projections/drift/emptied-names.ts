@@ -1,0 +1,57 @@
+/**
+ * Names without a healthy server, after changes on several overwatches took servers out. Guards run where a change is accepted, so changes
+ * on both sides of a partition can each be safe, and together not.
+ */
+import { answerOf, hasHealthyServer } from '../answers.ts';
+import { getOrCreate } from '../endpoint.ts';
+import { type Entry, isVoid } from '../intent.ts';
+import { targetIn } from '../intent-subjects.ts';
+import { isSet } from '../override-origin.ts';
+import { serverOf } from '../registry.ts';
+import type { State } from '../state.ts';
+import type { Steps } from '../steps.ts';
+
+export interface EmptiedName {
+  readonly service: string;
+  /** Newest first. */
+  readonly changes: readonly Entry['change'][];
+}
+
+/** The entry of a removed server stays for ever; an old one explains nothing. */
+const removalCountsForMs = 86_400_000;
+
+export function* emptiedNames(state: State): Steps<EmptiedName[]> {
+  const byService = new Map<string, Map<string, Entry['change']>>();
+  for (const section of ['override', 'server', 'cordon', 'revocation', 'domain']) {
+    for (const entries of state.intent.get(section)?.values() ?? []) {
+      for (const entry of entries.filter((each) => each.superseded === undefined && !isVoid(entries, each))) {
+        for (const service of servicesReducedBy(entry, state))
+          getOrCreate(byService, service, () => new Map()).set(entry.change.id, entry.change);
+      }
+      yield;
+    }
+  }
+  const emptied: EmptiedName[] = [];
+  for (const [service, byId] of byService) {
+    const changes = [...byId.values()].sort((a, b) => (a.version < b.version ? 1 : -1));
+    const answer = new Set(changes.map(({ node }) => node)).size > 1 ? answerOf(state, service) : undefined;
+    if (answer !== undefined && !hasHealthyServer(answer)) emptied.push({ service, changes });
+    yield;
+  }
+  return emptied;
+}
+
+function servicesReducedBy(entry: Entry, { at, registry, trust }: State): readonly string[] {
+  const { section, name, setting, value, change } = entry;
+  const isRecent = at - change.at < removalCountsForMs;
+  if (section === 'domain') return setting === 'regions' && isRecent ? [name] : [];
+  if (section === 'cordon' || section === 'revocation') {
+    const counts = isSet(entry, at) && (section === 'cordon' || isRecent);
+    return counts ? (trust.get(name.split(' ')[0] ?? '')?.services ?? []) : [];
+  }
+  const { service, address, port } = targetIn(name);
+  if (section === 'override') return isSet(entry, at) && Object(value).action !== 'up' ? [service] : [];
+  const server = serverOf(registry, service, address, port ?? 0);
+  if (server === undefined) return isRecent && (value === null || value === 'removed') ? [service] : [];
+  return server.weight === 0 && (setting === undefined || setting === 'weight') ? [service] : [];
+}

@@ -1,0 +1,164 @@
+/**
+ * Everything that operators set and that decides the answers of a node, by section, as items that are equal on overwatches that agree.
+ * Observations are not part of it: health, latencies, the addresses of DNS names, and the servers and domains of agents. Neither are times,
+ * reasons and comments.
+ */
+import type { Region } from '../../events/settings/regions.ts';
+import type { StaticRecord } from '../../events/settings/zones.ts';
+import { canonicalAddress } from '../../events/values/scalars.ts';
+import { withoutServers } from '../compact-configuration.ts';
+import type { ActiveConfiguration } from '../configuration.ts';
+import { endpointText, getOrCreate } from '../endpoint.ts';
+import { activeMappings, clientRegionsOf } from '../geo-mappings.ts';
+import { entriesOf, wholeEntry } from '../intent.ts';
+import { overrideName, serverName } from '../intent-subjects.ts';
+import { isOnlyHere, isSet } from '../override-origin.ts';
+import { type Server, serversOf } from '../registry.ts';
+import { inAnswerOrder } from '../server-order.ts';
+import type { State } from '../state.ts';
+import { comparedSettings, type SettingTexts, settingTexts } from './compared-settings.ts';
+import { overrideSubject } from './override-subject.ts';
+
+export type Value = string | SettingTexts;
+export type Item = readonly [name: string, value: Value];
+
+/** Undefined is a step without an item. */
+type Items = Iterable<Item | undefined>;
+
+export const sections = {
+  configuration: (_state, active) => Object.entries(comparedSettings(active.configuration)),
+  zone: zones,
+  record: records,
+  region: regions,
+  domain: domains,
+  server: servers,
+  network: networks,
+  override: overrides,
+  cordon: ({ cordons }) => Array.from(cordons.keys(), (agent): Item => [agent, 'cordoned']),
+  revocation: revocations,
+  key: keys,
+} satisfies Record<string, (state: State, active: ActiveConfiguration) => Items>;
+
+export type SectionName = keyof typeof sections;
+export const sectionNames = Object.keys(sections) as [SectionName, ...SectionName[]];
+
+export function itemsOf(state: State, section: SectionName): Items {
+  return state.configuration === undefined ? [] : sections[section](state, state.configuration);
+}
+
+/** The first nameserver is the primary in the SOA record, so their order counts. */
+function* zones(_state: State, { configuration }: ActiveConfiguration): Items {
+  for (const { name, records: _records, nameservers, ...others } of configuration.dns.zones) {
+    const texts = nameservers.map(({ name: host, address }) => (address === undefined ? host : `${host} ${address}`));
+    yield [name, settingTexts({ ...others, nameservers: texts })];
+  }
+}
+
+/** One item for each record set. */
+function* records(_state: State, { configuration }: ActiveConfiguration): Items {
+  const sets = new Map<string, string[]>();
+  for (const { name: zone, records: all } of configuration.dns.zones) {
+    for (const record of all) {
+      const { name, type } = record;
+      const owner = name === '@' ? zone : name.endsWith('.') ? name.slice(0, -1) : `${name}.${zone}`;
+      getOrCreate(sets, `${owner} ${type}`, () => []).push(recordText(record, zone));
+      yield;
+    }
+  }
+  for (const [name, texts] of sets) yield [name, texts.sort().join('; ')];
+}
+
+function recordText({ name: _name, type: _type, ttl, ...data }: StaticRecord, zone: string): string {
+  const canonical = {
+    ...data,
+    ...('address' in data && { address: canonicalAddress(data.address) }),
+    ...('target' in data && data.target === '@' && { target: zone }),
+    ...('text' in data && {
+      text: [data.text]
+        .flat()
+        .map((text) => JSON.stringify(text))
+        .join(' '),
+    }),
+  };
+  const fields = Object.entries(settingTexts(canonical));
+  const text = fields.map(([field, value]) => (fields.length === 1 ? value : `${field}=${value}`)).join(' ');
+  return ttl === undefined ? text : `${text} (TTL ${ttl} s)`;
+}
+
+function* regions(_state: State, { configuration }: ActiveConfiguration): Items {
+  for (const { name, ...settings } of configuration.regions.map(withoutServers)) yield [name, settingTexts(settings)];
+}
+
+function* domains(_state: State, { configuration }: ActiveConfiguration): Items {
+  for (const { name, ...settings } of configuration.domains) yield [name, settingTexts(settings)];
+}
+
+/** The order is an item where it selects servers: the primary, or the servers that share an answer. */
+function* servers({ registry, intent }: State, active: ActiveConfiguration): Items {
+  for (const domain of active.configuration.domains) {
+    const { name: service, routing_algorithm: algorithm, answers } = domain;
+    const listed = [...serversOf(registry, service)].filter(({ source, dnsName }) => source !== 'agent' && dnsName === undefined);
+    const named = (active.named.get(service) ?? []).filter(({ region }) => domain.regions.includes(region));
+    const all = [...listed, ...named.map((server) => serverOfFile(server, server.region))];
+    for (const server of all) {
+      const { region, weight, host, healthCheck } = server;
+      yield [serverName(server), settingTexts({ region, weight, host, health_check: healthCheck })];
+    }
+    if (algorithm === 'failover' || (typeof answers === 'number' && answers > 1)) {
+      const endpoints = inAnswerOrder(intent, active, domain, all).map(({ address, port }) => endpointText(address, port));
+      yield [`${service} order`, endpoints.join(', ')];
+    }
+    yield;
+  }
+}
+
+/** A DNS name takes the place of the address. */
+export function serverOfFile(listed: Region['servers'][number], region: string): Server {
+  const { service, dns_name: dnsName, address = dnsName ?? '', port, weight, host, health_check: healthCheck } = listed;
+  const registration = { source: 'static', agent: undefined, position: 0, registeredAt: 0, updatedAt: 0 } as const;
+  return { service, address, dnsName, port, region, weight, host, healthCheck, ...registration };
+}
+
+function* networks(state: State): Items {
+  for (const { cidr, region } of activeMappings(state)) yield [cidr, region];
+  const { database, places } = clientRegionsOf(state);
+  if (database !== undefined) yield ['country database', `${database.type}, SHA-256 ${database.digest.slice(0, 16)}`];
+  // The first region that lists a place receives its clients.
+  const listing = new Map<string, string[]>();
+  for (const { name, countries, continents } of places) {
+    for (const place of [...countries.map((code) => `country ${code}`), ...continents.map((code) => `continent ${code}`)])
+      getOrCreate(listing, place, () => []).push(name);
+  }
+  for (const [place, [first = '', ...others]] of listing) if (others.length > 0) yield [place, first];
+}
+
+/** An override for this node only is meant to differ. The shared one that it hides takes its place. */
+function* overrides(state: State): Items {
+  const text = (action: unknown, expires: boolean) => `${action}${expires ? ', expires' : ''}`;
+  for (const ofService of state.overrides.values()) {
+    for (const override of ofService.values()) {
+      const name = overrideName(override);
+      const shared = wholeEntry(entriesOf(state.intent, { section: 'override', name }));
+      if (!isOnlyHere(state, name)) yield [overrideSubject(override), text(override.action, override.until !== null)];
+      else if (isSet(shared, state.at)) yield [overrideSubject(override), text(Object(shared.value).action, shared.until !== undefined)];
+    }
+  }
+}
+
+/** An agent that never enrolled here is revoked by the entry alone. */
+function revocations({ trust, intent }: State): Items {
+  const revoked = [...trust.values()].flatMap(({ agent, revokedAt }) => (revokedAt === null ? [] : [agent]));
+  const byEntry = Array.from(intent.get('revocation')?.keys() ?? [], (name) => name.slice(0, name.indexOf(' ')));
+  return Array.from(new Set([...revoked, ...byEntry]), (agent): Item => [agent, 'revoked']);
+}
+
+/** Without the stages before `active`, which each node enters by its own clock. */
+function* keys(state: State, active: ActiveConfiguration): Items {
+  if (!active.configuration.overwatch.dnssec.enabled) return;
+  for (const [zone, all] of state.keys) {
+    const texts = all.map(
+      ({ keyTag, publicKey, stage }) => `tag ${keyTag} (${publicKey.slice(0, 8)})${stage === 'active' ? ' signs' : ''}`,
+    );
+    yield active.zones.has(zone) ? [zone, texts.sort().join(', ')] : undefined;
+  }
+}
