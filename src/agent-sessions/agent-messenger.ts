@@ -8,7 +8,7 @@ import { hostOf, joinHostPort } from '../events/values/host-port.ts';
 import type { Gossip, MemberUpdate, UserMessage } from '../gossip/host/gossip.ts';
 import type { Address } from '../gossip/swim/address.ts';
 import type { Member } from '../gossip/swim/swim-interface.ts';
-import { encodePlain, type MessageOf } from '../identity/agent-messages.ts';
+import { encodePlain, fitsDatagram, type MessageOf } from '../identity/agent-messages.ts';
 import { isOfFirstRelease, memberNameOf } from '../identity/member-metadata.ts';
 import { isReachable } from '../projections/agent-terms.ts';
 
@@ -20,8 +20,10 @@ export interface AgentMessenger {
   answer(agent: string, from: Sender, kind: 'accept' | 'ack' | 'latency-ack', bytes: Uint8Array): void;
   /** The same, without authentication. */
   answerPlain(agent: string, from: Sender, message: MessageOf<'challenge'> | MessageOf<'reject'>): void;
-  /** Sends the challenge to the gossip member with the agent's name, over TCP. */
-  challengeMember(agent: string, message: MessageOf<'challenge'>): void;
+  /** Answers a heartbeat with the list of peers; if that is too long for a datagram, the gossip member receives it. */
+  announce(agent: string, from: Sender, bytes: Uint8Array): void;
+  /** Sends a message to the gossip member with the agent's name, over TCP. */
+  sendToMember(agent: string, message: MessageOf<'challenge'> | MessageOf<'reject'>): void;
   /** The gossip address of the member with this name; undefined: none is alive. Not authenticated. */
   addressOf(agent: string): string | undefined;
   /**
@@ -42,7 +44,7 @@ export interface AgentMessenger {
 }
 
 /** Messages handed to the gossip, by kind; the gossip counts network results. */
-export type SentKind = 'challenge' | 'accept' | 'reject' | 'ack' | 'latency-ack';
+export type SentKind = 'challenge' | 'accept' | 'reject' | 'ack' | 'latency-ack' | 'peers';
 
 export function addressText({ address, port }: Address): string {
   return joinHostPort(address, port);
@@ -87,15 +89,21 @@ export function createAgentMessenger(gossip: () => Pick<Gossip, 'send' | 'answer
     const needsConnection = from.stream !== undefined && aliveMember(agent)?.name === agent;
     if (needsConnection && byName.get(agent)?.address === from.address) gossip()?.send(agent, bytes, { reliable: true });
   };
+  const sendToMember = (agent: string, kind: SentKind, bytes: Uint8Array) => {
+    count(kind);
+    gossip()?.send(aliveMember(agent)?.name ?? memberNameOf(agent), bytes, { reliable: true });
+  };
   const membersAt = (address: string) => [...(namesAt.get(address) ?? [])].map((name) => byName.get(name) as Member);
 
   return {
     answer,
     answerPlain: (agent, from, message) => answer(agent, from, message.type, encodePlain(message)),
-    challengeMember(agent, message) {
-      count('challenge');
-      gossip()?.send(memberNameOf(agent), encodePlain(message), { reliable: true });
+    announce(agent, from, bytes) {
+      if (from.stream === undefined && !fitsDatagram(bytes)) return sendToMember(agent, 'peers', bytes);
+      count('peers');
+      gossip()?.answer(from, bytes);
     },
+    sendToMember: (agent, message) => sendToMember(agent, message.type, encodePlain(message)),
     counts,
     addressOf(agent) {
       const member = aliveMember(agent);

@@ -23,6 +23,7 @@ import { discovererOf, tokenNameOf } from '../projections/wildcards.ts';
 import { createRejoin, createStaleAgentRemoval } from './absent-agents.ts';
 import { createAgentLog, type RejectedAgent } from './agent-log.ts';
 import { createAgentMessenger } from './agent-messenger.ts';
+import { type Announcer, createAnnouncer } from './announcer.ts';
 import { createCommandQueue } from './command-queue.ts';
 import { createEnrollmentHandler, type EnrollmentCounts } from './enrollment.ts';
 import { createHeartbeatBatcher, createHeartbeatReceiver } from './heartbeats.ts';
@@ -43,6 +44,7 @@ export interface Agents {
   isUdpBlocked(agent: string): boolean;
   /** Agents that were rejected in the last minutes. */
   rejectedAgents(): readonly RejectedAgent[];
+  readonly announcer: Pick<Announcer, 'announce' | 'gossipKeysOf' | 'refresh'>;
   readonly counts: AgentCounts;
   /**
    * Starts receiving agent messages. Call it after the log has recorded the start of the node: otherwise the downtime of
@@ -107,9 +109,20 @@ export async function openAgents(options: AgentsOptions): Promise<Agents> {
   });
   const common = { state, clock, commands, budget, batcher, rejections, messenger, sessions };
   const enrollment = createEnrollmentHandler({ ...common, self });
-  const heartbeats = createHeartbeatReceiver({ ...common, observe: engine.observe, overwatch: world.log.node, received: log.heartbeat });
+  const overwatch = world.log.node;
+  const announcer = createAnnouncer({ ...common, overwatch, agents: () => state.trust.keys() });
+  const heartbeats = createHeartbeatReceiver({
+    ...common,
+    overwatch,
+    observe: engine.observe,
+    received: log.heartbeat,
+    authenticated(message, from, session) {
+      enrollment.testAddress(message.agent, session);
+      announcer.receiveHeartbeat(message, from, session);
+    },
+  });
   const legacy = createLegacyAgents({ ...common, accepts: () => acceptsLegacy(state) });
-  const dispatcher = createMessageDispatcher({ enrollment, heartbeats, legacy, rejections, elapsed: options.elapsed });
+  const dispatcher = createMessageDispatcher({ enrollment, heartbeats, announcer, legacy, rejections, elapsed: options.elapsed });
   const membership = { joins: 0, leaves: 0 };
   let begun = false;
   const listeners = {
@@ -141,6 +154,7 @@ export async function openAgents(options: AgentsOptions): Promise<Agents> {
     isConnected,
     isUdpBlocked: log.isUdpBlocked,
     rejectedAgents: log.rejectedAgents,
+    announcer,
     counts: {
       enrollments: enrollment.counts,
       rejections: rejections.counts,

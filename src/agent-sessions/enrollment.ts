@@ -10,7 +10,9 @@
  *     TCP          at the source                the source, on its stream that of the member
  *     TCP          elsewhere, or none           the source, on its stream the source, without a port
  *
- * An agent first sends `hello` over UDP, and repeats it over TCP. A known agent at the host of its recorded address keeps that.
+ * An agent first sends `hello` over UDP, and repeats it over TCP. A known agent keeps its recorded address while it, or its member, is
+ * at that host. The repetition may just have been faster, or the member not known yet, so an address without a port is tested again: the
+ * member is asked to enroll, and for a moment all challenges are sent to it.
  *
  * `verifyEnrollment` decides first; the command decides again against the state at its execution.
  *
@@ -29,18 +31,21 @@ import type { AgentRejectionReason } from '../events/agents.ts';
 import { hostOf } from '../events/values/host-port.ts';
 import type { MessageMac, MessageOf } from '../identity/agent-messages.ts';
 import { createChallenge, isOwnNonce, type OverwatchIdentity, type VerifiedEnrollment, verifyEnrollment } from '../identity/handshake.ts';
-import { nonceKeyFor } from '../identity/proofs.ts';
+import { noNonce, nonceKeyFor } from '../identity/proofs.ts';
+import { backoffMs } from '../platform/backoff.ts';
 import type { Clock } from '../platform/clock.ts';
 import { isReachable } from '../projections/agent-terms.ts';
 import { type AgentMessenger, type Sender, sourceText } from './agent-messenger.ts';
 import type { CommandQueue } from './command-queue.ts';
 import { agentLimits, createTokenBucket, type LogBudget } from './limits.ts';
 import type { RejectionLog } from './rejection-log.ts';
-import { recordEnrollment, type Sessions } from './sessions.ts';
+import { recordEnrollment, type Session, type Sessions } from './sessions.ts';
 
 export interface EnrollmentHandler {
   receiveHello(message: MessageOf<'hello'>, from: Sender): void;
   receiveEnroll(decoded: { readonly message: MessageOf<'enroll'>; readonly mac: MessageMac | undefined }, from: Sender): void;
+  /** For an authentic heartbeat: tests the address of an agent that was not reached yet, with growing delays. */
+  testAddress(agent: string, session: Session): void;
   readonly counts: EnrollmentCounts;
 }
 
@@ -68,6 +73,8 @@ export function createEnrollmentHandler(options: EnrollmentOptions): EnrollmentH
   const takeHello = createTokenBucket(clock, agentLimits.enrollmentBurst, agentLimits.enrollmentsPerSecond);
   const takeEnrollment = createTokenBucket(clock, agentLimits.enrollmentBurst, agentLimits.enrollmentsPerSecond);
   const takeNewAgent = createTokenBucket(clock, agentLimits.newAgentBurst, agentLimits.newAgentsPerSecond);
+  const takeTest = createTokenBucket(clock, agentLimits.addressTestsPerSecond, agentLimits.addressTestsPerSecond);
+  const addressTests = new WeakMap<Session, { attempts: number; until: number; dueAt: number }>();
 
   /** Nonces are valid for one address only, which makes the address part of the proof. */
   const identityAt = (address: string): OverwatchIdentity => {
@@ -85,7 +92,8 @@ export function createEnrollmentHandler(options: EnrollmentOptions): EnrollmentH
   /** The address of the last enrollment, if the agent is still there. */
   function recordedAddress({ as }: VerifiedEnrollment, { agent }: MessageOf<'enroll'>, address: string): string {
     const pinned = as === 'known' || as === 'rotated' ? sessions.addressOf(agent) : undefined;
-    return pinned !== undefined && !isReachable(address) && hostOf(pinned) === address ? pinned : address;
+    if (pinned === undefined || !isReachable(pinned) || isReachable(address)) return address;
+    return [address, hostOf(messenger.addressOf(agent) ?? '')].includes(hostOf(pinned)) ? pinned : address;
   }
 
   function reject({ agent, agentNonce }: MessageOf<'enroll'>, from: Sender, reason: AgentRejectionReason): void {
@@ -117,12 +125,23 @@ export function createEnrollmentHandler(options: EnrollmentOptions): EnrollmentH
 
   return {
     counts,
+    testAddress(agent, session) {
+      if (isReachable(sessions.addressOf(agent) ?? '')) return void addressTests.delete(session);
+      const now = clock.now();
+      const { attempts, dueAt } = addressTests.get(session) ?? { attempts: 0, dueAt: 0 };
+      if (now < dueAt || messenger.addressOf(agent) === undefined || !takeTest()) return;
+      const delayMs = backoffMs(agentLimits.addressTestRetry, attempts);
+      addressTests.set(session, { attempts: attempts + 1, until: now + agentLimits.addressTestMs, dueAt: now + delayMs });
+      messenger.sendToMember(agent, { type: 'reject', overwatch: self().overwatch, agentNonce: noNonce, reason: 'agent-unknown' });
+    },
     receiveHello(message, from) {
       if (!takeHello()) return void (counts.skipped += 1);
-      const member = from.stream === undefined ? messenger.addressOf(message.agent) : undefined;
+      const session = sessions.get(message.agent);
+      const isTested = session !== undefined && clock.now() < (addressTests.get(session)?.until ?? 0);
+      const member = from.stream === undefined || isTested ? messenger.addressOf(message.agent) : undefined;
       const challenge = createChallenge(identityAt(member ?? from.address), message, clock.systemNow());
       if (member === undefined) messenger.answerPlain(message.agent, from, challenge);
-      else messenger.challengeMember(message.agent, challenge);
+      else messenger.sendToMember(message.agent, challenge);
     },
     receiveEnroll(decoded, from) {
       if (!takeEnrollment()) return void (counts.skipped += 1);

@@ -26,7 +26,7 @@ import type { AgentRejectionReason } from '../events/agents.ts';
 import type { Actor, NewEvent, NewEventOf } from '../events/event.ts';
 import type { Heartbeat } from '../events/heartbeats.ts';
 import { checkReplay, encodeAuthenticated, isAuthentic, type MessageMac, type MessageOf } from '../identity/agent-messages.ts';
-import { nonceBytes } from '../identity/proofs.ts';
+import { noNonce } from '../identity/proofs.ts';
 import type { Clock } from '../platform/clock.ts';
 import { staleSinceOf } from '../projections/agent-status.ts';
 import { servicesOfAgent } from '../projections/claims.ts';
@@ -57,6 +57,8 @@ export interface HeartbeatOptions {
   readonly overwatch: string;
   readonly sessions: Sessions;
   readonly commands: CommandQueue;
+  /** Called for each new and authentic heartbeat. */
+  readonly authenticated?: (message: MessageOf<'heartbeat'>, from: Sender, session: Session) => void;
   readonly budget: LogBudget;
   readonly batcher: HeartbeatBatcher;
   readonly rejections: RejectionLog;
@@ -69,9 +71,6 @@ const clientNetwork = /^[\d.]+\/24$|^[23][\da-f]{3}:.*\/48$/;
 const latencyBytes = 25;
 /** Approximate size of a heartbeat without changes in the log. */
 const heartbeatBytes = 100;
-
-/** Nonce of `reject` messages that do not answer an enrollment. */
-const noNonce = new Uint8Array(nonceBytes);
 
 export function createHeartbeatReceiver(options: HeartbeatOptions): HeartbeatReceiver {
   const { state, clock, observe, received, overwatch, sessions, commands, budget, batcher, rejections, messenger } = options;
@@ -173,6 +172,7 @@ export function createHeartbeatReceiver(options: HeartbeatOptions): HeartbeatRec
       }
       if (message.type === 'latency') return receiveLatencies(message, from, session);
       hintAtNewTokens(session, agent, from);
+      options.authenticated?.(message, from, session);
       const heartbeat = heartbeatOf(message);
       if (heartbeatNeedsCommand(state, heartbeat)) return submitChange(heartbeat, from, session);
       received(agent, from);

@@ -53,6 +53,13 @@ export const agentLimits = {
   removalIntervalMs: 1_000,
   /** Delay before the removal of an agent is retried. */
   removalRetryMs: 60_000,
+  /** Delays between the repetitions of a list of peers that an agent does not confirm. */
+  announcementRetry: { firstMs: 500, maxMs: 300_000 },
+  /** Delays between the tests of an agent's address, and how long each lasts. An agent enrolls at most every five seconds. */
+  addressTestRetry: { firstMs: 5_500, maxMs: 300_000 },
+  addressTestMs: 3_000,
+  /** Each test opens a connection, which may wait for its timeout behind NAT. */
+  addressTestsPerSecond: 5,
   /** Delay before a failed gossip is restarted. */
   restartDelayMs: 5_000,
   /** How long a stop waits for the leave to spread. */

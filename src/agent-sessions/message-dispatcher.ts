@@ -7,6 +7,7 @@ import type { UserMessage } from '../gossip/host/gossip.ts';
 import { decode, isAgentMessage, type MessageType } from '../identity/agent-messages.ts';
 import { assertNever } from '../projections/assert-never.ts';
 import { addressText } from './agent-messenger.ts';
+import type { Announcer } from './announcer.ts';
 import type { EnrollmentHandler } from './enrollment.ts';
 import type { HeartbeatReceiver } from './heartbeats.ts';
 import type { LegacyAgents } from './legacy-agents.ts';
@@ -26,6 +27,7 @@ export interface MessageDispatcher {
 export interface MessageDispatcherOptions {
   readonly enrollment: EnrollmentHandler;
   readonly heartbeats: HeartbeatReceiver;
+  readonly announcer?: Announcer;
   readonly legacy: LegacyAgents;
   readonly rejections: RejectionLog;
   /** Milliseconds that limit each time slice. Default: those of the machine. */
@@ -81,6 +83,9 @@ export function createMessageDispatcher(options: MessageDispatcherOptions): Mess
       case 'latency':
       case 'leave':
         return heartbeats.receive({ message, mac }, from);
+      case 'peers-ack':
+        return options.announcer?.receiveAck({ message, mac });
+      case 'peers':
       case 'challenge':
       case 'accept':
       case 'reject':

@@ -37,11 +37,13 @@ export interface OverwatchGossipOptions {
 
 type Listeners = Omit<GossipOptions['listeners'], 'failed'>;
 
+export function openOverwatchKeys({ folder, configuration }: Pick<OverwatchGossipOptions, 'folder' | 'configuration'>): StoredKeys {
+  return openStoredKeys(join(folder, 'secrets', 'gossip.keys'), configuration.overwatch.gossip?.encryption_key ?? '');
+}
+
 /** `lost`: clears the known members after a failure; the next gossip reports them again. */
 export function openOverwatchGossip(options: OverwatchGossipOptions, listeners: Listeners, lost: () => void): Promise<RestartingGossip> {
-  const { configuration, folder, logger, world, start = startGossip } = options;
-  const stored = () => openStoredKeys(join(folder, 'secrets', 'gossip.keys'), configuration.overwatch.gossip?.encryption_key ?? '');
-  const keys = options.keys ?? stored();
+  const { configuration, logger, world, start = startGossip, keys = openOverwatchKeys(options) } = options;
   if (keys.mismatch !== undefined) logger.warn(keys.mismatch, 'configured gossip key is not primary');
   const { join: addresses = [] } = configuration.overwatch.gossip ?? {};
   const parts = { start: withStoredKeys(keys, start), join: addresses, clock: world.clock, logger, lost };

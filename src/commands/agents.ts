@@ -15,6 +15,7 @@
  */
 
 import type { NewEvent } from '../events/event.ts';
+import type { IntentEntry } from '../events/intent.ts';
 import { durationMs } from '../events/values/duration.ts';
 import { isAdmitted } from '../projections/added-servers.ts';
 import { type Family, families, familyOf } from '../projections/address-family.ts';
@@ -28,10 +29,21 @@ import { healthOf } from '../projections/health.ts';
 import { entriesOf, wholeEntry } from '../projections/intent.ts';
 import { type AnswerChange, preview } from '../projections/preview.ts';
 import { type Server, serversOf } from '../projections/registry.ts';
+import { hasSharedToken } from '../projections/shared-tokens.ts';
 import type { State } from '../projections/state.ts';
 import { agentsMax, isNewer, type Pin, trusted } from '../projections/trust.ts';
 import { withoutAgent } from './claims.ts';
-import type { AgentLeft, Decision, ForgetAgent, PinAgent, Rejection, RevokeAgent, RotateAgent } from './command.ts';
+import type {
+  AgentLeft,
+  Decision,
+  ForgetAgent,
+  PinAgent,
+  Rejection,
+  RemoveAgent,
+  ReplaceAgentToken,
+  RevokeAgent,
+  RotateAgent,
+} from './command.ts';
 import { domainsRemoved } from './discovered-domains.ts';
 import { isReplaceable } from './server-owner.ts';
 
@@ -113,6 +125,30 @@ export function revokeAgent({ agent, reason }: RevokeAgent, state: State): Decis
   // Its servers are removed as well; otherwise successful health checks would keep them forever.
   const servers = claimedServers(state.claims, state.registry, agent);
   return [{ type: 'agent.revoked', data: { agent, fingerprint: pin.fingerprint, reason } }, ...servers.map(withoutAgent)];
+}
+
+export function removeAgent({ agent, reason, force }: RemoveAgent, state: State): readonly IntentEntry[] | Rejection {
+  const pin = state.trust.get(agent);
+  if (pin === undefined) return unknownAgent(agent);
+  if (pin.revokedAt !== null) {
+    const remedy = 'no action is needed: it has no servers, and stays listed so that its certificate is rejected';
+    return { rejected: 'agent-revoked', error: `agent ${agent} was revoked`, remedy };
+  }
+  if (!force && state.liveness.get(agent)?.staleSince === null) {
+    const remedy = 'stop it first, or revoke it; with force it is removed, and enrolls again';
+    return { rejected: 'agent-not-stale', error: `agent ${agent} sends heartbeats`, remedy };
+  }
+  return [{ section: 'forgotten-agent', name: agent, value: { reason } }];
+}
+
+export function replaceAgentToken({ service }: ReplaceAgentToken, { intent }: State): readonly IntentEntry[] | Rejection {
+  if (hasSharedToken(intent, service)) return [{ section: 'agent-token', name: service, value: null }];
+  const others = [...(intent.get('agent-token')?.keys() ?? [])].slice(0, 10);
+  return {
+    rejected: 'unknown-service',
+    error: `no invitation has created a token for ${service}${others.length === 0 ? '' : `, only for ${others.join(', ')}`}`,
+    remedy: 'a token in overwatch.agent_tokens is replaced in the configuration files',
+  };
 }
 
 export function agentLeft({ agent, boot, sequence }: AgentLeft, state: State): Decision {

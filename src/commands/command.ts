@@ -171,6 +171,17 @@ export interface RevokeAgent {
   readonly force: boolean;
 }
 
+/** Removes an agent that is gone, with its servers. Unlike a revoked one, it may enroll again. */
+export interface RemoveAgent extends Omit<RevokeAgent, 'kind'> {
+  readonly kind: 'removeAgent';
+}
+
+/** Ends the shared tokens of a service for new agents. The next invitation creates another one. */
+export interface ReplaceAgentToken {
+  readonly kind: 'replaceAgentToken';
+  readonly service: string;
+}
+
 /** Drains all backends of an agent, also those that it reports later, until it is uncordoned. */
 export interface CordonAgent {
   readonly kind: 'cordonAgent';
@@ -219,6 +230,8 @@ export interface RecordGossipKey {
   readonly fingerprint: string;
   /** The primary key, which encrypts, comes first. */
   readonly keys: readonly string[];
+  /** The digest by which peers fetch the key. */
+  readonly secret?: string;
 }
 
 /** Assigns the clients of a network to a region. */
@@ -323,6 +336,8 @@ export type Command =
   | PinAgent
   | RotateAgent
   | RevokeAgent
+  | RemoveAgent
+  | ReplaceAgentToken
   | CordonAgent
   | UncordonAgent
   | ReceiveClaims

@@ -12,7 +12,7 @@ import type { QueryMix } from '../projections/query-mix.ts';
 import { allZones } from '../projections/serials.ts';
 import type { State } from '../projections/state.ts';
 import { runSteps, type Steps } from '../projections/steps.ts';
-import { agentLeft, forgetAgent, pinAgent, revokeAgent, rotateAgent } from './agents.ts';
+import { agentLeft, forgetAgent, pinAgent, removeAgent, replaceAgentToken, revokeAgent, rotateAgent } from './agents.ts';
 import { applyConfiguration } from './apply-configuration.ts';
 import { fileEntries } from './apply-file.ts';
 import { takeCheckpoint } from './checkpoint.ts';
@@ -87,7 +87,8 @@ function* effectsAndEntries({ command, origin, onlyThisNode }: CommandEnvelope, 
   }
   const events = yield* decisionOn(command, state);
   if (isRejection(events)) return events;
-  const isIntent = origin !== undefined && (kind.from === 'operator' || command.kind === 'revokeAgent');
+  const isIntent =
+    origin !== undefined && (kind.from === 'operator' || command.kind === 'revokeAgent' || command.kind === 'recordGossipKey');
   const entries = isIntent ? entriesFor(command, events, state) : [];
   if (!onlyThisNode || entries.length === 0) return { events, entries };
   const local = onlyHere(entries, state);
@@ -117,7 +118,7 @@ type Rule<C> = (command: C, state: Configured) => Decision | Steps<Decision>;
  *
  *     from                                               guard          peers receive it                  a token with `actions`
  *     operator                                           unless forced  yes: `intent-entries.ts`          needs its `action`
- *     administrator, or the node itself                  unless forced  if it has entries, or revokes     is rejected
+ *     administrator, or the node itself                  unless forced  if `intent-entries.ts` has them   is rejected
  *     observer of agents, files, databases or resolvers  never          no                                is rejected
  *     peer                                               never          they have it                      is rejected
  *
@@ -153,6 +154,8 @@ const kinds: { readonly [C in Command as C['kind']]: CommandKind<C> } = {
   pinAgent: { rule: pinAgent, from: 'node' },
   rotateAgent: { rule: rotateAgent, from: 'node' },
   revokeAgent: { rule: revokeAgent, from: 'administrator' },
+  removeAgent: { entries: removeAgent, from: 'administrator' },
+  replaceAgentToken: { entries: replaceAgentToken, from: 'administrator' },
   cordonAgent: { rule: cordonAgent, from: 'operator', action: 'agents' },
   uncordonAgent: { rule: uncordonAgent, from: 'operator', action: 'agents' },
   receiveClaims: { rule: receiveClaims, from: 'observer' },

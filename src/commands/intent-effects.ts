@@ -5,10 +5,11 @@
  */
 
 import { z } from 'zod';
-import { agentCordoned } from '../events/agents.ts';
+import { agentCordoned, agentForgotten } from '../events/agents.ts';
 import type { NewEvent } from '../events/event.ts';
 import { geoMappingSet } from '../events/geo.ts';
 import { overrideCleared, overrideSet } from '../events/overrides.ts';
+import { claimedServers } from '../projections/claims.ts';
 import { type Entry, entriesOf, type Intent, type Section, type Subject, subjectKey, wholeEntry } from '../projections/intent.ts';
 import { targetIn } from '../projections/intent-subjects.ts';
 import { decidingEntry, isOnlyHere } from '../projections/override-origin.ts';
@@ -16,6 +17,7 @@ import { overrideOn } from '../projections/overrides.ts';
 import type { Steps } from '../projections/steps.ts';
 import { trusted } from '../projections/trust.ts';
 import { revokeAgent } from './agents.ts';
+import { withoutAgent } from './claims.ts';
 import { isRejection, type Rejection } from './command.ts';
 import { serverEffects } from './intent-servers.ts';
 import { settingsEffects } from './intent-settings.ts';
@@ -40,6 +42,7 @@ const rules: Readonly<Record<Section, Rule>> = {
   'local-override': overrideEffects,
   cordon: cordonEffects,
   revocation: revocationEffects,
+  'forgotten-agent': forgottenEffects,
   'agent-token': none,
   'gossip-key': none,
   network: networkEffects,
@@ -136,6 +139,16 @@ function revocationEffects(name: string, state: Configured): ReturnType<Rule> {
   if (pin === undefined || ![fingerprint, ...value.past].includes(String(pin.fingerprint))) return [];
   const decision = revokeAgent({ kind: 'revokeAgent', agent, reason: value.reason, force: true }, state);
   return isRejection(decision) ? decision.error : decision;
+}
+
+/** An agent that has enrolled or reported here since the change is alive, and stays. So does its cordon, in case it returns. */
+function forgottenEffects(agent: string, state: Configured): ReturnType<Rule> {
+  const entry = wholeEntry(entriesOf(state.intent, { section: 'forgotten-agent', name: agent }));
+  const data = agentForgotten.data.safeParse({ ...Object(entry?.value), agent }).data;
+  if (entry === undefined || data === undefined) return invalid;
+  const pin = trusted(state.trust, agent);
+  if (pin === undefined || Math.max(pin.pinnedAt, state.liveness.get(agent)?.heardAt ?? 0) > entry.change.at) return [];
+  return [{ type: 'agent.forgotten', data }, ...claimedServers(state.claims, state.registry, agent).map(withoutAgent)];
 }
 
 function networkEffects(cidr: string, state: Configured): ReturnType<Rule> {

@@ -10,6 +10,7 @@ import { entriesOf, nextTime, rivalOf, type Subject } from '../projections/inten
 import { overrideName, type Settings, serverName, settingsIn, toJson, withoutFileSecrets } from '../projections/intent-subjects.ts';
 import { overrideOn } from '../projections/overrides.ts';
 import { serverOf } from '../projections/registry.ts';
+import { gossipKeyEntries } from '../projections/shared-keys.ts';
 import type { Command } from './command.ts';
 import { type Configured, currentValue, fileOf, liveEntries, settingsOfServer, settingsWith, type Valued } from './intent-values.ts';
 
@@ -29,6 +30,7 @@ function entriesOfEvent(command: Command, event: NewEvent, state: Configured): r
     const value = { reason, past: [...(state.trust.get(agent)?.past ?? [])] };
     return [{ section: 'revocation', name: `${agent} ${fingerprint}`, value }, cordonEntry(agent, null, state)];
   }
+  if (event.type === 'gossip_key.rotated' && command.kind === 'recordGossipKey') return gossipKeyEntries(event.data, command.secret);
   if (event.type === 'geo_mapping.set' || event.type === 'geo_mapping.removed') {
     const { cidr: name, ...mapping } = event.data;
     const before = state.geoMappings.find(({ cidr }) => cidr === name);

@@ -6,6 +6,8 @@
  *     override, local-override   SERVICE TARGET AUTHORITY   {action, reason}
  *     cordon                     AGENT                      {reason}
  *     revocation                 AGENT FINGERPRINT          {reason, past}: earlier fingerprints, for a peer that missed a renewal
+ *     forgotten-agent            AGENT                      {reason}
+ *     gossip-key                 FINGERPRINT, or primary    see `projections/shared-keys.ts`
  *     agent-token                SERVICE                    see `projections/shared-tokens.ts`
  *     network                    CIDR                       {region, comment}
  *     domain, region             NAME                       {settings}, "removed", or null: as in the file

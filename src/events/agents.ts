@@ -46,6 +46,13 @@ export const agentRevoked = defineEvent({
   data: z.strictObject({ agent: agentName, fingerprint: sha256.nullable(), reason: z.string().min(1).max(1_000) }),
 });
 
+export const agentForgotten = defineEvent({
+  type: 'agent.forgotten',
+  code: 105,
+  meaning: 'An agent that is gone was removed. It may enroll again.',
+  data: z.strictObject({ agent: agentName, reason: z.string().min(1).max(1_000) }),
+});
+
 /** Reasons for rejecting an agent or a part of its claims. The list is closed: programs match on it. */
 export const agentRejectionReasons = [
   'address-held',

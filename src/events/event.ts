@@ -4,7 +4,16 @@
  */
 
 import type { z } from 'zod';
-import { agentCordoned, agentLeft, agentPinned, agentRejected, agentRevoked, agentRotated, agentUncordoned } from './agents.ts';
+import {
+  agentCordoned,
+  agentForgotten,
+  agentLeft,
+  agentPinned,
+  agentRejected,
+  agentRevoked,
+  agentRotated,
+  agentUncordoned,
+} from './agents.ts';
 import { logCheckpoint } from './checkpoint.ts';
 import { configurationApplied } from './configuration.ts';
 import type { EventDefinition } from './define-event.ts';
@@ -70,6 +79,7 @@ export const catalogue = [
   { ...overrideCleared, affects: 'service', isSecurityEvent: true },
   { ...agentPinned, affects: 'nothing', isSecurityEvent: true },
   { ...agentRotated, affects: 'nothing', isSecurityEvent: true },
+  { ...agentForgotten, affects: 'agent', isSecurityEvent: true },
   { ...agentRevoked, affects: 'agent', isSecurityEvent: true },
   { ...agentRejected, affects: 'nothing', isSecurityEvent: true },
   { ...agentLeft, affects: 'agent', isSecurityEvent: false },

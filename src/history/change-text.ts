@@ -62,16 +62,20 @@ const wordings: Readonly<Record<string, Wording>> = {
   'local-override': override,
   cordon: { subject: (name) => `agent ${name}`, value: ({ reason }) => withReason('cordoned', reason), none: 'not cordoned' },
   revocation: { subject: (name) => `agent ${name.split(' ')[0]}`, value: ({ reason }) => withReason('revoked', reason) },
+  'forgotten-agent': { subject: (name) => `agent ${name}`, value: ({ reason }) => withReason('forgotten', reason) },
+  'gossip-key': {
+    subject: (name) => (name === 'primary' ? 'primary gossip key' : `gossip key ${name}`),
+    value: ({ action, fingerprint }) => String(action === 'used' ? fingerprint : action),
+  },
   network: { subject: (name) => `network ${name}`, value: ({ region, comment }) => withReason(`region ${region}`, comment) },
   server: { subject: (name) => `server ${serverText(name)}`, value: ({ settings }) => valueText(settings) },
 };
 
 /** Such as `ttl of domain app.example.com: from 30 to 60`. */
 export function entryText({ section, name, setting, value, previous, configured }: ShownEntry): string {
-  // The digest of a secret means nothing to a reader.
-  if (typeof Object(value).secret === 'string') return `${section} ${name}: new secret`;
   const generic: Wording = { subject: () => `${section} ${name}`, value: (whole) => valueText(whole.settings ?? whole) };
   const wording = (Object.hasOwn(wordings, section) && wordings[section]) || generic;
+  if (section === 'agent-token') return `agent token of ${name}: ${value === null ? 'replaced' : 'created'}`;
   const textOf = (shown: unknown): string => {
     if (shown === null && configured !== undefined) return `${textOf(configured)} (as configured)`;
     if (setting !== undefined) return shown === null ? 'its configured value' : settingText(Object(shown).to);

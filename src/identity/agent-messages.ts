@@ -12,6 +12,8 @@
  *     ack        overwatch -> agent   the claims are stored on disk                          UDP, authenticated
  *     leave      agent -> overwatch   the agent stops                                        TCP, authenticated
  *     latency    agent -> overwatch   latencies to client networks                           UDP, authenticated
+ *     peers      overwatch -> agent   the other overwatches, and removed ones                UDP if it fits, authenticated
+ *     peers-ack  agent -> overwatch   the list is stored; the gossip keys of the agent       UDP, authenticated
  *
  *     0x4f 'O'   version 1   type   MessagePack array: the fields by position   [MAC, 16 bytes, over all before it]
  */
@@ -102,6 +104,17 @@ const signals = recordOf({ cpu: nullable(amount), memory: nullable(amount), erro
 /** Average round-trip time in microseconds, and the number of measurements. */
 const networkLatency = recordOf({ network, rttUs: integer(0, 60_000_000), samples: integer(1, Number.MAX_SAFE_INTEGER) });
 
+/** The first 16 hex digits of a digest. */
+const shortDigest = text(16, 16);
+/** Identifies a peer by the fingerprint with which it became a member. It authenticates nothing. */
+export const peerIdOf = (fingerprint: string): string => fingerprint.slice(0, 16);
+
+/** `address`: host and port of its gossip. `overwatch`: null: it has not responded since the start of the sender. */
+const peer = recordOf({
+  id: shortDigest,
+  overwatch: nullable(recordOf({ name: overwatch, address: text(3, 300), fingerprint: bytes(32) })),
+});
+
 const layouts = {
   hello: { agent, agentNonce: nonce },
   challenge: { overwatch, certificate, rotation, agentNonce: nonce, overwatchNonce: nonce },
@@ -137,6 +150,17 @@ const layouts = {
   leave: { agent, boot: count, sequence: count },
   latency: { agent, boot: count, sequence: count, networks: listOf(networkLatency, reportedNetworksMax) },
   'latency-ack': { overwatch, boot: count, sequence: count },
+  /** With the mark of the heartbeat that it answers. */
+  peers: {
+    overwatch,
+    boot: count,
+    sequence: count,
+    digest: shortDigest,
+    members: listOf(peer, identityLimits.peersMax),
+    removed: listOf(shortDigest, identityLimits.removedPeersMax),
+  },
+  /** `gossipKeys`: fingerprints, the primary key first. */
+  'peers-ack': { agent, boot: count, sequence: count, digest: shortDigest, gossipKeys: nullable(listOf(shortDigest, 64)) },
 } as const;
 
 /** Fields at the end that a sender may omit; null then. */
@@ -170,6 +194,8 @@ const codes: Readonly<Record<MessageType, number>> = {
   leave: 8,
   latency: 9,
   'latency-ack': 10,
+  peers: 11,
+  'peers-ack': 12,
 };
 
 /** Message types that end with a MAC. */
@@ -184,6 +210,8 @@ export const isAuthenticated: Readonly<Record<MessageType, boolean>> = {
   leave: true,
   latency: true,
   'latency-ack': true,
+  peers: true,
+  'peers-ack': true,
 };
 
 const directions: Readonly<Record<MessageType, Direction>> = {
@@ -197,6 +225,8 @@ const directions: Readonly<Record<MessageType, Direction>> = {
   leave: 'from-agent',
   latency: 'from-agent',
   'latency-ack': 'from-overwatch',
+  peers: 'from-overwatch',
+  'peers-ack': 'from-agent',
 };
 
 const types = Object.keys(layouts) as MessageType[];

@@ -20,6 +20,9 @@ export const identityLimits = {
   messageBytesMax: 512 * 1024,
   /** Longest message that is sent in a datagram; longer ones are sent over TCP. */
   datagramBytesMax: 1_200,
+  /** Peers that an overwatch announces, and the newest removed ones. About ten peers fit into a datagram. */
+  peersMax: 64,
+  removedPeersMax: 16,
   /** Services of one agent. */
   servicesMax: 256,
   /** Backends of one agent. */

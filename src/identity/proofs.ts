@@ -8,6 +8,8 @@ import { createHmac, diffieHellman, hkdfSync, type KeyObject, sign, timingSafeEq
 export const proofBytes = 32;
 export const macBytes = 16;
 export const nonceBytes = 16;
+/** Nonce of `reject` messages that do not answer an enrollment. */
+export const noNonce = new Uint8Array(nonceBytes);
 
 /** Input of a proof. Everything but the service has a fixed length, so no two inputs give the same bytes. */
 export interface Transcript {

@@ -45,7 +45,7 @@ export interface Metrics {
   readonly contentType: string;
 }
 
-const removingTypes: ReadonlySet<Event['type']> = new Set(['server.deregistered', 'server.updated', 'agent.revoked']);
+const removingTypes: ReadonlySet<Event['type']> = new Set(['server.deregistered', 'server.updated', 'agent.revoked', 'agent.forgotten']);
 
 export function createMetrics(options: MetricsOptions): Metrics {
   const exposition = options.compatibility === undefined ? createExposition() : withOldMetrics(createExposition());

@@ -4,6 +4,7 @@
  * The digest is public, so only random secrets belong here.
  */
 import { createHash, randomBytes } from 'node:crypto';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { isRejection, type Origin } from '../commands/command.ts';
@@ -14,7 +15,8 @@ import type { Logger } from '../platform/logger.ts';
 import { readPrivateFile, SecretsError, withSecretsErrors } from '../platform/secrets-folder.ts';
 import { makeSyncedFolder, replaceSynced } from '../platform/synced-files.ts';
 import { agentTermsOf } from '../projections/agent-terms.ts';
-import { secretDigest, secretOf, sharedTokensOf, tokenEntries } from '../projections/shared-tokens.ts';
+import { changesSection } from '../projections/intent.ts';
+import { secretDigest, secretOf, sharedTokensOf, tokenEntry } from '../projections/shared-tokens.ts';
 import { tokenNameOf } from '../projections/wildcards.ts';
 import { type Operation, type Peer, PeerError, type Peers } from './operation.ts';
 
@@ -24,6 +26,8 @@ export interface SharedSecrets {
   get(digest: string): string | undefined;
   /** Stores a secret on disk and returns its digest. Peers receive it once an entry names it. Throws `SecretsError`. */
   add(secret: string): string;
+  /** Deletes a secret that no entry names. */
+  remove(secret: string): void;
   /** Exchanges missing secrets with all peers now. Resolves when each has responded or failed. */
   exchange(): Promise<void>;
   /** Called after secrets of a peer were stored. */
@@ -50,7 +54,7 @@ export interface SharedSecretsParts {
   readonly logger: Pick<Logger, 'error'>;
 }
 
-const sectionsWithSecrets = ['agent-token', 'gossip-key'];
+const sectionsWithSecrets = ['agent-token', 'gossip-key'] as const;
 const secretLengthMax = 200;
 const secretsPerMessage = 1_000;
 const responseMsMax = 2_000;
@@ -71,8 +75,6 @@ const trade: Operation<Message, Message> = {
 };
 
 const digestOf = (secret: string) => createHash('sha256').update(secret).digest('hex');
-
-export const generateToken = (): string => randomBytes(32).toString('base64url');
 
 export function openSharedSecrets({ engine, clock, channel, origin, folder, ofFile, logger }: SharedSecretsParts): SharedSecrets {
   const { state } = engine;
@@ -156,8 +158,8 @@ export function openSharedSecrets({ engine, clock, channel, origin, folder, ofFi
     const current = sharedTokensOf(state.intent, name).flatMap(({ digest, isReplaced }) => (isReplaced ? [] : (get(digest) ?? [])));
     const existing = (configured && ofFile().get(configured)) ?? current[0];
     if (existing !== undefined) return existing;
-    const token = generateToken();
-    const command = { kind: 'setEntries', entries: tokenEntries(name, add(token), { replaces: false }), force: true } as const;
+    const token = randomBytes(32).toString('base64url');
+    const command = { kind: 'setEntries', entries: [tokenEntry(name, add(token))], force: true } as const;
     const outcome = await engine.execute({ actor: { kind: 'system', name: 'overwatch' }, origin, command });
     if (isRejection(outcome))
       throw new CodedError('secrets-unavailable', `cannot create a token for ${name}: ${outcome.error}`, outcome.remedy);
@@ -168,12 +170,16 @@ export function openSharedSecrets({ engine, clock, channel, origin, folder, ofFi
   return {
     get,
     add,
+    remove(secret) {
+      const digest = digestOf(secret);
+      if (named().includes(digest)) return;
+      known.delete(digest);
+      logged(() => withSecretsErrors(join(shared, digest), (path) => rmSync(path, { force: true })));
+    },
     exchange,
     onReceived: (listener) => void listeners.push(listener),
     listener({ cause }) {
-      const event = 'event' in cause ? cause.event : undefined;
-      const changes = event?.type === 'intent.merged' ? event.data.changes : event?.type === 'intent.changed' ? [event.data.change] : [];
-      const isAffected = changes.some(({ entries }) => entries.some(({ section }) => sectionsWithSecrets.includes(section)));
+      const isAffected = 'event' in cause && sectionsWithSecrets.some((section) => changesSection(cause.event, section));
       if (isAffected && cancel !== undefined) exchangeAfter(0);
     },
     agentToken(service) {

@@ -61,13 +61,15 @@ export function evolveAgentLeft(state: State, { data, at, position }: EventOf<'a
 export function evolveTrusted(state: State, event: EventOf<'agent.pinned' | 'agent.rotated' | 'agent.revoked'>): readonly string[] {
   const { agent } = event.data;
   const evicted = event.type === 'agent.pinned' && !hasRoom(state, agent) ? leastRecentlySeen(state) : undefined;
-  if (evicted !== undefined) {
-    state.trust.delete(evicted);
-    forgetAgent(state, evicted);
-  }
+  if (evicted !== undefined) removePin(state, evicted);
   evolveTrust(state.trust, event);
   if (event.type !== 'agent.revoked') return none;
   state.cordons.delete(agent);
+  return forgetAgent(state, agent);
+}
+
+export function removePin(state: State, agent: string): readonly string[] {
+  state.trust.delete(agent);
   return forgetAgent(state, agent);
 }
 

@@ -1,7 +1,7 @@
 /** Applies the events about intent. Their effects on answers are events of their own. */
 import type { EventOf } from '../events/event.ts';
 import { evolveExecutedCommands, rememberedMs } from './executed-commands.ts';
-import { historyAfter, mergeInto } from './intent.ts';
+import { changesSection, historyAfter, mergeInto } from './intent.ts';
 import { targetIn } from './intent-subjects.ts';
 import type { State } from './state.ts';
 
@@ -15,7 +15,7 @@ export function evolveIntent(state: State, event: EventOf<'intent.changed' | 'in
     if (request !== undefined && event.at - at < rememberedMs)
       evolveExecutedCommands(state.executedCommands, state.deadlines, event, request, true);
   }
-  if (changes.some(({ entries }) => entries.some(({ section }) => section === 'agent-token'))) return [...state.registry.keys()];
+  if (changesSection(event, 'agent-token')) return [...state.registry.keys()];
   const servers = changes.flatMap(({ entries }) => entries.filter(({ section, setting }) => section === 'server' && setting === undefined));
   return [...new Set(servers.map(({ name }) => targetIn(name).service))].filter((service) => state.registry.has(service));
 }

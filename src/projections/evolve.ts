@@ -19,7 +19,15 @@ import { type Deadline, dueAt, takeDue } from './deadlines.ts';
 import { evolveDiscovered, removeConfigured, updateUse, withDiscovered } from './discovered-domains.ts';
 import { evolveDnsNames, removeUnusedNames } from './dns-names.ts';
 import { isUpWithoutAgent } from './effective-status.ts';
-import { evolveAgentLeft, evolveHeartbeats, evolveNodeStarted, evolveTrusted, expireAgent, stepAgentWeight } from './evolve-agents.ts';
+import {
+  evolveAgentLeft,
+  evolveHeartbeats,
+  evolveNodeStarted,
+  evolveTrusted,
+  expireAgent,
+  removePin,
+  stepAgentWeight,
+} from './evolve-agents.ts';
 import { evolveIntent } from './evolve-intent.ts';
 import { evolveExecutedCommands, removeExecutedCommand } from './executed-commands.ts';
 import { awaitsCheck, updateFailoverState } from './failover-state.ts';
@@ -153,6 +161,9 @@ function fold(state: State, event: Event): Services {
     case 'agent.revoked':
       removeLatenciesOf(state, event.data.agent);
       return evolveTrusted(state, event);
+    case 'agent.forgotten':
+      removeLatenciesOf(state, event.data.agent);
+      return removePin(state, event.data.agent);
     case 'agent.left':
       return evolveAgentLeft(state, event);
     case 'agent.cordoned':

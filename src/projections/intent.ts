@@ -9,6 +9,7 @@
  *
  * Tombstones are kept for ever, so an absence of any length revives nothing. `commands/intent-effects.ts` applies the entries.
  */
+import type { Event } from '../events/event.ts';
 import type { IntentChange, IntentEntry } from '../events/intent.ts';
 import { getOrCreate } from './endpoint.ts';
 
@@ -18,6 +19,7 @@ export type Section =
   | 'local-override'
   | 'cordon'
   | 'revocation'
+  | 'forgotten-agent'
   | 'agent-token'
   | 'gossip-key'
   | 'network'
@@ -160,4 +162,10 @@ export function historyAfter(history: ChangeHistory, changes: readonly IntentCha
   const inOrder = [...history.changes, ...added].sort((a, b) => (a.version < b.version ? -1 : 1));
   const newest = new Map(inOrder.map((change) => [change.id, change]));
   return { clock, changes: inOrder.filter((change) => newest.get(change.id) === change).slice(-listedChangesMax) };
+}
+
+/** Whether the event records an entry of the section. */
+export function changesSection(event: Event, section: Section): boolean {
+  const changes = event.type === 'intent.merged' ? event.data.changes : event.type === 'intent.changed' ? [event.data.change] : [];
+  return changes.some(({ entries }) => entries.some((entry) => entry.section === section));
 }

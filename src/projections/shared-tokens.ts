@@ -25,7 +25,9 @@ export function sharedTokensOf(intent: Intent, name: string): readonly { readonl
   });
 }
 
-export function tokenEntries(name: string, digest: string, { replaces }: { readonly replaces: boolean }): readonly IntentEntry[] {
-  const added = { section, name, setting: digest.slice(0, 16), value: { secret: digest } };
-  return replaces ? [{ section, name, value: null }, added] : [added];
-}
+export const tokenEntry = (name: string, secret: string): IntentEntry => ({
+  section,
+  name,
+  setting: secret.slice(0, 16),
+  value: { secret },
+});

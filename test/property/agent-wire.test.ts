@@ -66,6 +66,8 @@ const networkLatency = fc.record({
   samples: fc.integer({ min: 1 }),
 });
 
+const shortDigest = bytes(8).map((digest) => Buffer.from(digest).toString('hex'));
+
 type Models = { [T in MessageType]: fc.Arbitrary<MessageOf<T>> };
 const kind = <T extends MessageType>(type: T) => fc.constant(type);
 const models: Models = {
@@ -82,6 +84,27 @@ const models: Models = {
   reject: fc.record({ type: kind('reject'), overwatch, agentNonce: bytes(16), reason }),
   latency: fc.record({ type: kind('latency'), ...who, networks: fc.array(networkLatency, { maxLength: 5 }) }),
   'latency-ack': fc.record({ type: kind('latency-ack'), overwatch, boot: who.boot, sequence: who.sequence }),
+  peers: fc.record({
+    type: kind('peers'),
+    overwatch,
+    boot: who.boot,
+    sequence: who.sequence,
+    digest: shortDigest,
+    members: fc.array(
+      fc.record({
+        id: shortDigest,
+        overwatch: fc.option(fc.record({ name: overwatch, address: fc.constant('[::1]:7946'), fingerprint: bytes(32) })),
+      }),
+      { maxLength: 5 },
+    ),
+    removed: fc.array(shortDigest, { maxLength: 5 }),
+  }),
+  'peers-ack': fc.record({
+    type: kind('peers-ack'),
+    ...who,
+    digest: shortDigest,
+    gossipKeys: fc.option(fc.array(shortDigest, { maxLength: 5 })),
+  }),
   heartbeat: fc.record({
     type: kind('heartbeat'),
     ...who,

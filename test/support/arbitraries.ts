@@ -427,6 +427,7 @@ const facts: { readonly [T in EventType]: fc.Arbitrary<NewEventOf<T>['data']> } 
   'override.set': record(overrideWords),
   'agent.pinned': record(pin),
   'agent.rotated': record({ agent: agentName, fingerprint: sha256, previous: sha256, certificate: base64 }),
+  'agent.forgotten': record({ agent: agentName, reason: sentence(100) }),
   'agent.revoked': record({ agent: agentName, fingerprint: fc.option(sha256), reason: sentence(100) }),
   'agent.rejected': record({
     agent: agentName,

@@ -28,6 +28,7 @@ import { clusterRoutes } from '../../src/nodes/features/agents/cluster-routes.ts
 import { gossipKeyRoutes } from '../../src/nodes/features/agents/gossip-key-routes.ts';
 import type { AgentContext } from '../../src/nodes/features/agents/routes.ts';
 import { agentRoutes } from '../../src/nodes/features/agents/routes.ts';
+import { agentTokenRoutes } from '../../src/nodes/features/agents/token-routes.ts';
 import { backendRoutes } from '../../src/nodes/features/checks/backend-routes.ts';
 import { healthRoutes } from '../../src/nodes/features/checks/routes.ts';
 import { trafficRoutes } from '../../src/nodes/features/dns/routes.ts';
@@ -134,7 +135,7 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
       snapshots: undefined,
       redactionKey: new Uint8Array(32),
     })(api, context);
-    for (const register of [agentRoutes, clusterRoutes, gossipKeyRoutes]) register(api, { ...context, agents });
+    for (const register of [agentRoutes, agentTokenRoutes, clusterRoutes, gossipKeyRoutes]) register(api, { ...context, agents });
     backendRoutes(api, { ...context, checkNow });
     dnssecRoutes(api, { ...context, keys, keySync });
     driftRoutes(api, context, drift);

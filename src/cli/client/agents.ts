@@ -81,7 +81,7 @@ const pathOfAgent = (agent: string) => `/overwatch/agents/${encodeURIComponent(a
 export const agentOf = (client: NodeClient, agent: string) => client.request({ path: pathOfAgent(agent), shape: oneAgentShape });
 
 export interface AgentChange {
-  readonly verb: 'revoke' | 'cordon' | 'uncordon';
+  readonly verb: 'revoke' | 'forget' | 'cordon' | 'uncordon';
   readonly agent: string;
   readonly reason: string;
 }
@@ -104,3 +104,12 @@ export const tryChangeAgent = (client: NodeClient, { verb, agent, reason }: Agen
     shape: dryRunShape,
     query: { force: yes(force), dry_run: true },
   });
+
+const replacement = (service: string, reason: string) =>
+  ({ method: 'POST', path: `/overwatch/agent-tokens/${encodeURIComponent(service)}/replace`, body: { reason } }) as const;
+
+export const replaceAgentToken = (client: NodeClient, service: string, reason: string, key: string) =>
+  client.request({ ...replacement(service, reason), key, shape: z.looseObject({ agents: z.array(z.string()) }) });
+
+export const tryReplaceAgentToken = (client: NodeClient, service: string, reason: string) =>
+  client.request({ ...replacement(service, reason), query: { dry_run: true }, shape: dryRunShape });

@@ -258,8 +258,20 @@ const changedKeysShape = gossipKeysShape.extend({ fingerprint: z.string(), chang
 
 export const gossipKeysOf = async (client: NodeClient) => (await client.request({ path: '/gossip/keys', shape: gossipKeysShape })).keys;
 
-export const changeGossipKey = (client: NodeClient, action: 'install' | 'use' | 'remove', gossipKey: string, key: string) =>
-  client.request({ method: 'POST', path: '/gossip/keys', body: { action, key: gossipKey }, key, shape: changedKeysShape });
+export const changeGossipKey = (
+  client: NodeClient,
+  action: 'install' | 'use' | 'remove',
+  gossipKey: string,
+  { key, force }: CommandOptions,
+) =>
+  client.request({
+    method: 'POST',
+    path: '/gossip/keys',
+    body: { action, key: gossipKey },
+    key,
+    query: { force: yes(force) },
+    shape: changedKeysShape,
+  });
 
 const reloadShape = z.looseObject({
   /** Null: nothing changed. */

@@ -7,16 +7,20 @@ import {
   agentsOf,
   changeAgent,
   type OneAgent,
+  replaceAgentToken,
   type ShownAgent,
   type ShownRejectedAgent,
   tryChangeAgent,
+  tryReplaceAgentToken,
 } from '../client/agents.ts';
 import type { NodeClient } from '../client/client.ts';
 import type { DrainedServer } from '../client/drained-servers.ts';
 import { requestEach } from '../client/many-nodes.ts';
-import { applyToNodes, type ChangeFlags, withChangeFlags, withWaitFlag } from '../terminal/change.ts';
-import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../terminal/node-flags.ts';
-import { requestOne } from '../terminal/node-selection.ts';
+import { withPeers } from '../client/peers.ts';
+import { applyToNodes, type ChangeFlags, serviceName, withChangeFlags, withDryRunFlags, withWaitFlag } from '../terminal/change.ts';
+import { CommandFailure, exitCodes } from '../terminal/failure.ts';
+import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../terminal/node-flags.ts';
+import { nodesOf, requestOne } from '../terminal/node-selection.ts';
 import { ago, columns, momentOf, plain, seconds, style } from '../terminal/table.ts';
 
 interface AgentChangeFlags extends ChangeFlags {
@@ -29,7 +33,9 @@ export function agentsCommand(): Command {
     .addCommand(showCommand())
     .addCommand(withWaitFlag(changeCommand('cordon', 'cordoned', 'Drain all backends of an agent', 'new disk')))
     .addCommand(changeCommand('uncordon', 'uncordoned', 'End the cordon of an agent', 'disk replaced'))
-    .addCommand(changeCommand('revoke', 'revoked', 'Revoke an agent', 'host compromised'));
+    .addCommand(changeCommand('revoke', 'revoked', 'Revoke an agent', 'host compromised'))
+    .addCommand(changeCommand('forget', 'forgotten', 'Remove an agent that is gone, with its servers', 'host retired'))
+    .addCommand(replaceTokenCommand());
 }
 
 function listCommand(): Command {
@@ -159,14 +165,16 @@ function changeCommand(verb: AgentChange['verb'], done: string, description: str
   return withChangeFlags(commandWith(verb, description, `opengslb agents ${verb} web-1 --reason "${exampleReason}"`))
     .argument('<agent>', 'agent name')
     .requiredOption('--reason <text>', 'reason, stored in the log')
-    .action((agent: string, flags: AgentChangeFlags) => {
+    .action(async (agent: string, flags: AgentChangeFlags) => {
       const { reason, force = false } = flags;
       const change = { verb, agent, reason };
-      const drain = async (clients: readonly NodeClient[]) => ({
-        servers: await backendsOf(clients, agent),
+      const drain = async (overwatches: readonly NodeClient[]) => ({
+        servers: await cordonedServers(overwatches, agent, { isComplete: true }),
         endWith: `opengslb agents uncordon ${agent} --reason TEXT`,
       });
-      return applyToNodes(flags, {
+      const clients = await nodesOf(flags);
+      await applyToNodes(flags, {
+        clients,
         apply: async (client, key) => {
           await changeAgent(client, change, { key, force });
           return done;
@@ -174,17 +182,57 @@ function changeCommand(verb: AgentChange['verb'], done: string, description: str
         preview: (client) => tryChangeAgent(client, change, force),
         drain: verb === 'cordon' ? drain : undefined,
       });
+      if (verb === 'cordon' && !flags.wait && !flags.dryRun) await cordonedServers(await withPeers(clients), agent, { isComplete: false });
     });
 }
 
-/** The servers of an agent, on all nodes. */
-async function backendsOf(clients: readonly NodeClient[], agent: string): Promise<readonly DrainedServer[]> {
+/**
+ * The servers that the cordon of an agent drains, on all nodes. It has no effect where a claim is rejected: that is a warning, or a failure
+ * if the server is in DNS there for another reason. `isComplete`: every node must respond.
+ */
+async function cordonedServers(
+  clients: readonly NodeClient[],
+  agent: string,
+  { isComplete }: { readonly isComplete: boolean },
+): Promise<readonly DrainedServer[]> {
   const servers = new Map<string, DrainedServer>();
+  const notDrained: string[] = [];
   for (const outcome of await requestEach(clients, (client) => agentOf(client, agent))) {
     // The agent need not have enrolled at every peer.
-    if (!outcome.ok && outcome.error.reason !== 'unknown-agent') throw outcome.error;
-    for (const { service, address, accepted } of outcome.ok ? outcome.value.backends : [])
+    if (!outcome.ok && isComplete && outcome.error.reason !== 'unknown-agent') throw outcome.error;
+    for (const { service, address, port, accepted, rejected, effective_status: status } of outcome.ok ? outcome.value.backends : []) {
       if (accepted) servers.set(`${service} ${address}`, { service, address });
+      if (rejected == null || status === 'draining') continue;
+      const text = `${service} at ${endpointText(address, port)} on ${outcome.endpoint} (${rejected})`;
+      if (status === null) warn(`the cordon has no effect on ${text}: the claim is rejected, and the server is not in DNS`);
+      else notDrained.push(text);
+    }
   }
-  return [...servers.values()];
+  if (notDrained.length === 0) return [...servers.values()];
+  throw new CommandFailure(
+    `agent ${agent} is cordoned, but its claims are rejected, so these servers do not drain: ${notDrained.join(', ')}`,
+    exitCodes.failed,
+    `drain them with "opengslb drain SERVICE SERVER"; "opengslb agents show ${agent}" explains the rejection`,
+  );
+}
+
+function replaceTokenCommand(): Command {
+  const example = 'opengslb agents replace-token app.example.com --reason "peer removed"';
+  return withDryRunFlags(commandWith('replace-token', 'Replace the token that invitations give to agents', example))
+    .argument('<service>', 'service name', serviceName)
+    .requiredOption('--reason <text>', 'reason, stored in the log')
+    .action((service: string, flags: AgentChangeFlags) => {
+      const enrolled = new Set<string>();
+      return applyToNodes(flags, {
+        async apply(client, key) {
+          for (const agent of (await replaceAgentToken(client, service, flags.reason, key)).agents) enrolled.add(agent);
+          return 'replaced';
+        },
+        preview: (client) => tryReplaceAgentToken(client, service, flags.reason),
+        notes: async () =>
+          enrolled.size === 0
+            ? []
+            : [`these agents keep working, but need a new invitation before you add an overwatch: ${[...enrolled].join(', ')}`],
+      });
+    });
 }

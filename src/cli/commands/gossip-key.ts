@@ -18,6 +18,7 @@ type Action = 'install' | 'use' | 'remove';
 
 interface KeyFlags extends NodeFlags, AgentFlags {
   readonly agent?: true;
+  readonly force?: true;
   readonly json?: true;
 }
 
@@ -49,7 +50,9 @@ function listCommand(): Command {
 
 function changeCommand(action: Action, description: string): Command {
   const example = `opengslb gossip-key ${action} - < new.key`;
-  return withKeyFlags(commandWith(action, description, example))
+  const command = withKeyFlags(commandWith(action, description, example));
+  if (action !== 'install') command.option('--force', 'also if agents would be locked out');
+  return command
     .argument('<key>', '32 bytes in base64, or - for standard input (safer)')
     .action(async (argument: string, flags: KeyFlags) => {
       const key = (argument === '-' ? readFileSync(0, 'utf8') : argument).trim();
@@ -58,7 +61,7 @@ function changeCommand(action: Action, description: string): Command {
       if (flags.agent) return show(await keysFromAgent(flags, { command: 'gossip-key', action, key }), flags);
       return applyToNodes(flags as ChangeFlags, {
         apply: async (client, idempotencyKey) => {
-          const { fingerprint, changed } = await changeGossipKey(client, action, key, idempotencyKey);
+          const { fingerprint, changed } = await changeGossipKey(client, action, key, { key: idempotencyKey, force: flags.force === true });
           return changed ? `${done[action]}: ${fingerprint}` : `unchanged: ${fingerprint}`;
         },
       });

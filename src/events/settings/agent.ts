@@ -97,7 +97,7 @@ export const agent = z.strictObject({
     advertise_address: reachableAddress.optional(),
     /** Encryption key: 32 bytes in base64, the same on every member. */
     encryption_key: gossipKey,
-    /** Gossip addresses of all overwatches. The agent reports to each of them. Default: the hosts that `tailscale` selects. */
+    /** Gossip addresses of overwatches. The agent reports to them and to their peers. Default: the hosts that `tailscale` selects. */
     overwatch_nodes: z.array(reachableAddress).min(1).optional(),
     /** Timing preset, the same as on the overwatches: `lan`, `wan` or `local`. */
     preset: gossipPreset.default('lan'),

@@ -179,4 +179,5 @@ function store(file: string, lines: readonly string[]): KeyError | undefined {
   }
 }
 
-const fingerprintOf = (text: string) => parseKey(text)?.fingerprint ?? '';
+/** Empty for an invalid key. */
+export const fingerprintOf = (text: string): string => parseKey(text)?.fingerprint ?? '';

@@ -23,6 +23,7 @@ import { type AgentReport, agentStatusOf, createAgentReport } from './agent-repo
 import type { AgentSettings } from './agent-settings.ts';
 import { type AgentStatus, isAccepted, notAccepted } from './control-messages.ts';
 import { type Drains, openDrains } from './drains.ts';
+import { openKnownOverwatches } from './known-overwatches.ts';
 import { startLatencyReports } from './latency-reports.ts';
 import { createLinkLog } from './link.ts';
 import { createOutbox } from './outbox.ts';
@@ -87,6 +88,7 @@ export function createAgentCore(options: AgentCoreOptions): AgentCore {
   const settings = configuration.agent as AgentSettings;
   const { name, folder, boot } = memory;
   const pins = openPins(folder);
+  const known = openKnownOverwatches({ folder, pins, configured: overwatches.current, logger });
   const drains = openDrains({ folder, changed: publish });
   const { region } = settings.identity;
   const identity = memory.openIdentity(() => links.enrollAgain());
@@ -140,6 +142,7 @@ export function createAgentCore(options: AgentCoreOptions): AgentCore {
     intervalMs,
     outbox,
     pins,
+    known,
     transport: gossipTransport(() => gossip as Gossip),
     identity: () => {
       const active = report.settings;
@@ -147,7 +150,7 @@ export function createAgentCore(options: AgentCoreOptions): AgentCore {
     },
     isConfigured: (service) => isConfigured(report.settings, service),
     signals: () => report.signals(),
-    reconnect: createReconnect({ addresses: overwatches.current() }),
+    reconnect: createReconnect({ addresses: known.addresses() }),
     nonce: () => new Uint8Array(randomBytes(16)),
     report(event) {
       metrics.linkEvent(event);
@@ -155,6 +158,8 @@ export function createAgentCore(options: AgentCoreOptions): AgentCore {
       if (event.kind === 'enrolled') {
         containers.setUnknown(event.node, event.unknownDiscovered ?? []);
         endWait();
+        known.enrolled(event.node, event.overwatch);
+        links.replaceNodes(known.addresses());
       }
       if (event.kind !== 'sent') supervisor.reportProblem(isAccepted(status()) ? undefined : notAccepted);
     },
@@ -212,7 +217,7 @@ export function createAgentCore(options: AgentCoreOptions): AgentCore {
       publish();
       links.start();
       const update = () => {
-        links.replaceNodes(overwatches.current());
+        links.replaceNodes(known.addresses());
         // Published ports of containers, and the description of the host, have its Tailscale address.
         void containers.apply(report.settings).then(containersChanged);
       };

@@ -12,7 +12,7 @@ import { changesNeedingRestart, logVariables } from '../../configuration/restart
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { durationMs } from '../../events/values/duration.ts';
 import type { GossipKeys } from '../../gossip/host/gossip.ts';
-import { openStoredKeys } from '../../gossip/host/gossip-keys.ts';
+import { fingerprintOf, openStoredKeys } from '../../gossip/host/gossip-keys.ts';
 import { agentPaths, openAgentIdentity } from '../../identity/node-identity.ts';
 import { listenMetrics } from '../../metrics/listen.ts';
 import { type Clock, systemClock } from '../../platform/clock.ts';
@@ -109,7 +109,7 @@ async function openListeners(options: ListenerOptions): Promise<Agent> {
 
   let keys: GossipKeys | undefined;
   const execute: ControlHandler = (request) => {
-    if (isKeyRequest(request)) return executeKeyRequest(request, keys, status);
+    if (isKeyRequest(request)) return executeKeyRequest(request, keys, status).finally(() => keys && reportKeys());
     const services = new Set(
       report()
         .backends()
@@ -133,6 +133,8 @@ async function openListeners(options: ListenerOptions): Promise<Agent> {
   const peers = [...overwatches.current(), ...(own === undefined ? [] : [own])];
   const gossip = await startAgentGossip({ settings, keys: storedKeys, agent: name, version, now: clock.now(), peers, links, failed });
   keys = gossip.keys;
+  const reportKeys = () => links.reportKeys(storedKeys.texts().map(fingerprintOf));
+  reportKeys();
   closers.push(() => gossip.close());
   closers.push(() => links.stop());
 

@@ -114,6 +114,8 @@ export function createEnroller(links: readonly Link[], options: LinkOptions, res
       if (link !== undefined) link.isHelloAnswered = true;
       if (link !== undefined && isConnectedBack) link.isUdpReceived = true;
       if (link?.attempt === undefined || link.address === undefined || link.attempt.enrollment !== undefined) return;
+      if ((options.known?.nameAt(link.node) ?? message.overwatch) !== message.overwatch)
+        return reject(link, 'agent', 'fingerprint-mismatch');
       const mark = { boot, sequence: outbox.nextSequence() };
       const pinned = pins.fingerprintOf(message.overwatch);
       const enrollment = createEnrollment(identity(), message, { agentNonce: link.attempt.nonce, mark, pinned, now: clock.systemNow() });

@@ -9,6 +9,7 @@ import { overwatchMismatch, rejectionText } from '../../identity/rejections.ts';
 import type { Clock, RandomSource } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { assertNever } from '../../projections/assert-never.ts';
+import type { KnownOverwatches } from './known-overwatches.ts';
 import type { LatencyOutbox } from './latency-outbox.ts';
 import type { Outbox } from './outbox.ts';
 import type { Reconnect } from './reconnect.ts';
@@ -50,6 +51,8 @@ export interface LinkOptions {
   /** The latest measurement; null: signals are not measured. */
   readonly signals: () => Signals | null;
   readonly pins: Pins;
+  /** Default: announcements of peers are ignored. */
+  readonly known?: KnownOverwatches;
   readonly outbox: Outbox<Claims>;
   readonly reconnect: Reconnect;
   /** Returns 16 random bytes. */
@@ -76,7 +79,7 @@ export interface Session {
 }
 
 export interface Link {
-  /** Address in the configuration. */
+  /** Address in the configuration, or as it was announced. */
   readonly node: string;
   readonly latencies: LatencyOutbox;
   address?: NodeAddress;
@@ -103,6 +106,10 @@ export interface Link {
   problem?: string | undefined;
   /** The longest TTL of answers with this agent's backends, as reported by the overwatch; null: no answer depends on this agent. */
   ttlSeconds?: number | null;
+  /** The last list of its peers. */
+  peers?: Pick<MessageOf<'peers'>, 'digest' | 'sequence'>;
+  /** When a heartbeat over TCP last waited for such a list. */
+  listenedAt?: number;
   /** A backend that the overwatch rejects; null: it accepts all. */
   rejectedBackend?: MessageOf<'ack'>['rejected'];
 }

@@ -13,6 +13,7 @@ import {
   encodeAuthenticated,
   fitsDatagram,
   isAuthentic,
+  type MessageMac,
   type MessageOf,
 } from '../../identity/agent-messages.ts';
 import { rejectionText } from '../../identity/rejections.ts';
@@ -37,6 +38,8 @@ export interface OverwatchLinks {
   memberJoined(member: MemberAddress): void;
   /** The member failed or left. */
   memberLost(member: MemberAddress, reason: string): void;
+  /** Sets the fingerprints of the gossip keys, the primary key first, and reports them to the overwatches. */
+  reportKeys(fingerprints: readonly string[]): void;
   /** Sends the messages of the outbox that are due. */
   sendDue(): void;
   /** Enrolls again with every overwatch that is connected or rejected this agent, because tokens or identity have changed. */
@@ -53,6 +56,8 @@ export interface OverwatchLinks {
 
 /** An overwatch that acknowledges nothing for so long may have lost the pin of this agent. */
 const acknowledgeTimeoutMs = 15_000;
+/** A connection that waits for an answer stays open about this long, so few heartbeats over TCP do. */
+const listenEveryMs = 10_000;
 
 export function createOverwatchLinks(linkOptions: LinkOptions): OverwatchLinks {
   const { clock, random, outbox, reconnect } = linkOptions;
@@ -70,6 +75,7 @@ export function createOverwatchLinks(linkOptions: LinkOptions): OverwatchLinks {
   const options: LinkOptions = { ...linkOptions, report };
   let cancel = () => {};
   let isRunning = false;
+  let gossipKeys: readonly string[] | null = null;
 
   /** Sends everything that is due, and schedules the next call. */
   const sendDue = () => {
@@ -98,28 +104,53 @@ export function createOverwatchLinks(linkOptions: LinkOptions): OverwatchLinks {
         (link.address?.address === address && link.address.port === port),
     );
 
+  function replaceNodes(addresses: readonly string[]): void {
+    for (const link of links.filter(({ node }) => !addresses.includes(node))) {
+      links.splice(links.indexOf(link), 1);
+      reconnect.remove(link.node);
+      outbox.remove(link.node);
+    }
+    for (const node of addresses) {
+      if (links.some((link) => link.node === node)) continue;
+      links.push(linkTo(node));
+      reconnect.add(node);
+    }
+    sendDue();
+  }
+
+  function receivePeers(message: MessageOf<'peers'>, mac: MessageMac | undefined): void {
+    const { known, boot } = options;
+    const link = links.find(({ session }) => session?.overwatch === message.overwatch && isAuthentic({ message, mac }, session.key));
+    if (known === undefined || link === undefined || message.boot !== boot || message.sequence < (link.peers?.sequence ?? 0)) return;
+    if (known.receive(message)) {
+      link.peers = { digest: message.digest, sequence: message.sequence };
+      confirmPeers(link);
+    }
+    replaceNodes(known.addresses());
+  }
+
+  /** Only to an overwatch that has sent a list: one of an earlier release would log the message as malformed. */
+  function confirmPeers({ peers, session, address, isUdpSuspect }: Link): void {
+    if (peers === undefined || session === undefined || address === undefined) return;
+    const sender = { agent: options.identity().agent, boot: options.boot, sequence: outbox.nextSequence() };
+    const bytes = encodeAuthenticated({ type: 'peers-ack', ...sender, digest: peers.digest, gossipKeys }, session.key);
+    options.transport.send(address, bytes, fitsDatagram(bytes) && isUdpSuspect !== true ? 'udp' : 'tcp');
+  }
+
   return {
     start() {
       isRunning = true;
       udpChecks.start();
       sendDue();
     },
-    replaceNodes(addresses) {
-      for (const link of links.filter(({ node }) => !addresses.includes(node))) {
-        links.splice(links.indexOf(link), 1);
-        reconnect.remove(link.node);
-        outbox.remove(link.node);
-      }
-      for (const node of addresses) {
-        if (links.some((link) => link.node === node)) continue;
-        links.push(linkTo(node));
-        reconnect.add(node);
-      }
+    replaceNodes,
+    receive(bytes, from) {
+      if (isRunning) receive(links, decode(bytes), from?.stream !== undefined, options, enroller, receivePeers);
       sendDue();
     },
-    receive(bytes, from) {
-      if (isRunning) receive(links, decode(bytes), from?.stream !== undefined, options, enroller);
-      sendDue();
+    reportKeys(fingerprints) {
+      gossipKeys = fingerprints;
+      if (isRunning) links.forEach(confirmPeers);
     },
     memberJoined(member) {
       for (const link of linksOf(member)) {
@@ -174,7 +205,14 @@ export function createOverwatchLinks(linkOptions: LinkOptions): OverwatchLinks {
   };
 }
 
-function receive(links: readonly Link[], decoded: Decoded, isConnectedBack: boolean, options: LinkOptions, enroller: Enroller) {
+function receive(
+  links: readonly Link[],
+  decoded: Decoded,
+  isConnectedBack: boolean,
+  options: LinkOptions,
+  enroller: Enroller,
+  receivePeers: (message: MessageOf<'peers'>, mac: MessageMac | undefined) => void,
+) {
   if ('rejected' in decoded) return;
   const { message } = decoded;
   switch (message.type) {
@@ -191,6 +229,9 @@ function receive(links: readonly Link[], decoded: Decoded, isConnectedBack: bool
         if (session?.overwatch === message.overwatch && message.boot === options.boot && isAuthentic(decoded, session.key))
           latencies.acknowledge(message.sequence);
       return;
+    case 'peers':
+      return receivePeers(message, decoded.mac);
+    case 'peers-ack':
     case 'hello':
     case 'enroll':
     case 'heartbeat':
@@ -220,7 +261,7 @@ function receiveAck(links: readonly Link[], decoded: Decoded, message: MessageOf
 function sendHeartbeat(
   links: readonly Link[],
   { overwatch: node, boot, sequence, claims }: OutgoingHeartbeat<Claims>,
-  { clock, transport, identity, intervalMs, signals, report }: LinkOptions,
+  { clock, transport, identity, intervalMs, signals, known, report }: LinkOptions,
   enroller: Enroller,
   checkUdp: (link: Link) => void,
 ): void {
@@ -232,7 +273,9 @@ function sendHeartbeat(
   // Claims without an acknowledgement may have been lost because of a firewall, or a path that drops large datagrams.
   if (claims !== undefined && link.behindSince !== undefined) checkUdp(link);
   const isUdp = fitsDatagram(bytes) && link.isUdpSuspect !== true;
-  transport.send(link.address, bytes, isUdp ? 'udp' : claims === undefined ? 'tcp' : 'tcp-with-answer');
+  const listens = !isUdp && claims === undefined && known !== undefined && (link.listenedAt ?? 0) + listenEveryMs <= clock.now();
+  if (listens) link.listenedAt = clock.now();
+  transport.send(link.address, bytes, isUdp ? 'udp' : claims === undefined && !listens ? 'tcp' : 'tcp-with-answer');
   report({ kind: 'sent', node, withClaims: claims !== undefined });
   if (claims === undefined) return;
   link.behindSince ??= clock.now();

@@ -77,6 +77,8 @@ export function describeEvent(event: Event): string {
       return `agent ${event.data.agent} replaced its certificate`;
     case 'agent.revoked':
       return `agent ${event.data.agent} revoked${by}: ${event.data.reason}`;
+    case 'agent.forgotten':
+      return `agent ${event.data.agent} forgotten${by}: ${event.data.reason}`;
     case 'agent.rejected': {
       const { agent, reason, address, count } = event.data;
       return `agent ${agent} rejected${address === null ? '' : ` (${address})`}: ${reason}${count === 1 ? '' : `, ${count} times`}`;

@@ -205,6 +205,25 @@ describe('the recorded address', () => {
       assert.equal(await enrollFrom(source), expected);
     });
 
+  test('remains if a repetition from another source overtakes the challenge to the member', async () => {
+    joined(elsewhere);
+    await enrollFrom(from);
+    assert.equal(await enrollFrom(overTcp), '192.0.2.66:7946');
+  });
+
+  test('is tested again when the member appears, but not at each heartbeat', async () => {
+    assert.equal(await enrollFrom(overTcp), '192.0.2.9');
+    const hints = () => {
+      sent = [];
+      handler.testAddress('web-1', sessions.get('web-1') as Session);
+      return sent.length;
+    };
+    assert.equal(hints(), 0);
+    joined(elsewhere);
+    assert.deepEqual([hints(), hints()], [1, 0]);
+    assert.equal(await enrollFrom(overTcp), '192.0.2.66:7946');
+  });
+
   test('remains if the agent returns to it while another host uses its name in the gossip', async () => {
     joined(from);
     await enrollFrom(from);

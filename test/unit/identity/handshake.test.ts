@@ -153,6 +153,22 @@ it('the token of a wildcard proves each service that it covers by its name, and 
   assert.deepEqual([accepted.services, accepted.declined], [[app, api], [{ service: 'x.test', reason: 'unknown-service' }]]);
 });
 
+it('accepts each shared token, and one for enrolled agents only with the pinned certificate', () => {
+  const resultWith = (sharedTokens: NonNullable<OverwatchIdentity['sharedTokens']>, trust: typeof unknown) => {
+    const self = { ...overwatchSelf, tokens: new Map(), sharedTokens };
+    const result = verifyEnrollment(self, decodeAs(enrollmentOf(agentSelf, self).bytes, 'enroll'), trust, now);
+    return 'rejected' in result ? result.rejected : result.as;
+  };
+  assert.equal(
+    resultWith(() => ['the token of another peer', appToken], unknown),
+    'first-use',
+  );
+  const replaced = (_name: string, enrolled: string | undefined) => (enrolled === undefined ? ['a newer token'] : [appToken]);
+  assert.equal(resultWith(replaced, pinned()), 'known');
+  assert.equal(resultWith(replaced, unknown), 'wrong-token');
+  assert.equal(resultWith(replaced, pinned({ fingerprint: next.fingerprint, isStale: true })), 'wrong-token');
+});
+
 describe('verifyEnrollment', () => {
   const rotated: AgentIdentity = { ...agentSelf, certificate: next, rotation: rotation(agent, next) };
   const replaced: AgentIdentity = { ...agentSelf, certificate: next };

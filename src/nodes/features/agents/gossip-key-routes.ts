@@ -1,16 +1,21 @@
 /**
  * Changes gossip keys at run time. The keyring of this node changes first, then the log records the change by
- * fingerprint. Only the response that generates a key contains it, and that key is not stored.
+ * fingerprint, and peers follow (`shared-keys.ts`). Only the response that generates a key contains it, and that key is not stored.
  */
 import { z } from 'zod';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { adminAccess, noQuery, responses, routeSchema } from '../../../api/http/shapes.ts';
-import { commandEnvelope, commandHeaders, executeCommand } from '../../../api/routes/execute-command.ts';
-import type { GossipKeys } from '../../../gossip/host/gossip.ts';
-import { generateGossipKey } from '../../../gossip/host/gossip-keys.ts';
+import { adminAccess, flag, noQuery, responses, routeSchema } from '../../../api/http/shapes.ts';
+import { changeFields, commandEnvelope, commandHeaders, executeChange } from '../../../api/routes/execute-command.ts';
+import { decide } from '../../../commands/decide.ts';
+import type { GossipKeys, GossipKeyView } from '../../../gossip/host/gossip.ts';
+import type { KeyAction } from '../../../gossip/host/gossip-commands.ts';
+import { fingerprintOf, generateGossipKey } from '../../../gossip/host/gossip-keys.ts';
+import type { KeyError } from '../../../gossip/wire/key-ring.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
+import { membersOf } from '../../../projections/peers.ts';
+import { keyChangesFor } from '../../../projections/shared-keys.ts';
 import type { AgentContext } from './routes.ts';
 
 const generatedAnswer = z.strictObject({
@@ -26,15 +31,21 @@ const changeBody = z.strictObject({
   action: z
     .enum(['install', 'use', 'remove'])
     .describe(
-      '`install` adds a key for decryption, `use` makes it the encryption key, `remove` deletes it. Complete each step on all nodes before the next one.',
+      '`install` adds a key for decryption, `use` makes it the encryption key, `remove` deletes it. Complete each step on all agents before the next one.',
     ),
   key: z.string().max(100).describe('32 bytes in base64.'),
 });
-const changeAnswer = z.strictObject({ ...listAnswer.shape, fingerprint, changed: z.boolean().describe('Whether the keyring changed.') });
+const changeAnswer = z.strictObject({
+  ...listAnswer.shape,
+  fingerprint,
+  changed: z.boolean().describe('Whether the keyring changed.'),
+  ...changeFields,
+});
 
 const done = { install: 'installed', use: 'used', remove: 'removed' } as const;
 
-export function gossipKeyRoutes(api: Api, { engine, agents, generatedAt }: AgentContext): void {
+export function gossipKeyRoutes(api: Api, context: AgentContext): void {
+  const { engine, agents, keySharing, generatedAt } = context;
   const generateSchema = routeSchema('Generate a gossip key without storing it', noQuery, generatedAnswer);
   api.post('/gossip/generate-key', { config: adminAccess, schema: generateSchema }, () => ({
     key: generateGossipKey(),
@@ -49,29 +60,70 @@ export function gossipKeyRoutes(api: Api, { engine, agents, generatedAt }: Agent
   }));
 
   const changeSchema = {
-    summary: 'Install, use or remove a gossip key on this node',
-    querystring: noQuery,
+    summary: 'Install, use or remove a gossip key on all overwatches',
+    querystring: z.strictObject({ force: flag.describe('Also if agents would be locked out.') }),
     headers: commandHeaders,
     body: changeBody,
     response: responses(changeAnswer),
   };
   api.post('/gossip/keys', { config: adminAccess, schema: changeSchema }, async (request) => {
     const { action, key } = request.body;
+    const before = await keysOf(agents).list();
+    if (!request.query.force)
+      protectAgents(
+        context,
+        action,
+        before.find((one) => one.fingerprint === fingerprintOf(key)),
+      );
     const outcome = await keysOf(agents)[action](key);
-    if ('error' in outcome)
-      throw new ApiError('gossip-key-rejected', `gossip keys unchanged: ${outcome.error.message}`, outcome.error.remedy);
-    const { keys, fingerprint, changed } = outcome;
-    if (changed) {
-      const names = keys.map((one) => one.fingerprint);
-      const command = { kind: 'recordGossipKey', action: done[action], fingerprint, keys: names } as const;
-      // The change is made already, so it is recorded also if the idempotency key was used for another command.
-      const key = request.headers['idempotency-key'];
-      const unusedKey = key !== undefined && engine.state.executedCommands.has(key) ? undefined : key;
-      await executeCommand(engine, commandEnvelope(identityOf(request), unusedKey, command));
-    }
-    return { keys: [...keys], fingerprint, changed, generated_at: generatedAt() };
+    if ('error' in outcome) throw keyRejected(outcome.error);
+    const { fingerprint, changed } = outcome;
+    const answer = { keys: [...outcome.keys], fingerprint, changed, generated_at: generatedAt() };
+    const keys = outcome.keys.map((one) => one.fingerprint);
+    // Peers may lack a change that this node has, for example from an earlier release.
+    const isShared = keyChangesFor(engine.state.intent, keys).some(
+      (each) => each.fingerprint === fingerprint && each.action === done[action],
+    );
+    if (!changed && (isShared || membersOf(engine.state).length === 0)) return answer;
+
+    const secret = action === 'remove' ? undefined : keySharing?.secrets.add(key);
+    const command = { kind: 'recordGossipKey', action: done[action], fingerprint, keys, ...(secret !== undefined && { secret }) } as const;
+    const envelope = commandEnvelope(identityOf(request), request.headers['idempotency-key'], command);
+    // The change is made already, so it is recorded also if the idempotency key was used before.
+    const isUsed = !('facts' in decide(envelope, engine.state));
+    const { change } = await executeChange(context, request, isUsed ? commandEnvelope(identityOf(request), undefined, command) : envelope);
+    if (action === 'remove') keySharing?.secrets.remove(key);
+    // So that the next step finds the key on the peers.
+    else if (change?.overwatches.every(({ status }) => status === 'applied')) await keySharing?.secrets.exchange();
+    return { ...answer, change };
   });
 }
+
+/**
+ * Rejects a step that would lock out agents. It counts those that send heartbeats to this node and report their keys.
+ *
+ *     step      locks out an agent that
+ *     use       lacks the key
+ *     remove    encrypts with the key
+ */
+function protectAgents({ engine: { state }, keySharing }: AgentContext, action: KeyAction, key: GossipKeyView | undefined): void {
+  if (keySharing === undefined || action === 'install' || key === undefined || key.primary) return;
+  const { announcer } = keySharing;
+  const lockedOut = [...state.liveness].flatMap(([agent, { staleSince }]) => {
+    const keys = staleSince === null ? announcer.gossipKeysOf(agent) : undefined;
+    return keys !== undefined && (action === 'use' ? !keys.includes(key.fingerprint) : keys[0] === key.fingerprint) ? [agent] : [];
+  });
+  if (lockedOut.length === 0) return;
+  lockedOut.forEach(announcer.refresh);
+  const names = `${lockedOut.slice(0, 10).join(', ')}${lockedOut.length > 10 ? ` and ${lockedOut.length - 10} more` : ''}`;
+  const [problem, step] = action === 'use' ? ['is not installed on', 'install'] : ['still encrypts on', 'use'];
+  throw keyRejected({
+    message: `key ${key.fingerprint} ${problem} these agents: ${names}`,
+    remedy: `run "opengslb gossip-key ${step} --agent" with the new key on their hosts, or lock them out with force`,
+  });
+}
+
+const keyRejected = ({ message, remedy }: KeyError) => new ApiError('gossip-key-rejected', `gossip keys unchanged: ${message}`, remedy);
 
 function keysOf(agents: AgentContext['agents']): GossipKeys {
   if (agents !== undefined) return agents.gossip.keys;

@@ -179,8 +179,11 @@ function messageCounters(exposition: Exposition, agents: Agents | undefined): vo
     ({ droppedCommands }) => droppedCommands(),
   );
   labelled('overwatch_agent_messages_received_total', 'Decoded messages of agents.', 'type', ({ received }) => received());
-  labelled('overwatch_agent_messages_sent_total', 'Messages to agents: challenge, accept, reject, ack, latency-ack.', 'type', ({ sent }) =>
-    sent(),
+  labelled(
+    'overwatch_agent_messages_sent_total',
+    'Messages to agents: challenge, accept, reject, ack, latency-ack, peers.',
+    'type',
+    ({ sent }) => sent(),
   );
   total('gossip_health_updates_received_total', 'Heartbeats with changes.', ({ heartbeats }) => heartbeats().changes);
   total('gossip_node_joins_total', 'Members that joined.', ({ membership }) => membership.joins);

@@ -36,6 +36,7 @@ import { agentName } from '../../../events/values/scalars.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
 import { readCertificate } from '../../../identity/certificate.ts';
 import { type RejectedBackend, rejectionText } from '../../../identity/rejections.ts';
+import type { SharedSecrets } from '../../../peers/shared-secrets.ts';
 import { hostOf } from '../../../projections/agent-host.ts';
 import { agentStatuses, agentStatusOf } from '../../../projections/agent-status.ts';
 import { backendCount } from '../../../projections/claims.ts';
@@ -115,6 +116,8 @@ const agentDetailsSchema = agentSchema.extend({
 export interface AgentContext extends RouteContext {
   /** Undefined: gossip is off, and no agent messages are received. */
   readonly agents: Pick<Agents, 'isConnected' | 'isUdpBlocked' | 'rejectedAgents' | 'gossip'> | undefined;
+  /** Undefined: gossip keys change on this node only, and without a guard. */
+  readonly keySharing?: { readonly secrets: SharedSecrets; readonly announcer: Agents['announcer'] } | undefined;
 }
 
 function encodeAgent({ engine: { state }, agents, clock }: AgentContext, pin: Pin): z.output<typeof agentSchema> {
@@ -280,6 +283,13 @@ const done = z.strictObject({ success: z.literal(true), message: z.string(), ...
 
 const changes = [
   { verb: 'revoke', done: 'revoked', kind: 'revokeAgent', config: adminAccess, summary: 'Revoke an agent and its certificate' },
+  {
+    verb: 'forget',
+    done: 'forgotten',
+    kind: 'removeAgent',
+    config: adminAccess,
+    summary: 'Remove an agent that is gone, with its servers',
+  },
   { verb: 'cordon', done: 'cordoned', kind: 'cordonAgent', config: operatorAccess, summary: 'Drain all backends of an agent' },
   { verb: 'uncordon', done: 'uncordoned', kind: 'uncordonAgent', config: operatorAccess, summary: 'End the cordon of an agent' },
 ] as const;
@@ -332,7 +342,9 @@ export function agentRoutes(api: Api, context: AgentContext): void {
       const envelope = commandEnvelope(identityOf(request), headers['idempotency-key'], command);
       if (query.dry_run) return executeDryRun(engine, envelope);
       const { change } = await executeChange(context, request, envelope);
-      return { success: true as const, message: `agent ${params.id} ${done}`, change };
+      const rejected = verb === 'cordon' ? rejectedBackends(state, params.id) : [];
+      const notes = rejected.map(({ reason, count }) => `; no effect on ${count} of its backends, whose claims are rejected: ${reason}`);
+      return { success: true as const, message: `agent ${params.id} ${done}${notes.join('')}`, change };
     });
   }
 

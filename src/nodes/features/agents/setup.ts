@@ -1,20 +1,27 @@
 /** The agents of an overwatch, and the gossip that connects them. Without gossip, routes and metrics show those of the log. */
 import type { Agents } from '../../../agent-sessions/agents.ts';
 import { openAgents } from '../../../agent-sessions/agents.ts';
+import { openOverwatchKeys } from '../../../agent-sessions/overwatch-gossip.ts';
+import { fingerprintOf } from '../../../gossip/host/gossip-keys.ts';
 import { gossipMetrics } from '../../../metrics/gossip.ts';
 import type { Node } from '../../node.ts';
 import type { NodePeers } from '../peers/setup.ts';
 import { clusterRoutes } from './cluster-routes.ts';
 import { gossipKeyRoutes } from './gossip-key-routes.ts';
 import { agentMetrics } from './metrics.ts';
+import { announcePeers } from './peer-list.ts';
 import { agentRoutes } from './routes.ts';
+import { followSharedKeys } from './shared-keys.ts';
 import { openTailscaleMembers } from './tailscale-members.ts';
+import { agentTokenRoutes } from './token-routes.ts';
 
 /** Undefined: gossip is disabled. */
 export async function setupAgents(node: Node, peers: NodePeers): Promise<Agents['gossip'] | undefined> {
   const agents = await joinGossip(node, peers);
+  const keySharing = agents && { secrets: peers.secrets, announcer: agents.announcer };
   node.routes((api, context) => {
-    for (const register of [agentRoutes, clusterRoutes, gossipKeyRoutes]) register(api, { ...context, agents });
+    for (const register of [agentRoutes, agentTokenRoutes, clusterRoutes, gossipKeyRoutes])
+      register(api, { ...context, agents, keySharing });
   });
   node.metrics((exposition) => agentMetrics(exposition, { state: node.engine.state, clock: node.world.clock, agents }));
   node.metrics((exposition) => gossipMetrics(exposition, agents));
@@ -35,9 +42,12 @@ async function joinGossip(node: Node, peers: NodePeers): Promise<Agents | undefi
     secrets: () => secrets.current,
     sharedSecret: peers.secrets.get,
   };
-  const agents = await openAgents({ engine, world, ...settings, folder, version, logger });
+  const keys = openOverwatchKeys(node);
+  const agents = await openAgents({ engine, world, ...settings, keys, folder, version, logger });
   node.onStop(() => agents.stop());
   tailscale?.begin(() => agents.gossip);
   node.onStart(() => agents.begin());
+  followSharedKeys(node, peers.secrets, agents, keys);
+  announcePeers(node, peers.channel, agents, () => keys.texts().map(fingerprintOf));
   return agents;
 }

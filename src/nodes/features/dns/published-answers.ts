@@ -119,7 +119,7 @@ export function answerPublisher(state: State, geography = createGeography(state)
       if ('event' in cause) for (const name of raisedSerials(cause.event)) raised.add(name);
       if ('event' in cause && cause.event.type === 'latency.reported')
         latencies?.push(...cause.event.data.networks.map(({ network }) => network));
-      if ('event' in cause && cause.event.type === 'agent.revoked') latencies = undefined;
+      if ('event' in cause && (cause.event.type === 'agent.revoked' || cause.event.type === 'agent.forgotten')) latencies = undefined;
       if (isDue || (changed.size + raised.size === 0 && !zonesChanged && latencies?.length === 0)) return;
       isDue = true;
       queueMicrotask(publish);

@@ -101,6 +101,8 @@ const accesses: Readonly<Record<string, 'open' | Role>> = {
   'GET /overwatch/agents/{id}': 'viewer',
   'DELETE /overwatch/agents/{id}': 'admin',
   'POST /overwatch/agents/{id}/revoke': 'admin',
+  'POST /overwatch/agents/{id}/forget': 'admin',
+  'POST /overwatch/agent-tokens/{service}/replace': 'admin',
   'POST /overwatch/agents/{id}/cordon': 'operator',
   'POST /overwatch/agents/{id}/uncordon': 'operator',
   'POST /gossip/generate-key': 'admin',
