@@ -46,11 +46,12 @@ export function undoCommand(): Command {
       const { force = false, reason } = flags;
       requireReason(force, reason);
       const clients = await nodesOf(flags);
-      const { change, client: holder } = await findChange(clients, id ?? (await newestToUndo(clients)));
+      const { change, client: holder, outdated } = await findChange(clients, id ?? (await newestToUndo(clients)));
+      for (const { endpoint } of outdated) warn(`${endpoint} has an earlier release, which cannot undo: check the result there`);
       const undo = { id: change.id, force, reason };
       const restored = change.entries.map((entry) => indented(plain(entryText(reversed(entry)))));
       await applyToNodes(change.only_this_node ? { ...flags, onlyThisNode: true } : flags, {
-        clients: change.only_this_node ? [holder] : clients,
+        clients: change.only_this_node ? [holder] : clients.filter((client) => !outdated.includes(client)),
         apply: async (client, key) => ((await undoChange(client, undo, key)).repeated ? 'already undone' : 'undone'),
         preview: (client) => tryUndoChange(client, undo),
         summary: { text: [`undo of ${headline(change)}`, ...restored].join('\n'), fields: { undoes: change } },
@@ -84,7 +85,9 @@ async function listChanges(clients: readonly NodeClient[], count: number): Promi
 }
 
 async function findChange(clients: readonly NodeClient[], id: string) {
-  return valuesOf(await requestEach(clients, async (client) => ({ change: await changeOf(client, id), client })))[0];
+  const outcomes = await requestEach(clients, async (client) => ({ change: await changeOf(client, id), client }));
+  const lacksRoute = outcomes.map((outcome) => !outcome.ok && outcome.error.reason === 'unknown-route');
+  return { ...valuesOf(outcomes)[0], outdated: clients.filter((_, index) => lacksRoute[index]) };
 }
 
 const hasExpired = ({ entries }: ShownChange) => entries.every(({ expires_at: end }) => end !== undefined && Date.parse(end) <= Date.now());

@@ -32,7 +32,7 @@ export function PeerNotices() {
         <Failure
           key={fingerprint}
           error={{
-            message: `The overwatch ${name} ${connection === 'outdated' ? 'runs an earlier release' : `is unreachable: ${error}`}`,
+            message: `Peer ${name} ${connection === 'outdated' ? 'runs an earlier release' : `is unreachable: ${error}`}`,
             remedy: 'It may give its clients other answers than this page shows, and receives changes later.',
           }}
         />
