@@ -32,6 +32,8 @@ function mayResume({ cause }: Change, { intent }: State): boolean {
   if ('deadline' in cause) return cause.deadline.kind === 'override-expires' && intent.has('local-override');
   const { event } = cause;
   if (event.type === 'agent.pinned' || event.type === 'agent.rotated') return intent.has('revocation');
+  // It ends the cordon of the agent, also one that a peer set later.
+  if (event.type === 'agent.revoked') return intent.has('cordon');
   if (event.type !== 'server.registered') return changesConfiguration(event);
   return event.data.source === 'static' && entriesOf(intent, { section: 'server', name: serverName(event.data) }).length > 0;
 }
