@@ -71,7 +71,10 @@ export function* settingsEffects(state: Configured, subjects: readonly Subject[]
       return { events, suspended, remedies, state: { ...state, configuration, registry: registryAfter(events, state) } };
     }
     const remedyOf = new Map(problems.map(({ error, remedy }) => [error, remedy]));
-    for (const [key, reason] of blamed(candidates.map(subjectKey), problems)) {
+    const all = [...blamed(candidates.map(subjectKey), problems)];
+    // Domains may fit once the removal of their region is suspended.
+    const regions = all.filter(([key]) => key.startsWith('region '));
+    for (const [key, reason] of regions.length > 0 ? regions : all) {
       suspended.set(key, reason);
       remedies.set(key, remedyOf.get(reason) ?? 'change the settings');
     }

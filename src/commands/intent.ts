@@ -24,7 +24,7 @@ import {
   wins,
   withEntry,
 } from '../projections/intent.ts';
-import { fileDigestOf, serverName, targetIn } from '../projections/intent-subjects.ts';
+import { fileDigestOf, sectionsOfFile, serverName, targetIn } from '../projections/intent-subjects.ts';
 import { decidingEntry, isSet } from '../projections/override-origin.ts';
 import { ownerOfSet } from '../projections/record-sets.ts';
 import { allZones, nextSerial } from '../projections/serials.ts';
@@ -64,9 +64,14 @@ export function changeEvent(
     ...(reason !== undefined && { reason }),
     ...(request !== undefined && { request }),
     ...(command.kind === 'undoChange' && { undoes: command.id }),
-    entries: [...entries, ...serialEntries(entries, state)],
+    entries: [...entries.map((entry) => withSeenFile(entry, state)), ...serialEntries(entries, state)],
   };
   return { type: 'intent.changed', data: { change } };
+}
+
+function withSeenFile(entry: IntentEntry, { configuration }: Configured): IntentEntry {
+  const isForAnyFile = entry.file === undefined && entry.value !== null && sectionsOfFile.some((section) => section === entry.section);
+  return isForAnyFile ? { ...entry, seen: fileDigestOf(configuration.file, entry) } : entry;
 }
 
 export function changeId(version: string, request: IdempotencyKey | undefined): string {

@@ -25,6 +25,8 @@ export function changeSchema(time: z.ZodType<number, number>) {
     previous: z.strictObject(valued).optional(),
     /** Digest of the subject in the configuration file that the entry changes. Omitted: it applies to any file. */
     file: shortDigest.optional(),
+    /** Of an entry for any file: the digest in the file of its origin. A node that gets that file later keeps the entry. */
+    seen: shortDigest.optional(),
     /** Digest of the subject in a later file, which ended the entry on this node. */
     superseded: shortDigest.optional(),
   });

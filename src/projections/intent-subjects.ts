@@ -4,6 +4,7 @@
  *
  *     the entry was made for          a new file changes the subject   the entry
  *     this file, or any               no                               applies
+ *     any                             to the file of its origin        applies
  *     this file, or any               yes                              is superseded for good, also on peers with the new file
  *     another file                    any                              is suspended until this node has that file
  */
@@ -14,7 +15,7 @@ import type { HealthCheck } from '../events/settings/health-check.ts';
 import { splitHostPort } from '../events/values/host-port.ts';
 import { isSame, type LookupTables, sorted } from './configuration.ts';
 import { endpointText, targetText } from './endpoint.ts';
-import type { Intent, Section, Subject } from './intent.ts';
+import type { Entry, Intent, Section, Subject } from './intent.ts';
 import { recordSetsIn } from './record-sets.ts';
 
 /** With the names of the configuration file. */
@@ -102,9 +103,10 @@ export function supersedeEntries(intent: Intent, before: LookupTables, after: Lo
       const subject = { section, name };
       if (isSame(settingsIn(before, subject), settingsIn(after, subject))) continue;
       const [old, superseded] = [fileDigestOf(before, subject), fileDigestOf(after, subject)];
+      const ends = (entry: Entry) => entry.superseded !== undefined || ((entry.file ?? old) === old && entry.seen !== superseded);
       subjects?.set(
         name,
-        entries.map((entry) => (entry.superseded !== undefined || (entry.file ?? old) === old ? { ...entry, superseded } : entry)),
+        entries.map((entry) => (ends(entry) ? { ...entry, superseded } : entry)),
       );
     }
   }

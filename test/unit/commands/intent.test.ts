@@ -221,6 +221,29 @@ describe('domains and servers of a peer', () => {
     assert.deepEqual(ams.status(change), { status: 'replaced', reason: 'by the configuration file' });
   });
 
+  it('of an applied file stay when a node reloads the file that their origin had', () => {
+    const [fra, ams] = [nodeOf('fra', file({ ttl: 20 })), nodeOf('ams')];
+    fra.run({ kind: 'applyFile', file: { domains: file({ ttl: 40 }).domains }, prune: false, force: false });
+    ams.receive(fra);
+    ams.reload(file({ ttl: 20 }));
+    exchange(fra, ams);
+    assert.deepEqual([fra.domain().ttl, ams.domain().ttl], [40, 40]);
+  });
+
+  it('apply while the removal of their region is suspended', () => {
+    const [fra, ams] = [nodeOf('fra'), nodeOf('ams')];
+    fra.run(changing('region', 'us', { action: 'add', settings: {} }));
+    ams.receive(fra);
+    fra.run(changing('region', 'us', 'remove'));
+    const change = ams.run(changing('domain', app, { regions: ['eu', 'us'] }));
+    const lon = nodeOf('lon');
+    lon.receive(ams);
+    ams.run(changing('domain', app, { ttl: 7 }));
+    ams.receive(fra);
+    lon.receive(ams);
+    assert.deepEqual([lon.status(change).status, lon.domain().ttl], ['applied', 7]);
+  });
+
   it('are updated by setting beside an entry for another file', () => {
     const [fra, ams] = [nodeOf('fra'), nodeOf('ams', file({ ttl: 20 }))];
     fra.run(changing('domain', app, { ttl: 20 }));
