@@ -7,11 +7,13 @@
  *     npm run torture -- fuzz [--packets 50000000] [--seed N]                 the answer table compared with the reference responder
  *     npm run torture -- properties [--times 30]                              every property test with this multiple of runs
  *     npm run torture -- gossip [--seeds 200] [--seed N] [--members 1000]     gossip clusters in virtual time
+ *     npm run torture -- peers [--seeds 5000] [--seed N]                      overwatches that share their intent, in virtual time
  *     npm run torture -- windows-service                                      the Windows service of the agent, with Wine
  */
 import { parseArgs } from 'node:util';
 import { playGossipCampaign } from '../simulation/gossip/campaign.ts';
 import type { ScenarioFigures } from '../simulation/gossip/scenario.ts';
+import { playPeersCampaign } from '../simulation/peers/campaign.ts';
 import { playCampaign } from './campaign.ts';
 import { freshSeed } from './chance.ts';
 import { playDnsCampaign } from './dns.ts';
@@ -37,7 +39,7 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
 });
 const [campaign = 'all'] = positionals;
-const named = ['dns', 'explain', 'fuzz', 'gossip', 'properties', 'windows-service'];
+const named = ['dns', 'explain', 'fuzz', 'gossip', 'peers', 'properties', 'windows-service'];
 if (positionals.length > 1 || ![...named, 'all'].includes(campaign)) {
   console.error(`torture: unknown campaign ${positionals.join(' ')}; use ${named.join(', ')}, or none for kill -9 and disk failures`);
   process.exit(2);
@@ -100,6 +102,13 @@ if (campaign === 'gossip') {
     );
   const play = () => playGossipCampaign({ ...gossip, firstSeed: seed, onSeed });
   await part(`${gossip.seeds} clusters in virtual time, from --seed ${seed}`, play);
+}
+if (campaign === 'peers') {
+  const seeds = whole('seeds', 5_000);
+  const onSeed = (passed: number) => passed % 100 === 0 && say(`${passed} seeds passed`);
+  await part(`${seeds} groups of overwatches in virtual time, from --seed ${seed}`, () =>
+    playPeersCampaign({ seeds, firstSeed: seed, onSeed }),
+  );
 }
 if (campaign === 'windows-service') {
   if (hasWine()) await part('the Windows service of the agent', () => tryWindowsService(values.packages ?? '', say));
