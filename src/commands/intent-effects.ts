@@ -14,6 +14,7 @@ import { type Entry, entriesOf, type Intent, type Section, type Subject, subject
 import { targetIn } from '../projections/intent-subjects.ts';
 import { decidingEntry, isOnlyHere } from '../projections/override-origin.ts';
 import { overrideOn } from '../projections/overrides.ts';
+import { serversOf } from '../projections/registry.ts';
 import type { Steps } from '../projections/steps.ts';
 import { trusted } from '../projections/trust.ts';
 import { revokeAgent } from './agents.ts';
@@ -109,8 +110,17 @@ function overrideEffects(name: string, state: Configured, isNew: boolean): Retur
   const data = overrideSet.data.safeParse({ ...Object(entry.value), ...targetIn(name), until: entry.until ?? null }).data;
   if (data === undefined) return invalid;
   if (known?.action === data.action && known.reason === data.reason && known.until === data.until) return [];
-  // An `up` ends by itself when another agent takes the server over.
-  return known === undefined && data.action === 'up' && !isNew ? [] : [{ type: 'override.set', data }];
+  return known === undefined && data.action === 'up' && !isNew && mayHaveEnded(entry, state) ? [] : [{ type: 'override.set', data }];
+}
+
+/** An `up` ends by itself when another agent takes the server over. One that a local override only hid applies again. */
+function mayHaveEnded({ name, change }: Entry, { intent, registry }: Configured): boolean {
+  const local = wholeEntry(entriesOf(intent, { section: 'local-override', name }));
+  if (local === undefined || local.change.version <= change.version) return true;
+  const { service, address } = targetIn(name);
+  return [...serversOf(registry, service)].some(
+    (each) => each.address === address && each.agent !== undefined && each.updatedAt > change.at,
+  );
 }
 
 function storedValue({ intent }: Configured, section: Section, name: string): Entry['value'] {

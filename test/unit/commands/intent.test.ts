@@ -131,6 +131,15 @@ describe('an override of a peer', () => {
 });
 
 describe('an override for one node', () => {
+  it('gives way to a shared up when it expires', () => {
+    const fra = nodeOf('fra');
+    fra.run(settingOverride(a, 'up'));
+    fra.run(settingOverride(a, 'drain', { expiresInMs: 1_000 }), { onlyThisNode: true });
+    advance(fra.state, day + 1_000);
+    fra.run({ kind: 'resumeIntent' });
+    assert.deepEqual(fra.overrides(), [`${a} up`]);
+  });
+
   it('reaches no peer, and the shared one applies again after it', () => {
     const [fra, ams] = [nodeOf('fra'), nodeOf('ams')];
     const shared = fra.run(settingOverride(a, 'drain'));
