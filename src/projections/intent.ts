@@ -148,9 +148,9 @@ export function copyOfIntent(intent: Intent): Intent {
 
 /** Returns a test for whether the history would gain a change. Changes that lost are listed too. */
 export function isNewTo({ changes }: ChangeHistory): (change: IntentChange) => boolean {
-  const versions = new Map(changes.map(({ id, version }) => [id, version]));
   const oldest = changes.length < listedChangesMax ? '' : (changes[0]?.version ?? '');
-  return ({ id, version, entries }) => version > (versions.get(id) ?? oldest) && entries.some(isRequested);
+  return ({ id, version, entries }) =>
+    version > oldest && entries.some(isRequested) && !changes.some((listed) => listed.id === id && listed.version >= version);
 }
 
 export function historyAfter(history: ChangeHistory, changes: readonly IntentChange[], position: number): ChangeHistory {
@@ -159,9 +159,10 @@ export function historyAfter(history: ChangeHistory, changes: readonly IntentCha
     const requested = entries.filter(isRequested);
     return { ...change, entries: requested.slice(0, listedEntriesMax), count: requested.length, position };
   });
-  const inOrder = [...history.changes, ...added].sort((a, b) => (a.version < b.version ? -1 : 1));
-  const newest = new Map(inOrder.map((change) => [change.id, change]));
-  return { clock, changes: inOrder.filter((change) => newest.get(change.id) === change).slice(-listedChangesMax) };
+  const byVersion = (a: ListedChange, b: ListedChange) => (a.version < b.version ? -1 : 1);
+  const newest = new Map(added.sort(byVersion).map((change) => [change.id, change]));
+  const all = [...history.changes.filter(({ id }) => !newest.has(id)), ...newest.values()];
+  return { clock, changes: all.sort(byVersion).slice(-listedChangesMax) };
 }
 
 /** Whether the event records an entry of the section. */
