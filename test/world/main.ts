@@ -2,7 +2,7 @@
  * Runs scenarios in a simulated internet with three sites, real resolvers and clients, and prints the clients' results.
  * See README.md. Progress is written to standard error.
  *
- *     npm run world -- SCENARIO|all|what-if [--json] [--seed N] [--keep]
+ *     npm run world -- SCENARIO|all|what-if|peers [--json] [--seed N] [--keep]
  *
  *     0   all expectations are met
  *     1   an expectation is not met
@@ -36,11 +36,16 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
 });
 const isWhatIf = positionals.join() === 'what-if';
+const isPeers = positionals.join() === 'peers';
 const chosen = positionals.includes('all') ? Object.keys(scenarios) : positionals;
 const unknown = chosen.find((name) => !Object.hasOwn(scenarios, name));
-if (!isWhatIf && (unknown !== undefined || chosen.length === 0)) {
+if (!isWhatIf && !isPeers && (unknown !== undefined || chosen.length === 0)) {
   const names = Object.entries(scenarios).map(([name, { about }]) => `  ${name.padEnd(20)} ${about}`);
-  fail(exitCodes.usage, unknown === undefined ? 'name a scenario, all, or what-if:' : `there is no scenario ${unknown}, only:`, ...names);
+  fail(
+    exitCodes.usage,
+    unknown === undefined ? 'name a scenario, all, what-if, or peers:' : `there is no scenario ${unknown}, only:`,
+    ...names,
+  );
 }
 if (!/^\d{1,9}$/.test(values.seed)) fail(exitCodes.usage, `--seed requires a whole number, not ${values.seed}`);
 const reasons = whyNoWorld(chosen.some((name) => scenarios[name]?.clocks));
@@ -56,16 +61,29 @@ function folderOnDisk(scenario: string): string {
 /** Exists only during a run. */
 const folderInMemory = '/run/world';
 
-async function play(scenario: string, folder: string, failureThreshold?: number): Promise<Figures> {
-  console.error(`${scenario}: ${scenarios[scenario]?.about}`);
-  const policy = failureThreshold === undefined ? [] : [String(failureThreshold)];
-  const program = fileURLToPath(new URL('play.ts', import.meta.url));
+/** Runs a program of this folder in its own network, and returns the JSON that it prints. */
+async function resultOf<Result>(scenario: string, folder: string, file: string, parameters: readonly string[]): Promise<Result> {
+  const program = fileURLToPath(new URL(file, import.meta.url));
   const [command = '', ...words] = [...ownNetwork, process.execPath, '--import', import.meta.resolve('tsx'), program];
-  const child = spawn(command, [...words, scenario, values.seed, folder, ...policy], { stdio: ['ignore', 'pipe', 'inherit'] });
+  const child = spawn(command, [...words, ...parameters], { stdio: ['ignore', 'pipe', 'inherit'] });
   const [output] = await Promise.all([text(child.stdout), once(child, 'close')]);
   if (values.keep) console.error(`configurations and logs are in ${folder}`);
   if (output === '') fail(exitCodes.violations, `${scenario} did not complete`);
-  return JSON.parse(output) as Figures;
+  return JSON.parse(output) as Result;
+}
+
+function play(scenario: string, folder: string, failureThreshold?: number): Promise<Figures> {
+  console.error(`${scenario}: ${scenarios[scenario]?.about}`);
+  const policy = failureThreshold === undefined ? [] : [String(failureThreshold)];
+  return resultOf(scenario, folder, 'play.ts', [scenario, values.seed, folder, ...policy]);
+}
+
+/** On disk, because a change waits for its sync. */
+async function measurePeers(): Promise<void> {
+  const folder = folderOnDisk('peers');
+  const figures = await resultOf<Record<string, number>>('peers', folder, 'peers.ts', [folder]);
+  const lines = Object.entries(figures).map(([what, figure]) => `${figure.toFixed(1).padStart(8)}  ${what}`);
+  console.log(values.json ? JSON.stringify(figures, undefined, 2) : lines.join('\n'));
 }
 
 async function playScenarios(): Promise<void> {
@@ -92,4 +110,4 @@ async function playWhatIf(): Promise<void> {
   if (predictions.some(({ isMet }) => !isMet)) process.exitCode = exitCodes.violations;
 }
 
-await (isWhatIf ? playWhatIf() : playScenarios());
+await (isWhatIf ? playWhatIf() : isPeers ? measurePeers() : playScenarios());
