@@ -9,7 +9,7 @@ import { createVariantSelector } from '../support/variant-selector.ts';
 import { demoTable } from '../unit/dns/authority/demo.ts';
 
 const skip = spawnSync('dig', ['-v']).error === undefined ? false : "dig is not installed (Debian's package is bind9-dnsutils)";
-const soa = 'SOA ns1.demo.local. hostmaster.demo.local. 1700000000 3600 600 604800 30';
+const soa = 'SOA ns1.demo.local. hostmaster.demo.local. 1700000000 14400 3600 604800 30';
 const denial = `demo.local. 30 IN ${soa}`;
 
 interface Row {

@@ -30,6 +30,8 @@ export const overwatches: readonly Machine[] = sites.map(({ overwatch }) => over
 export const servers: readonly Machine[] = sites.flatMap((each) => each.servers);
 
 export const rootServer = machine('root-server', '10.20.9.2');
+/** Serves `world` in tests in which the root does not delegate the zone itself. */
+export const parentServer = machine('parent-server', '10.20.9.3');
 export const clientHost = machine('client-host', '10.20.9.100');
 /** The scenario runs here, and queries the overwatches directly. */
 export const observerAddress = '10.20.9.1';

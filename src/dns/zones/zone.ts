@@ -37,7 +37,8 @@ export interface ZoneSet {
   readonly warnings: readonly string[];
 }
 
-const soaTimes = { refresh: 3600, retry: 600, expire: 604_800 } as const;
+/** Only secondaries use them, and zones are not transferred. Zonemaster reports lower values. */
+const soaTimes = { refresh: 14_400, retry: 3_600, expire: 604_800 } as const;
 
 /** The minimum field of the SOA. A denied address family may return as soon as an address is replaced, so its denial has no longer TTL. */
 function minimumOf({ serviceTtlSeconds = denialTtlSeconds }: Pick<Zone, 'serviceTtlSeconds'>): number {

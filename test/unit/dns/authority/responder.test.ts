@@ -4,7 +4,7 @@ import { createResponder } from '../../../../src/dns/authority/responder.ts';
 import { types } from '../../../../src/dns/protocol/codes.ts';
 import { asker, demoSerial, demoTable, lines, query, read, serviceAnswer } from './demo.ts';
 
-const soa = (zone = 'demo.local') => [`${zone} SOA ns1.${zone} hostmaster.${zone} ${demoSerial} 3600 600 604800 30`];
+const soa = (zone = 'demo.local') => [`${zone} SOA ns1.${zone} hostmaster.${zone} ${demoSerial} 14400 3600 604800 30`];
 const delegation = ['cut.demo.local NS ns.cut.demo.local', 'cut.demo.local NS ns.elsewhere.example'];
 
 const safe = { authority: ['safe.demo.local NS ns.safe.demo.local'], additional: ['ns.safe.demo.local A 192.0.2.98'] };
@@ -121,7 +121,7 @@ const rows: readonly Row[] = [
     ask: 'x.inner.demo.local',
     type: 'A',
     rcode: 'NXDOMAIN',
-    authority: [`inner.demo.local SOA ns1.inner.demo.local hostmaster.inner.demo.local ${demoSerial} 3600 600 604800 30`],
+    authority: [`inner.demo.local SOA ns1.inner.demo.local hostmaster.inner.demo.local ${demoSerial} 14400 3600 604800 30`],
   },
   { ask: 'inner.demo.local', type: 'DS', authority: soa() },
   { ask: 'demo.local', type: 'DS', authority: soa() },

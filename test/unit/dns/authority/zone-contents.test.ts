@@ -19,7 +19,7 @@ describe('export of an unsigned zone', () => {
   const lines = exported([]);
 
   it('starts with the SOA and contains all records, load-balanced names with their first answer', () => {
-    assert.equal(lines[0], 'demo.local. 3600 IN SOA ns1.demo.local. hostmaster.demo.local. 1700000000 3600 600 604800 30');
+    assert.equal(lines[0], 'demo.local. 3600 IN SOA ns1.demo.local. hostmaster.demo.local. 1700000000 14400 3600 604800 30');
     for (const line of [
       'demo.local. 3600 IN NS ns.elsewhere.example.',
       'demo.local. 60 IN MX 10 mail.demo.local.',
