@@ -15,7 +15,6 @@ import { compatServerRoutes } from './compat/servers.ts';
 import { settingsRoutes } from './compat/settings.ts';
 import { applyRoute } from './routes/apply.ts';
 import { bundleRoutes } from './routes/bundle.ts';
-import { commandRoutes } from './routes/commands.ts';
 import { domainAndRegionRoutes } from './routes/domains-and-regions.ts';
 import { historyRoutes } from './routes/history.ts';
 import { readinessRoute } from './routes/node.ts';
@@ -40,7 +39,6 @@ const subjects = [
   domainAndRegionRoutes,
   recordRoutes,
   applyRoute,
-  commandRoutes,
   compatServerRoutes,
   compatDomainRoutes,
   compatLatencyRoutes,

@@ -1,9 +1,8 @@
 /** The commands of a node, and the two possible decisions: events, or a rejection with a remedy. */
 
-import type { Actor, NewEvent, NewEventOf } from '../events/event.ts';
+import type { Actor, NewEvent } from '../events/event.ts';
 import type { Heartbeat } from '../events/heartbeats.ts';
 import type { IntentChange, IntentEntry } from '../events/intent.ts';
-import type { OperatorEvent } from '../events/operator-events.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import type { HealthCheck } from '../events/settings/health-check.ts';
 import type { MonitorSettings } from '../events/settings/monitor.ts';
@@ -102,15 +101,6 @@ export interface ChangeAtRunTime {
     | { readonly action: 'add' | 'replace' | 'update'; readonly settings: Readonly<Record<string, unknown>> }
     | { readonly action: 'remove' | 'reset' };
   readonly force: boolean;
-}
-
-/** Repeats a command that this node missed, and that another overwatch executed. */
-export interface RepeatCommand {
-  readonly kind: 'repeatCommand';
-  /** Digest of the original command, so that a later repetition with its key has no second effect. */
-  readonly digest: string;
-  /** The same changes. Those that this node would reject are left out. */
-  readonly commands: readonly Command[];
 }
 
 export interface StartNode {
@@ -327,7 +317,6 @@ export type Command =
   | UpdateServer
   | DeregisterServer
   | ChangeAtRunTime
-  | RepeatCommand
   | StartNode
   | StopNode
   | AttestAnswers
@@ -366,6 +355,8 @@ export interface CommandEnvelope {
   readonly onlyThisNode?: boolean;
 }
 
+export type Sender = Pick<CommandEnvelope, 'actor' | 'idempotencyKey' | 'token'>;
+
 /** Where a change is made. */
 export interface Origin {
   readonly node: string;
@@ -383,9 +374,6 @@ export interface Rejection {
 
 /** The events of an accepted command; none if it changes nothing. */
 export type Decision = readonly NewEvent[] | Rejection;
-
-/** The same for a command of an operator. Peers repeat only commands whose events are all listed in `events/operator-events.ts`. */
-export type OperatorDecision = readonly NewEventOf<OperatorEvent['type']>[] | Rejection;
 
 export function isRejection(decision: object): decision is Rejection {
   return 'rejected' in decision;

@@ -9,14 +9,14 @@
 import type { State } from '../projections/state.ts';
 import { trusted } from '../projections/trust.ts';
 import { unknownAgent } from './agents.ts';
-import type { CordonAgent, OperatorDecision, UncordonAgent } from './command.ts';
+import type { CordonAgent, Decision, UncordonAgent } from './command.ts';
 
-export function cordonAgent({ agent, reason }: CordonAgent, state: State): OperatorDecision {
+export function cordonAgent({ agent, reason }: CordonAgent, state: State): Decision {
   if (trusted(state.trust, agent) === undefined) return unknownAgent(agent);
   return state.cordons.get(agent)?.reason === reason ? [] : [{ type: 'agent.cordoned', data: { agent, reason } }];
 }
 
-export function uncordonAgent({ agent, reason }: UncordonAgent, state: State): OperatorDecision {
+export function uncordonAgent({ agent, reason }: UncordonAgent, state: State): Decision {
   // A peer may have cordoned an agent that is unknown here.
   if (state.cordons.has(agent)) return [{ type: 'agent.uncordoned', data: { agent, reason } }];
   return trusted(state.trust, agent) === undefined ? unknownAgent(agent) : [];

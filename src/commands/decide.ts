@@ -17,7 +17,7 @@ import { applyConfiguration } from './apply-configuration.ts';
 import { fileEntries } from './apply-file.ts';
 import { takeCheckpoint } from './checkpoint.ts';
 import { receiveClaims } from './claims.ts';
-import { type Command, type CommandEnvelope, type Decision, isRejection, type Rejection, type RepeatCommand } from './command.ts';
+import { type Command, type CommandEnvelope, type Decision, isRejection, type Rejection } from './command.ts';
 import { cordonAgent, uncordonAgent } from './cordons.ts';
 import { removeUnusedDomains } from './discovered-domains.ts';
 import { recordDnsNames } from './dns-names.ts';
@@ -102,6 +102,12 @@ function requestOf({ command, idempotencyKey: key, token, onlyThisNode }: Comman
   return { key, digest: `${commandDigest(command)}${onlyThisNode ? '+local' : ''}${scope}` };
 }
 
+/** Whether the key of the envelope decides its outcome: as a repetition, or as a key that was used for another command. */
+export function hasUsedKey(envelope: CommandEnvelope, state: State): boolean {
+  const request = requestOf(envelope);
+  return request !== undefined && earlierExecution(request, state) !== undefined;
+}
+
 /** A key that a release without keys by token has recorded counts for the same command of any token. */
 function earlierExecution(request: IdempotencyKey, { executedCommands }: State): CommandDecision | undefined {
   const executed = executedCommands.get(scopedKey(request));
@@ -145,7 +151,6 @@ const kinds: { readonly [C in Command as C['kind']]: CommandKind<C> } = {
   raiseSerials: { entries: (_command, state) => [serialEntry(allZones, state)], from: 'node' },
   mergeIntent: { rule: mergeIntent, from: 'peer' },
   resumeIntent: { rule: (_command, state) => resumeIntent(state), from: 'peer' },
-  repeatCommand: { rule: repeatCommand, from: 'peer' },
   startNode: { rule: startNode, from: 'node' },
   stopNode: { rule: stopNode, from: 'node' },
   attestAnswers: { rule: (_command, state) => attestAnswers(state), from: 'node' },
@@ -183,19 +188,6 @@ function* decisionOn(command: Command, state: State): Steps<Decision> {
   return 'next' in decision ? yield* decision : decision;
 }
 
-/** Rejected if all of its changes are. */
-function* repeatCommand({ commands }: RepeatCommand, state: State): Steps<Decision> {
-  // Clearing the override on an address also clears those on its ports.
-  const facts = new Map<string, NewEvent>();
-  let rejection: Rejection | undefined;
-  for (const command of commands) {
-    const decision = yield* decisionOn(command, state);
-    if (isRejection(decision)) rejection ??= decision;
-    else for (const event of decision) facts.set(JSON.stringify([event.type, event.data]), event);
-  }
-  return facts.size === 0 && rejection !== undefined ? rejection : [...facts.values()];
-}
-
 export function isObservation({ kind }: Command): boolean {
   return kinds[kind].from === 'observer';
 }
@@ -212,13 +204,12 @@ function isForced(command: Command): boolean {
 
 /** Excludes randomly generated values, because they differ in a repetition with the same key. */
 function commandDigest(command: Command): string {
-  if (command.kind === 'repeatCommand') return command.digest;
   const fields = Object.entries(command).filter(([name]) => name !== 'made');
   const entries = fields.sort(([a], [b]) => (a < b ? -1 : 1));
   return createHash('sha256').update(JSON.stringify(entries)).digest('hex');
 }
 
-function keyReused(key: string): Rejection {
+export function keyReused(key: string): Rejection {
   return {
     rejected: 'idempotency-key-reused',
     error: `the idempotency key ${key} was used for another command in the last 24 hours`,

@@ -13,12 +13,12 @@
  */
 import { activeMappings } from '../projections/geo-mappings.ts';
 import type { State } from '../projections/state.ts';
-import type { Decision, OperatorDecision, RecordGeoDatabase, RemoveGeoMapping, SetGeoMapping } from './command.ts';
+import type { Decision, RecordGeoDatabase, RemoveGeoMapping, SetGeoMapping } from './command.ts';
 
 /** Maximum number of mappings set by API; the configuration may contain more (I9). */
 export const geoMappingsMax = 2_000;
 
-export function setGeoMapping({ cidr, region, comment }: SetGeoMapping, state: State): OperatorDecision {
+export function setGeoMapping({ cidr, region, comment }: SetGeoMapping, state: State): Decision {
   const regions = state.configuration?.regions;
   if (regions?.has(region) !== true) {
     const known = [...(regions?.keys() ?? [])].join(', ');
@@ -33,7 +33,7 @@ export function setGeoMapping({ cidr, region, comment }: SetGeoMapping, state: S
   return [{ type: 'geo_mapping.set', data: { cidr, region, comment } }];
 }
 
-export function removeGeoMapping({ cidr }: RemoveGeoMapping, state: State): OperatorDecision {
+export function removeGeoMapping({ cidr }: RemoveGeoMapping, state: State): Decision {
   const before = state.geoMappings.find((mapping) => mapping.cidr === cidr);
   if (before !== undefined) return [{ type: 'geo_mapping.removed', data: { cidr }, cause: before.position }];
   if (activeMappings(state).some((mapping) => mapping.cidr === cidr)) {

@@ -53,6 +53,7 @@ const rules: Readonly<Record<Section, Rule>> = {
   record: none,
   peer: none,
   serial: none,
+  upgrade: none,
 };
 
 const invalid = 'this release cannot apply its value';

@@ -15,7 +15,7 @@ import type { Command } from './command.ts';
 import { type Configured, currentValue, fileOf, liveEntries, settingsOfServer, settingsWith, type Valued } from './intent-values.ts';
 
 /** An agent states its servers itself, so a change of them is for the overwatches that are running now. */
-const agentServerMs = 5 * 60_000;
+export const agentServerMs = 5 * 60_000;
 
 export function entriesFor(command: Command, events: readonly NewEvent[], state: Configured): readonly IntentEntry[] {
   return events.flatMap((event) => entriesOfEvent(command, event, state));

@@ -15,6 +15,7 @@
  *     server                     SERVICE ENDPOINT           the same, with the `order` of its addition or its `position` in an applied file
  *     peer                       FINGERPRINT                {url}
  *     serial                     ZONE, or . for all         a number
+ *     upgrade                    log                        the last position of an earlier release, until the first merge has read it
  *
  * The value of a setting is {to}, {} for its default, or null: as in the whole subject.
  */

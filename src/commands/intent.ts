@@ -81,7 +81,7 @@ export function changeId(version: string, request: IdempotencyKey | undefined): 
 
 /** The sections whose subjects belong to one service, and those that change no zone. Others may change any. */
 const ofService: ReadonlySet<string> = new Set(['override', 'server']);
-const ofNoZone: ReadonlySet<string> = new Set(['local-override', 'agent-token', 'gossip-key', 'peer', 'serial']);
+const ofNoZone: ReadonlySet<string> = new Set(['local-override', 'agent-token', 'gossip-key', 'peer', 'serial', 'upgrade']);
 
 function serialEntries(entries: readonly IntentEntry[], state: Configured): readonly IntentEntry[] {
   const { domains, zones } = state.configuration;
@@ -110,7 +110,7 @@ export function beyondLimit(entries: readonly IntentEntry[], { intent }: Configu
 }
 
 /** A view of the state with these changes. Only the sections that they touch are copied. */
-function withChanges(state: Configured, changes: readonly IntentChange[]): Configured {
+export function withChanges(state: Configured, changes: readonly IntentChange[]): Configured {
   const intent = new Map(state.intent);
   for (const entry of changes.flatMap(entriesIn)) {
     const known = intent.get(entry.section);

@@ -3,12 +3,12 @@ import { targetText } from '../projections/endpoint.ts';
 import type { Override } from '../projections/overrides.ts';
 import { serversOf } from '../projections/registry.ts';
 import type { State } from '../projections/state.ts';
-import type { ClearOverride, OperatorDecision, Rejection, SetOverride } from './command.ts';
+import type { ClearOverride, Decision, Rejection, SetOverride } from './command.ts';
 import { unknownService } from './unknown-service.ts';
 
 type Target = Pick<SetOverride, 'service' | 'address' | 'port'>;
 
-export function setOverride(command: SetOverride, state: State): OperatorDecision {
+export function setOverride(command: SetOverride, state: State): Decision {
   const { service, address, port, action, reason, authority, expiresInMs, onlyDrains = false } = command;
   const unknown = unknownTarget(command, state);
   if (unknown !== undefined) return unknown;
@@ -40,7 +40,7 @@ function unknownTarget({ service, address, port }: Target, state: State): Reject
  *     any        none that is a drain         with `onlyDrains` rejected: outranked
  *     any        none                         rejected: unknown-override, or service-alias
  */
-export function clearOverride(command: ClearOverride, state: State): OperatorDecision {
+export function clearOverride(command: ClearOverride, state: State): Decision {
   const { service, address, port, authority, reason, onlyDrains = false } = command;
   const found = overridesOn(command, state);
   const drains = onlyDrains ? found.filter(({ action }) => action === 'drain') : found;

@@ -28,14 +28,7 @@ import type { ActiveConfiguration } from '../projections/configuration.ts';
 import { endpointText } from '../projections/endpoint.ts';
 import { type Server, serverOf, serversIn } from '../projections/registry.ts';
 import type { State } from '../projections/state.ts';
-import {
-  type DeregisterServer,
-  isRejection,
-  type OperatorDecision,
-  type RegisterServer,
-  type Rejection,
-  type UpdateServer,
-} from './command.ts';
+import { type Decision, type DeregisterServer, isRejection, type RegisterServer, type Rejection, type UpdateServer } from './command.ts';
 import { serverNetworkProblem } from './server-networks.ts';
 import { unknownService } from './unknown-service.ts';
 
@@ -50,7 +43,7 @@ export const tooManyServers: Rejection = {
 
 type Target = Pick<RegisterServer, 'service' | 'address' | 'port'>;
 
-export function registerServer(command: RegisterServer, state: State): OperatorDecision {
+export function registerServer(command: RegisterServer, state: State): Decision {
   const active = configurationWith(command.service, state);
   if (isRejection(active)) return active;
   const { service, address, port, weight, host, healthCheck } = command;
@@ -63,7 +56,7 @@ export function registerServer(command: RegisterServer, state: State): OperatorD
   return serverProblem(active, data, undefined) ?? [{ type: 'server.registered', data: { ...data, source: 'api' } }];
 }
 
-export function updateServer(command: UpdateServer, state: State): OperatorDecision {
+export function updateServer(command: UpdateServer, state: State): Decision {
   const known = knownServer(command, state);
   if (isRejection(known)) return known;
   const { server, active } = known;
@@ -78,7 +71,7 @@ export function updateServer(command: UpdateServer, state: State): OperatorDecis
   return JSON.stringify(before) === JSON.stringify(after) ? [] : [{ type: 'server.updated', data: { service, address, port, ...after } }];
 }
 
-export function deregisterServer(command: DeregisterServer, state: State): OperatorDecision {
+export function deregisterServer(command: DeregisterServer, state: State): Decision {
   const known = knownServer(command, state);
   if (isRejection(known)) return known;
   const { service, address, port, source } = known.server;

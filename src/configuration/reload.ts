@@ -6,10 +6,10 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { deserialize } from 'node:v8';
 import { Worker } from 'node:worker_threads';
-import { isRejection } from '../commands/command.ts';
+import { isRejection, type Sender } from '../commands/command.ts';
 import type { Engine } from '../engine/engine.ts';
 import { keepEncoding } from '../events/encoded-value.ts';
-import type { Actor, Event } from '../events/event.ts';
+import type { Event } from '../events/event.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import type { Domain } from '../events/settings/domains.ts';
 import type { Region } from '../events/settings/regions.ts';
@@ -39,7 +39,7 @@ export interface ActiveSecrets {
 }
 
 /** Applies the current file. `force` skips the check for names without a healthy server. */
-export type Reload = (request: { readonly actor: Actor; readonly force: boolean; readonly key?: string }) => Promise<ReloadOutcome>;
+export type Reload = (request: Sender & { readonly force: boolean }) => Promise<ReloadOutcome>;
 
 export interface ReloadOptions {
   readonly path: string;
@@ -59,7 +59,7 @@ export interface ReloadOptions {
 export function createReload(options: ReloadOptions): Reload {
   const { path, engine, redactionKey, logger, started, secrets } = options;
 
-  const attempt: Reload = async ({ actor, force, key: idempotencyKey }) => {
+  const attempt: Reload = async ({ force, ...sender }) => {
     const prepared = await prepareConfiguration({ path, redactionKey, started });
     if ('error' in prepared) return rejected(prepared.error, prepared.remedy);
     const { configuration, digest, warnings, needRestart, variables } = prepared;
@@ -69,7 +69,7 @@ export function createReload(options: ReloadOptions): Reload {
     // Keep both until the command is decided, because applied events look up secrets immediately.
     secrets.current = new Map([...before, ...prepared.secrets]);
     const command = { kind: 'applyConfiguration', configuration, checkedDigest: digest, force } as const;
-    const outcome = await engine.execute({ actor, command, ...(idempotencyKey !== undefined && { idempotencyKey }) });
+    const outcome = await engine.execute({ ...sender, command });
     // A repeated command changes nothing, so another configuration may be active.
     secrets.current = isRejection(outcome) || outcome.repeated ? before : prepared.secrets;
     if (isRejection(outcome)) return rejected(outcome.error, outcome.remedy);

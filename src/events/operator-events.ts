@@ -1,4 +1,4 @@
-/** Events of operators' commands, as overwatches exchange them, so that one that missed a command can repeat it. */
+/** The commands that the release 075815ea exchanges instead of changes. It rejects any other event or field. */
 import { z } from 'zod';
 import { agentCordoned, agentUncordoned } from './agents.ts';
 import { actor, idempotencyKey } from './envelope-parts.ts';
@@ -30,16 +30,10 @@ export type OperatorEvent = {
 }[Definition['type']];
 
 const schemas: readonly z.ZodType[] = definitions.map(({ type, data }) => z.strictObject({ type: z.literal(type), data }));
-const operatorEvent = z.union(schemas as [z.ZodType, z.ZodType]) as z.ZodType<OperatorEvent>;
-const types: ReadonlySet<string> = new Set(definitions.map(({ type }) => type));
-
-/** Whether a command with this event can be repeated by other overwatches. */
-export function isOperatorEvent(event: { readonly type: string }): event is OperatorEvent {
-  return types.has(event.type);
-}
+export const operatorEvent = z.union(schemas as [z.ZodType, z.ZodType]) as z.ZodType<OperatorEvent>;
 
 /** Events of one command; one can change at most this many servers. */
-const eventsMax = 1_000;
+export const operatorEventsMax = 1_000;
 
 /** An executed command. */
 export const operatorCommand = z.strictObject({
@@ -48,6 +42,9 @@ export const operatorCommand = z.strictObject({
   /** Time of its execution by the clock of the node, and milliseconds since then, because clocks differ. */
   at: timestamp,
   age_ms: z.int().nonnegative(),
-  events: z.array(operatorEvent).min(1).max(eventsMax),
+  events: z.array(operatorEvent).min(1).max(operatorEventsMax),
 });
 export type OperatorCommand = z.output<typeof operatorCommand>;
+
+export const commandPage = z.object({ commands: z.array(operatorCommand), position: z.int(), complete: z.boolean() });
+export type CommandPage = z.output<typeof commandPage>;

@@ -24,6 +24,13 @@ export interface ExchangeParts {
   /** The name of this node. */
   readonly node: string;
   readonly logger: Pick<Logger, 'info' | 'warn'>;
+  /** Omitted: neither this node nor a peer ever ran a release without intent. */
+  readonly upgrade?: {
+    /** Resolves when the changes may be merged, to those that are merged. */
+    beforeMerge(changes: readonly IntentChange[]): Promise<readonly IntentChange[]>;
+    /** Takes the place of a comparison with an outdated peer. */
+    fetchCommands(peer: Peer): Promise<void>;
+  };
 }
 
 /** A peer, as this node has seen it since its start. */
@@ -67,7 +74,7 @@ interface Link extends Pick<PeerView, 'peer'> {
   isPushing: boolean;
 }
 
-export function createExchange({ engine, clock, channel, node, logger }: ExchangeParts): Exchange {
+export function createExchange({ engine, clock, channel, node, logger, upgrade }: ExchangeParts): Exchange {
   const { state } = engine;
   const digests = createIntentDigests(state.intent);
   const knownLinks = new WeakMap<Peer, Link>();
@@ -99,7 +106,8 @@ export function createExchange({ engine, clock, channel, node, logger }: Exchang
   async function merge(from: string, received: readonly IntentChange[]): Promise<readonly IntentChange[]> {
     const changes = fromWire(received, clock.now());
     if (changes.length === 0) return changes;
-    const outcome = await engine.execute({ actor: { kind: 'system', name: 'peer' }, command: { kind: 'mergeIntent', from, changes } });
+    const command = { kind: 'mergeIntent', from, changes: upgrade === undefined ? changes : await upgrade.beforeMerge(changes) } as const;
+    const outcome = await engine.execute({ actor: { kind: 'system', name: 'peer' }, command });
     if (isRejection(outcome)) throw new PeerError(`${node} cannot store changes: ${outcome.error}`);
     const last = outcome.events.at(-1);
     const merged = last?.type === 'intent.merged' ? last.data.changes : [];
@@ -133,8 +141,11 @@ export function createExchange({ engine, clock, channel, node, logger }: Exchang
     link.round ??= synchronize(link)
       .then(
         () => true,
-        (error) => {
+        async (error) => {
           failed(link, error);
+          if (!isUnsupported(error)) return false;
+          onResponse();
+          await upgrade?.fetchCommands(link.peer).catch((error) => isUnsupported(error) || failed(link, error));
           return false;
         },
       )

@@ -28,7 +28,8 @@ export type Section =
   | 'region'
   | 'record'
   | 'peer'
-  | 'serial';
+  | 'serial'
+  | 'upgrade';
 
 export interface Entry extends IntentEntry {
   readonly change: Omit<IntentChange, 'entries'>;
@@ -81,10 +82,10 @@ export function subjectsIn(intent: Intent): number {
 }
 
 /** Whether peers receive the entry. */
-export const isShared = ({ section }: Subject): boolean => section !== 'local-override';
+export const isShared = ({ section }: Subject): boolean => section !== 'local-override' && section !== 'upgrade';
 
 /** Whether an operator requested the entry; serials only follow from others. */
-export const isRequested = ({ section }: Subject): boolean => section !== 'serial';
+export const isRequested = ({ section }: Subject): boolean => section !== 'serial' && section !== 'upgrade';
 
 export const timeOf = (version: string): number => Number(version.slice(0, version.indexOf('-')));
 

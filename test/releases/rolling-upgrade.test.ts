@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { app, database, type NodeName, nearest, siteNumbers, tokens } from './configurations.ts';
-import { answers, configurePeers, failOver, isEnrolled, shareNewKey } from './operations.ts';
+import { answers, change, configurePeers, failOver, isEnrolled, shareNewKey } from './operations.ts';
 import { buildCommit, checkout, type Program, previousRelease } from './programs.ts';
 import { noResponse, type Question } from './query.ts';
 import { becomes, openSite, type Site } from './site.ts';
@@ -71,6 +71,23 @@ async function restartAndCatchUp(node: NodeName, program: Program, network: stri
   );
 }
 
+const standby = `/overrides/${database}/127.0.1.11`;
+const reasonOn = async (node: NodeName, path = standby) => (await site.request<{ reason: string }>(node, 'GET', path)).body.reason;
+const networksOn = async (node: NodeName) =>
+  (await site.get<{ mappings: { cidr: string; source: string }[] }>(node, '/geo/mappings')).mappings
+    .flatMap(({ cidr, source }) => (source === 'api' ? [cidr] : []))
+    .sort();
+const only = (node: NodeName) => `--api ${site.url(node, 'api')} --token ${tokens.admin} --timeout 60s`;
+
+/** The earlier release repeats an old clear over a newer override, and shares nothing that has no key. */
+async function divergeUnderOldRelease(): Promise<void> {
+  await change(site, 'overwatch-1', 'PUT', standby, { action: 'down', reason: 'first' });
+  await change(site, 'overwatch-2', 'PUT', '/geo/mappings', { cidr: '127.30.0.0/16', region: 'west' });
+  await site.run(old, `overrides clear ${database} 127.0.1.11 --context one`);
+  for (const node of overwatches) await change(site, node, 'PUT', standby, { action: 'down', reason: 'disk is corrupt' });
+  await restart('overwatch-2', old);
+}
+
 before(async () => {
   old = await buildCommit(previousRelease);
   site = await openSite(siteNumbers.upgrade);
@@ -79,6 +96,7 @@ before(async () => {
   for (const node of [...overwatches, ...agents]) await site.start(old, node);
   await answers(site, overwatches, app, 1, 2, 3, 101, 102);
   await failOver(site, overwatches);
+  await divergeUnderOldRelease();
   await site.run(old, `overrides set ${app} 127.0.1.2 down --reason broken --context both`);
   await site.run(old, `drain ${app} 127.0.1.3 --reason deployment --context both`);
   await site.run(old, 'drain on --reason maintenance --config agent-2.yaml');
@@ -108,8 +126,36 @@ test('a new overwatch gets missed commands from an old one, and accepts old and 
   await assertSameAnswers();
 });
 
-test('an old overwatch gets missed commands from a new one', async () => {
+test('a new overwatch keeps its override, although the old one repeated an older clear after it', async () => {
+  assert.equal(await reasonOn('overwatch-1'), 'disk is corrupt');
+  await site.run(old, `geo set 127.22.0.0/16 west ${only('overwatch-2')}`);
+  await becomes(async () => (await networksOn('overwatch-1')).includes('127.22.0.0/16'), true);
+  assert.equal(await reasonOn('overwatch-1'), 'disk is corrupt');
+});
+
+test('an old overwatch gets the changes of a new one, also without a key, but no local override', async () => {
+  const node = 'overwatch-1';
+  const server = `/services/spare.test/servers/127.0.1.4:${site.webPort}`;
+  await change(site, node, 'POST', '/domains', { name: 'spare.test', regions: ['west'] });
+  await change(site, node, 'PATCH', '/domains/spare.test', { ttl: 77 });
+  await change(site, node, 'POST', '/services/spare.test/servers', { address: '127.0.1.4', port: site.webPort });
+  await change(site, node, 'PATCH', server, { weight: 30 });
+  await change(site, node, 'PUT', `/overrides/${app}/127.0.1.101?only_this_node=true`, { action: 'up', reason: 'local' });
   await restartAndCatchUp('overwatch-2', old, '127.21.0.0/16');
+  assert.match(JSON.stringify(await site.get('overwatch-2', '/domains/spare.test')), /"ttl":77/);
+  assert.match(JSON.stringify(await site.get('overwatch-2', '/services/spare.test/servers')), /"weight":30/);
+  assert.equal(await reasonOn('overwatch-2', `/overrides/${app}/127.0.1.101`), 'unknown-override');
+  assert.doesNotMatch(site.output('overwatch-2'), /missed command rejected/);
+  await assertSameAnswers();
+});
+
+test('no change returns to the overwatch that it came from, and sync of both releases finds nothing', async () => {
+  const { changes } = await site.get<{ changes: unknown[] }>('overwatch-1', '/changes');
+  await site.run(old, `geo set 127.23.0.0/16 west ${only('overwatch-2')}`);
+  await becomes(async () => (await networksOn('overwatch-1')).includes('127.23.0.0/16'), true);
+  assert.equal((await site.get<{ changes: unknown[] }>('overwatch-1', '/changes')).changes.length, changes.length + 1);
+  assert.match(await site.run(checkout, 'sync --dry-run --context both'), /no command of the last 24 hours is missing on 2 nodes/);
+  await site.run(old, 'sync --context both');
   await assertSameAnswers();
 });
 
@@ -154,6 +200,15 @@ test('the last overwatch is upgraded, and no answer has failed or changed', asyn
   for (const agent of agents) await isEnrolled(site, checkout, agent);
   await assertSameAnswers();
   context.diagnostic(`${answered} answers`);
+});
+
+test('the upgraded overwatches converge: no newer override is lost, and changes without a key are shared', async () => {
+  for (const node of overwatches) {
+    await becomes(() => reasonOn(node), 'disk is corrupt');
+    await becomes(() => networksOn(node), [20, 21, 22, 23, 30].map((part) => `127.${part}.0.0/16`));
+  }
+  assert.match(await site.run(checkout, 'sync --dry-run --context one'), /no change is missing on 2 nodes/);
+  await assertSameAnswers();
 });
 
 test('the upgraded nodes still react to changes', async () => {

@@ -41,10 +41,12 @@ import { monitorRoutes } from '../../src/nodes/features/monitors/routes.ts';
 import { changeRoutes } from '../../src/nodes/features/peers/change-routes.ts';
 import { openRelay } from '../../src/nodes/features/peers/relay.ts';
 import { peerRoutes } from '../../src/nodes/features/peers/routes.ts';
+import { syncRoutes } from '../../src/nodes/features/peers/sync-routes.ts';
 import { publisherRoutes } from '../../src/nodes/features/publishers/routes.ts';
 import { openChannel } from '../../src/peers/channel.ts';
 import { createDrift } from '../../src/peers/drift.ts';
 import { createExchange } from '../../src/peers/exchange.ts';
+import { serveOutdatedPeers } from '../../src/peers/outdated-peers.ts';
 import { type VirtualClock, virtualClock } from '../../src/platform/clock.ts';
 import type { QueryMix } from '../../src/projections/query-mix.ts';
 import { applying, order } from './given.ts';
@@ -116,6 +118,14 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
   const keys = options.keys ? await openKeys({ engine, clock, logger, secrets: join(folder, 'secrets') }) : noKeys;
   const channel = openChannel({ state: engine.state, clock, secrets: join(folder, 'secrets'), node: log.node, logger });
   const exchange = createExchange({ engine, clock, channel, node: log.node, logger });
+  const outdated = serveOutdatedPeers({
+    engine,
+    clock,
+    channel,
+    logger,
+    beforeMerge: async (changes) => changes,
+    raiseSerials: async () => {},
+  });
   const drift = createDrift({ state: engine.state, clock, channel, exchange });
   listeners.push(drift.listener);
   const keySync = await openKeySync({ engine, clock, random: () => 0, keys, channel, node: log.node, logger });
@@ -144,6 +154,7 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
     leaseRoutes(api, context, () => []);
     peerRoutes(api, context, { channel, exchange });
     changeRoutes(api, context);
+    syncRoutes(api, context, { exchange, outdated });
     openRelay(channel, exchange, true)(api, context);
     publisherRoutes(api, { status: () => [], reconcilers: () => [] });
     trafficRoutes(api, context, recentQueries);

@@ -4,7 +4,7 @@ import { identityOf } from '../http/authentication.ts';
 import { ApiError } from '../http/errors.ts';
 import type { Api } from '../http/server.ts';
 import { adminAccess, flag, responses } from '../http/shapes.ts';
-import { commandHeaders, reasonText, requireReasonWithForce } from './execute-command.ts';
+import { commandHeaders, reasonText, requireReasonWithForce, senderOf } from './execute-command.ts';
 import type { RouteContext } from './route-context.ts';
 
 const reloadQuery = requireReasonWithForce(
@@ -34,12 +34,11 @@ export function configurationRoutes(api: Api, { reload, logger }: RouteContext):
     response: responses(reloadAnswer),
   };
   api.post('/config/reload', { config: adminAccess, schema }, async (request) => {
-    const key = request.headers['idempotency-key'];
-    const { actor } = identityOf(request);
+    const sender = senderOf(identityOf(request), request.headers['idempotency-key']);
     const { force, reason } = request.query;
-    const outcome = await reload({ actor, force, ...(key !== undefined && { key }) });
+    const outcome = await reload({ ...sender, force });
     if (!outcome.applied) throw new ApiError('configuration-inconsistent', outcome.error, outcome.remedy);
-    if (force) logger.warn({ actor, reason }, 'configuration applied with force');
+    if (force) logger.warn({ actor: sender.actor, reason }, 'configuration applied with force');
     const { position, replaced, needRestart, variables } = outcome;
     return {
       applied: true as const,

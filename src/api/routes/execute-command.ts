@@ -4,7 +4,7 @@
  */
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
-import { type Command, type CommandEnvelope, isRejection } from '../../commands/command.ts';
+import { type Command, type CommandEnvelope, isRejection, type Sender } from '../../commands/command.ts';
 import type { Engine } from '../../engine/engine.ts';
 import type { Event } from '../../events/event.ts';
 import { encodeFamilies, familiesSchema } from '../../history/answer-shapes.ts';
@@ -49,13 +49,12 @@ export const commandQuery = requireReasonWithForce(
 export const guardedCommand = { querystring: commandQuery, headers: commandHeaders };
 
 /** Throws if the token of the client does not permit the command. */
-export function commandEnvelope({ actor, limits, byToken }: Identity, key: string | undefined, command: Command): CommandEnvelope {
-  return {
-    command: permitted(command, limits, actor.name),
-    actor,
-    ...(key !== undefined && { idempotencyKey: key }),
-    ...(byToken && { token: actor.name }),
-  };
+export function commandEnvelope(identity: Identity, key: string | undefined, command: Command): CommandEnvelope {
+  return { command: permitted(command, identity.limits, identity.actor.name), ...senderOf(identity, key) };
+}
+
+export function senderOf({ actor, byToken }: Identity, key: string | undefined): Sender {
+  return { actor, ...(key !== undefined && { idempotencyKey: key }), ...(byToken && { token: actor.name }) };
 }
 
 /** Throws a rejection as its error response. */

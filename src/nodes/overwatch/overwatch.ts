@@ -42,8 +42,9 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
     const nodeId = configuration.overwatch.identity.node_id;
     const { node, configure, serve, reportReady } = await runner.open({ folder, nodeId, firstNeeded: exports.firstNeeded });
     setupTraefik(node, traefik);
+    const isUpgrade = node.engine.state.configuration !== undefined && node.engine.state.intent.size === 0;
     const dnsNames = await setupDnsNames(node, configure);
-    const peers = await setupPeers(node);
+    const peers = await setupPeers(node, isUpgrade);
 
     const countries = await setupGeography(node);
     const dnssec = await setupDnssec(node, peers.channel);

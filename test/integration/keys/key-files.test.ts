@@ -57,7 +57,7 @@ describe('first key', () => {
   ] as const) {
     it(`has the configured algorithm, as has its successor: ${algorithm}`, async (test) => {
       const node = await runNode(test, { folder: newFolder(test), configuration: withDnssec({ algorithm }) });
-      await node.keys.rotate(app, someone);
+      await node.keys.rotate(app, { actor: someone });
       const points = keysOf(node.engine.state, app).map(({ publicKey }) => Buffer.from(publicKey, 'base64').length);
       assert.deepEqual(points, [bytes, bytes]);
       assert.equal(node.keys.signingOf(app)?.dataKey.sign(Buffer.from('data')).length, bytes);
@@ -214,7 +214,7 @@ describe('private keys', () => {
   it('are not in events, log files, log messages and exports', async (test) => {
     const folder = newFolder(test);
     const node = await runNode(test, { folder });
-    await node.keys.rotate(app, someone);
+    await node.keys.rotate(app, { actor: someone });
     const files = readdirSync(placeOf(folder)).map((name) => readFileSync(join(placeOf(folder), name), 'utf8'));
     assert.equal(files.length, 2);
     await node.engine.stop();

@@ -22,7 +22,7 @@ const signsWith = (node: SyncNode) => node.keys.signingOf(app)?.dataKey.keyTag;
 const refusedAt = (node: SyncNode) => node.sync.peers().map(({ rejectedKeys }) => rejectedKeys);
 
 async function rotate(node: SyncNode): Promise<number> {
-  const outcome = await node.keys.rotate(app, someone);
+  const outcome = await node.keys.rotate(app, { actor: someone });
   assert(!isRejection(outcome), JSON.stringify(outcome));
   return tagsOf(node).at(-1) as number;
 }

@@ -27,7 +27,7 @@ const keyAt = (node: KeyNode, index: number) => {
 };
 
 async function rotate(node: KeyNode) {
-  const outcome = await node.keys.rotate(app, someone, 'my key');
+  const outcome = await node.keys.rotate(app, { actor: someone, idempotencyKey: 'my key' });
   assert(!isRejection(outcome), JSON.stringify(outcome));
 }
 
@@ -200,9 +200,9 @@ describe('key rotation', () => {
     const folder = newFolder(test);
     const node = await runNode(test, { folder });
     await rotate(node);
-    const again = await node.keys.rotate(app, someone, 'my key');
+    const again = await node.keys.rotate(app, { actor: someone, idempotencyKey: 'my key' });
     assert('repeated' in again && again.repeated);
-    const other = await node.keys.rotate(app, someone, 'another key');
+    const other = await node.keys.rotate(app, { actor: someone, idempotencyKey: 'another key' });
     assert('rejected' in other && other.rejected === 'rotation-in-progress');
     assert.equal(readdirSync(join(folder, 'secrets', 'dnssec')).length, 2, 'no unused key file remains');
     await node.give({ kind: 'abortRotation', zone: app, reason: 'a mistake', force: false });

@@ -46,7 +46,7 @@ test('exposes signing status, key age and rotation stage', async (context) => {
   const { clock, keys, samples, engine } = await running(context, oneDomain(['192.0.2.1']));
   const first = engine.state.keys.get(app)?.[0]?.keyTag;
   await clock.moveTo(61_000);
-  await keys.rotate(app, someone);
+  await keys.rotate(app, { actor: someone });
   const second = engine.state.keys.get(app)?.[1]?.keyTag;
   assert.deepEqual(
     [await samples('enabled'), await samples('managed_zones'), await samples('zones_without_key')],

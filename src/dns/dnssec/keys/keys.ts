@@ -1,9 +1,9 @@
 /** The DNSSEC keys of a running node, as its signer, API and key sync use them. `zone-keys.ts` implements this. */
 import type { KeyObject } from 'node:crypto';
-import type { Rejection } from '../../../commands/command.ts';
+import type { Rejection, Sender } from '../../../commands/command.ts';
 import type { ImportKey } from '../../../commands/key-commands.ts';
 import type { Listener, Outcome } from '../../../engine/engine.ts';
-import type { Actor, Event } from '../../../events/event.ts';
+import type { Event } from '../../../events/event.ts';
 import type { SecretsError } from '../../../platform/secrets-folder.ts';
 import type { ZoneKey } from '../../../projections/key-rotation.ts';
 import type { SigningKey, ZoneSigning } from '../zone-signing.ts';
@@ -23,11 +23,7 @@ export interface Keys {
   /** Why the keys of a zone cannot be used; undefined: there is no error. */
   errorOf(zone: string): SecretsError | undefined;
   /** Starts a rotation: creates the successor, stores it on disk and records an event. */
-  rotate(
-    zone: string,
-    actor: Actor,
-    idempotencyKey?: string,
-  ): Promise<Rejection | { readonly events: readonly Event[]; readonly repeated: boolean }>;
+  rotate(zone: string, sender: Sender): Promise<Rejection | { readonly events: readonly Event[]; readonly repeated: boolean }>;
   /** Imports a key that matches the command: stores it on disk and records an event. */
   importKey(command: Omit<ImportKey, 'kind'>, privateKey: KeyObject): Promise<Outcome>;
   /** Returns a key of this node for signing. */

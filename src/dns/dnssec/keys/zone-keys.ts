@@ -14,7 +14,8 @@
  */
 
 import type { KeyObject } from 'node:crypto';
-import { type CommandEnvelope, isRejection } from '../../../commands/command.ts';
+import { type CommandEnvelope, isRejection, type Sender } from '../../../commands/command.ts';
+import { hasUsedKey } from '../../../commands/decide.ts';
 import type { GeneratedKey, ImportKey } from '../../../commands/key-commands.ts';
 import { rotationRefusal } from '../../../commands/zone-keys.ts';
 import type { Engine, Listener, Outcome } from '../../../engine/engine.ts';
@@ -148,14 +149,10 @@ export async function openKeys({ engine, clock, secrets, logger, onChange, resol
 
   const withoutKeys = () => signedZones().filter((zone) => keysOf(state, zone).length === 0);
 
-  async function rotate(zone: string, actor: Actor, idempotencyKey?: string) {
-    const commandFor = (made: GeneratedKey): CommandEnvelope => ({
-      command: { kind: 'startRotation', zone, made },
-      actor,
-      ...(idempotencyKey !== undefined && { idempotencyKey }),
-    });
+  async function rotate(zone: string, sender: Sender) {
+    const commandFor = (made: GeneratedKey): CommandEnvelope => ({ command: { kind: 'startRotation', zone, made }, ...sender });
     // A repeated command returns the earlier result without a new key.
-    if (idempotencyKey !== undefined && state.executedCommands.has(idempotencyKey)) return engine.execute(commandFor(placeholderKey));
+    if (hasUsedKey(commandFor(placeholderKey), state)) return engine.execute(commandFor(placeholderKey));
     const rejection = rotationRefusal(state, zone);
     if (rejection !== undefined) return rejection;
     const active = activeKeyOf(keysOf(state, zone)) as ZoneKey;
@@ -214,7 +211,7 @@ export async function openKeys({ engine, clock, secrets, logger, onChange, resol
     }
     switch (next.step) {
       case 'rotate': {
-        const outcome = await rotate(zone, system);
+        const outcome = await rotate(zone, { actor: system });
         if (isRejection(outcome)) recheck.add(zone);
         return;
       }

@@ -9,7 +9,7 @@ import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError, rejectionError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { adminAccess, flag, formatDeadline, noQuery, responses, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
-import { commandEnvelope, commandHeaders, executeCommand, reasonText } from '../../../api/routes/execute-command.ts';
+import { commandEnvelope, commandHeaders, executeCommand, reasonText, senderOf } from '../../../api/routes/execute-command.ts';
 import type { RouteContext } from '../../../api/routes/route-context.ts';
 import { isRejection } from '../../../commands/command.ts';
 import type { KeySync, SyncResult } from '../../../dns/dnssec/key-sync/key-sync.ts';
@@ -255,7 +255,7 @@ function changeRoutes(api: Api, context: DnssecContext): void {
     response: responses(changeAnswer),
   };
   api.post('/dnssec/rotate', { config: adminAccess, schema: rotateSchema }, async (request) => {
-    const outcome = await context.keys.rotate(request.body.zone, identityOf(request).actor, request.headers['idempotency-key']);
+    const outcome = await context.keys.rotate(request.body.zone, senderOf(identityOf(request), request.headers['idempotency-key']));
     if (isRejection(outcome)) throw rejectionError(outcome);
     return after(request.body.zone, outcome.repeated);
   });

@@ -5,7 +5,9 @@ import { setTimeout } from 'node:timers/promises';
 import type { Sharing } from '../../../api/routes/route-context.ts';
 import { type Channel, openChannel } from '../../../peers/channel.ts';
 import { createExchange, type Exchange } from '../../../peers/exchange.ts';
+import { openFirstMerge } from '../../../peers/first-merge.ts';
 import { exchangeLimits } from '../../../peers/intent-protocol.ts';
+import { serveOutdatedPeers } from '../../../peers/outdated-peers.ts';
 import { createResumer } from '../../../peers/resume.ts';
 import { openSharedSecrets, type SharedSecrets } from '../../../peers/shared-secrets.ts';
 import { isRaiseDue } from '../../../projections/serials.ts';
@@ -13,6 +15,7 @@ import type { Node } from '../../node.ts';
 import { changeRoutes } from './change-routes.ts';
 import { openRelay } from './relay.ts';
 import { peerRoutes } from './routes.ts';
+import { syncRoutes } from './sync-routes.ts';
 
 export interface NodePeers extends Sharing {
   readonly channel: Channel;
@@ -25,14 +28,21 @@ export interface NodePeers extends Sharing {
   open(): Promise<void>;
 }
 
-export async function setupPeers(node: Node): Promise<NodePeers> {
+/** `isUpgrade`: whether a release without intent wrote the log until this start. */
+export async function setupPeers(node: Node, isUpgrade: boolean): Promise<NodePeers> {
   const { engine, world, logger } = node;
   const { state } = engine;
   const { clock } = world;
   const origin = { node: world.log.node, id: randomBytes(6).toString('hex') };
   const channel = openChannel({ state, clock, secrets: join(node.folder, 'secrets'), node: origin.node, logger });
   node.onStop(channel.close);
-  const exchange = createExchange({ engine, clock, channel, node: origin.node, logger });
+  const actor = { kind: 'system', name: 'overwatch' } as const;
+  const raiseSerials = () => engine.execute({ actor, origin, command: { kind: 'raiseSerials' } }, { mayBuffer: true });
+  const firstMerge = await openFirstMerge({ engine, log: world.log, clock, channel, origin, logger }, isUpgrade);
+  node.onStop(firstMerge.stop);
+  const outdated = serveOutdatedPeers({ engine, clock, channel, logger, beforeMerge: firstMerge.beforeMerge, raiseSerials });
+  const upgrade = { beforeMerge: firstMerge.beforeMerge, fetchCommands: outdated.fetchCommands };
+  const exchange = createExchange({ engine, clock, channel, node: origin.node, logger, upgrade });
   node.onChange(exchange.listener);
   node.onStop(exchange.stop);
 
@@ -46,8 +56,6 @@ export async function setupPeers(node: Node): Promise<NodePeers> {
   node.onChange(resumer.listener);
   await resumer.resume();
 
-  const actor = { kind: 'system', name: 'overwatch' } as const;
-  const raiseSerials = () => engine.execute({ actor, origin, command: { kind: 'raiseSerials' } }, { mayBuffer: true });
   if (isRaiseDue(state)) await raiseSerials();
   node.onChange(({ cause }) => void ('event' in cause && cause.event.type === 'configuration.applied' && raiseSerials()));
 
@@ -68,11 +76,13 @@ export async function setupPeers(node: Node): Promise<NodePeers> {
     secrets,
     async open() {
       await channel.listen();
+      firstMerge.start();
       await mayAnswer;
     },
   };
   node.routes((api, context) => peerRoutes(api, context, peers));
   node.routes(changeRoutes);
+  node.routes((api, context) => syncRoutes(api, context, { exchange, outdated }));
   node.routes(openRelay(channel, exchange, node.configuration.api.enabled));
   return peers;
 }

@@ -84,6 +84,8 @@ const accesses: Readonly<Record<string, 'open' | Role>> = {
   'GET /metrics/overview': 'viewer',
   'GET /commands': 'viewer',
   'POST /commands': 'admin',
+  'GET /intent': 'viewer',
+  'POST /intent': 'admin',
   'GET /events': 'viewer',
   'GET /events/stream': 'viewer',
   'GET /config/export': 'viewer',
