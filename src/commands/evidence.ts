@@ -12,13 +12,23 @@
 import type { Event } from '../events/event.ts';
 import type { IntentChange } from '../events/intent.ts';
 import { getOrCreate } from '../projections/endpoint.ts';
-import { allEntries, changesOf, entriesIn, entriesOf, isVoid, mergeInto, type Subject, subjectKey } from '../projections/intent.ts';
+import {
+  allEntries,
+  changesOf,
+  entriesIn,
+  entriesOf,
+  isVoid,
+  mergeInto,
+  type Subject,
+  subjectKey,
+  wholeEntry,
+} from '../projections/intent.ts';
 import { editsIn } from '../projections/runtime-changes.ts';
 import type { Steps } from '../projections/steps.ts';
 import { entriesOfEvent, reasonOf, timeInKey, type Unversioned, withVersion } from './commands-as-changes.ts';
 import { withChanges } from './intent.ts';
 import { effectsOf } from './intent-effects.ts';
-import type { Configured } from './intent-values.ts';
+import { type Configured, serverNamed } from './intent-values.ts';
 
 /** By subject and type of event, the last ones. */
 export type Evidence = Map<string, Event[]>;
@@ -114,7 +124,8 @@ function* subjectsThatDiffer(changes: readonly IntentChange[], state: Configured
   for (const [key, subject] of subjects) {
     if (isOfSettings(subject)) continue;
     const { events, suspended } = yield* effectsOf(changed, [subject]);
-    if (events.length > 0 || (suspended.size > 0 && subject.section !== 'override')) differing.add(key);
+    const isGone = subject.section === 'server' && !serverNamed(state, subject.name) && !wholeEntry(entriesOf(changed.intent, subject));
+    if (isGone || events.length > 0 || (suspended.size > 0 && subject.section !== 'override')) differing.add(key);
   }
   return differing;
 }

@@ -164,5 +164,5 @@ test('sync repeats a change on a node that was down', async () => {
   assert.deepEqual([synced.code, synced.stdout.match(/repeated/g)?.length], [0, 2], synced.stderr);
   const agreed = await compare();
   assert.deepEqual([agreed.code, agreed.differences], [0, []], agreed.stderr);
-  assert.match((await operator.run('sync')).stdout, /no command of the last 24 hours is missing on 3 nodes/);
+  assert.match((await operator.run('sync')).stdout, /no change is missing on 3 nodes/);
 });

@@ -205,7 +205,10 @@ test('the last overwatch is upgraded, and no answer has failed or changed', asyn
 test('the upgraded overwatches converge: no newer override is lost, and changes without a key are shared', async () => {
   for (const node of overwatches) {
     await becomes(() => reasonOn(node), 'disk is corrupt');
-    await becomes(() => networksOn(node), [20, 21, 22, 23, 30].map((part) => `127.${part}.0.0/16`));
+    await becomes(
+      () => networksOn(node),
+      [20, 21, 22, 23, 30].map((part) => `127.${part}.0.0/16`),
+    );
   }
   assert.match(await site.run(checkout, 'sync --dry-run --context one'), /no change is missing on 2 nodes/);
   await assertSameAnswers();

@@ -196,6 +196,14 @@ describe('key rotation', () => {
     assert.deepEqual([node.keys.signingOf(app)?.dnskey.ttlSeconds, node.keys.signingOf(app)?.cds?.ttlSeconds], [5, 5]);
   });
 
+  it('repeats the start of a token for that token only', async (test) => {
+    const node = await runNode(test, { folder: newFolder(test) });
+    const rotateAs = (token: string) => node.keys.rotate(app, { actor: someone, idempotencyKey: 'my key', token });
+    await rotateAs('kim');
+    const [again, other] = [await rotateAs('kim'), await rotateAs('deploy')];
+    assert.deepEqual(['repeated' in again && again.repeated, 'rejected' in other && other.rejected], [true, 'rotation-in-progress']);
+  });
+
   it('starts once per idempotency key, and rejects another one until it ends', async (test) => {
     const folder = newFolder(test);
     const node = await runNode(test, { folder });

@@ -38,7 +38,7 @@ const www = 'www.example.com';
 const file = (domain = {}) => oneDomain([a, b], domain, unchecked);
 const server = { service: app, address: c, port: 80, force: true };
 const adding: Command = { kind: 'registerServer', ...server, region: 'eu', weight: 100 };
-const down = (reason: string) => settingOverride(a, 'down', { reason });
+const down = (reason: string) => settingOverride(a, 'down', { reason, force: true });
 
 function nodeOf(name: string) {
   const state = stateOf(at(day, ...configured(file()), pinned(agent1))) as Configured;
@@ -240,7 +240,12 @@ it('a command with one key is one change on three nodes, whether its merge or it
     for (const node of [one, two]) node.run(second, command, sender);
     three.merge(one.changes());
     assert.deepEqual(three.run(second, command, sender), [], command.kind);
-    for (const [node, other] of [[two, three], [one, two], [three, one]] as const) node.merge(other.changes());
+    for (const [node, other] of [
+      [two, three],
+      [one, two],
+      [three, one],
+    ] as const)
+      node.merge(other.changes());
     for (const node of [one, two, three]) assert.deepEqual([node.state.history.changes.length, node.view()], [second + 1, one.view()]);
   }
 });
