@@ -121,3 +121,9 @@ for (const [name, one, two, values] of [
     );
   });
 }
+
+test('leaves out a node with an override of its own, and still compares the others', () => {
+  const local = nodeWith('one', { a: 'x' }, [{ only_this_node: true }]);
+  assert.deepEqual(differencesBetween([local, nodeWith('two', { a: 'y' })]), []);
+  assert.equal(differencesBetween([local, nodeWith('two', { a: 'y' }), nodeWith('three', { a: 'z' })]).length, 1);
+});
