@@ -20,6 +20,8 @@ const limits = {
   /** Interval between checks for changed digests, and between comparisons without a change. */
   checkEveryMs: 5_000,
   compareEveryMs: 60_000,
+  /** The digests of very many names take seconds, and the next check waits so many times as long. */
+  pauseFactor: 10,
   /** The peer may have to compute its digests first. */
   requestMsMax: 30_000,
 } as const;
@@ -65,6 +67,7 @@ export function createDrift({ state, clock, channel, exchange }: DriftParts): Dr
   const results = new WeakMap<Peer, { readonly own: Digests; readonly theirs: Digests; readonly at: number }>();
   const running = new WeakMap<Peer, Promise<void>>();
   let suspended: Promise<readonly Suspension[]> | undefined;
+  let isStopped = false;
   let cancel: (() => void) | undefined;
 
   function digest(section: SectionName): Promise<SectionDigest> {
@@ -103,9 +106,13 @@ export function createDrift({ state, clock, channel, exchange }: DriftParts): Dr
     await Promise.all(rounds);
   }
 
-  function check(): void {
-    cancel = clock.schedule(clock.now() + limits.checkEveryMs, check);
-    void compareAll(false);
+  async function check(): Promise<void> {
+    const begun = clock.now();
+    if (exchange.views().length > 0) await ownDigests();
+    if (isStopped) return;
+    const pauseMs = Math.max(limits.checkEveryMs, limits.pauseFactor * (clock.now() - begun));
+    cancel = clock.schedule(clock.now() + Math.min(pauseMs, limits.compareEveryMs), () => void check());
+    await compareAll(false);
   }
 
   channel.serve(compare, async (theirs, peer) => {
@@ -131,8 +138,11 @@ export function createDrift({ state, clock, channel, exchange }: DriftParts): Dr
         return { ...view, differs: result && new Map(common.map((name) => [name, result.own[name] !== result.theirs[name]])) };
       }),
     compareNow: () => compareAll(true),
-    start: check,
-    stop: () => cancel?.(),
+    start: () => void check(),
+    stop() {
+      isStopped = true;
+      cancel?.();
+    },
   };
 }
 

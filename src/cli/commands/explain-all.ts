@@ -30,10 +30,10 @@ export async function explainAll(name: string, flags: NodeFlags & AnswersQuery):
       const time = query.at === undefined || at === undefined ? '' : momentOf(at);
       return [outcome.endpoint, time, plain(textOf(outcome.value)), notes.filter(Boolean).join('; ')];
     });
-    const verdict =
+    const result =
       running.length < 2 ? 'not compared: fewer than two nodes' : `the answers of ${running.length} nodes ${differ ? 'differ' : 'agree'}`;
     const parts = [
-      `${style.strong(plain(name))}: ${verdict}`,
+      `${style.strong(plain(name))}: ${result}`,
       filledColumns(['node', 'at', 'answer', 'details'], rows),
       ...serverRows(found),
     ];

@@ -56,17 +56,18 @@ export async function statusOfAll(flags: NodeFlags): Promise<void> {
   const hasSuspended = answered.some(({ drift }) => (drift?.suspended_count ?? 0) > 0);
   if (differences.length > 0) throw new CommandFailure('the nodes differ', exitCodes.difference, remedyOf(differences, hasSuspended));
   if (failed.length === outcomes.length) throw noneReachable(failed);
+  const ofPeer = failed.find(({ reason }) => reason === 'peer-unreachable');
   const exitCode = failed.length > 0 ? exitCodes.unreachable : findingExitCode(exitCodes.unreachable);
-  failIfUnavailable(failed.length + answered.filter(({ status }) => !status.ready).length, outcomes.length, exitCode);
+  failIfUnavailable(failed.length + answered.filter(({ status }) => !status.ready).length, outcomes.length, exitCode, ofPeer?.remedy);
 }
 
 /** A node that serves nothing is a failure of the command, so that scripts can rely on its exit code. */
-export function failIfUnavailable(unavailable: number, all: number, exitCode: number): void {
+export function failIfUnavailable(unavailable: number, all: number, exitCode: number, remedy?: string): void {
   if (unavailable === 0) return;
   throw new CommandFailure(
     all === 1 ? 'the node is not ready' : `${unavailable} of ${all} nodes are unreachable or not ready`,
     exitCode,
-    'start them, wait until they are ready, or remove them from the context and from the peers',
+    remedy ?? 'start them, wait until they are ready, or remove them from the context',
   );
 }
 

@@ -1,6 +1,7 @@
 /** Two states with an in-memory channel, compared as nodes and the command line do. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import type { NodeClient } from '../../../src/cli/client/client.ts';
 import { sectionDifferences } from '../../../src/cli/client/drift.ts';
 import { excerptsOf, remedyOf } from '../../../src/cli/commands/status-all.ts';
@@ -229,6 +230,7 @@ it('compares with a peer only after a change or a minute, and exposes no drift w
   assert.deepEqual(await samples(), expected(0));
 
   fra.drift.start();
+  await setImmediate();
   await fra.clock.moveTo(30_000);
   assert.deepEqual([requests, await samples()], [1, expected(1, 0)]);
   fra.record(given.overridden(a, 'down'));
