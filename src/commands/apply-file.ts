@@ -101,6 +101,15 @@ export function planOf(
   return { entries, differences };
 }
 
+/** The services whose answers may change with these differences. */
+export function servicesIn(differences: readonly Difference[], { configuration }: Configured): readonly string[] {
+  const names = (wanted: string) =>
+    differences.flatMap(({ section, name, action }) => (section === wanted && action !== 'left' && action !== 'shared' ? [name] : []));
+  const regions = new Set(names('region'));
+  const inRegions = [...configuration.domains.values()].filter((domain) => domain.regions.some((region) => regions.has(region)));
+  return [...new Set([...names('domain'), ...names('server').map((name) => targetIn(name).service), ...inRegions.map(({ name }) => name)])];
+}
+
 /** Undefined: it does not exist, or an agent added the domain. */
 function activeSettings(state: Configured, subject: Subject): Settings | undefined {
   if (subject.section === 'domain' && state.discovered.has(subject.name)) return undefined;

@@ -10,6 +10,7 @@ import type { Configuration } from '../events/settings/configuration.ts';
 import { type ExecutedCommand, scopedKey } from '../projections/executed-commands.ts';
 import type { QueryMix } from '../projections/query-mix.ts';
 import { allZones } from '../projections/serials.ts';
+import { isPreviewed } from '../projections/server-order.ts';
 import type { State } from '../projections/state.ts';
 import { runSteps, type Steps } from '../projections/steps.ts';
 import { agentLeft, forgetAgent, pinAgent, removeAgent, replaceAgentToken, revokeAgent, rotateAgent } from './agents.ts';
@@ -72,10 +73,11 @@ export function* decideInSteps(envelope: CommandEnvelope, state: State, recentQu
   if (isRejection(decision)) return decision;
   const { events, entries } = decision;
   yield;
-  const rejection =
-    beyondLimit(entries, state as Configured) ?? (isForced(command) ? undefined : yield* guard(events, state, recentQueries));
-  if (rejection !== undefined) return rejection;
   const shared = origin === undefined || entries.length === 0 ? [] : [changeEvent(entries, envelope, origin, request, state as Configured)];
+  const rejection =
+    beyondLimit(entries, state as Configured) ??
+    (isForced(command) ? undefined : yield* guard([...events, ...shared.filter(isPreviewed)], state, recentQueries));
+  if (rejection !== undefined) return rejection;
   return { facts: [...events, ...shared].map((event) => ({ actor, ...event, ...(request !== undefined && { request }) })) };
 }
 

@@ -15,6 +15,7 @@ import { targetIn } from '../projections/intent-subjects.ts';
 import { decidingEntry, isOnlyHere } from '../projections/override-origin.ts';
 import { overrideOn } from '../projections/overrides.ts';
 import { serversOf } from '../projections/registry.ts';
+import { appliedPosition } from '../projections/server-order.ts';
 import type { Steps } from '../projections/steps.ts';
 import { trusted } from '../projections/trust.ts';
 import { revokeAgent } from './agents.ts';
@@ -87,7 +88,13 @@ export function* effectsOf(state: Configured, changed: readonly Subject[], other
     yield;
   }
   const inPhase = (phase: number) => [...events.values()].filter(({ type }) => (phases[type] ?? 1) === phase);
-  return { events: [...inPhase(0), ...ofSettings.events, ...inPhase(1), ...inPhase(2)], suspended, remedies };
+  // A primary may be chosen as soon as a server is registered, and entries arrive in any order.
+  const positionOf = ({ type, data }: NewEvent) => (type === 'server.registered' ? appliedPosition(state.intent, data) : undefined) ?? 0;
+  const byPosition = inPhase(1)
+    .map((event) => ({ event, position: positionOf(event) }))
+    .sort((a, b) => a.position - b.position)
+    .map(({ event }) => event);
+  return { events: [...inPhase(0), ...ofSettings.events, ...byPosition, ...inPhase(2)], suspended, remedies };
 }
 
 /** No server answers in between that should not, and no service is without servers in between. */

@@ -20,7 +20,7 @@ import { answerOf } from '../projections/answers.ts';
 import { type ActiveConfiguration, isSame } from '../projections/configuration.ts';
 import { settingsIn } from '../projections/intent-subjects.ts';
 import { serversIn } from '../projections/registry.ts';
-import { changedSections, configurationAfter } from '../projections/runtime-changes.ts';
+import { changedSections, configurationAfter, type RuntimeChange } from '../projections/runtime-changes.ts';
 import type { State } from '../projections/state.ts';
 import type { Steps } from '../projections/steps.ts';
 import { domainConsequences } from './apply-configuration.ts';
@@ -83,13 +83,14 @@ export function lostNames(events: readonly NewEvent[], state: State): Rejection 
   return undefined;
 }
 
-/** The limits of single changes, for events that change many subjects. */
+/** The limits of single changes, for events that change many subjects. Removals do not count: the file limits them. */
 export function beyondLimits(events: readonly NewEvent[], state: State): Rejection | undefined {
   const event = events.find((each) => affects(each, 'configuration'));
   const { runtimeChanges: after } =
     event === undefined ? state : configurationAfter(state, { ...event, position: state.position, at: state.at });
+  const countIn = (changes: readonly RuntimeChange<unknown>[] = []) => changes.filter(({ settings }) => settings !== null).length;
   const full = changedSections.find(
-    (section) => (after[`${section}s`]?.length ?? 0) > Math.max(runtimeChangesMax, state.runtimeChanges[`${section}s`]?.length ?? 0),
+    (section) => countIn(after[`${section}s`]) > Math.max(runtimeChangesMax, countIn(state.runtimeChanges[`${section}s`])),
   );
   if (full !== undefined) return tooMany(full);
   const count = (type: NewEvent['type']) => events.filter((each) => each.type === type).length;

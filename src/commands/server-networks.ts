@@ -28,6 +28,7 @@ export interface ServerNetworkProblem extends Rejection {
 
 const privateNetworks = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '100.64.0.0/10', 'fc00::/7'];
 const loopbackNetworks = ['127.0.0.0/8', '::1/128'];
+const localNetworks = [...privateNetworks, ...loopbackNetworks];
 
 /** Ranges that a wider network does not include. */
 const specialRanges = [
@@ -79,12 +80,14 @@ function rangeOf(address: string, networks: readonly string[]) {
   const bits = unmappedAddress(addressBits(address));
   const special = specialRanges.find(({ network }) => isWithin(network, bits));
   // Of two networks that contain the same address, the one with the longer prefix is inside the other.
-  const isOpen = networks.some((cidr) => {
-    const network = unmappedNetwork(networkBits(cidr));
-    return isWithin(network, bits) && network.prefix >= (special?.network.prefix ?? 0);
-  });
+  const parsed = parsedNetworks.get(networks) ?? networks.map((cidr) => unmappedNetwork(networkBits(cidr)));
+  parsedNetworks.set(networks, parsed);
+  const isOpen = parsed.some((network) => isWithin(network, bits) && network.prefix >= (special?.network.prefix ?? 0));
   return { special, isOpen };
 }
+
+/** An applied file has thousands of addresses. */
+const parsedNetworks = new WeakMap<readonly string[], readonly ReturnType<typeof networkBits>[]>();
 
 /**
  * Why an address of a DNS name in the configuration may not become a server; undefined if it may. The owner of the name may be someone
@@ -100,5 +103,5 @@ export function resolvedAddressProblem(configuration: NetworkSettings, address: 
 /** As CIDRs. */
 export function serverNetworks({ overwatch, dns }: NetworkSettings): readonly string[] {
   const isLocal = [dns.listen_address].flat().every((address) => isLoopback(hostOf(address)));
-  return overwatch.server_networks ?? [...privateNetworks, ...(isLocal ? loopbackNetworks : [])];
+  return overwatch.server_networks ?? (isLocal ? localNetworks : privateNetworks);
 }

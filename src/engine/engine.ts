@@ -26,6 +26,7 @@ import { earliestDeadline } from '../projections/deadlines.ts';
 import { subjectsIn } from '../projections/intent.ts';
 import { type AnswerChange, preview } from '../projections/preview.ts';
 import type { Shift } from '../projections/query-mix.ts';
+import { isPreviewed } from '../projections/server-order.ts';
 import { initialState, type State } from '../projections/state.ts';
 import { type Outcome, repeatOf, stopping, tooMany, unavailable } from './command-outcomes.ts';
 import { createDiskFailure } from './disk-failure.ts';
@@ -104,9 +105,13 @@ const manyEntries = 1_000;
 
 function isLarge(command: Command, { configuration, intent }: State): boolean {
   if (command.kind === 'mergeIntent') return command.changes.reduce((sum, { entries }) => sum + entries.length, 0) >= manyEntries;
-  if (command.kind === 'applyFile') return true;
+  if (command.kind === 'applyFile') {
+    const { regions = [], domains = [] } = command.file;
+    return regions.reduce((sum, { servers }) => sum + servers.length, domains.length + (configuration?.domains.size ?? 0)) >= manyEntries;
+  }
   if (command.kind === 'resumeIntent' || command.kind === 'undoChange') return subjectsIn(intent) >= manyEntries;
-  if (command.kind === 'attestAnswers' || command.kind === 'changeAtRunTime') return (configuration?.domains.size ?? 0) >= manyNames;
+  if (command.kind === 'attestAnswers' || command.kind === 'changeAtRunTime' || command.kind === 'setRecords')
+    return (configuration?.domains.size ?? 0) >= manyNames;
   return command.kind === 'applyConfiguration' && command.configuration.domains.length >= manyNames;
 }
 
@@ -328,8 +333,9 @@ export function createEngine(
       turn();
       const decision = decide(envelope, state, recentQueries);
       if (isRejection(decision)) return decision;
-      const newEvents = 'facts' in decision ? decision.facts.filter(({ type }) => type !== 'intent.changed') : [];
-      const changes = preview(state, newEvents);
+      const facts = 'facts' in decision ? decision.facts : [];
+      const newEvents = facts.filter(({ type }) => type !== 'intent.changed');
+      const changes = preview(state, facts.filter(isPreviewed));
       const shift = recentQueries === undefined || areAboutClients(newEvents) ? undefined : shiftIn(state, recentQueries());
       for (const change of changes) shift?.add(change);
       return { newEvents, changes, shift: shift?.total() };

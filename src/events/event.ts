@@ -173,6 +173,19 @@ export type NewEventOf<T extends EventType> = {
 }[T];
 export type NewEvent = NewEventOf<EventType>;
 
+/** Whether the event is about the service, perhaps among others. The names of its entries begin with that of the service. */
+export function isAbout(event: Event, service: string): boolean {
+  const { type, data } = event;
+  if (type === 'configuration.changed') {
+    const { changed, reset, replaced = [], suspended = [] } = data.domains;
+    return reset.includes(service) || [...changed, ...replaced, ...suspended].some(({ name }) => name === service);
+  }
+  if (type !== 'intent.changed' && type !== 'intent.merged') return serviceOf(event) === service;
+  return (type === 'intent.changed' ? [data.change] : data.changes).some(({ entries }) =>
+    entries.some(({ section, name }) => /^(?:domain|server|(?:local-)?override)$/.test(section) && name.split(' ', 1)[0] === service),
+  );
+}
+
 /** The service that an event is about; undefined: none, or several. */
 export function serviceOf({ type, data }: Event): string | undefined {
   if (type === 'domain.changed' || type === 'domain.reset' || type === 'domain.suspended') return data.name;

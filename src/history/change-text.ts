@@ -1,4 +1,5 @@
 /** Changes of operators in words, for the command line and the dashboard. The texts contain those of users, unescaped. */
+import { recordsText } from './record-text.ts';
 
 export interface ShownConfirmation {
   readonly node: string;
@@ -68,6 +69,7 @@ const wordings: Readonly<Record<string, Wording>> = {
     value: ({ action, fingerprint }) => String(action === 'used' ? fingerprint : action),
   },
   network: { subject: (name) => `network ${name}`, value: ({ region, comment }) => withReason(`region ${region}`, comment) },
+  record: { subject: (name) => `record ${name}`, value: ({ settings }) => recordsText(Object(settings).records) },
   server: { subject: (name) => `server ${serverText(name)}`, value: ({ settings }) => valueText(settings) },
 };
 

@@ -24,6 +24,8 @@ export interface OtherPolicy {
   readonly name: string;
   /** The other configuration instead of a recorded one. */
   readonly configurationFor: (recorded: Configuration) => Configuration;
+  /** The same for a domain or region that was changed at run time. Undefined: these keep their recorded settings. */
+  readonly settingsFor?: <S extends object>(section: 'domains' | 'regions', name: string, recorded: S) => S;
   /** Check settings that replace those of each server, also of servers that the API or an agent added. */
   readonly check: HealthCheck;
 }
@@ -51,9 +53,10 @@ export interface PolicyEvents {
 }
 
 type ServerData = Pick<DataOf<'server.updated'>, 'service' | 'address' | 'port' | 'region' | 'weight' | 'host' | 'health_check'>;
+type Changed = { readonly name: string; readonly settings: object | null };
 type Applied = Pick<DataOf<'configuration.applied'>, 'digest' | 'configuration'>;
 
-export function policyEvents({ configurationFor, check }: OtherPolicy): PolicyEvents {
+export function policyEvents({ configurationFor, settingsFor, check }: OtherPolicy): PolicyEvents {
   let recorded: Listed = new Map();
   let other: Listed = new Map();
   let unrecorded: readonly ListedServer[] = [];
@@ -79,12 +82,22 @@ export function policyEvents({ configurationFor, check }: OtherPolicy): PolicyEv
     return listed.health_check === undefined ? listed : { ...listed, health_check: { ...listed.health_check, ...check } };
   }
 
+  function changeInstead<C extends Changed>(section: 'domains' | 'regions', change: C): C {
+    const { name, settings } = change;
+    return settings === null || settingsFor === undefined ? change : { ...change, settings: settingsFor(section, name, settings) };
+  }
+
   /** Statuses at the beginning are those of the recorded policy. */
   function checkpointInstead(event: EventOf<'log.checkpoint'>): Event {
-    const { configuration, registry } = event.data;
+    const { configuration, registry, runtimeChanges: changes } = event.data;
     const data = {
       ...event.data,
       configuration: configuration && configurationInstead(configuration),
+      runtimeChanges: changes && {
+        ...changes,
+        domains: changes.domains.map((change) => changeInstead('domains', change)),
+        regions: changes.regions.map((change) => changeInstead('regions', change)),
+      },
       registry: registry.flatMap((server) => serverInstead(server, server.dns_name) ?? []),
     };
     return { ...event, data };
@@ -99,6 +112,19 @@ export function policyEvents({ configurationFor, check }: OtherPolicy): PolicyEv
       switch (event.type) {
         case 'configuration.applied':
           return { ...event, data: configurationInstead(event.data) };
+        case 'domain.changed':
+          return { ...event, data: changeInstead('domains', event.data) };
+        case 'region.changed':
+          return { ...event, data: changeInstead('regions', event.data) };
+        case 'configuration.changed': {
+          const { domains, regions } = event.data;
+          const data = {
+            ...event.data,
+            domains: { ...domains, changed: domains.changed.map((change) => changeInstead('domains', change)) },
+            regions: { ...regions, changed: regions.changed.map((change) => changeInstead('regions', change)) },
+          };
+          return { ...event, data };
+        }
         case 'log.checkpoint':
           // A later one restates what the recorded policy led to.
           return position === 0 ? checkpointInstead(event) : undefined;

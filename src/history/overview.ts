@@ -61,6 +61,10 @@ export const overviewSchema = z.strictObject({
       }),
     )
     .describe('Changes at run time that do not apply, because they do not fit the configuration file.'),
+  suspended_records: z
+    .array(z.strictObject({ name: z.string().describe('The owner and the type.'), reason: z.string() }))
+    .optional()
+    .describe('The same for static records. Omitted: none.'),
   services: z.array(serviceSchema).describe('Those with the worst problems first, then by name.'),
   agents: z.array(
     z.strictObject({
@@ -114,6 +118,7 @@ export function overviewOf(state: State, { service, servicesMax = 1_000 }: Overv
     regions: [...(active?.regions.keys() ?? [])],
     totals: { services: found.length, critical: worst('critical'), warning: worst('warning'), notice: worst('notice') },
     suspended_changes: encodeSuspended(state),
+    ...encodeSuspendedRecords(state),
     services: found.slice(0, servicesMax).map(({ answer, problems }) => encodeService(state, answer, problems)),
     agents: Array.from(state.trust.values(), (pin) => {
       const heardAt = state.liveness.get(pin.agent)?.heardAt;
@@ -169,6 +174,11 @@ function encodeSuspended({ configuration, runtimeChanges }: State): Overview['su
       return { subject: 'domain' as const, name, reason, removed: settings !== null && configuration?.domains.has(name) !== true };
     }),
   ];
+}
+
+function encodeSuspendedRecords({ runtimeChanges }: State): Pick<Overview, 'suspended_records'> {
+  const { records = [] } = suspendedChanges(runtimeChanges);
+  return records.length === 0 ? {} : { suspended_records: records.map(({ name, suspended: reason = '' }) => ({ name, reason })) };
 }
 
 function encodeOverrides(state: State): Overview['overrides'] {

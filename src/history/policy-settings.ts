@@ -13,6 +13,7 @@ import { z } from 'zod';
 import { configurationProblems } from '../commands/configuration/validate.ts';
 import { ProgramError } from '../errors/program-error.ts';
 import { closestMatch } from '../events/closest-match.ts';
+import { domainSettings, regionSettings } from '../events/runtime-changes.ts';
 import { type Configuration, configuration as configurationSchema } from '../events/settings/configuration.ts';
 import { domain } from '../events/settings/domains.ts';
 import { type HealthCheck, healthCheck } from '../events/settings/health-check.ts';
@@ -48,6 +49,7 @@ const affecting: readonly SettingPath[] = [
 export function policyOf(settings: Settings, base?: OtherPolicy): OtherPolicy {
   const entries = Object.entries(settings);
   if (entries.length === 0 && base !== undefined) return base;
+  const defaults = configurationSchema.parse({});
   const check: HealthCheck = { ...base?.check };
   for (const [path, value] of entries) {
     if (isCheckSetting(path)) Object.assign(check, { [path]: typed(value, ['regions', 0, 'health_check', path], undefined) });
@@ -61,7 +63,26 @@ export function policyOf(settings: Settings, base?: OtherPolicy): OtherPolicy {
       for (const [path, value] of entries) for (const found of pathsOf(path, changed)) set(changed, found, value);
       return validated(replaced, changed, entries);
     },
+    settingsFor: (section, name, recorded) => {
+      const item = { ...structuredClone(recorded), name, ...(section === 'regions' && { servers: [] }) };
+      const alone: Configuration = { ...defaults, [section]: [item] };
+      for (const [path, value] of entries) {
+        for (const found of pathsOfNames(path, alone)) if (found[0] === section) set(alone, found, value);
+      }
+      const { name: _name, servers: _servers, ...settings } = item;
+      return ((section === 'domains' ? domainSettings : regionSettings).safeParse(settings).data ?? recorded) as typeof recorded;
+    },
   };
+}
+
+/** None if the setting names another element. The index of an element is that in the file. */
+function pathsOfNames(text: string, configuration: Configuration): readonly SettingPath[] {
+  try {
+    return /^\d+$/.test(stepsOf(text)[1] ?? '') ? [] : pathsOf(text, configuration);
+  } catch (error) {
+    if (error instanceof SettingError) return [];
+    throw error;
+  }
 }
 
 function textOf(value: unknown): string {

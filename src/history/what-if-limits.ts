@@ -2,9 +2,12 @@
 import type { Configuration } from '../events/settings/configuration.ts';
 import type { HealthCheck } from '../events/settings/health-check.ts';
 import { type CheckSettings, checkSettingsOf } from '../projections/checks.ts';
-import { isSame } from '../projections/configuration.ts';
+import { isSame, type LookupTables } from '../projections/configuration.ts';
 import { endpointText } from '../projections/endpoint.ts';
+import { type Subject, subjectKey } from '../projections/intent.ts';
+import { settingsIn } from '../projections/intent-subjects.ts';
 import { allServers, serverOf } from '../projections/registry.ts';
+import { activeChanges, listOfChanges } from '../projections/runtime-changes.ts';
 import type { State } from '../projections/state.ts';
 import type { ListedServer } from './other-policy.ts';
 
@@ -14,6 +17,7 @@ export function limitsBetween(recorded: State, other: State, unrecorded: readonl
   if (was === undefined || is === undefined) return [];
   return [
     ...overruledDefaults(was, is),
+    ...overruledChanges(recorded, other),
     ...limitsOfChecks(recorded, other),
     ...limitsOfVotes(was, is),
     ...limitsOfAgents(recorded, was, is),
@@ -36,6 +40,17 @@ function* overruledDefaults(was: Configuration, is: Configuration): Iterable<str
     if (regions.length === 0) continue;
     yield `overwatch.validation.${name} has no effect on regions with their own ${own}: ${listed(regions)}. The setting ${own} alone changes all.`;
   }
+}
+
+/** Another file has no effect on what was changed at run time. */
+function* overruledChanges({ configuration: was, runtimeChanges }: State, { configuration: is }: State): Iterable<string> {
+  if (was === undefined || is === undefined) return;
+  const isAlike = (one: LookupTables, other: LookupTables, subject: Subject) =>
+    isSame(settingsIn(one, subject), settingsIn(other, subject));
+  const names = listOfChanges(activeChanges(runtimeChanges))
+    .filter((subject) => subject.section !== 'record' && !isAlike(was.file, is.file, subject) && isAlike(was, is, subject))
+    .map(subjectKey);
+  if (names.length > 0) yield `Changes at run time take precedence over the other settings of ${listed(names)}.`;
 }
 
 function* limitsOfChecks(recorded: State, other: State): Iterable<string> {

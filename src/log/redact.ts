@@ -10,6 +10,7 @@
  *     `host:port`, a URL                  the same with another host and path, without a login
  *     a digest, key or certificate        random bytes; of answers, zeros, which a replay does not compare
  *     a keyed digest of a secret          unchanged: it cannot be reversed without the node's key
+ *     the subject of an intent entry      each of its words by its own
  *     other text                          `text-1`
  *
  * Numbers are not changed: times, positions, ports, weights, TTLs and measurements.
@@ -19,8 +20,11 @@ import { isIP } from 'node:net';
 import { z } from 'zod';
 import { catalogue, type Envelope } from '../events/event.ts';
 import { connectionRejected, noAnswer, stageWords, withoutRoute } from '../events/health.ts';
+import { intentChange } from '../events/intent.ts';
 import { upcast } from '../events/ndjson.ts';
 import { redactedAnswers } from '../events/node.ts';
+import { overrideSet } from '../events/overrides.ts';
+import { domainSettings, recordChange, recordSettings, recordType, regionSettings } from '../events/runtime-changes.ts';
 import { redactedSecret } from '../events/settings/secret-paths.ts';
 import { byteSizePattern } from '../events/values/byte-size.ts';
 import { durationPattern } from '../events/values/duration.ts';
@@ -32,6 +36,25 @@ const schemas = new Map<string, Schema>(catalogue.map(({ type, data }) => [type,
 /** Settings and fields whose values say nothing about their owner. */
 const keptFields: readonly string[] = ['countries', 'continents', 'version', 'cron'];
 
+/** Random ids, and words of this program. */
+const entry = intentChange.shape.entries.element;
+const keptForms: readonly Schema[] = [intentChange.shape.id, intentChange.shape.undoes, entry.shape.section, entry.shape.setting].flatMap(
+  formsOf,
+);
+
+const entryHead = entry.omit({ name: true, value: true, previous: true });
+
+/** By section, the values of entries whose keys are no names. A replay reads the order of servers in them. */
+const ofFile = (settings: z.ZodObject) =>
+  z.union([z.literal('removed'), z.object({ settings, to: z.union(Object.values(settings.shape)) })]);
+const entryValues: ReadonlyMap<string, Schema> = new Map<string, Schema>([
+  ['domain', ofFile(domainSettings)],
+  ['region', ofFile(regionSettings)],
+  ['server', ofFile(regionSettings)],
+  ['record', ofFile(recordSettings)],
+  ...['override', 'local-override', 'cordon', 'network'].map((section) => [section, overrideSet.data] as const),
+]);
+
 /** Error texts of health checks that a replay interprets. */
 const keptErrors: readonly string[] = [...Object.values(withoutRoute), ...Object.values(connectionRejected)];
 
@@ -41,6 +64,7 @@ const keptPatterns = [
   redactedSecret,
   /^[1-5]\d\d-[1-5]\d\d$/,
   /^[@.]?$/,
+  /^TYPE\d{1,5}$/,
   new RegExp(`^${noAnswer} within [\\d.]+(?:ms|s|m)(?: \\((?:${Object.values(stageWords).join('|')})\\))?$`),
 ];
 
@@ -102,6 +126,8 @@ export function createRedactor(key: Uint8Array = randomBytes(32)): (event: Envel
   function textFor(text: string): string {
     if (keptPatterns.some((pattern) => pattern.test(text)) || keptErrors.includes(text)) return text;
     if (isIP(text) !== 0) return addressFor(text);
+    // The data of a generic record.
+    if (/^\\# \d+(?: [0-9a-f]+)?$/.test(text)) return text.replace(/(?<=\d )[0-9a-f]+$/, hexFor);
     if (/^[0-9a-fA-F.:]+\/\d{1,3}$/.test(text) && isIP(text.split('/')[0] ?? '') !== 0) return networkFor(text);
     if (/^[0-9a-f]{16,}$/.test(text)) return hexFor(text);
     if (/^[\w-]+(?:\.[\w-]+)*\.?$/.test(text)) return nameFor(text);
@@ -112,7 +138,30 @@ export function createRedactor(key: Uint8Array = randomBytes(32)): (event: Envel
     return `${text.startsWith('/') ? '/' : ''}${replace('text', text, (count) => `text-${count}`)}`;
   }
 
+  /** `app.example.com 192.0.2.1:80 human` and `example.com TXT` consist of what other events name too. */
+  function subjectFor(section: string, name: string): string {
+    if (!/^(?:(?:local-)?override|server|record|revocation)$/.test(section)) return textFor(name);
+    const isKept = (word: string, index: number) =>
+      index > 0 && (section === 'record' ? recordType.safeParse(word).success : word === 'human' || word === 'tool');
+    return name
+      .split(' ')
+      .map((word, index) => (isKept(word, index) ? word : textFor(word)))
+      .join(' ');
+  }
+
+  function entryFor({ name, value, previous, ...rest }: z.output<typeof entry>): unknown {
+    const forms = formsOf(entryValues.get(rest.section) ?? entry.shape.value);
+    return {
+      ...(valueFor(rest, [entryHead], '') as object),
+      name: subjectFor(rest.section, name),
+      value: valueFor(value, forms, ''),
+      ...(previous && { previous: { ...previous, value: valueFor(previous.value, forms, '') } }),
+    };
+  }
+
   function valueFor(value: unknown, forms: readonly Schema[], field: string): unknown {
+    if (forms.includes(entry)) return entryFor(value as z.output<typeof entry>);
+    if (forms.includes(recordChange.shape.name)) return subjectFor('record', String(value));
     if (Array.isArray(value)) return value.map((item) => valueFor(item, membersOf(forms, 0), field));
     if (typeof value === 'object' && value !== null) {
       const isRecord = forms.length > 0 && forms.every((form) => !(form instanceof z.ZodObject));
@@ -172,6 +221,7 @@ function membersOf(forms: readonly Schema[], step: string | number): readonly Sc
 }
 
 function isListed(form: Schema, value: string): boolean {
+  if (keptForms.includes(form)) return true;
   if (form instanceof z.ZodEnum) return form.options.includes(value);
   return form instanceof z.ZodLiteral && form.values.has(value);
 }

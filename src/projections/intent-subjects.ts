@@ -24,7 +24,7 @@ export interface Settings {
   readonly health_check?: HealthCheck | undefined;
 }
 
-type Backend = DataOf<'server.deregistered'>;
+export type Backend = DataOf<'server.deregistered'>;
 type OverrideTarget = Pick<DataOf<'override.set'>, 'service' | 'authority' | 'address' | 'port'>;
 
 export function serverName({ service, address, port }: Backend): string {

@@ -10,6 +10,7 @@ import { servicesByRegion } from './geo-mappings.ts';
 import type { BackendHealth } from './health.ts';
 import { copyOfIntent } from './intent.ts';
 import { copyOfServers, serversOf } from './registry.ts';
+import { positionedServices } from './server-order.ts';
 import type { State } from './state.ts';
 
 /** The answer of a service without and with the events; undefined if the configuration does not contain the service. */
@@ -38,6 +39,7 @@ export function* previewEach(state: State, events: readonly NewEvent[]): Generat
 }
 
 function* servicesAffectedBy(state: State, event: NewEvent): Iterable<string> {
+  yield* positionedServices(event);
   if (affects(event, 'service')) yield event.data.service;
   else if (affects(event, 'services')) yield* event.data.services;
   else if (affects(event, 'agent')) yield* claimedServices(state, event.data.agent);

@@ -1,8 +1,9 @@
 /** Overwatches receive servers that were added at run time in different orders, and `failover` must prefer the same one on all. */
+import type { NewEvent } from '../events/event.ts';
 import type { Domain } from '../events/settings/domains.ts';
 import { type ActiveConfiguration, fileOrderIn } from './configuration.ts';
 import { entriesOf, type Intent, wholeEntry } from './intent.ts';
-import { serverName } from './intent-subjects.ts';
+import { type Backend, serverName, targetIn } from './intent-subjects.ts';
 import type { Server } from './registry.ts';
 
 /** Lower comes first; undefined: the intent does not order the server. */
@@ -11,11 +12,22 @@ export function serverOrder(intent: Intent, server: Server): number | undefined 
 }
 
 /** Its position among the servers of its service in an applied file; undefined: none lists it. */
-export function appliedPosition(intent: Intent, server: Server): number | undefined {
+export function appliedPosition(intent: Intent, server: Backend): number | undefined {
   return intent.has('server') ? numberIn(intent, server, 'position') : undefined;
 }
 
-function numberIn(intent: Intent, server: Server, field: 'order' | 'position'): number | undefined {
+/** The services whose servers get positions from a change. No other event shows that, so previews and guards need this one. */
+export function positionedServices({ type, data }: NewEvent): readonly string[] {
+  const entries = type === 'intent.changed' ? data.change.entries : [];
+  const hasPosition = (value: unknown) => Object(value).position !== undefined;
+  return entries.flatMap(({ section, name, value, previous }) =>
+    section === 'server' && (hasPosition(value) || hasPosition(previous?.value)) ? [targetIn(name).service] : [],
+  );
+}
+
+export const isPreviewed = (event: NewEvent): boolean => event.type !== 'intent.changed' || positionedServices(event).length > 0;
+
+function numberIn(intent: Intent, server: Backend, field: 'order' | 'position'): number | undefined {
   const entry = wholeEntry(entriesOf(intent, { section: 'server', name: serverName(server) }));
   const number = Object(entry?.value)[field];
   return typeof number === 'number' && (field === 'order' || entry?.superseded === undefined) ? number : undefined;

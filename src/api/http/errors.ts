@@ -198,7 +198,7 @@ export function handleErrors(api: Api, logger: Logger): void {
     throw new ApiError('method-not-allowed', `${path} does not support ${method}`, `use ${methods.join(' or ')}`);
   });
   api.setErrorHandler(async (error: FastifyError, request, reply) => {
-    const answer = errorOf(error);
+    const answer = errorOf(error, request.routeOptions.bodyLimit);
     if (answer.body.code >= 500) logger.error({ err: error, method: request.method, url: shortened(request.url) }, 'request failed');
     // Otherwise a client that ignores `retry-after` takes the time of all others.
     if (answer.body.reason === 'too-many-requests') await setTimeout(apiLimits.rejectionDelayMs);
@@ -221,11 +221,6 @@ export function sendError(reply: FastifyReply, { body }: ApiError): FastifyReply
 
 /** Converts errors of fastify into API errors. */
 const frameworkErrors: Readonly<Record<string, ConstructorParameters<typeof ApiError>>> = {
-  FST_ERR_CTP_BODY_TOO_LARGE: [
-    'body-too-large',
-    `request body exceeds ${apiLimits.bodyBytesMax} bytes, or ${apiLimits.fileBytesMax} for an applied file`,
-    'send a smaller body',
-  ],
   FST_ERR_CTP_INVALID_MEDIA_TYPE: [
     'media-type-unsupported',
     'request body is not application/json',
@@ -244,8 +239,10 @@ const frameworkErrors: Readonly<Record<string, ConstructorParameters<typeof ApiE
 /**
  * Converts a thrown error into a response. An unexpected error is an internal error, and its details are not exposed.
  */
-export function errorOf(error: FastifyError | ApiError | LogError): ApiError {
+export function errorOf(error: FastifyError | ApiError | LogError, bodyBytesMax: number = apiLimits.bodyBytesMax): ApiError {
   if (error instanceof ApiError) return error;
+  if (error.code === 'FST_ERR_CTP_BODY_TOO_LARGE')
+    return new ApiError('body-too-large', `request body exceeds ${bodyBytesMax} bytes`, 'send a smaller body');
   if (error instanceof LogError && error.code === 'log-dropped') return new ApiError('log-dropped', error.message, error.remedy);
   if (error instanceof LogError) return new ApiError('log-unavailable', error.message, error.remedy);
   if (error.validation !== undefined) return schemaError({ part: error.validationContext ?? 'request', problems: error.validation });

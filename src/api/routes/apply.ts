@@ -1,6 +1,6 @@
 /** Applies the regions, servers, domains and static records of a file to all overwatches, as one change. */
 import { z } from 'zod';
-import { planOf } from '../../commands/apply-file.ts';
+import { planOf, servicesIn } from '../../commands/apply-file.ts';
 import { type AppliedFile, isRejection } from '../../commands/command.ts';
 import { appliedFileProblems } from '../../commands/configuration/applied-file.ts';
 import type { Configured } from '../../commands/intent-values.ts';
@@ -10,6 +10,7 @@ import { redactSections } from '../../configuration/secrets.ts';
 import { domain } from '../../events/settings/domains.ts';
 import { region } from '../../events/settings/regions.ts';
 import { zone } from '../../events/settings/zones.ts';
+import { answerOf } from '../../projections/answers.ts';
 import { identityOf } from '../http/authentication.ts';
 import { ApiError, rejectionError } from '../http/errors.ts';
 import { apiLimits } from '../http/limits.ts';
@@ -21,6 +22,7 @@ import {
   commandHeaders,
   commandQuery,
   dryRunSchema,
+  encodeChanges,
   executeChange,
   executeDryRun,
 } from './execute-command.ts';
@@ -81,11 +83,17 @@ export function applyRoute(api: Api, context: OverwatchContext): void {
     }
     const notes = localSettings({ file: redactSections(written, redactionKey), prune }, state);
     if (isRejection(notes)) throw rejectionError(notes);
-    const { events: _events, ...preview } = executeDryRun(engine, envelope);
-    const planned = { differences: [...planOf({ file, prune }, state).differences], notes: [...notes], ...preview };
-    if (isDryRun) return { ...planned, repeated: false };
+    const { differences } = planOf({ file, prune }, state);
+    const planned = { differences: [...differences], notes: [...notes] };
+    if (isDryRun) {
+      const { changes, shift } = executeDryRun(engine, { ...envelope, ...(context.sharing && { origin: context.sharing.origin }) });
+      return { ...planned, changes, shift, repeated: false };
+    }
+    const answers = servicesIn(differences, state).map((service) => ({ service, before: answerOf(state, service) }));
     const { repeated, change } = await executeChange(context, request, envelope);
     if (force) logger.warn({ actor: identity.actor, reason }, 'file applied with force');
-    return { ...planned, ...(repeated && { differences: [] }), repeated, change };
+    if (repeated) return { ...planned, differences: [], changes: [], repeated, change };
+    const changes = encodeChanges(answers.map((answer) => ({ ...answer, after: answerOf(state, answer.service) })));
+    return { ...planned, changes, repeated, change };
   });
 }

@@ -1,6 +1,6 @@
 /** The events of this node, in pages, in log order. */
 import { z } from 'zod';
-import { actor, catalogue, type Event, type EventType, idempotencyKey, serviceOf } from '../../events/event.ts';
+import { actor, catalogue, type Event, type EventType, idempotencyKey, isAbout } from '../../events/event.ts';
 import { serviceName } from '../../events/values/scalars.ts';
 import { firstPositionAt, lastPositionAt } from '../../history/find-position.ts';
 import type { EventLog } from '../../log/log.ts';
@@ -66,8 +66,7 @@ export function eventRoutes(api: Api, context: RouteContext): void {
   const eventsRoute = routeSchema('List events in pages', query, page);
   api.get('/events', { config: { ...viewerAccess, takesTurns: true }, schema: eventsRoute }, async (request) => {
     const { from, since, until, limit, type, service } = request.query;
-    const matches = (event: Event) =>
-      (type === undefined || event.type === type) && (service === undefined || serviceOf(event) === service);
+    const matches = (event: Event) => (type === undefined || event.type === type) && (service === undefined || isAbout(event, service));
     return scans.run(identityOf(request), request.socket, async (pause) => {
       const end = until === undefined ? undefined : readMoment(until, context, 'end');
       const begin = since === undefined ? undefined : readMoment(since, context);

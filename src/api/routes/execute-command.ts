@@ -146,15 +146,20 @@ export function executeDryRun(engine: Engine, envelope: CommandEnvelope): z.outp
   const { shift } = outcome;
   return {
     events: outcome.newEvents.map(({ type, data, cause }) => ({ type, data, ...(cause !== undefined && { cause }) })),
-    changes: outcome.changes.filter(isSeen).map(({ service, before, after }) => ({
-      service,
-      before: before === undefined ? null : encodeFamilies(before),
-      after: after === undefined ? null : encodeFamilies(after),
-    })),
+    changes: encodeChanges(outcome.changes),
     ...(shift !== undefined && {
       shift: { moved: rounded(shift.moved), moved_at_least: rounded(shift.movedAtLeast), queries: shift.queries, seconds: shift.seconds },
     }),
   };
+}
+
+/** Those that clients see. */
+export function encodeChanges(changes: readonly AnswerChange[]): z.output<typeof change>[] {
+  return changes.filter(isSeen).map(({ service, before, after }) => ({
+    service,
+    before: before === undefined ? null : encodeFamilies(before),
+    after: after === undefined ? null : encodeFamilies(after),
+  }));
 }
 
 function rounded(share: number): number {

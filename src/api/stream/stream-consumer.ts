@@ -11,7 +11,7 @@ import type { Socket } from 'node:net';
 import type { WebSocket } from '@fastify/websocket';
 import { z } from 'zod';
 import { type Translation, translateText } from '../../compatibility/translation.ts';
-import { catalogue, type Event, type EventType, serviceOf } from '../../events/event.ts';
+import { catalogue, type Event, type EventType, isAbout } from '../../events/event.ts';
 import { eventToLine } from '../../events/ndjson.ts';
 import { serviceName } from '../../events/values/scalars.ts';
 import { type EventLog, LogError } from '../../log/log.ts';
@@ -239,7 +239,7 @@ export function serveStream(
 /** Changes have no event type, so the `type` filter does not apply to them. */
 function isWanted(event: Event, { type, service }: StreamQuery): boolean {
   if (type !== undefined && event.type !== type) return false;
-  return service === undefined || serviceOf(event) === service;
+  return service === undefined || isAbout(event, service);
 }
 
 /** Resolves when the data was passed to the kernel, or the connection failed. */

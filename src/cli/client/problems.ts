@@ -28,6 +28,7 @@ export interface SeenProblem extends Problem {
 }
 
 const overviewShape = z.looseObject({
+  suspended_records: z.array(z.looseObject({ name: z.string(), reason: z.string() })).optional(),
   suspended_changes: z
     .array(
       z.looseObject({ subject: z.enum(['domain', 'region']), name: z.string(), reason: z.string(), removed: z.boolean().default(false) }),
@@ -125,6 +126,10 @@ function problemsOfNode({ status, overview, drift }: NodeView): readonly Problem
   const listed = new Set(overview.suspended_changes?.map(({ subject, name }) => `${subject} ${name}`));
   for (const warning of drift === undefined ? [] : [...peerWarnings(drift), ...driftWarnings(drift)])
     if (!listed.has(warning.subject)) problems.push({ severity: 'warning', ...warning });
+  for (const { name, reason } of overview.suspended_records ?? []) {
+    const text = `its change at run time is suspended until the configuration file fits: ${reason}`;
+    problems.push({ severity: 'warning', subject: `record ${name}`, command: 'opengslb records list', text });
+  }
   for (const { name, dns_names: names } of services)
     for (const text of dnsNameProblems(names)) problems.push({ severity: 'warning', subject: name, text });
   for (const { name, error } of vantagePoints)

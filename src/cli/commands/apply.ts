@@ -1,6 +1,7 @@
 /** `opengslb apply`: makes the regions, servers, domains and static records of a file those of all overwatches, as one change. */
 import type { Command } from 'commander';
 import { z } from 'zod';
+import { recordsText } from '../../history/record-text.ts';
 import { answerText } from '../client/answer-text.ts';
 import type { NodeClient } from '../client/client.ts';
 import { dryRunShape, yes } from '../client/node-api.ts';
@@ -8,7 +9,6 @@ import { NodeError } from '../client/node-error.ts';
 import { applyToNodes, type ChangeFlags, requireReason, shiftText, withChangeFlags } from '../terminal/change.ts';
 import { commandWith, printJson, warn } from '../terminal/node-flags.ts';
 import { requestOne } from '../terminal/node-selection.ts';
-import { recordText } from '../terminal/record-text.ts';
 import { plain, style } from '../terminal/table.ts';
 
 interface ApplyFlags extends ChangeFlags {
@@ -29,7 +29,7 @@ type Difference = Plan['differences'][number];
 const manySubjects = 1_000;
 
 export function applyCommand(): Command {
-  const examples = ['opengslb apply gslb.yaml --dry-run', 'opengslb apply gslb.yaml --prune --wait'];
+  const examples = ['opengslb apply config/apply/domains.yaml --dry-run'];
   return withChangeFlags(commandWith('apply', 'Apply the domains, regions, servers and records of a file', ...examples))
     .argument('<file>', 'regions, domains and dns.zones, as in a configuration file')
     .option('--prune', 'removal of what the file lacks, except what agents added')
@@ -99,11 +99,14 @@ function planText({ differences, notes, changes, shift }: Plan): string {
   const count = (wanted: string) => differences.filter(({ action }) => action === wanted).length;
   const counts = ['added', 'changed', 'removed'].filter(count).map((action) => `${count(action)} ${action}`);
   const shared = count('shared') === 0 ? [] : [`${count('shared')} as on this node, and new as shared settings of all overwatches`];
-  const answers = changes.map(({ service, before, after }) => `  ${plain(service)}: ${answerText(before)} -> ${answerText(after)}`);
+  const answers = changes.flatMap(({ service, before, after }) => {
+    const [old, now] = [answerText(before), answerText(after)];
+    return old === now ? [] : [`  ${plain(service)}: ${old} -> ${now}`];
+  });
   return [
     ...differences.flatMap(linesOf),
     ...notes.map((note) => style.dim(plain(note))),
-    ...(answers.length === 0 ? [] : ['changed answers:', ...answers]),
+    ...(answers.length === 0 ? [] : ['changed addresses in answers:', ...answers]),
     ...(shift === undefined || shift.moved === 0 ? [] : [shiftText(shift)]),
     [...counts, ...shared].join(', ') || 'nothing to change',
     ...(count('left') === 0 ? [] : [`${count('left')} not in the file; --prune removes them`]),
@@ -117,7 +120,9 @@ function linesOf({ section, name, action, before = {}, after = {} }: Difference)
   if (action === 'removed') return [style.bad(`- ${subject}`)];
   if (action === 'left') return [style.dim(`  ${subject}: not in the file, and left as it is`)];
   if (action === 'added') {
-    const shown = [...now].filter(([setting]) => summarized.has(setting)).map(([setting, value]) => `${setting}=${value}`);
+    const shown = [...now]
+      .filter(([setting]) => summarized.has(setting))
+      .map(([setting, value]) => (setting === 'records' ? value : `${setting}=${value}`));
     return [style.good(`+ ${subject}${shown.length === 0 ? '' : `: ${plain(shown.join(' '))}`}`)];
   }
   const changed = [...new Set([...old.keys(), ...now.keys()])].filter((setting) => old.get(setting) !== now.get(setting));
@@ -131,13 +136,9 @@ const summarized: ReadonlySet<string> = new Set(['regions', 'routing_algorithm',
 /** `health_check.interval` is a setting inside another. */
 function flatSettings(nested: object, prefix = ''): Map<string, string> {
   const entries = Object.entries(nested).flatMap(([name, value]): [string, string][] => {
-    if (name === 'records') return [[name, value.map(recordLine).join(', ')]];
+    if (name === 'records') return [[name, recordsText(value)]];
     if (typeof value === 'object' && !Array.isArray(value)) return [...flatSettings(value, `${prefix}${name}.`)];
     return [[`${prefix}${name}`, String(value) || '(none)']];
   });
   return new Map(entries);
-}
-
-function recordLine(record: { readonly type: string; readonly ttl?: number }): string {
-  return `${recordText(record.type, record)}${record.ttl === undefined ? '' : ` (ttl ${record.ttl})`}`;
 }

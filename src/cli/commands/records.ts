@@ -2,11 +2,12 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import { z } from 'zod';
 import { recordType } from '../../events/runtime-changes.ts';
+import { recordText } from '../../history/record-text.ts';
 import { dryRunShape, yes } from '../client/node-api.ts';
 import { applyToNodes, type ChangeFlags, requireReason, serviceName, withChangeFlags } from '../terminal/change.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../terminal/node-flags.ts';
 import { requestOne } from '../terminal/node-selection.ts';
-import { recordFields, recordText } from '../terminal/record-text.ts';
+import { recordFields } from '../terminal/record-fields.ts';
 import { filledColumns, plain } from '../terminal/table.ts';
 
 const key = { name: z.string(), type: z.string() };

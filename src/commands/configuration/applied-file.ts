@@ -10,8 +10,17 @@ export function* appliedFileProblems({ regions = [], domains = [], zones = [] }:
   yield* problemsOfValidPart({ ...defaults, regions, domains, dns: { ...defaults.dns, zones } }).filter(
     ({ severity }) => severity === 'error',
   );
-  for (const [index, { servers }] of regions.entries()) {
-    for (const [number, { address, dns_name: name }] of servers.entries()) {
+  const regionsOf = new Map(domains.map((domain) => [domain.name, domain.regions]));
+  for (const [index, { name: region, servers }] of regions.entries()) {
+    for (const [number, { service, address, dns_name: name }] of servers.entries()) {
+      if (regionsOf.get(service)?.includes(region) === false) {
+        const message = `domain ${service} does not include the region of this server, ${region}`;
+        yield error(
+          ['regions', index, 'servers', number, 'service'],
+          message,
+          `add ${region} to the regions of ${service}, or move the server`,
+        );
+      }
       if ((address === undefined) === (name === undefined))
         yield error(['regions', index, 'servers', number], 'a server has either address or dns_name', 'write one of them');
     }

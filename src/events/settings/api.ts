@@ -29,7 +29,7 @@ export const api = z.strictObject({
         services: z.array(serviceName).min(1).optional(),
         /**
          * Changes that an operator's token may make. `overrides` includes `drains`; `domains`: also regions; `agents`: cordon hosts;
-         * `mappings`: client regions. Default: all.
+         * `mappings`: client regions; `records`: static records, with `services` only if it is listed here. Default: all.
          */
         actions: z
           .array(z.enum(['drains', 'overrides', 'servers', 'domains', 'agents', 'mappings', 'records']))

@@ -4,13 +4,28 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import type { Configuration } from '../../../src/events/settings/configuration.ts';
-import { policyOfConfiguration } from '../../../src/history/other-policy.ts';
+import { type OtherPolicy, policyOfConfiguration } from '../../../src/history/other-policy.ts';
+import { applyTo, newBranch } from '../../../src/history/policy-branch.ts';
 import { policyOf, SettingError, type Settings } from '../../../src/history/policy-settings.ts';
 import { type WhatIfOptions, whatIf } from '../../../src/history/what-if.ts';
 import type { EventSource } from '../../../src/log/log.ts';
 import { openMemoryLog } from '../../../src/log/memory-log.ts';
 import { openReplaySource } from '../../../src/log/offline-log.ts';
-import { a, app, at, b, c, checked, configured, type Moment, oneDomain, overridden, registered, someone } from '../../support/given.ts';
+import {
+  a,
+  app,
+  at,
+  b,
+  c,
+  checked,
+  configured,
+  domainChanged,
+  type Moment,
+  oneDomain,
+  overridden,
+  registered,
+  someone,
+} from '../../support/given.ts';
 
 const outage = join(import.meta.dirname, '../../../replay-fixtures/outage.ndjson');
 
@@ -71,6 +86,22 @@ describe('another policy', () => {
 
   const failing = [1_000, 2_000, 3_000, 4_000].map((moment) => at(moment, checked(a, 'failed')));
   const outageOf = (configuration: Configuration) => [at(0, ...configured(configuration), checked(a, 'ok'), checked(b, 'ok')), ...failing];
+
+  it('applies to domains that were set at run time, and says that another file does not', async () => {
+    const change = domainChanged(app, { regions: ['eu'], ttl: 9 });
+    const edits = { domains: { changed: [change.data], reset: [] }, regions: { changed: [], reset: [] } };
+    for (const event of [change, { type: 'configuration.changed', data: edits } as const]) {
+      const log = await logOf(at(0, ...configured(oneDomain([a])), event));
+      const ttlUnder = async (policy: OtherPolicy) => {
+        const branch = newBranch(policy);
+        for await (const events of log.readEvents()) for (const each of events) applyTo(branch, each, new Map());
+        return branch.state.configuration?.domains.get(app)?.ttl;
+      };
+      assert.deepEqual([await ttlUnder(policyOf({ ttl: 2 })), await ttlUnder(policyOf({ answers: 'all' }))], [2, 9]);
+      const { outcomes } = await whatIf(log, { policies: [policyOfConfiguration('other', oneDomain([a], { ttl: 2 }))] });
+      assert.match(String(outcomes[1]?.limits), /take precedence over the other settings of domain app.example.com/);
+    }
+  });
 
   it('reports where the answers part', async () => {
     const { recorded, other } = await compared(await logOf(...outageOf(oneDomain([a, b]))), { failure_threshold: '2' });

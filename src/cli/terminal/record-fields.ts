@@ -1,37 +1,8 @@
-/** The data of static records as in a zone file (RFC 1035 section 5.1), and with the fields of the configuration. */
+/** Reads the data of a static record, written as in a zone file, into the fields of the configuration. */
+import { type Fields, fieldsOf } from '../../history/record-text.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 
-type Fields = Readonly<Record<string, unknown>>;
-
-const binding = ['priority', 'target', 'params'];
-
-/** In the order of a zone file. The last field takes the rest of the text. */
-const fieldsByType: Readonly<Record<string, readonly string[]>> = {
-  A: ['address'],
-  AAAA: ['address'],
-  CNAME: ['target'],
-  NS: ['target'],
-  PTR: ['target'],
-  MX: ['preference', 'target'],
-  SRV: ['priority', 'weight', 'port', 'target'],
-  TXT: ['text'],
-  CAA: ['flags', 'tag', 'value'],
-  DS: ['key_tag', 'algorithm', 'digest_type', 'digest'],
-  TLSA: ['usage', 'selector', 'matching_type', 'certificate'],
-  SVCB: binding,
-  HTTPS: binding,
-};
-const fieldsOf = (type: string) => fieldsByType[type] ?? ['data'];
 const textFields: ReadonlySet<string> = new Set(['address', 'target', 'tag', 'digest', 'certificate', 'data']);
-
-export function recordText(type: string, record: Fields): string {
-  const parameter = ([key, value]: [string, unknown]) => (value === false ? [] : value === true ? [key] : [`${key}=${value}`]);
-  const words = fieldsOf(type).flatMap((field) => {
-    if (field === 'params') return Object.entries(record.params ?? {}).flatMap(parameter);
-    return field === 'text' || field === 'value' ? [record[field]].flat().map((text) => JSON.stringify(text)) : [String(record[field])];
-  });
-  return words.join(' ');
-}
 
 /** The text of a TXT record is taken as it is. The node validates the fields. */
 export function recordFields(type: string, text: string): Fields {

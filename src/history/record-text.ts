@@ -1,0 +1,41 @@
+/** The data of static records as in a zone file (RFC 1035 section 5.1). */
+
+export type Fields = Readonly<Record<string, unknown>>;
+
+const binding = ['priority', 'target', 'params'];
+
+/** In the order of a zone file. The last field takes the rest of the text. */
+const fieldsByType: Readonly<Record<string, readonly string[]>> = {
+  A: ['address'],
+  AAAA: ['address'],
+  CNAME: ['target'],
+  NS: ['target'],
+  PTR: ['target'],
+  MX: ['preference', 'target'],
+  SRV: ['priority', 'weight', 'port', 'target'],
+  TXT: ['text'],
+  CAA: ['flags', 'tag', 'value'],
+  DS: ['key_tag', 'algorithm', 'digest_type', 'digest'],
+  TLSA: ['usage', 'selector', 'matching_type', 'certificate'],
+  SVCB: binding,
+  HTTPS: binding,
+};
+export const fieldsOf = (type: string) => (Object.hasOwn(fieldsByType, type) && fieldsByType[type]) || ['data'];
+
+export function recordText(type: string, record: Fields): string {
+  const parameter = ([key, value]: [string, unknown]) => (value === false ? [] : value === true ? [key] : [`${key}=${value}`]);
+  const words = fieldsOf(type).flatMap((field) => {
+    if (field === 'params') return Object.entries(record.params ?? {}).flatMap(parameter);
+    return field === 'text' || field === 'value' ? [record[field]].flat().map((text) => JSON.stringify(text)) : [String(record[field])];
+  });
+  return words.join(' ');
+}
+
+/** With their TTLs. `records`: as in an entry, whose value may be invalid. */
+export function recordsText(records: unknown): string {
+  const textOf = (record: Fields) => `${recordText(String(record.type), record)}${record.ttl === undefined ? '' : ` (ttl ${record.ttl})`}`;
+  return [records]
+    .flat()
+    .map((record) => textOf(Object(record)))
+    .join(', ');
+}
