@@ -82,6 +82,7 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
     'Find the key whose DS is at the parent. Stop the overwatch with the other key, move its `secrets/dnssec` and log away, and start it',
   ],
   'no-key': ['The zone has no key yet', "Wait for a peer's key, or set `overwatch.dnssec.bootstrap: true` on exactly one overwatch"],
+  'cannot-invite': ['The overwatch cannot create this join token', 'Follow the remedy in the response'],
   'no-peers': ['Key sync has no peers', 'Configure `overwatch.peers`'],
   'no-rotation': ['No rotation of the zone is at this stage', 'See `opengslb dnssec status`'],
   'no-configuration': ['The node has no configuration yet', 'Wait until it has started'],

@@ -15,6 +15,12 @@ const example = '\nExample:\n  opengslb demo\n  opengslb status --api http://127
 type Load = () => Promise<Command>;
 
 const groups: Readonly<Record<string, Readonly<Record<string, Load>>>> = {
+  'Set up:': {
+    init: async () => (await import('./commands/init.ts')).initCommand(),
+    invite: async () => (await import('./commands/invite.ts')).inviteCommand(),
+    join: async () => (await import('./commands/join.ts')).joinCommand(),
+    peers: async () => (await import('./commands/peers.ts')).peersCommand(),
+  },
   'Run:': {
     overwatch: async () => (await import('./commands/overwatch.ts')).overwatchCommand(),
     agent: async () => (await import('./commands/agent.ts')).agentCommand(),

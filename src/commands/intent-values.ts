@@ -13,7 +13,7 @@
  *     domain, region             NAME                       {settings}, "removed", or null: as in the file
  *     record                     OWNER TYPE                 the same
  *     server                     SERVICE ENDPOINT           the same, with the `order` of its addition or its `position` in an applied file
- *     peer                       FINGERPRINT                {url}
+ *     peer                       FINGERPRINT                {url, name, nameserver, address}: `projections/peers.ts`
  *     serial                     ZONE, or . for all         a number
  *     upgrade                    log                        the last position of an earlier release, until the first merge has read it
  *

@@ -81,7 +81,7 @@ export function changeId(version: string, request: IdempotencyKey | undefined): 
 
 /** The sections whose subjects belong to one service, and those that change no zone. Others may change any. */
 const ofService: ReadonlySet<string> = new Set(['override', 'server']);
-const ofNoZone: ReadonlySet<string> = new Set(['local-override', 'agent-token', 'gossip-key', 'peer', 'serial', 'upgrade']);
+const ofNoZone: ReadonlySet<string> = new Set(['local-override', 'agent-token', 'gossip-key', 'serial', 'upgrade']);
 
 function serialEntries(entries: readonly IntentEntry[], state: Configured): readonly IntentEntry[] {
   const { domains, zones } = state.configuration;

@@ -20,14 +20,20 @@ import {
   AttributeTypeAndValue,
   AttributeValue,
   BasicConstraints,
+  ExtendedKeyUsage,
   Extension,
   Extensions,
+  GeneralName,
   id_ce_basicConstraints,
+  id_ce_extKeyUsage,
   id_ce_keyUsage,
+  id_ce_subjectAltName,
+  id_kp_serverAuth,
   KeyUsage,
   KeyUsageFlags,
   Name,
   RelativeDistinguishedName,
+  SubjectAlternativeName,
   SubjectPublicKeyInfo,
   TBSCertificate,
   Validity,
@@ -107,6 +113,8 @@ interface CertificateOptions {
   readonly id: string;
   /** Milliseconds since 1970. */
   readonly now: number;
+  /** Makes it the certificate of a TLS server at these IP addresses, valid for ten years: nothing renews it. */
+  readonly serverAddresses?: readonly string[];
   /** Default: a new key. */
   readonly privateKey?: KeyObject;
   /** Makes a certificate that can be repeated, for simulations. Default: a random serial number, and a random signature. */
@@ -118,22 +126,31 @@ const ecdsaWithSha256 = '1.2.840.10045.4.3.2';
 /** Start of validity is in the past, so that nodes with a slow clock accept it. */
 const validBeforeMs = 60 * 60 * 1000;
 
-/** For signatures and key agreement, valid for one year. It is not a CA certificate and contains no addresses. */
-export function makeCertificate({ role, id, now, privateKey = newPrivateKey(), repeatable }: CertificateOptions): OwnCertificate {
+/** For signatures and key agreement, valid for one year. It is not a CA certificate. */
+export function makeCertificate({
+  role,
+  id,
+  now,
+  privateKey = newPrivateKey(),
+  repeatable,
+  serverAddresses,
+}: CertificateOptions): OwnCertificate {
   const name = nameOf(commonNameOf(role, id));
   const algorithm = new AlgorithmIdentifier({ algorithm: ecdsaWithSha256 });
   const notBefore = now - validBeforeMs;
+  const lifeMs = identityLimits.certificateLifeMs * (serverAddresses === undefined ? 1 : 10);
   const signed = new TBSCertificate({
     version: Version.v3,
     serialNumber: serialNumber(repeatable?.serial ?? randomBytes(16)),
     signature: algorithm,
     issuer: name,
     subject: name,
-    validity: new Validity({ notBefore: new Date(notBefore), notAfter: new Date(notBefore + identityLimits.certificateLifeMs) }),
+    validity: new Validity({ notBefore: new Date(notBefore), notAfter: new Date(notBefore + lifeMs) }),
     subjectPublicKeyInfo: AsnConvert.parse(createPublicKey(privateKey).export({ type: 'spki', format: 'der' }), SubjectPublicKeyInfo),
     extensions: new Extensions([
       extension(id_ce_basicConstraints, new BasicConstraints({ cA: false })),
       extension(id_ce_keyUsage, new KeyUsage(KeyUsageFlags.digitalSignature | KeyUsageFlags.keyAgreement)),
+      ...(serverAddresses === undefined ? [] : serverExtensions(serverAddresses)),
     ]),
   });
   const bytes = new Uint8Array(AsnConvert.serialize(signed));
@@ -160,6 +177,13 @@ function serialNumber(random: Uint8Array): ArrayBuffer {
   const bytes = new Uint8Array(random);
   bytes[0] = ((bytes[0] ?? 0) & 0x7f) | 0x40;
   return ownBuffer(bytes);
+}
+
+function serverExtensions(addresses: readonly string[]): readonly Extension[] {
+  return [
+    extension(id_ce_subjectAltName, new SubjectAlternativeName(addresses.map((iPAddress) => new GeneralName({ iPAddress })))),
+    extension(id_ce_extKeyUsage, new ExtendedKeyUsage([id_kp_serverAuth])),
+  ];
 }
 
 function extension(extnID: string, value: object): Extension {

@@ -233,11 +233,11 @@ function remedyOf({ certPath, keyPath }: IdentityPaths): string {
   return `restore both from a backup, or move ${certPath} and ${keyPath} away to get a new identity`;
 }
 
-function keyPem(key: KeyObject): string {
+export function keyPem(key: KeyObject): string {
   return key.export({ type: 'pkcs8', format: 'pem' }).toString();
 }
 
-function pemOf({ der }: Certificate): string {
+export function pemOf({ der }: Certificate): string {
   const lines =
     Buffer.from(der)
       .toString('base64')

@@ -9,7 +9,7 @@ import type { TLSSocket } from 'node:tls';
 import type { OwnIdentity } from '../identity/own-certificate.ts';
 import { isTimeout, type JsonResponse, requestJson } from '../platform/http-request.ts';
 import { truncateText } from '../platform/truncate-text.ts';
-import type { Member } from '../projections/peers.ts';
+import { certificatesOf, type Member } from '../projections/peers.ts';
 import { channelLimits, type Operation, type Peer, PeerError, rotationHeader } from './operation.ts';
 import { certificateOn, type RecognizedPeer, recognizePeer, rotationText, tlsIdentity } from './peer-identity.ts';
 
@@ -19,6 +19,8 @@ export interface PeerClient extends Peer {
   /** Cancels running requests. */
   close(): void;
 }
+
+const removedMessage = 'this node was removed from the peers and receives no changes: stop it, and take it out of the delegation';
 
 class OtherCertificate extends PeerError {}
 
@@ -60,13 +62,13 @@ export function connectPeer(member: Member, identity: OwnIdentity, onRenewed: (f
   const closing = new AbortController();
   const headers = identity.rotation === null ? {} : { [rotationHeader]: rotationText(identity.rotation) };
   const common = { method: 'POST', headers, maxHeaderSize: channelLimits.headBytesMax, signal: closing.signal };
-  let current = member.fingerprint;
+  let current = certificatesOf(member).at(-1) as string;
   agent.expected = [member];
 
   function seen(fingerprint: string): void {
-    if (fingerprint === current || fingerprint === member.fingerprint) return;
+    if (fingerprint === current || certificatesOf(member).includes(fingerprint)) return;
     current = fingerprint;
-    agent.expected = [member, { ...member, fingerprint }];
+    agent.expected = [member, { url: member.url, fingerprint }];
     onRenewed(fingerprint);
   }
 
@@ -100,6 +102,7 @@ export function connectPeer(member: Member, identity: OwnIdentity, onRenewed: (f
         throw new PeerError(`request failed: ${cause instanceof Error ? cause.message || cause.name : String(cause)}`, { cause });
       });
       if (bytes === undefined) throw new PeerError('response too long', { status });
+      if (status === 403 && Object(json()).removed === true) throw new PeerError(removedMessage, { status });
       if (status === 403) throw new PeerError("rejected this node's certificate: add its fingerprint to the peers there", { status });
       if (status === 503) throw new PeerError(truncateText(String(Object(json()).error), 300), { status });
       if (status !== 200) throw new PeerError(`unexpected status ${status}`, { status });

@@ -82,7 +82,13 @@ export function createExchange({ engine, clock, channel, node, logger, upgrade }
   let cancel: (() => void) | undefined;
 
   function linkTo(peer: Peer): Link {
-    const view = { name: peer.url, connection: 'unreachable', error: 'not contacted yet', syncedAt: null, clockOffsetMs: null } as const;
+    const view = {
+      name: peer.name ?? peer.url,
+      connection: 'unreachable',
+      error: 'not contacted yet',
+      syncedAt: null,
+      clockOffsetMs: null,
+    } as const;
     const link = knownLinks.get(peer) ?? { peer, view, round: undefined, queue: new Map(), isPushing: false };
     knownLinks.set(peer, link);
     return link;

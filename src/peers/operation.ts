@@ -13,6 +13,12 @@ export interface Operation<Request = unknown, Response = unknown> {
   readonly responseBytesMax: number;
 }
 
+/** A client that need not be a peer. It has proven the key of this certificate; null: it sent no valid one. */
+export interface Caller {
+  readonly fingerprint: string | null;
+  readonly address: string;
+}
+
 /** A request to a peer failed; the message is a sentence. `status`: of its response, if there was one. */
 export class PeerError extends ProgramError<undefined> {
   readonly status: number | undefined;
@@ -28,6 +34,8 @@ export const isUnsupported = (error: unknown): boolean => error instanceof PeerE
 
 export interface Peer {
   readonly url: string;
+  /** Known before it responds, if it has joined or invited. */
+  readonly name?: string | undefined;
   /** As in the configuration or the intent. */
   readonly fingerprint: string;
   /** That of its current certificate, which may have been renewed since. */

@@ -13,7 +13,7 @@ import type { Rotation } from '../identity/agent-messages.ts';
 import { readCertificate } from '../identity/certificate.ts';
 import type { OwnIdentity } from '../identity/own-certificate.ts';
 import { verifyRotation } from '../identity/proofs.ts';
-import type { Member } from '../projections/peers.ts';
+import { certificatesOf, type Member } from '../projections/peers.ts';
 import { channelLimits } from './operation.ts';
 
 export interface RecognizedPeer<P> {
@@ -32,14 +32,20 @@ export function recognizePeer<P extends Member>(
   const certificate = der && readCertificate(der);
   if (certificate === undefined) return { unrecognized: { fingerprint: null } };
   const { fingerprint } = certificate;
-  const pinned = peers.find((peer) => peer.fingerprint === fingerprint);
+  const pinned = peers.find((peer) => certificatesOf(peer).includes(fingerprint));
   if (pinned !== undefined) return { peer: pinned, fingerprint };
   const rotation = typeof rotationText === 'string' ? readRotation(rotationText) : undefined;
   const previous = rotation && readCertificate(rotation.previousCertificate);
-  const peer = previous && peers.find((one) => one.fingerprint === previous.fingerprint);
+  const peer = previous && peers.find((one) => certificatesOf(one).includes(previous.fingerprint));
   if (rotation === undefined || previous === undefined || peer === undefined) return { unrecognized: { fingerprint } };
   if (!verifyRotation(previous.publicKey, previous.fingerprint, fingerprint, rotation.signature)) return { unrecognized: { fingerprint } };
   return { peer, fingerprint };
+}
+
+/** The fingerprint of a node, and that of its certificate before the last renewal. */
+export function ownFingerprints({ certificate, rotation }: OwnIdentity): readonly string[] {
+  const previous = rotation && readCertificate(rotation.previousCertificate);
+  return [certificate.fingerprint, ...(previous ? [previous.fingerprint] : [])];
 }
 
 /** Node returns the peer certificate of a connection only once. */
@@ -53,6 +59,12 @@ export function certificateOn(socket: TLSSocket): Uint8Array | undefined {
 
 export function rotationText({ previousCertificate, signature }: Rotation): string {
   return [previousCertificate, signature].map((bytes) => Buffer.from(bytes).toString('base64')).join('.');
+}
+
+/** The fingerprint of the certificate that a client claims to have renewed. Not verified. */
+export function predecessorIn(text: string | readonly string[] | undefined): string | undefined {
+  const rotation = typeof text === 'string' ? readRotation(text) : undefined;
+  return rotation && readCertificate(rotation.previousCertificate)?.fingerprint;
 }
 
 function readRotation(text: string): Rotation | undefined {

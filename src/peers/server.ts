@@ -1,9 +1,10 @@
 /**
- * The listener for peers: HTTPS with TLS 1.3. Only peers are served; other clients receive the fingerprint of their certificate, so that an
+ * The listener for peers: HTTPS with TLS 1.3. Only peers are served, except for the redemption of a join token; other clients receive the fingerprint of their certificate, so that an
  * operator can compare it. Every part of a request is bounded, and invalid input never throws.
  *
  *     client    request                 status
- *     unknown   any                     403
+ *     any       an open operation       as for a peer
+ *     unknown   any other               403
  *     peer      unknown path            404
  *     peer      too long                413
  *     peer      invalid                 400
@@ -17,12 +18,20 @@ import { limitConnections } from '../platform/connection-limit.ts';
 import { openHttpListener, plainAddress } from '../platform/listen.ts';
 import { parseJson } from '../platform/parse-json.ts';
 import { readLimited } from '../platform/read-limited.ts';
-import { channelLimits, type Operation, type Peer, PeerError, rotationHeader } from './operation.ts';
-import { certificateOn, type RecognizedPeer, recognizePeer, rotationText, tlsIdentity, type UnknownPeer } from './peer-identity.ts';
+import { type Caller, channelLimits, type Operation, type Peer, PeerError, rotationHeader } from './operation.ts';
+import {
+  certificateOn,
+  predecessorIn,
+  type RecognizedPeer,
+  recognizePeer,
+  rotationText,
+  tlsIdentity,
+  type UnknownPeer,
+} from './peer-identity.ts';
 
-export interface Service {
+export interface Service<Client = Peer> {
   readonly operation: Operation;
-  readonly handle: (message: never, peer: Peer) => unknown;
+  readonly handle: (message: never, client: Client) => unknown;
 }
 
 export interface PeerServerOptions {
@@ -31,6 +40,8 @@ export interface PeerServerOptions {
   readonly peers: () => readonly Peer[];
   /** By path. */
   readonly services: ReadonlyMap<string, Service>;
+  readonly openServices: ReadonlyMap<string, Service<Caller>>;
+  readonly isRemoved: (fingerprint: string) => boolean;
   /** Called for each request of a peer, or of an unknown client. */
   readonly onPeer: (peer: RecognizedPeer<Peer>) => void;
   readonly onUnknownPeer: (unrecognized: UnknownPeer & { readonly address: string }) => void;
@@ -83,23 +94,34 @@ async function answer(parts: PeerServerOptions, request: IncomingMessage, respon
   }
 }
 
+type Answer = readonly [status: number, message: unknown];
+
 /** Returns status and message by the table above. */
-async function answerTo(parts: PeerServerOptions, request: IncomingMessage): Promise<readonly [status: number, message: unknown]> {
+async function answerTo(parts: PeerServerOptions, request: IncomingMessage): Promise<Answer> {
   const socket = request.socket as TLSSocket;
   const client = recognizePeer(certificateOn(socket), request.headers[rotationHeader], parts.peers());
+  const { fingerprint } = 'unrecognized' in client ? client.unrecognized : client;
+  const caller = { fingerprint, address: plainAddress(socket.remoteAddress ?? 'unknown') };
+  const path = request.method === 'POST' ? (request.url ?? '') : '';
+  const open = parts.openServices.get(path);
+  if (open !== undefined) return serve(open, request, caller);
   if ('unrecognized' in client) {
-    parts.onUnknownPeer({ ...client.unrecognized, address: plainAddress(socket.remoteAddress ?? 'unknown') });
-    return [403, { error: `unknown certificate fingerprint: ${client.unrecognized.fingerprint ?? 'none'}` }];
+    parts.onUnknownPeer(caller);
+    const removed = [fingerprint, predecessorIn(request.headers[rotationHeader])].some((each) => each != null && parts.isRemoved(each));
+    return [403, { error: `unknown certificate fingerprint: ${fingerprint ?? 'none'}`, ...(removed && { removed }) }];
   }
   parts.onPeer(client);
-  const service = request.method === 'POST' ? parts.services.get(request.url ?? '') : undefined;
-  if (service === undefined) return [404, { error: 'unknown path' }];
+  const service = parts.services.get(path);
+  return service === undefined ? [404, { error: 'unknown path' }] : serve(service, request, client.peer);
+}
+
+async function serve<Client>(service: Service<Client>, request: IncomingMessage, client: Client): Promise<Answer> {
   const body = await readLimited(request, service.operation.requestBytesMax);
   if (body === undefined) return [413, { error: 'request too long' }];
   const message = service.operation.request.safeParse(parseJson(body.toString()));
   if (!message.success) return [400, { error: 'invalid request' }];
   try {
-    return [200, await service.handle(message.data as never, client.peer)];
+    return [200, await service.handle(message.data as never, client)];
   } catch (error) {
     if (error instanceof PeerError) return [503, { error: error.message }];
     throw error;

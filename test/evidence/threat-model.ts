@@ -18,6 +18,9 @@ const files = {
   folds: 'test/unit/projections/evolve-agents.test.ts',
   gossip: 'test/integration/gossip-attacks.test.ts',
   handshake: 'test/unit/identity/handshake.test.ts',
+  invitations: 'test/unit/peers/invitations.test.ts',
+  joins: 'test/integration/join.test.ts',
+  started: 'test/e2e/getting-started.test.ts',
   keyfiles: 'test/integration/keys/key-files.test.ts',
   keysync: 'test/integration/keys/key-sync-hostile.test.ts',
   latencies: 'test/unit/projections/latencies.test.ts',
@@ -192,8 +195,37 @@ export const threatModel: Evidence<keyof typeof files> = {
         tests: { reload: ['replaces servers that the configuration lists now'] },
       },
     ],
-    'A join token': [],
-    'A peer, and a removed peer': [],
+    'A join token': [
+      {
+        claim: 'The secret is sent only to the pinned certificate',
+        tests: { joins: ['sends a token only to the certificate that it pins'] },
+      },
+      {
+        claim: 'A token is accepted once, until it expires or is cancelled',
+        tests: {
+          joins: ['redeems a token once, under concurrent attempts and across restarts', 'rejects a cancelled token'],
+          invitations: ['admits with a token until it expires, and stores only its digest'],
+        },
+      },
+      {
+        claim: 'No file or log contains a token',
+        tests: { started: ['keeps join tokens out of all logs and files, and secrets from other users'] },
+      },
+      {
+        claim: 'The token of an agent makes no peer',
+        tests: { joins: ['makes no peer with the token of an agent, and returns the tokens of its services only'] },
+      },
+      { claim: 'Size and rate of redemptions are limited', tests: { joins: ['limits the size and the rate of attempts'] } },
+    ],
+    'A peer, and a removed peer': [
+      {
+        claim: 'A removal overrides files, covers renewed certificates, and reaches all peers',
+        tests: {
+          joins: ['keeps a member through two renewals, and a removed one out after a third'],
+          started: ['removes an overwatch from all peers and from the NS records, and tells it so'],
+        },
+      },
+    ],
     "An operator's API token": [
       {
         claim: 'A token allows only what its role permits. A viewer cannot change anything',

@@ -39,6 +39,7 @@ const apiStatuses = {
   'request-timeout': 408,
   'gossip-key-rejected': 409,
   'no-peers': 409,
+  'cannot-invite': 409,
   'log-dropped': 410,
   'body-too-large': 413,
   'media-type-unsupported': 415,

@@ -46,10 +46,12 @@ export interface NodeClient {
 export interface ClientOptions {
   readonly endpoint: string;
   readonly token?: string;
+  /** The trusted certificates, in PEM. Default: those of the system. */
+  readonly ca?: string | undefined;
   readonly timeoutMs: number;
 }
 
-export function createClient({ endpoint, token, timeoutMs }: ClientOptions): NodeClient {
+export function createClient({ endpoint, token, ca, timeoutMs }: ClientOptions): NodeClient {
   const commonHeaders = {
     accept: 'application/json',
     [compatibilityHeader]: noCompatibility,
@@ -82,7 +84,7 @@ export function createClient({ endpoint, token, timeoutMs }: ClientOptions): Nod
   async function exchange(options: ApiRequest<z.ZodType>): Promise<JsonResponse> {
     const { method = 'GET', body, key } = options;
     const headers = { ...commonHeaders, ...(key !== undefined && { 'idempotency-key': key }) };
-    const request = { method, headers, body, timeoutMs, bytesMax: clientLimits.answerBytesMax };
+    const request = { method, headers, body, ca, timeoutMs, bytesMax: clientLimits.answerBytesMax };
     const until = performance.now() + timeoutMs;
     for (;;) {
       const answer = await requestJson(urlOf(options), request).catch(async (error) => {
@@ -98,7 +100,7 @@ export function createClient({ endpoint, token, timeoutMs }: ClientOptions): Nod
     through: (peer) => relayed(client, peer),
     async download(options) {
       const timeout = Math.max(timeoutMs, clientLimits.downloadPauseMs);
-      const response = await openResponse(urlOf(options), { headers: commonHeaders, timeout }).catch(async (error) => {
+      const response = await openResponse(urlOf(options), { headers: commonHeaders, ca, timeout }).catch(async (error) => {
         throw await failureOf(error, timeout);
       });
       const status = response.statusCode ?? 0;

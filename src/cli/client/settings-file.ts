@@ -31,6 +31,8 @@ const context = z
       .optional(),
     /** File that contains only the token; relative to the folder of this file. */
     token_file: z.string().min(1).optional(),
+    /** PEM file with the certificates of the nodes or of their authority, instead of those of the system; relative to the folder of this file. */
+    ca_file: z.string().min(1).optional(),
     /** Timeout for a node's response. Default 10s. */
     timeout: duration(clientLimits.timeoutMsMin).optional(),
   })
@@ -55,6 +57,8 @@ export interface ContextSettings {
   readonly token?: string;
   /** An absolute path. */
   readonly tokenFile?: string;
+  /** An absolute path. */
+  readonly caFile?: string;
   readonly timeout?: string;
 }
 
@@ -112,13 +116,23 @@ function rejectReadableToken(tree: MapTree, name: string, file: string, report: 
 }
 
 function contextSettings(written: z.output<typeof context>, folder: string): ContextSettings {
-  const { endpoints, token, token_file: tokenFile, timeout } = written;
+  const { endpoints, token, token_file: tokenFile, ca_file: caFile, timeout } = written;
   return {
     endpoints: endpoints.map((text) => parseEndpoint(text) as string),
     ...(token && { token }),
     ...(tokenFile !== undefined && { tokenFile: resolve(folder, tokenFile) }),
+    ...(caFile !== undefined && { caFile: resolve(folder, caFile) }),
     ...(timeout !== undefined && { timeout }),
   };
+}
+
+export function readCaFile(path: string): string {
+  const problems = problemList();
+  const report = (message: string, remedy: string) => problems.report({ file: path, line: 1, column: 1, path: '', message, remedy });
+  const text = readSourceFile(path, report, 'PEM file')?.text;
+  if (text?.includes('-----BEGIN CERTIFICATE-----') === false) report('contains no PEM certificate', 'correct ca_file of the context');
+  problems.failIfAny();
+  return text ?? '';
 }
 
 /** Reads a file that contains one token. */

@@ -32,6 +32,8 @@ export interface ClientFlags {
 export interface ClientSettings {
   readonly endpoints: readonly string[];
   readonly token?: string;
+  /** The trusted certificates, in PEM. Omitted: those of the system. */
+  readonly ca?: string;
   readonly timeoutMs: number;
   /** The source of the node selection, for messages: `--api`, `context production`. */
   readonly source: string;
@@ -51,7 +53,15 @@ export async function clientSettings(flags: ClientFlags, environment: Environmen
   const { context, endpoints, source, warnings } = await selectNodes(flags, environment);
   const token = await selectToken(flags, environment, context);
   const timeoutMs = selectTimeout(flags, environment, context);
-  return { endpoints, source, timeoutMs, ...(token !== undefined && { token }), ...(warnings !== undefined && { warnings }) };
+  const ca = context?.caFile && (await import('./settings-file.ts')).readCaFile(context.caFile);
+  return {
+    endpoints,
+    source,
+    timeoutMs,
+    ...(ca && { ca }),
+    ...(token !== undefined && { token }),
+    ...(warnings !== undefined && { warnings }),
+  };
 }
 
 /** The nodes of the first source that names any. */

@@ -1,10 +1,12 @@
 /**
- * Sets the current context. Only one line of the settings file changes; comments and formatting are kept. The new
+ * Sets the current context, or adds one. Comments and formatting of the settings file are kept. The new
  * text is validated before it atomically replaces the old file.
  */
 import { randomUUID } from 'node:crypto';
-import { chmodSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import type { Environment } from '../../configuration/environment.ts';
+import { withYamlValues } from '../../configuration/yaml-text.ts';
 import { truncateText } from '../../platform/truncate-text.ts';
 import { SettingsError } from './settings-error.ts';
 import { parseSettings, readSettingsFile } from './settings-file.ts';
@@ -23,6 +25,28 @@ export function useContext(path: string, name: string, environment: Environment)
     throw new SettingsError(`cannot set the default context in ${path}`, `add the line "context: ${name}" to the file`);
   }
   replaceFile(path, text);
+}
+
+/** Adds a context under a name that is still free. It becomes the default only if it is the first. */
+export function addContext(
+  path: string,
+  wanted: string,
+  context: Readonly<Record<string, unknown>>,
+  environment: Environment,
+): { readonly name: string; readonly isDefault: boolean } {
+  const { text: before, contexts, current } = readSettingsFile(path, environment);
+  const base = wanted.replace(/[^\w.-]/g, '-').slice(0, 60);
+  let name = base;
+  for (let number = 2; contexts.has(name); number += 1) name = `${base}-${number}`;
+  // The only context is the default without being named, and has to remain so.
+  const [first = name] = contexts.keys();
+  const selection = current === undefined && contexts.size <= 1 ? [[['context'], first] as const] : [];
+  const text = withYamlValues(before, [...selection, [['contexts', name], context]]);
+  parseSettings({ path, source: { text, bytes: Buffer.byteLength(text), worldReadable: false }, environment });
+  mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+  if (existsSync(path)) replaceFile(path, text);
+  else writeFileSync(path, text, { mode: 0o600, flag: 'wx' });
+  return { name, isDefault: contexts.size === 0 };
 }
 
 function withCurrent(text: string, line: number | undefined, name: string): string {

@@ -2,12 +2,19 @@
 import { hostPath } from '../../platform/host-path.ts';
 import { assertNever } from '../../projections/assert-never.ts';
 import { CommandFailure, exitCodes } from '../terminal/failure.ts';
+import { catchNodeSignals } from '../terminal/node-signals.ts';
 
 export const defaultConfiguration = hostPath('/etc/opengslb/config.yaml');
 
 export interface RunOptions {
   readonly config: string;
   readonly mode?: string | undefined;
+}
+
+/** For a command that becomes a node only after its other work. */
+export function runInForeground(options: RunOptions): Promise<void> {
+  catchNodeSignals();
+  return runNode(options);
 }
 
 export async function runNode({ config, mode }: RunOptions): Promise<void> {

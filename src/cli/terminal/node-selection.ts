@@ -5,10 +5,10 @@ import { type ClientFlags, clientSettings } from '../client/settings.ts';
 import { warn } from './node-flags.ts';
 
 export async function nodesOf(flags: ClientFlags): Promise<readonly NodeClient[]> {
-  const { endpoints, token, timeoutMs, warnings } = await clientSettings(flags, process.env);
+  const { endpoints, token, ca, timeoutMs, warnings } = await clientSettings(flags, process.env);
   warnings?.forEach(warn);
   return endpoints.map((endpoint) => {
-    const options: ClientOptions = { endpoint, timeoutMs };
+    const options: ClientOptions = { endpoint, timeoutMs, ca };
     return createClient(token === undefined ? options : { ...options, token });
   });
 }

@@ -2,10 +2,12 @@
  * Validates the agent settings of a configuration against each other and against the overwatch settings: tokens,
  * gossip addresses, timeouts and signal thresholds. Both sides are validated here, because one file may contain both.
  */
+
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { durationMs } from '../../events/values/duration.ts';
 import { secretSettings } from '../../projections/checks.ts';
 import { endpointText } from '../../projections/endpoint.ts';
+import { peerSettings } from '../../projections/peers.ts';
 import { isBelow } from '../../projections/wildcards.ts';
 import { type ConfigurationProblem, type ConfigurationRule, error, repeated, unknownDomain, warning } from './problem.ts';
 import { unusableAddressProblem } from './unusable-addresses.ts';
@@ -77,7 +79,9 @@ function* overwatchTokens({ mode, overwatch, domains }: Configuration): Iterable
     const message = 'health checks are disabled, so backends that agents report are served without a check';
     yield warning(['overwatch', 'validation', 'enabled'], message, 'set it to true, or list the addresses under overwatch.agent_tokens:');
   }
-  if (gossip === undefined || gossip.legacy_agents === 'accept' || Object.keys(overwatch.agent_tokens).length > 0) return;
+  // With a port for peers, invitations create tokens.
+  const hasTokens = Object.keys(overwatch.agent_tokens).length > 0 || peerSettings(overwatch).listenAddress !== undefined;
+  if (gossip === undefined || gossip.legacy_agents === 'accept' || hasTokens) return;
   const message = 'gossip is enabled, but no service has an agent token: all agents will be rejected';
   yield warning(['overwatch', 'agent_tokens'], message, 'add a token for each service of agents under overwatch.agent_tokens:');
 }
@@ -85,7 +89,7 @@ function* overwatchTokens({ mode, overwatch, domains }: Configuration): Iterable
 function* backendsWithoutToken({ agent }: Configuration): Iterable<ConfigurationProblem> {
   if (agent === undefined || agent.identity.service_token !== undefined) return;
   for (const [index, { service }] of agent.backends.entries()) {
-    if (Object.hasOwn(agent.identity.tokens, service)) continue;
+    if (Object.keys(agent.identity.tokens).some((name) => name === service || isBelow(service, name))) continue;
     const remedy = `add ${service} to agent.identity.tokens:, or set agent.identity.service_token`;
     yield error(['agent', 'backends', index, 'service'], `there is no token for ${service}, so overwatches will reject this agent`, remedy);
   }

@@ -108,11 +108,12 @@ const rules: readonly ConfigurationRule[] = [
   traefikProblems,
 ];
 
-function* modeProblems({ mode, agent, monitor, domains }: Configuration): Iterable<ConfigurationProblem> {
+function* modeProblems({ mode, agent, monitor, domains, dns }: Configuration): Iterable<ConfigurationProblem> {
   if (mode === 'agent' && agent === undefined) {
     yield error(['agent'], 'required in agent mode', 'add agent: with identity, backends and gossip, or use mode: overwatch');
   }
-  if (mode === 'overwatch' && domains.length === 0) {
+  // The domains of a zone may be added at run time.
+  if (mode === 'overwatch' && domains.length + dns.zones.length === 0) {
     const other = agent !== undefined ? 'agent' : monitor !== undefined ? 'monitor' : undefined;
     const remedy = other === undefined ? 'add one under domains:' : `the mode is overwatch; write mode: ${other} if the file is for that`;
     yield error(['domains'], 'at least one domain is required', remedy);

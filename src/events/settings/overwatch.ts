@@ -74,6 +74,11 @@ export const overwatch = z.strictObject({
   peers: z.array(fullKeyPeer).max(64).optional(),
   /** Address on which peers connect over TLS. Left out: `dnssec.key_sync.listen_address`, or peers cannot connect. */
   peer_address: listenAddress.optional(),
+  /**
+   * IP address at which resolvers and peers reach this node. Zones in `dns.zones` without `nameservers` then have one nameserver for each
+   * peer with this setting: `ns1`, `ns2` and so on.
+   */
+  nameserver_address: address.optional(),
   /** Tokens by service. An agent that proves a token may report backends of that service. */
   agent_tokens: z.record(serviceName, agentToken).default({}),
   /** Gossip, by which agents reach this node. Left out: no gossip. */

@@ -4,7 +4,7 @@
  *
  *     service                      `identity.tokens` contains       proven
  *     in `agent.backends`          it                               the service, with its token
- *     in `agent.backends`          not                              the service, with `service_token`
+ *     in `agent.backends`          not                              the service, with `service_token`; without that, as if discovered
  *     discovered                   it                               the service, with its token
  *     discovered                   a wildcard above it              the wildcard, with its token
  *     discovered                   neither                          the service and `*.` its parent, with `service_token`
@@ -35,7 +35,8 @@ export function tokensOf(settings: AgentSettings, discovered: Services = []): Se
   if (docker?.domain !== undefined && identity.service_token !== undefined) tokens.set(`*.${docker.domain}`, identity.service_token);
   for (const { service } of backends) {
     const token = identity.tokens[service] ?? identity.service_token;
-    if (token !== undefined) tokens.set(service, token);
+    for (const [name, proven] of token === undefined ? tokensOfDiscovered(settings, service) : [[service, token] as const])
+      tokens.set(name, proven);
   }
   for (const { service } of discovered) for (const [name, token] of tokensOfDiscovered(settings, service)) tokens.set(name, token);
   return new Map([...tokens].slice(0, identityLimits.servicesMax));

@@ -13,6 +13,7 @@ import { activeMappings, clientRegionsOf } from '../geo-mappings.ts';
 import { entriesOf, wholeEntry } from '../intent.ts';
 import { overrideName, serverName } from '../intent-subjects.ts';
 import { isOnlyHere, isSet } from '../override-origin.ts';
+import { zonesWithNameservers } from '../peers.ts';
 import { type Server, serversOf } from '../registry.ts';
 import { inAnswerOrder } from '../server-order.ts';
 import type { State } from '../state.ts';
@@ -47,8 +48,8 @@ export function itemsOf(state: State, section: SectionName): Items {
 }
 
 /** The first nameserver is the primary in the SOA record, so their order counts. */
-function* zones(_state: State, { configuration }: ActiveConfiguration): Items {
-  for (const { name, records: _records, nameservers, ...others } of configuration.dns.zones) {
+function* zones(state: State): Items {
+  for (const { name, records: _records, nameservers, ...others } of zonesWithNameservers(state)) {
     const texts = nameservers.map(({ name: host, address }) => (address === undefined ? host : `${host} ${address}`));
     yield [name, settingTexts({ ...others, nameservers: texts })];
   }

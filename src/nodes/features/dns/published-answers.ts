@@ -12,6 +12,7 @@ import { createGeography } from '../../../geography/geography.ts';
 import { reachableListenAddresses } from '../../../platform/listen.ts';
 import { answerOf, type ServiceAnswer } from '../../../projections/answers.ts';
 import type { ActiveConfiguration } from '../../../projections/configuration.ts';
+import { changesMembers, zonesWithNameservers } from '../../../projections/peers.ts';
 import { changesConfiguration } from '../../../projections/runtime-changes.ts';
 import { allZones, raisedSerials, serialOf } from '../../../projections/serials.ts';
 import type { State } from '../../../projections/state.ts';
@@ -20,7 +21,7 @@ import type { Steps } from '../../../projections/steps.ts';
 /** Builds the answer table from the state. */
 export function answersOf(state: State, signed: ZoneSigningSource, geography = createGeography(state)): AnswerTable {
   const active = state.configuration as ActiveConfiguration;
-  const table = createAnswerTable(zonesOf(active), signed, (zone) => serialOf(state.intent, zone.name));
+  const table = createAnswerTable(zonesOf(state), signed, (zone) => serialOf(state.intent, zone.name));
   table.setClients(geography.clients());
   table.publish(answersFor(active.domains.keys(), state));
   return table;
@@ -101,7 +102,7 @@ export function answerPublisher(state: State, geography = createGeography(state)
     if (zonesChanged && changed.size > atOnceMax) postpone();
     // Large zones take long to build; meanwhile the previous zones are served, and changes are published to both.
     if (zonesChanged) {
-      const zones = zonesOf(state.configuration as ActiveConfiguration);
+      const zones = zonesOf(state);
       void table.replaceZonesInBackground(zones, state.at, state.position, publishNew());
     }
     zonesChanged = false;
@@ -114,7 +115,7 @@ export function answerPublisher(state: State, geography = createGeography(state)
   };
   return {
     listener({ cause, services }) {
-      if ('event' in cause && changesConfiguration(cause.event)) zonesChanged = true;
+      if ('event' in cause && (changesConfiguration(cause.event) || changesMembers(cause.event))) zonesChanged = true;
       for (const service of services) changed.add(service);
       if ('event' in cause) for (const name of raisedSerials(cause.event)) raised.add(name);
       if ('event' in cause && cause.event.type === 'latency.reported')
@@ -163,6 +164,8 @@ function* answersFor(services: Iterable<string>, state: State): Generator<Servic
   }
 }
 
-function zonesOf({ configuration }: ActiveConfiguration) {
-  return checkedZoneSet(configuration, reachableListenAddresses(configuration.dns.listen_address));
+function zonesOf(state: State) {
+  const { configuration } = state.configuration as ActiveConfiguration;
+  const dns = { ...configuration.dns, zones: zonesWithNameservers(state) };
+  return checkedZoneSet({ ...configuration, dns }, reachableListenAddresses(configuration.dns.listen_address));
 }

@@ -13,6 +13,7 @@ import { openSharedSecrets, type SharedSecrets } from '../../../peers/shared-sec
 import { isRaiseDue } from '../../../projections/serials.ts';
 import type { Node } from '../../node.ts';
 import { changeRoutes } from './change-routes.ts';
+import { setupMembership } from './membership.ts';
 import { openRelay } from './relay.ts';
 import { peerRoutes } from './routes.ts';
 import { syncRoutes } from './sync-routes.ts';
@@ -81,6 +82,7 @@ export async function setupPeers(node: Node, isUpgrade: boolean): Promise<NodePe
     },
   };
   node.routes((api, context) => peerRoutes(api, context, peers));
+  setupMembership(node, { ...peers, agentToken: secrets.agentToken });
   node.routes(changeRoutes);
   node.routes((api, context) => syncRoutes(api, context, { exchange, outdated }));
   node.routes(openRelay(channel, exchange, node.configuration.api.enabled));

@@ -59,10 +59,11 @@ const withServers = (...servers: Servers): Written => ({ regions: [{ name: 'eu',
 check([
   { what: 'accepts the valid configuration', change: {}, expected: [] },
   {
-    what: 'requires a domain on an overwatch',
-    change: { domains: [], regions: [] },
+    what: 'requires a domain on an overwatch without zones',
+    change: { domains: [], regions: [], dns: {} },
     expected: ['error domains: at least one domain is required'],
   },
+  { what: 'accepts a zone without domains', change: { domains: [], regions: [], dns: { zones: ['example.com'] } }, expected: [] },
   { what: 'requires an agent section in agent mode', change: { mode: 'agent' }, expected: ['error agent: required in agent mode'] },
   { what: 'requires no domains of an agent', change: { mode: 'agent', agent, domains: [], regions: [] }, expected: [] },
   {

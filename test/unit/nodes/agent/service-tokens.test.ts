@@ -26,6 +26,11 @@ const proven = (active: AgentSettings, ...discovered: string[]) =>
     ),
   );
 
+test('proves the token of a wildcard for a backend that has no other', () => {
+  const { docker: _docker, ...withoutDocker } = settings({ tokens: { '*.example.com': own } });
+  assert.deepEqual(proven(withoutDocker), { '*.example.com': own });
+});
+
 test('proves the token of each service, that of a wildcard above a discovered one, or the common token', () => {
   assert.deepEqual(proven(settings({ tokens: { [app]: own } })), { [app]: own });
   assert.deepEqual(proven(settings({ service_token: common })), { [app]: common });

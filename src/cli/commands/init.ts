@@ -1,0 +1,35 @@
+/** `opengslb init`: sets up the first overwatch, for one zone. */
+import type { Command } from 'commander';
+import { cidr } from '../../events/settings/fields.ts';
+import { domainName } from '../../events/values/scalars.ts';
+import { firstOverwatchFiles } from '../../nodes/install/overwatch-files.ts';
+import { commandWith } from '../terminal/node-flags.ts';
+import { asked, completeSetup, newNodeOf, parsedBy, type SetupFlags, withSetupFlags } from '../terminal/node-setup.ts';
+import { runInForeground } from './run-node.ts';
+
+interface InitFlags extends SetupFlags {
+  readonly zone?: string;
+  readonly serverNetwork?: readonly string[];
+}
+
+const zoneName = parsedBy(
+  domainName.refine((name) => `hostmaster.${name}`.length <= 253),
+  'a DNS name such as gslb.example.com',
+);
+const network = parsedBy(cidr, 'a network such as 192.0.2.0/24');
+
+export function initCommand(): Command {
+  const command = commandWith('init', 'Set up the first overwatch', 'opengslb init --zone gslb.example.com --address 192.0.2.53')
+    .option('--zone <name>', 'zone that is delegated to the overwatches', zoneName)
+    .option(
+      '--server-network <cidr>',
+      'network of servers (repeatable; default: private networks)',
+      (text, before: readonly string[] = []) => [...before, network(text)],
+    );
+  return withSetupFlags(command).action(async (flags: InitFlags) => {
+    const zone = flags.zone ?? (await asked('--zone', 'zone to serve, such as gslb.example.com', zoneName));
+    const node = await newNodeOf('overwatch', flags);
+    completeSetup({ mode: 'overwatch', node, files: firstOverwatchFiles(node, zone, flags.serverNetwork), nameserver: 'ns1' }, flags);
+    if (flags.foreground) await runInForeground({ config: node.config, mode: 'overwatch' });
+  });
+}

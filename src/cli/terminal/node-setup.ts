@@ -1,0 +1,179 @@
+/** What `init` and `join` share: their flags and prompts, the report of the written files, and the start of the node. */
+import { hostname } from 'node:os';
+import { resolve } from 'node:path';
+import { createInterface } from 'node:readline/promises';
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import type { z } from 'zod';
+import { readConfiguration } from '../../configuration/read.ts';
+import { describeError } from '../../errors/program-error.ts';
+import { address, agentName, port } from '../../events/values/scalars.ts';
+import { checkHost, type NewNode, type NodeFiles, writeFiles } from '../../nodes/install/new-node.ts';
+import type { OverwatchFiles } from '../../nodes/install/overwatch-files.ts';
+import { canUseSystemd, startUnit } from '../../nodes/install/systemd-unit.ts';
+import { hostPath } from '../../platform/host-path.ts';
+import { readSettingsFile } from '../client/settings-file.ts';
+import { settingsPath } from '../client/settings-path.ts';
+import { addContext } from '../client/use-context.ts';
+import { CommandFailure, exitCodes } from './failure.ts';
+import { printJson, warn } from './node-flags.ts';
+import { plain } from './table.ts';
+
+type Mode = 'overwatch' | 'agent';
+
+export interface SetupFlags {
+  readonly address?: string;
+  readonly listen?: string;
+  readonly name?: string;
+  readonly config?: string;
+  readonly dataDir?: string;
+  readonly dnsPort?: number;
+  readonly apiPort?: number;
+  readonly peerPort?: number;
+  readonly gossipPort?: number;
+  readonly foreground?: true;
+  readonly start: boolean;
+  readonly json?: true;
+}
+
+/** An argument parser for commander. */
+export function parsedBy<T>(schema: z.ZodType<T>, expected: string): (text: string) => T {
+  return (text) => {
+    const { data } = schema.safeParse(text);
+    if (data === undefined) throw new InvalidArgumentError(`Expected ${expected}.`);
+    return data;
+  };
+}
+
+const anyAddress = parsedBy(address, 'an IP address such as 192.0.2.53');
+const reachable = parsedBy(
+  address.refine((text) => text !== '0.0.0.0' && text !== '::'),
+  'the IP address at which others reach this host, such as 192.0.2.53',
+);
+const nodeName = parsedBy(
+  agentName.refine((text) => /^[a-z0-9](?:[\w.-]{0,62}[a-z0-9])?$/i.test(text)),
+  'up to 64 letters, digits, dots or dashes',
+);
+function portNumber(text: string): number {
+  if (/^\d+$/.test(text) && port.safeParse(Number(text)).success) return Number(text);
+  throw new InvalidArgumentError('Expected a port from 1 to 65535.');
+}
+
+export function withSetupFlags(command: Command): Command {
+  return command
+    .option('--address <ip>', 'address of this host for clients and other nodes', reachable)
+    .option('--listen <ip>', 'listen address behind NAT (default: --address)', anyAddress)
+    .option('--name <name>', 'node name (default: the host name)', nodeName)
+    .option('--config <file>', 'new configuration file (default: config.yaml or agent.yaml in /etc/opengslb)')
+    .option('--data-dir <directory>', 'new data directory (default: /var/lib/opengslb)')
+    .option('--dns-port <port>', 'DNS port of an overwatch (default: 53)', portNumber)
+    .option('--api-port <port>', 'API port of an overwatch (default: 8080)', portNumber)
+    .option('--peer-port <port>', 'port of an overwatch for peers and joins (default: 8443)', portNumber)
+    .option('--gossip-port <port>', 'gossip port (default: 7946)', portNumber)
+    .addOption(new Option('--foreground', 'run the node in this process instead of a systemd unit').conflicts('start'))
+    .option('--no-start', 'only write the files')
+    .option('--json', 'output as JSON');
+}
+
+/** Asks on a terminal for the value of a missing flag. */
+export async function asked<T>(flag: string, question: string, parse: (text: string) => T): Promise<T> {
+  const missing = new CommandFailure(`${flag} is required`, exitCodes.usage, `add ${flag} with the ${question}`);
+  if (!process.stdin.isTTY || !process.stderr.isTTY) throw missing;
+  const terminal = createInterface({ input: process.stdin, output: process.stderr, prompt: `Enter the ${question}: ` });
+  try {
+    terminal.prompt();
+    for await (const line of terminal) {
+      try {
+        return parse(line.trim());
+      } catch (error) {
+        process.stderr.write(`${describeError(error).message}\n`);
+        terminal.prompt();
+      }
+    }
+    throw missing;
+  } finally {
+    terminal.close();
+  }
+}
+
+/** Those of the systemd units. */
+const defaultsOf = (mode: Mode) => ({
+  config: hostPath(`/etc/opengslb/${mode === 'agent' ? 'agent' : 'config'}.yaml`),
+  dataDir: hostPath('/var/lib/opengslb'),
+});
+
+/** Throws unless the node can be set up on this host. */
+export async function newNodeOf(mode: Mode, flags: SetupFlags): Promise<NewNode> {
+  const { dnsPort: dns = 53, apiPort: api = 8080, peerPort: peer = 8443, gossipPort: gossip = 7946 } = flags;
+  if (mode === 'overwatch' && new Set([dns, api, peer, gossip]).size < 4)
+    throw new CommandFailure('two listeners have the same port', exitCodes.usage, 'select a different port for each');
+  const ownAddress = flags.address ?? (await asked('--address', 'IP address at which clients reach this host', reachable));
+  const node = {
+    name: flags.name ?? hostname(),
+    address: ownAddress,
+    listen: flags.listen ?? ownAddress,
+    ports: { dns, api, peer, gossip },
+    config: resolve(flags.config ?? defaultsOf(mode).config),
+    dataDir: resolve(flags.dataDir ?? defaultsOf(mode).dataDir),
+  };
+  if (mode === 'overwatch') readSettingsFile(settingsPath(process.env), process.env);
+  await checkHost(node, mode === 'agent' ? ['gossip'] : ['dns', 'api', 'peer', 'gossip']);
+  return node;
+}
+
+export interface Setup {
+  readonly mode: Mode;
+  readonly node: NewNode;
+  readonly files: NodeFiles | OverwatchFiles;
+  /** The label of this overwatch in the zones that derive their nameservers. */
+  readonly nameserver?: string | undefined;
+  readonly notes?: readonly string[];
+}
+
+/** Writes the files, starts a unit, and prints what is left to do. */
+export function completeSetup({ mode, node, files, nameserver, notes = [] }: Setup, flags: SetupFlags): void {
+  const { name, address: ownAddress, config, dataDir } = node;
+  writeFiles(node, files);
+  for (const note of notes) warn(note);
+  const context = 'context' in files ? addContext(settingsPath(process.env), name, files.context, process.env) : undefined;
+  const startCommand = `opengslb ${mode} --config ${config}`;
+  const { zones } = readWritten(config, mode, startCommand).dns;
+  const delegation = zones.flatMap(({ name: zone, nameservers }) =>
+    nameserver === undefined || nameservers.length > 0
+      ? []
+      : [
+          `${zone}. 3600 IN NS ${nameserver}.${zone}.`,
+          `${nameserver}.${zone}. 3600 IN ${ownAddress.includes(':') ? 'AAAA' : 'A'} ${ownAddress}`,
+        ],
+  );
+  const fitsUnit = config === defaultsOf(mode).config && dataDir === defaultsOf(mode).dataDir;
+  const unit = flags.start && !flags.foreground && fitsUnit && canUseSystemd() ? startUnit(mode) : null;
+
+  const selection = context?.isDefault === false ? ` --context ${context.name}` : '';
+  const lines = [
+    `Wrote ${config}, and secrets in ${dataDir}.`,
+    ...(context === undefined
+      ? []
+      : [`Added the context ${context.name} to ${settingsPath(process.env)}. Try: opengslb status${selection}`]),
+    unit !== null
+      ? `Started ${unit}.`
+      : flags.foreground
+        ? `Starting the ${mode} ${name}.`
+        : `The ${mode} is not running. Start it: ${startCommand}`,
+    ...(delegation.length === 0
+      ? []
+      : ['', 'When it answers, add these records to the parent zone:', ...delegation.map((line) => `  ${line}`)]),
+    ...(nameserver === 'ns1' ? [`Then add the DS record that this prints: opengslb dnssec ds --zone ${zones[0]?.name}${selection}`] : []),
+  ];
+  if (flags.json) printJson({ mode, name, config, data_dir: dataDir, context: context?.name ?? null, unit, delegation, notes });
+  else process.stdout.write(`${lines.map(plain).join('\n')}\n`);
+}
+
+/** The settings of an inviter may name files that this host lacks. */
+function readWritten(path: string, mode: Mode, startCommand: string) {
+  try {
+    return readConfiguration({ path, mode, environment: process.env }).configuration;
+  } catch (error) {
+    warn(`the node is set up, but cannot start yet. Correct the following, then run: ${startCommand}`);
+    throw error;
+  }
+}

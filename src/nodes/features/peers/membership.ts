@@ -1,0 +1,100 @@
+/**
+ * Lets nodes join through this one, and keeps its own entry among the members current. A new overwatch enters the NS records only when it
+ * has the zone keys, and servers for each name that its peers answer: agents find it a few seconds after its start.
+ */
+import { join } from 'node:path';
+import { z } from 'zod';
+import type { Configured } from '../../../commands/intent-values.ts';
+import { openInvitations } from '../../../peers/invitations.ts';
+import { isSelf, ownEntries, type Self } from '../../../peers/member-entries.ts';
+import { type Operation, PeerError } from '../../../peers/operation.ts';
+import { runInSlices } from '../../../platform/run-in-slices.ts';
+import { answerOf } from '../../../projections/answers.ts';
+import { isSigned, keysOf } from '../../../projections/key-rotation.ts';
+import { membersOf } from '../../../projections/peers.ts';
+import type { Steps } from '../../../projections/steps.ts';
+import type { Node } from '../../node.ts';
+import { type AdmissionParts, serveAdmission } from './admission.ts';
+import { type MembershipParts, membershipRoutes } from './membership-routes.ts';
+
+const checkEveryMs = 2_000;
+const warnAfterMs = 60_000;
+const servicesMax = 200;
+
+const serviceList = z.object({ services: z.array(z.string()).max(servicesMax) });
+/** Returns those of the services for which the peer has servers. */
+const answered: Operation<z.output<typeof serviceList>, z.output<typeof serviceList>> = {
+  path: '/v1/answered',
+  request: serviceList,
+  response: serviceList,
+  requestBytesMax: 64 * 1024,
+  responseBytesMax: 64 * 1024,
+};
+
+export function setupMembership(node: Node, peers: Omit<AdmissionParts & MembershipParts, 'invitations' | 'self'>): void {
+  const { engine, world, logger } = node;
+  const { clock } = world;
+  const state = engine.state as Configured;
+  const { channel, exchange, origin } = peers;
+  const self = (): Self => ({
+    name: origin.node,
+    fingerprints: channel.fingerprints(),
+    hasMerged: exchange.views().some(({ syncedAt }) => syncedAt !== null),
+  });
+
+  const parts = { ...peers, self, invitations: openInvitations(join(node.folder, 'invitations.json'), clock) };
+  serveAdmission(node, parts);
+  node.routes((api, context) => membershipRoutes(api, context, parts));
+
+  const hasServers = (service: string) => Object.values(answerOf(state, service)?.families ?? {}).some((each) => each?.tier !== undefined);
+  channel.serve(answered, ({ services }) => ({ services: services.filter(hasServers) }));
+
+  function* withoutServers(): Steps<string[]> {
+    const services: string[] = [];
+    for (const service of state.configuration.domains.keys()) {
+      if (services.length < servicesMax && !hasServers(service)) services.push(service);
+      yield;
+    }
+    return services;
+  }
+
+  /** What this node would fail to answer. */
+  async function lacking(): Promise<readonly string[]> {
+    const unsigned = [...state.configuration.zones].filter((zone) => isSigned(state, zone) && keysOf(state, zone).length === 0);
+    const services = unsigned.length > 0 ? [] : await runInSlices(withoutServers());
+    const responses = (services.length === 0 ? [] : channel.peers()).map((peer) =>
+      peer.request(answered, { services }, checkEveryMs).catch((error) => {
+        if (!(error instanceof PeerError)) throw error;
+        // A peer that is only slow may well answer them.
+        return { services: exchange.views().some((view) => view.peer === peer && view.connection === 'connected') ? services : [] };
+      }),
+    );
+    return [...new Set([...unsigned, ...(await Promise.all(responses)).flatMap((response) => response.services)])];
+  }
+
+  let cancel = () => {};
+  let isStopped = false;
+  let warnAt = clock.now() + warnAfterMs;
+  async function announce(): Promise<void> {
+    const own = self();
+    const isListed = membersOf(state).some((member) => isSelf(member, own) && member.address !== undefined);
+    const isWaiting = !isListed && own.hasMerged && state.configuration.configuration.overwatch.nameserver_address !== undefined;
+    const names = isWaiting ? await lacking() : [];
+    if (isStopped) return;
+    if (names.length > 0 && clock.now() >= warnAt) {
+      logger.warn({ unanswered: names.slice(0, 10), remedy: 'opengslb status --all' }, 'not listed as nameserver yet');
+      warnAt = Number.POSITIVE_INFINITY;
+    }
+    const entries = ownEntries(state, own, isListed || (isWaiting && names.length === 0));
+    cancel = clock.schedule(clock.now() + checkEveryMs, () => void announce());
+    if (entries.length > 0)
+      await engine.execute({ actor: { kind: 'system', name: 'overwatch' }, origin, command: { kind: 'setEntries', entries, force: true } });
+  }
+  node.onStart(
+    () => void announce(),
+    () => {
+      isStopped = true;
+      cancel();
+    },
+  );
+}

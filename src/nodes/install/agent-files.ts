@@ -1,0 +1,43 @@
+/** The configuration and secrets of an agent that an overwatch has admitted. */
+import { join } from 'node:path';
+import { yamlText } from '../../configuration/yaml-text.ts';
+import type { AgentAdmission } from '../../peers/join-protocol.ts';
+import { credentialsOf, gossipAddresses, type NewNode, type NodeFiles } from './new-node.ts';
+
+const comments = {
+  '': 'An agent. All settings: docs/configuration.md. It reads this file again at SIGHUP.',
+  'agent.backends': 'The applications on this host, at the address that clients receive.',
+  'agent.gossip.overwatch_nodes': 'The first contact. The agent learns of the other overwatches from it.',
+};
+
+export function agentFiles(node: NewNode, { region, backends, tokens, healthPath: path, gossip }: AgentAdmission): NodeFiles {
+  const { name, address, dataDir } = node;
+  const secrets = new Map<string, string>();
+  const stored = (file: string, secret: string) => {
+    secrets.set(join(credentialsOf(node), file), secret);
+    return `\${file:${join(credentialsOf(node), file)}}`;
+  };
+  const agent = {
+    identity: {
+      agent_id: name,
+      region,
+      tokens: Object.fromEntries(
+        Array.from(new Map(tokens), ([service, token], index) => [service, stored(`service-${index + 1}.token`, token)]),
+      ),
+      cert_path: join(dataDir, 'agent.crt'),
+      key_path: join(dataDir, 'agent.key'),
+    },
+    state_dir: join(dataDir, 'agent'),
+    backends: backends.map(({ service, port }) => {
+      const check = port === 443 ? { type: 'https', host: service.replace(/^\*\./, ''), path } : path && { path };
+      return { service, address, port, health_check: check };
+    }),
+    gossip: {
+      ...gossipAddresses(node),
+      encryption_key: stored('gossip.key', gossip.key),
+      preset: gossip.preset,
+      overwatch_nodes: gossip.overwatches,
+    },
+  };
+  return { configuration: yamlText({ mode: 'agent', agent }, comments), secrets };
+}

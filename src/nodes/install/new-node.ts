@@ -1,0 +1,103 @@
+/**
+ * The place of a new node on this host: its addresses, and its files. Nothing is overwritten, and everything that can be checked is checked
+ * before a join token is used up. Secrets are in the data directory, which systemd hands to the user of the unit, and outside of `secrets`,
+ * so that a backup contains no API token. The configuration only refers to them, and all users can read it.
+ */
+import { once } from 'node:events';
+import { accessSync, chmodSync, constants, existsSync, lstatSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { dirname, join } from 'node:path';
+import { ProgramError } from '../../errors/program-error.ts';
+import { joinHostPort } from '../../events/values/host-port.ts';
+import { errorCode } from '../../platform/error-code.ts';
+import { makeSyncedFolder, syncFolder } from '../../platform/synced-files.ts';
+
+export interface NewNode {
+  readonly name: string;
+  /** The IP address that others use, and that of the sockets: they differ behind NAT. */
+  readonly address: string;
+  readonly listen: string;
+  readonly ports: Readonly<Record<PortName, number>>;
+  /** Absolute paths. */
+  readonly config: string;
+  readonly dataDir: string;
+}
+
+export type PortName = 'dns' | 'api' | 'peer' | 'gossip';
+
+export interface NodeFiles {
+  readonly configuration: string;
+  /** By absolute path. */
+  readonly secrets: ReadonlyMap<string, string>;
+}
+
+export const credentialsOf = ({ dataDir }: NewNode): string => join(dataDir, 'credentials');
+
+export const listenAddress = ({ listen, ports }: NewNode, port: PortName): string => joinHostPort(listen, ports[port]);
+
+export function gossipAddresses(node: NewNode): { readonly bind_address: string; readonly advertise_address?: string } {
+  const advertised = node.listen === node.address ? {} : { advertise_address: joinHostPort(node.address, node.ports.gossip) };
+  return { bind_address: listenAddress(node, 'gossip'), ...advertised };
+}
+
+/** Throws unless the files can be created and the ports are free. */
+export async function checkHost(node: NewNode, ports: readonly PortName[]): Promise<void> {
+  const { config, dataDir } = node;
+  if (lstatSync(config, { throwIfNoEntry: false }) !== undefined)
+    throw new ProgramError(`${config} already exists`, 'start that node, or select another file with --config');
+  if (existsSync(dataDir) && readdirSync(dataDir).some((name) => name !== 'lost+found'))
+    throw new ProgramError(`${dataDir} is not empty`, 'move it away, or select another folder with --data-dir');
+  if (/[${}]/.test(dataDir)) throw new ProgramError(`${dataDir} contains $ or a brace`, 'select another folder with --data-dir');
+  for (const folder of [dirname(config), dataDir]) checkWritable(nearestExisting(folder));
+  for (const port of ports) await checkPort(node, port);
+}
+
+const nearestExisting = (path: string): string => (existsSync(path) ? path : nearestExisting(dirname(path)));
+
+function checkWritable(folder: string): void {
+  try {
+    accessSync(join(folder, '/'), constants.W_OK);
+  } catch (error) {
+    throw new ProgramError(`cannot create files in ${folder}`, 'use sudo, or select other places with --config and --data-dir', error);
+  }
+}
+
+/** A privileged port is left to the start, which may have other rights. */
+async function checkPort(node: NewNode, name: PortName): Promise<void> {
+  const server = createServer().listen({ host: node.listen, port: node.ports[name] });
+  try {
+    await once(server, 'listening');
+    await once(server.close(), 'close');
+  } catch (error) {
+    if (errorCode(error) === 'EACCES') return;
+    if (errorCode(error) === 'EADDRINUSE')
+      throw new ProgramError(
+        `${listenAddress(node, name)} is in use`,
+        `stop the other program, or select another port with --${name}-port`,
+      );
+    const remedy = 'correct the address; behind NAT, add --listen with the address that "ip address" shows';
+    throw new ProgramError(`${node.listen} is not an address of this host`, remedy, error);
+  }
+}
+
+/** Writes all files, or none. The configuration comes last. */
+export function writeFiles({ config }: NewNode, { configuration, secrets }: NodeFiles): void {
+  const written: string[] = [];
+  const write = (path: string, content: string, mode: number) => {
+    writeFileSync(path, content, { flag: 'wx', mode, flush: true });
+    written.push(path);
+    chmodSync(path, mode);
+    syncFolder(dirname(path));
+  };
+  try {
+    for (const [path, content] of secrets) {
+      makeSyncedFolder(dirname(path));
+      write(path, content, 0o600);
+    }
+    if (mkdirSync(dirname(config), { recursive: true }) !== undefined) chmodSync(dirname(config), 0o755);
+    write(config, configuration, 0o644);
+  } catch (error) {
+    for (const path of written) rmSync(path, { force: true });
+    throw error;
+  }
+}

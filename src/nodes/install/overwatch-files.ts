@@ -1,0 +1,90 @@
+/** The configuration, secrets and certificates of a new overwatch: the first one, or one that a peer has admitted. */
+import { randomBytes } from 'node:crypto';
+import { join } from 'node:path';
+import { credentialsReference } from '../../configuration/shared-settings.ts';
+import { yamlText } from '../../configuration/yaml-text.ts';
+import { joinHostPort } from '../../events/values/host-port.ts';
+import { generateGossipKey } from '../../gossip/host/gossip-keys.ts';
+import { makeCertificate, type OwnCertificate } from '../../identity/certificate.ts';
+import { overwatchPaths } from '../../identity/node-identity.ts';
+import { keyPem, pemOf } from '../../identity/own-certificate.ts';
+import type { OverwatchAdmission } from '../../peers/join-protocol.ts';
+import { credentialsOf, gossipAddresses, listenAddress, type NewNode, type NodeFiles } from './new-node.ts';
+
+export interface OverwatchFiles extends NodeFiles {
+  /** For `cli.yaml`. */
+  readonly context: { readonly endpoints: readonly string[]; readonly token_file: string; readonly ca_file: string };
+}
+
+const comments = {
+  '': 'An overwatch. All settings: docs/configuration.md. After a change: opengslb config reload.\n"opengslb apply FILE" sets domains, regions and records on all overwatches.',
+  'dns.zones': 'The same on all overwatches.',
+  'api.allowed_networks': 'Add the networks of operators and pipelines.',
+  'api.tls': 'Self-signed: the context of the command line trusts it. Renewed files are loaded without a restart.',
+  'overwatch.nameserver_address': 'Zones without nameservers list this address as nsN.ZONE, beside those of the peers.',
+  'overwatch.peer_address': 'Other overwatches connect here, and so does "opengslb join".',
+  'overwatch.peers': 'The first contacts. Later members need no entry: see "opengslb peers list".',
+  'overwatch.server_networks': 'Where the API and agents may add servers. Default: private networks.',
+  'overwatch.gossip': 'Agents report here.',
+  'overwatch.dnssec.bootstrap': 'This node creates the keys of zones; its peers fetch them.',
+};
+
+export function firstOverwatchFiles(node: NewNode, zone: string, serverNetworks: readonly string[] | undefined): OverwatchFiles {
+  const overwatch = {
+    server_networks: serverNetworks,
+    gossip: { encryption_key: `${credentialsReference}gossip.key}` },
+    dnssec: { bootstrap: true },
+  };
+  const settings = { dns: { zones: [zone] }, overwatch };
+  return overwatchFiles(node, { settings, secrets: { 'gossip.key': generateGossipKey() }, peers: [], nameserver: 'ns1' });
+}
+
+/** `identity`: the certificate that the peers have pinned. Omitted: the first start creates one. */
+export function overwatchFiles(
+  node: NewNode,
+  { settings, secrets, peers, nameserver }: Pick<OverwatchAdmission, 'settings' | 'secrets' | 'peers' | 'nameserver'>,
+  identity?: OwnCertificate,
+): OverwatchFiles {
+  const { name, address, listen, dataDir } = node;
+  const folder = credentialsOf(node);
+  const local = ['0.0.0.0', '::'].includes(listen) ? '127.0.0.1' : listen;
+  const api = makeCertificate({ role: 'overwatch', id: name, now: Date.now(), serverAddresses: [...new Set([address, local])] });
+  const own = { 'admin.token': randomBytes(24).toString('hex'), 'api.crt': pemOf(api), 'api.key': keyPem(api.privateKey) };
+  const files = new Map(Object.entries({ ...secrets, ...own }).map(([file, content]) => [join(folder, file), content]));
+  if (identity !== undefined) {
+    const { certPath, keyPath } = overwatchPaths(join(dataDir, 'secrets'), name);
+    files.set(keyPath, keyPem(identity.privateKey)).set(certPath, pemOf(identity));
+  }
+
+  const { dns, overwatch, api: _api, ...others }: Partial<Record<string, Record<string, object>>> = withFolder(settings, folder);
+  const configuration = {
+    dns: { listen_address: listenAddress(node, 'dns'), ...dns },
+    api: {
+      enabled: true,
+      address: listenAddress(node, 'api'),
+      allowed_networks: ['127.0.0.0/8', '::1/128', ...(/^127\.|^::1$/.test(local) ? [] : [`${local}/${local.includes(':') ? 128 : 32}`])],
+      tls: { cert_path: join(folder, 'api.crt'), key_path: join(folder, 'api.key') },
+      tokens: [{ name: 'admin', role: 'admin', kind: 'human', token: `\${file:${join(folder, 'admin.token')}}` }],
+    },
+    overwatch: {
+      identity: { node_id: name },
+      data_dir: dataDir,
+      nameserver_address: nameserver && address,
+      peer_address: listenAddress(node, 'peer'),
+      ...(peers.length > 0 && { peers }),
+      ...overwatch,
+      gossip: overwatch?.gossip && { ...gossipAddresses(node), ...overwatch.gossip },
+    },
+    ...others,
+  };
+  const endpoint = `https://${joinHostPort(local, node.ports.api)}`;
+  const context = { endpoints: [endpoint], token_file: join(folder, 'admin.token'), ca_file: join(folder, 'api.crt') };
+  return { configuration: yamlText(configuration, comments), secrets: files, context };
+}
+
+/** An escaped reference, which begins with `$$`, is text of a user. */
+function withFolder(settings: object, folder: string) {
+  const resolved = (text: string) =>
+    text.replace(/\$\$\{|\$\{file:\w+\//g, (found) => (found === credentialsReference ? `\${file:${join(folder, '/')}` : found));
+  return JSON.parse(JSON.stringify(settings), (_key, value) => (typeof value === 'string' ? resolved(value) : value));
+}

@@ -1,0 +1,174 @@
+/** Join tokens and membership, between overwatches in this process. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { pino } from 'pino';
+import { z } from 'zod';
+import { type ApiRequest, createClient } from '../../src/cli/client/client.ts';
+import { peersOf } from '../../src/cli/client/peers.ts';
+import { readConfiguration } from '../../src/configuration/read.ts';
+import { makeCertificate } from '../../src/identity/certificate.ts';
+import { overwatchPaths } from '../../src/identity/node-identity.ts';
+import { openIdentity, rotateIdentity } from '../../src/identity/own-certificate.ts';
+import { type NewNode, writeFiles } from '../../src/nodes/install/new-node.ts';
+import { firstOverwatchFiles, type OverwatchFiles, overwatchFiles } from '../../src/nodes/install/overwatch-files.ts';
+import { parseJoinToken, redeemToken } from '../../src/nodes/install/redeem-token.ts';
+import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
+import { connectPeer } from '../../src/peers/client.ts';
+import { compare } from '../../src/peers/intent-protocol.ts';
+import { type JoinToken, redeem } from '../../src/peers/join-protocol.ts';
+import { freePort } from '../e2e/overwatch-process.ts';
+import { until } from '../support/until.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'opengslb-join-'));
+const stops = new Map<string, () => Promise<unknown>>();
+after(async () => {
+  for (const stop of stops.values()) await stop();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+/** Its thread takes long to start. */
+let needsGossip = true;
+
+async function host(name: string): Promise<NewNode> {
+  const ports = { dns: await freePort(), api: await freePort(), peer: await freePort(), gossip: await freePort() };
+  return { name, address: '127.0.0.1', listen: '127.0.0.1', ports, config: join(folder, `${name}.yaml`), dataDir: join(folder, name) };
+}
+
+async function install(node: NewNode, files: OverwatchFiles) {
+  writeFiles(node, files);
+  const { endpoints, token_file: tokenFile, ca_file: caFile } = files.context;
+  const [token, ca] = [tokenFile, caFile].map((path) => readFileSync(path, 'utf8')) as [string, string];
+  const client = createClient({ endpoint: endpoints[0] as string, token, ca, timeoutMs: 30_000 });
+  const send = (request: Omit<ApiRequest<z.ZodType>, 'shape'>) => client.request({ ...request, shape: z.any() });
+  const read = () => readConfiguration({ path: node.config, environment: {} }).configuration;
+  async function restart(meanwhile = () => {}): Promise<void> {
+    await stops.get(node.name)?.();
+    meanwhile();
+    const configuration = read();
+    if (!needsGossip) delete configuration.overwatch.gossip;
+    const options = { path: node.config, configuration, version: '0.0.0', logger: pino({ level: 'silent' }), environment: {} };
+    const running = await startOverwatch(options);
+    stops.set(node.name, () => running.stop('test'));
+  }
+  await restart();
+  const paths = overwatchPaths(join(node.dataDir, 'secrets'), node.name);
+  return {
+    node,
+    send,
+    read,
+    restart,
+    renew: () => restart(() => rotateIdentity(paths, openIdentity(paths, Date.now()), Date.now())),
+    peers: async () => (await peersOf(client)).peers,
+    fingerprint: async () => (await peersOf(client)).fingerprint,
+    invite: async (body: object = { role: 'overwatch' }) =>
+      parseJoinToken((await send({ method: 'POST', path: '/invitations', body })).tokens[0]) as JoinToken,
+  };
+}
+type Installed = Awaited<ReturnType<typeof install>>;
+
+async function joined(inviter: Installed, name: string): Promise<Installed> {
+  const node = await host(name);
+  const { admission, certificate } = await redeemToken(await inviter.invite(), node, undefined);
+  assert(admission.role === 'overwatch');
+  return install(node, overwatchFiles(node, admission, certificate));
+}
+
+const firstHost = await host('first');
+const initial = firstOverwatchFiles(firstHost, 'example.com', undefined);
+const secret = 'Bearer a-secret-of-the-health-check';
+writeFileSync(join(folder, 'header'), secret);
+const domains = `
+regions:
+  - { name: eu, health_check: { headers: { Authorization: "\${file:header}" } } }
+  - { name: us }
+domains: [{ name: app.example.com, regions: [eu, us] }, { name: api.example.com, regions: [eu] }]
+`;
+const first = await install(firstHost, { ...initial, configuration: initial.configuration + domains });
+const forAgent = { role: 'agent', backends: [{ service: 'app.example.com' }] };
+const agentHost = await host('agent');
+
+test('sends a token only to the certificate that it pins', async () => {
+  const token = await first.invite(forAgent);
+  await assert.rejects(redeemToken({ ...token, fingerprint: 'ab'.repeat(32) }, agentHost, 'eu'), /is not the inviter/);
+  await redeemToken(token, agentHost, 'eu');
+});
+
+test('redeems a token once, under concurrent attempts and across restarts', async () => {
+  const token = await first.invite(forAgent);
+  await first.restart();
+  const attempts = await Promise.allSettled(Array.from({ length: 5 }, () => redeemToken(token, agentHost, 'eu')));
+  assert.equal(attempts.filter(({ status }) => status === 'fulfilled').length, 1);
+  await first.restart();
+  await assert.rejects(redeemToken(token, agentHost, 'eu'), /the token is not valid/);
+});
+
+test('rejects a cancelled token', async () => {
+  const token = await first.invite();
+  assert.deepEqual(await first.send({ method: 'DELETE', path: '/invitations' }), { cancelled: 1 });
+  await assert.rejects(redeemToken(token, agentHost, undefined), /the token is not valid/);
+});
+
+test('makes no peer with the token of an agent, and returns the tokens of its services only', async () => {
+  const token = await first.invite(forAgent);
+  await assert.rejects(redeemToken({ ...token, role: 'overwatch' }, agentHost, undefined), /the token is for an agent/);
+  await assert.rejects(redeemToken(token, agentHost, undefined), /the region of this host is missing/);
+  await assert.rejects(redeemToken(token, agentHost, 'mars'), /mars is not a region/);
+  const { admission, certificate } = await redeemToken(token, agentHost, 'us');
+  assert(admission.role === 'agent');
+  assert.deepEqual(
+    admission.tokens.map(([service]) => service),
+    ['app.example.com'],
+  );
+  const client = connectPeer(token, { certificate, rotation: null }, () => {});
+  await assert.rejects(client.request(compare, { node: 'agent', digest: 0 }, 30_000), /rejected this node's certificate/);
+  client.close();
+  assert.deepEqual(await first.peers(), []);
+});
+
+test('rejects an invitation for an unknown service, and a joiner with the name of a member', async () => {
+  await assert.rejects(first.invite({ role: 'agent', backends: [{ service: 'no.example.com' }] }), /there is no domain named/);
+  await assert.rejects(redeemToken(await first.invite(), { ...agentHost, name: 'first' }, undefined), /already an overwatch named first/);
+});
+
+test('keeps a member through two renewals, and a removed one out after a third', async () => {
+  needsGossip = false;
+  const second = await joined(first, 'second');
+  assert.deepEqual([second.read().regions, second.read().domains], [first.read().regions, first.read().domains]);
+  assert(!readFileSync(second.node.config, 'utf8').includes(secret));
+  assert.notEqual(second.read().api.tokens[0]?.token, first.read().api.tokens[0]?.token);
+
+  const isKnown = async () => {
+    const [[there], [here], own] = await Promise.all([second.peers(), first.peers(), first.fingerprint()]);
+    return there?.fingerprint === own && Object(there).synced_at !== null && here?.connection === 'connected';
+  };
+  for (let renewal = 0; renewal < 2; renewal += 1) {
+    await first.renew();
+    await until('the new certificate', isKnown);
+    const listed = `${await first.fingerprint()}"]`;
+    await until('the entry', async () => JSON.stringify(await second.send({ path: '/changes' })).includes(listed));
+  }
+  // It has only the first fingerprint in its file, and forgets what it has seen.
+  await second.restart();
+  await until('the connection', isKnown);
+
+  await second.send({ method: 'DELETE', path: '/peers/first' });
+  await until('the notice', async () => /this node was removed/.test(Object((await first.peers())[0]).error));
+  await first.renew();
+  await second.restart();
+  await until('the notice after a renewal', async () => /this node was removed/.test(Object((await first.peers())[0]).error));
+  assert.deepEqual(await second.peers(), []);
+});
+
+test('limits the size and the rate of attempts', async () => {
+  const token = await first.invite();
+  const certificate = makeCertificate({ role: 'agent', id: 'agent', now: Date.now() });
+  const client = connectPeer(token, { certificate, rotation: null }, () => {});
+  after(client.close);
+  const attempt = (region: string) => client.request(redeem, { role: 'agent', secret: 'x'.repeat(43), region }, 30_000);
+  await assert.rejects(attempt('x'.repeat(3_000)), /413|request failed/);
+  const responses = await Promise.all(Array.from({ length: 400 }, () => attempt('eu')));
+  assert(responses.some((response) => 'error' in response && /too many attempts/.test(response.error)));
+});

@@ -1,0 +1,96 @@
+import assert from 'node:assert/strict';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { readSettingsFile } from '../../../../src/cli/client/settings-file.ts';
+import { addContext } from '../../../../src/cli/client/use-context.ts';
+import { readConfiguration } from '../../../../src/configuration/read.ts';
+import { redactSecrets } from '../../../../src/configuration/secrets.ts';
+import { sharedSettings } from '../../../../src/configuration/shared-settings.ts';
+import { checkHost, type NewNode, writeFiles } from '../../../../src/nodes/install/new-node.ts';
+import { firstOverwatchFiles, overwatchFiles } from '../../../../src/nodes/install/overwatch-files.ts';
+import { startUnit } from '../../../../src/nodes/install/systemd-unit.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'opengslb-install-'));
+after(() => rmSync(folder, { recursive: true }));
+
+function nodeNamed(name: string, address = '192.0.2.53', listen = address): NewNode {
+  const ports = { dns: 53, api: 8080, peer: 8443, gossip: 7946 };
+  return { name, address, listen, ports, config: join(folder, name, 'etc', 'config.yaml'), dataDir: join(folder, name, 'data') };
+}
+
+test('writes a configuration without warnings for IPv4, IPv6 and a host behind NAT', () => {
+  for (const node of [nodeNamed('v4'), nodeNamed('v6', '2001:db8::53'), nodeNamed('nat', '192.0.2.53', '10.0.0.5')]) {
+    writeFiles(node, firstOverwatchFiles(node, 'example.com', undefined));
+    const { configuration, warnings } = readConfiguration({ path: node.config, environment: {} });
+    assert.deepEqual([warnings, configuration.overwatch.nameserver_address], [[], node.address]);
+    assert.equal(statSync(node.config).mode & 0o777, 0o644);
+  }
+});
+
+test('overwrites nothing, and leaves no part behind', async () => {
+  const node = nodeNamed('twice');
+  writeFiles(node, { configuration: 'mine', secrets: new Map() });
+  await assert.rejects(checkHost(node, []), /config\.yaml already exists/);
+  assert.throws(() => writeFiles(node, firstOverwatchFiles(node, 'example.com', undefined)), /EEXIST/);
+  assert.deepEqual([readFileSync(node.config, 'utf8'), existsSync(join(node.dataDir, 'credentials', 'api.key'))], ['mine', false]);
+  await assert.rejects(checkHost({ ...node, config: join(folder, 'other.yaml'), dataDir: folder }, []), /is not empty/);
+});
+
+test("copies the inviter's settings with their secrets, and names what stays behind", () => {
+  const path = join(folder, 'inviter.yaml');
+  const text = `
+dns: { zones: [{ name: example.com, records: [{ type: TXT, text: "$\${file:CREDENTIALS/x} $\${HOME}" }] }], default_ttl: 7 }
+regions:
+  - name: eu
+    health_check: { path: "/health?token=0123456789abcdef", headers: { Authorization: Bearer secret } }
+    servers: [{ service: app.example.com, address: 10.0.0.1, weight: 3 }]
+domains: [{ name: app.example.com, regions: [eu] }]
+metrics: { enabled: true }
+overwatch:
+  gossip: { encryption_key: ${Buffer.alloc(32, 7).toString('base64')} }
+  agent_tokens: { app.example.com: a-token-of-the-service }
+  geolocation: { database_path: /srv/countries.mmdb }
+`;
+  for (const mode of ['', 'compatibility: 2026-12-17']) {
+    writeFileSync(path, mode + text, { mode: 0o600 });
+    const file = readConfiguration({ path, environment: {} }).configuration;
+    const { configuration: redacted, secrets } = redactSecrets(file, new Uint8Array(32));
+    const shared = sharedSettings(redacted, (digest) => secrets.get(digest) as string);
+    const node = nodeNamed(`joiner${mode.length}`);
+    writeFiles(node, overwatchFiles(node, { ...shared, peers: [] }));
+    const copy = readConfiguration({ path: node.config, environment: {} }).configuration;
+    const compared = ({ dns, regions, domains, overwatch }: typeof file) => [
+      { ...dns, listen_address: '' },
+      regions,
+      domains,
+      [overwatch.agent_tokens, overwatch.validation, overwatch.server_networks, overwatch.geolocation, overwatch.gossip?.encryption_key],
+    ];
+    assert.deepEqual(compared(copy), compared(file));
+    assert.doesNotMatch(readFileSync(node.config, 'utf8'), /Bearer|0123456789abcdef|a-token-of/);
+    assert.match(shared.notes.join('\n'), /not copied.*: metrics\n.*\/srv\/countries\.mmdb/);
+  }
+});
+
+test('adds a context under a free name, and keeps the default and the comments', () => {
+  const path = join(folder, 'cli.yaml');
+  writeFileSync(path, '# mine\ncontexts:\n  ns1: { endpoints: ["http://127.0.0.1:1"] }\n', { mode: 0o600 });
+  assert.deepEqual(addContext(path, 'ns1', { endpoints: ['https://127.0.0.1:2'], ca_file: 'api.crt' }, {}), {
+    name: 'ns1-2',
+    isDefault: false,
+  });
+  const { current, contexts, text } = readSettingsFile(path, {});
+  assert.deepEqual([current, contexts.get('ns1-2')?.caFile, text.includes('# mine')], ['ns1', join(folder, 'api.crt'), true]);
+});
+
+test('copies a unit and has systemctl start it, or names the journal', () => {
+  const units = join(folder, 'units');
+  mkdirSync(units);
+  const systemctl = join(units, 'systemctl');
+  writeFileSync(systemctl, '#!/bin/sh\necho "$@" >> "$0.log"\n', { mode: 0o700 });
+  startUnit('agent', units, systemctl);
+  assert.match(readFileSync(join(units, 'opengslb-agent.service'), 'utf8'), /--config \/etc\/opengslb\/agent\.yaml/);
+  assert.equal(readFileSync(`${systemctl}.log`, 'utf8'), 'daemon-reload\nenable --now opengslb-agent.service\n');
+  assert.throws(() => startUnit('agent', units, 'false'), { remedy: /journalctl --unit opengslb-agent/ });
+});
