@@ -71,7 +71,9 @@ export function* settingsEffects(state: Configured, subjects: readonly Subject[]
       return { events, suspended, remedies, state: { ...state, configuration, registry: registryAfter(events, state) } };
     }
     const remedyOf = new Map(problems.map(({ error, remedy }) => [error, remedy]));
-    const all = [...blamed(candidates.map(subjectKey), problems)];
+    // The error that no domain is left names none.
+    const suspects = next.configuration.domains.length === 0 ? candidates.filter(({ section }) => section === 'domain') : [];
+    const all = [...blamed((suspects.length > 0 ? suspects : candidates).map(subjectKey), problems)];
     // Domains may fit once the removal of their region is suspended.
     const regions = all.filter(([key]) => key.startsWith('region '));
     for (const [key, reason] of regions.length > 0 ? regions : all) {

@@ -82,7 +82,10 @@ function assertFollows({ node, state, aheadMs, disk }: Healed, disks: readonly D
     const domainsHere = [...view].filter(([each]) => sectionOf(each) === 'domain');
     const section = sectionOf(key);
     if (section === 'region') return !settings && domainsHere.some(([, domain]) => regionsOf(domain).includes(nameOf(key)));
-    if (section === 'domain') return settings ? regionsOf(settings).some((name) => !view.has(`region ${name}`)) : domainsHere.length === 1;
+    if (section === 'domain')
+      return settings
+        ? regionsOf(settings).some((name) => !view.has(`region ${name}`))
+        : domainsHere.every(([each]) => suspended.has(each));
     if (settings === undefined) return false;
     if (section === 'network') return !view.has(`region ${settings.region}`);
     return section === 'server' && !regionsOf(view.get(`domain ${nameOf(key)}`)).includes(settings.region as string);

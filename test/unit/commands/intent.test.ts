@@ -253,6 +253,13 @@ describe('domains and servers of a peer', () => {
     assert.deepEqual([lon.status(change).status, lon.domain().ttl], ['applied', 7]);
   });
 
+  it('apply while the removal of the last domain is suspended', () => {
+    const [fra, ams] = [nodeOf('fra', { ...file(), domains: [...file().domains, { ...file().domains[0], name: www }] }), nodeOf('ams')];
+    const changes = [fra.run(changing('domain', app, 'remove', true)), fra.run(changing('region', 'us', { action: 'add', settings: {} }))];
+    ams.receive(fra);
+    assert.deepEqual([ams.status(changes[0]).status, ams.status(changes[1]).status], ['suspended', 'applied']);
+  });
+
   it('are updated by setting beside an entry for another file', () => {
     const [fra, ams] = [nodeOf('fra'), nodeOf('ams', file({ ttl: 20 }))];
     fra.run(changing('domain', app, { ttl: 20 }));
