@@ -80,7 +80,7 @@ export function entryText({ section, name, setting, value, previous, configured 
   if (section === 'agent-token') return `agent token of ${name}: ${value === null ? 'replaced' : 'created'}`;
   const textOf = (shown: unknown): string => {
     if (shown === null && configured !== undefined) return `${textOf(configured)} (as configured)`;
-    if (setting !== undefined) return shown === null ? 'its configured value' : settingText(Object(shown).to);
+    if (setting !== undefined) return shown === null ? 'its configured value' : settingText(shown);
     if (shown === null) return previous === undefined ? 'removed' : (wording.none ?? 'none');
     return typeof shown === 'object' ? wording.value(shown as Record<string, unknown>) : String(shown);
   };
@@ -91,7 +91,7 @@ export function entryText({ section, name, setting, value, previous, configured 
 /** The entry of the undo. */
 export const reversed = (entry: ShownEntry): ShownEntry => ({ ...entry, value: entry.previous ?? null, previous: entry.value });
 
-const settingText = (value: unknown): string => (value === undefined ? 'the default' : valueText(value));
+const settingText = (value: unknown): string => (JSON.stringify(value) === '{}' ? 'the default' : valueText(Object(value).to ?? value));
 
 /** As the command line takes settings: `ttl=30 regions=eu,us health_check.interval=5s`. */
 function valueText(value: unknown, prefix = ''): string {

@@ -146,7 +146,7 @@ const serverShape = z.looseObject({
 const serversShape = z.looseObject({ servers: z.array(serverShape) });
 export type ShownServer = z.output<typeof serverShape>;
 
-const overrideShape = z.looseObject({
+export const overrideShape = z.looseObject({
   service: z.string(),
   address: z.string(),
   port: z.number().nullable(),
@@ -296,74 +296,7 @@ export interface CommandOptions {
   readonly force?: boolean;
 }
 
-export interface OverrideRequest {
-  readonly action: string;
-  readonly reason: string;
-  readonly expiresIn?: string;
-}
-
-const ofTarget = ({ service, target }: OverrideTarget) => `/overrides/${encodeURIComponent(service)}/${encodeURIComponent(target)}`;
 export const yes = (wanted: boolean | undefined) => (wanted ? true : undefined);
-const overrideBody = ({ action, reason, expiresIn }: OverrideRequest) => ({
-  action,
-  reason,
-  ...(expiresIn !== undefined && { expires_in: expiresIn }),
-});
-
-export interface OverrideOptions {
-  readonly force?: boolean;
-  readonly onlyThisNode?: boolean;
-}
-
-const overrideQuery = ({ force, onlyThisNode }: OverrideOptions) => ({ force: yes(force), only_this_node: yes(onlyThisNode) });
-
-const setShape = overrideShape.extend({ repeated: z.boolean() });
-export const setOverride = (
-  client: NodeClient,
-  target: OverrideTarget,
-  change: OverrideRequest,
-  options: OverrideOptions & CommandOptions,
-) =>
-  client.request({
-    method: 'PUT',
-    path: ofTarget(target),
-    query: overrideQuery(options),
-    body: overrideBody(change),
-    key: options.key,
-    shape: setShape,
-  });
-
-export const trySetOverride = (client: NodeClient, target: OverrideTarget, change: OverrideRequest, options: OverrideOptions) =>
-  client.request({
-    method: 'PUT',
-    path: ofTarget(target),
-    body: overrideBody(change),
-    shape: dryRunShape,
-    query: { dry_run: true, ...overrideQuery(options) },
-  });
-
-const nothing = z.undefined();
-export const clearOverride = (
-  client: NodeClient,
-  target: OverrideTarget,
-  reason: string | undefined,
-  options: OverrideOptions & CommandOptions,
-) =>
-  client.request({
-    method: 'DELETE',
-    path: ofTarget(target),
-    query: { reason, ...overrideQuery(options) },
-    key: options.key,
-    shape: nothing,
-  });
-
-export const tryClearOverride = (client: NodeClient, target: OverrideTarget, reason: string | undefined, options: OverrideOptions) =>
-  client.request({
-    method: 'DELETE',
-    path: ofTarget(target),
-    query: { reason, ...overrideQuery(options), dry_run: true },
-    shape: dryRunShape,
-  });
 
 /** A change of a server: omitted fields stay unchanged, or get the node's default. */
 export interface ServerAttributes {

@@ -11,7 +11,7 @@ const peerList = z.object({
 });
 export type PeerList = z.output<typeof peerList>;
 
-export function peersOf(client: NodeClient): Promise<PeerList> {
+function peersOf(client: NodeClient): Promise<PeerList> {
   return client.request({ path: '/peers', shape: peerList });
 }
 

@@ -5,8 +5,9 @@
 import type { Command } from 'commander';
 import { targetText } from '../../projections/endpoint.ts';
 import type { NodeClient } from '../client/client.ts';
-import { clearOverride, overridesOf, tryClearOverride } from '../client/node-api.ts';
+import { overridesOf } from '../client/node-api.ts';
 import { NodeError } from '../client/node-error.ts';
+import { clearOverride, tryClearOverride } from '../client/overrides.ts';
 import {
   applyToNodes,
   type ChangeFlags,

@@ -1,7 +1,8 @@
 /** `opengslb overrides`: lists active overrides, and sets or clears them. */
 import { Argument, type Command } from 'commander';
 import { parseTarget } from '../../api/http/shapes.ts';
-import { clearOverride, overridesOf, setOverride, tryClearOverride, trySetOverride } from '../client/node-api.ts';
+import { overridesOf } from '../client/node-api.ts';
+import { clearOverride, setOverride, tryClearOverride, trySetOverride } from '../client/overrides.ts';
 import {
   applyToNodes,
   type ChangeFlags,
