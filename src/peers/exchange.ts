@@ -74,6 +74,8 @@ interface Link extends Pick<PeerView, 'peer'> {
   isPushing: boolean;
 }
 
+const manyEntries = 100;
+
 export function createExchange({ engine, clock, channel, node, logger, upgrade }: ExchangeParts): Exchange {
   const { state } = engine;
   const digests = createIntentDigests(state.intent);
@@ -117,6 +119,8 @@ export function createExchange({ engine, clock, channel, node, logger, upgrade }
     if (isRejection(outcome)) throw new PeerError(`${node} cannot store changes: ${outcome.error}`);
     const last = outcome.events.at(-1);
     const merged = last?.type === 'intent.merged' ? last.data.changes : [];
+    const entries = merged.reduce((sum, change) => sum + change.entries.length, 0);
+    if (entries > manyEntries) logger.info({ peer: from, entries }, 'many changes of a peer merged');
     const suspended = statusesOf(state, merged).filter(({ status }) => status === 'suspended');
     if (suspended.length > 0)
       logger.warn({ peer: from, changes: suspended.length, reason: suspended[0]?.reason }, 'change of a peer suspended');
@@ -186,7 +190,7 @@ export function createExchange({ engine, clock, channel, node, logger, upgrade }
         ),
         confirm: true,
       };
-      const isLarge = queued.some(({ change }) => change.entries.length > 100) || queued.length > 100;
+      const isLarge = queued.some(({ change }) => change.entries.length > manyEntries) || queued.length > manyEntries;
       const timeoutMs = isLarge ? exchangeLimits.transferMsMax : exchangeLimits.compareMsMax;
       const response = await link.peer.request(push, message, timeoutMs).catch((error) => failed(link, error));
       if (response) succeeded(link);

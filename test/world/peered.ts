@@ -15,6 +15,8 @@ import { addressesOf, zone } from './sites.ts';
 export interface Peered {
   /** Returns when all of them serve. */
   start(...machines: readonly Machine[]): Promise<void>;
+  /** Waits for a message in the log of the overwatch. */
+  logs(machine: Machine, message: string): Promise<unknown>;
   /** Runs the command line on a machine. */
   run(machine: Machine, ...words: readonly string[]): Promise<string>;
   /** Sends a request to the API, and fails unless it succeeds. */
@@ -72,12 +74,17 @@ export async function configurePeers(
     }),
   );
   for (const machine of machines) await configure(machine, peers);
+  const logs: Peered['logs'] = ({ name }, message) =>
+    Promise.race([
+      programs.broken,
+      until(`${name} logs ${message}`, () => programs.output(name).includes(`"${message}"`), { withinMs: 300_000 }),
+    ]);
   return {
+    logs,
     run,
     async start(...started) {
       for (const { name } of started) programs.start(name);
-      const areServing = () => started.every(({ name }) => programs.output(name).includes('"serving"'));
-      await Promise.race([programs.broken, until('the overwatches serve', areServing, { withinMs: 120_000 })]);
+      await Promise.all(started.map((machine) => logs(machine, 'serving')));
     },
     async send({ address }, method, path, body) {
       const headers = { authorization: `Bearer ${token}`, ...(body && { 'content-type': 'application/json' }) };

@@ -21,6 +21,7 @@ const drains = 51;
 /** A multiple of the interval at which peers compare digests. */
 const idleSeconds = 15;
 const requestsAtOnce = 16;
+const withinMs = 300_000;
 const ethernetHeaderBytes = 14;
 const clock = systemClock();
 /** By what was measured, and its unit. */
@@ -44,13 +45,13 @@ async function timeOf(work: () => Promise<unknown>): Promise<number> {
 }
 
 /** Queries until the name has so many addresses. */
-async function answers({ address }: Machine, name: string, count: number): Promise<void> {
+async function answers({ address }: Machine, name: string, count: number, pause = 1): Promise<void> {
   const { query } = createResolver({ server: { address, port: 53 }, name, clock, by: 'witness', onResult: () => {} });
   const holds = async () => {
     const result = await query();
     return result.kind === 'answer' && result.addresses.length === count;
   };
-  await until(`${address} answers ${name} with ${count} addresses`, holds, { pause: 1 });
+  await until(`${address} answers ${name} with ${count} addresses`, holds, { pause, withinMs });
 }
 
 async function measureDrains(peers: Peered): Promise<void> {
@@ -89,11 +90,13 @@ async function measureNewPeer(what: string, change: (peers: Peered) => Promise<u
   await peers.start(first);
   await change(peers);
   const cpuBefore = childrenCpu();
-  const catchUp = async () => {
-    await peers.start(third);
-    for (const name of names) await answers(third, name, count);
-  };
-  figures[`new peer, ${what}: from its start to its answers, s`] = (await timeOf(catchUp)) / 1_000;
+  const start = performance.now();
+  const started = peers.start(third);
+  await peers.logs(third, 'many changes of a peer merged');
+  figures[`new peer, ${what}: from its start to the merge, s`] = (performance.now() - start) / 1_000;
+  await started;
+  for (const name of names) await answers(third, name, count, 20);
+  figures[`new peer, ${what}: from its start to its answers, s`] = (performance.now() - start) / 1_000;
   await peers.end(third);
   figures[`new peer, ${what}: its CPU time, s`] = childrenCpu() - cpuBefore;
   await peers.end(first);
@@ -116,7 +119,7 @@ function addServersAndOverrides(peers: Peered): Promise<unknown> {
 const domains = range(entries).map((index) => `d${index}.${zone}`);
 const withServer = domains.filter((_, index) => index % 100 === 99);
 
-function applyDomains(peers: Peered): Promise<void> {
+function applyDomains(peers: Peered): Promise<unknown> {
   const regions = [{ name: 'us', servers: withServer.map((service) => ({ service, address: '10.31.0.1' })) }];
   return peers.send(first, 'POST', '/config/apply', { regions, domains: domains.map((name) => ({ name, regions: ['us'] })) });
 }
@@ -128,7 +131,6 @@ await three.start(...overwatches);
 await measureDrains(three);
 await measureIdlePair();
 await three.end(...overwatches);
-await measureNewPeer('no entries', async () => {}, services, 2);
 await measureNewPeer('10,000 domains', applyDomains, withServer, 1);
 await measureNewPeer('10,000 servers and overrides', addServersAndOverrides, services, 3);
 
