@@ -103,7 +103,7 @@ export async function sectionDifferences(nodes: readonly NodeSections[]): Promis
 }
 
 /** An item that all nodes have is compared by setting. The cause is a file if the files alone differ in the same place. */
-export function itemDifferences(
+function itemDifferences(
   kind: string,
   nodes: readonly { readonly endpoint: string; readonly items: readonly ShownItem[] }[],
 ): readonly Difference[] {
