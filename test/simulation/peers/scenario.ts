@@ -1,6 +1,6 @@
 /**
  * One seed: two to five overwatches receive random changes among random faults. Then all run, get the same file and can reach each other,
- * and `verdict.ts` judges them. A failure has the steps that led to it.
+ * and `healed.ts` judges them. A failure has the steps that led to it.
  */
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
@@ -12,10 +12,10 @@ import { membersOf } from '../../../src/projections/peers.ts';
 import { drawsFrom } from '../../torture/chance.ts';
 import { agents, type Order, orderOf, randomOrder, shortExpiryMsMax } from './commands.ts';
 import { configurationFrom, domains, firstFile, nextFile, type Subjects } from './files.ts';
+import { assertHealed } from './healed.ts';
 import { createModel, type Disk } from './model.ts';
 import { createNetwork } from './network.ts';
 import { createOverwatch, type Overwatch } from './overwatch.ts';
-import { assertHealed } from './verdict.ts';
 import { suspendedOn, viewOf } from './view.ts';
 
 const dayMs = 86_400_000;
@@ -176,7 +176,7 @@ export async function playScenario(seed: number, count: (what: string) => void):
     if (isDeleting) await site.overwatch.deleteOldEvents();
   }
 
-  /** Nobody runs during the days themselves, in which nothing but digests would be exchanged. */
+  /** No node runs during the days themselves, in which nothing but digests would be exchanged. */
   async function longAbsence(absent: Site): Promise<void> {
     note('absence beyond retention', absent);
     const others = running().filter((site) => site !== absent);
