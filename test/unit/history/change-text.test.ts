@@ -18,7 +18,7 @@ const rows: readonly (readonly [ShownEntry, string])[] = [
     'region eu: from countries=FR,DE health_check.port=81 to removed',
   ],
   [{ section: 'peer', name: 'ab12', value: null }, 'peer ab12: removed'],
-  [{ section: 'agent-token', name: 'a.example', setting: 'cd34', value: { secret: 'cd34' } }, 'agent-token a.example: new secret'],
+  [{ section: 'agent-token', name: 'a.example', setting: 'cd34', value: { secret: 'cd34' } }, 'agent token of a.example: created'],
   [{ section: 'constructor', name: 'x', value: { share: 5 }, previous: 3 }, 'constructor x: from 3 to share=5'],
 ];
 for (const [entry, text] of rows) test(`describes ${text}`, () => assert.equal(entryText(entry), text));
