@@ -78,7 +78,8 @@ export async function setupPeers(node: Node, isUpgrade: boolean): Promise<NodePe
     async open() {
       await channel.listen();
       firstMerge.start();
-      await mayAnswer;
+      // After an upgrade, merging begins only now.
+      await (isUpgrade ? Promise.race([merged, after(exchangeLimits.firstMergeMsMax)]) : mayAnswer);
     },
   };
   node.routes((api, context) => peerRoutes(api, context, peers));
