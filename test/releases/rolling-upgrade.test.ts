@@ -135,15 +135,15 @@ test('a new overwatch keeps its override, although the old one repeated an older
 
 test('an old overwatch gets the changes of a new one, also without a key, but no local override', async () => {
   const node = 'overwatch-1';
-  const server = `/services/spare.test/servers/127.0.1.4:${site.webPort}`;
-  await change(site, node, 'POST', '/domains', { name: 'spare.test', regions: ['west'] });
-  await change(site, node, 'PATCH', '/domains/spare.test', { ttl: 77 });
-  await change(site, node, 'POST', '/services/spare.test/servers', { address: '127.0.1.4', port: site.webPort });
+  const server = `/services/spare.shop.test/servers/127.0.1.4:${site.webPort}`;
+  await change(site, node, 'POST', '/domains', { name: 'spare.shop.test', regions: ['west'] });
+  await change(site, node, 'PATCH', '/domains/spare.shop.test', { ttl: 77 });
+  await change(site, node, 'POST', '/services/spare.shop.test/servers', { address: '127.0.1.4', port: site.webPort });
   await change(site, node, 'PATCH', server, { weight: 30 });
   await change(site, node, 'PUT', `/overrides/${app}/127.0.1.101?only_this_node=true`, { action: 'up', reason: 'local' });
   await restartAndCatchUp('overwatch-2', old, '127.21.0.0/16');
-  assert.match(JSON.stringify(await site.get('overwatch-2', '/domains/spare.test')), /"ttl":77/);
-  assert.match(JSON.stringify(await site.get('overwatch-2', '/services/spare.test/servers')), /"weight":30/);
+  assert.match(JSON.stringify(await site.get('overwatch-2', '/domains/spare.shop.test')), /"ttl":77/);
+  assert.match(JSON.stringify(await site.get('overwatch-2', '/services/spare.shop.test/servers')), /"weight":30/);
   assert.equal(await reasonOn('overwatch-2', `/overrides/${app}/127.0.1.101`), 'unknown-override');
   assert.doesNotMatch(site.output('overwatch-2'), /missed command rejected/);
   await assertSameAnswers();
