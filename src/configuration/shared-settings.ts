@@ -97,7 +97,8 @@ export function sharedSettings(file: Configuration, plaintextOf: (digest: string
       const innerPath = path === '' ? key : `${path}.${key}`;
       const byDefault = Object.hasOwn(Object(defaults), key) ? Reflect.get(Object(defaults), key) : undefined;
       const isDefault = inner === undefined || isSame(inner, byDefault);
-      if (ofHost.has(innerPath) && !isDefault) omitted.push(innerPath);
+      const isOwnToken = innerPath === 'api.tokens' && file.api.tokens.every(({ name }) => name === 'admin');
+      if (ofHost.has(innerPath) && !isDefault && !isOwnToken) omitted.push(innerPath);
       // The compatibility mode has other defaults.
       if (ofHost.has(innerPath) || replaced.has(innerPath) || (isDefault && (inner === undefined || !file.compatibility))) return [];
       const copied = copy(inner, innerPath, byDefault);

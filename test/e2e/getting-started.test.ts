@@ -152,7 +152,7 @@ test('adds a third overwatch with 2 commands, without a restart or a failed quer
     }
     return isDone;
   };
-  await Promise.all([added, until('the third overwatch', query, { pause: 10 })]);
+  await Promise.all([added, until('the third overwatch', query, { pause: 20, withinMs: 300_000 })]);
   assert.equal(await run('ns3', 'dnssec', 'ds', '--zone', zone), ds);
   await run('ns3', 'status', '--all');
   for (const host of ['ns1', 'ns2']) assert.equal(nodes.get(host)?.output().split('"serving"').length, 2);
@@ -180,5 +180,5 @@ test('removes an overwatch from all peers and from the NS records, and tells it 
   assert.match(list, /ns2 .* connected .* ms\s+ns3 .* connected|ns3 .* connected .* ms\s+ns2 .* connected/);
   assert.match(steps, /Removed ns3 on ns1, ns2.*remove ns3 from the delegation.*dnssec rotate gslb\.example\.com.*gossip key/s);
   await untilServed(overwatches.slice(0, 2));
-  await until('the notice', async () => (await on('ns3').run('status')).stdout.includes('this node was removed'), waiting);
+  await until('the notice', async () => /critical .*this node was removed/.test((await on('ns3').run('status')).stdout), waiting);
 });

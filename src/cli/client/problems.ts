@@ -172,7 +172,10 @@ function problemsOfNode({ status, overview, drift }: NodeView): readonly Problem
   return problems;
 }
 
-function peerWarnings({ peers }: ShownDrift): readonly Omit<Problem, 'severity'>[] {
+function peerWarnings({ peers }: ShownDrift): readonly (Omit<Problem, 'severity'> & Partial<Problem>)[] {
+  // It goes on answering with servers that the others have drained.
+  const remover = peers.find(({ error }) => error?.startsWith('this node was removed'));
+  if (remover !== undefined) return [{ severity: 'critical', subject: `peer ${remover.name}`, text: String(remover.error) }];
   return peers.flatMap(({ name, connection, error, differing }) => {
     const subject = `peer ${name}`;
     if (connection !== 'connected') return [{ subject, text: `${connection}: ${error}`, command: 'opengslb peers list' }];
