@@ -1,5 +1,5 @@
 /**
- * The join tokens that this node has issued and nobody has used. The file holds their digests, and is replaced before a change takes
+ * The join tokens that this node has issued and that are unused. The file holds their digests, and is replaced before a change takes
  * effect, so a crash never revives a token. It is not part of a backup, for the same reason.
  */
 import { createHash, randomBytes } from 'node:crypto';

@@ -100,7 +100,7 @@ export function zonesWithNameservers(state: Membership): Zone[] {
   if (own === undefined) return dns?.zones ?? [];
   const answering = membersOf(state)
     .flatMap(({ nameserver, address }) => (nameserver === undefined || address === undefined ? [] : [{ nameserver, address }]))
-    .sort((a, b) => a.nameserver.localeCompare(b.nameserver, 'en', { numeric: true }));
+    .sort((a, b) => Number(a.nameserver.slice(2)) - Number(b.nameserver.slice(2)));
   const hosts = answering.length > 0 ? answering : [{ nameserver: 'ns1', address: own }];
   return (dns?.zones ?? []).map((zone) =>
     zone.nameservers.length > 0
