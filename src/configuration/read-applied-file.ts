@@ -2,8 +2,9 @@
  * Reads the sections of a configuration that `opengslb apply` shares: `regions`, `domains` and `dns.zones`. Other settings are only
  * named, so their variables and files need not exist on this host. The node validates the sections against what it has already.
  */
+
+import { appliedFileProblems } from '../commands/applied-file-problems.ts';
 import type { AppliedFile } from '../commands/command.ts';
-import { appliedFileProblems } from '../commands/configuration/applied-file.ts';
 import { configuration as schema } from '../events/settings/configuration.ts';
 import { dns } from '../events/settings/dns.ts';
 import { endpointText } from '../projections/endpoint.ts';

@@ -1,8 +1,8 @@
 /** Applies the regions, servers, domains and static records of a file to all overwatches, as one change. */
 import { z } from 'zod';
+import { appliedFileProblems } from '../../commands/applied-file-problems.ts';
 import { planOf, servicesIn } from '../../commands/apply-file.ts';
 import { type AppliedFile, isRejection } from '../../commands/command.ts';
-import { appliedFileProblems } from '../../commands/configuration/applied-file.ts';
 import type { Configured } from '../../commands/intent-values.ts';
 import { localSettings } from '../../commands/local-settings.ts';
 import { pathText } from '../../configuration/problem.ts';
@@ -71,6 +71,7 @@ export function applyRoute(api: Api, context: OverwatchContext): void {
     // The digest of the command must be the same on all nodes, and must not depend on secrets.
     const file = redactSections(written, undefined);
     const envelope = commandEnvelope(identity, request.headers['idempotency-key'], { kind: 'applyFile', file, prune, force });
+    request.socket.setTimeout(apiLimits.fileIdleMs);
     await context.sharing?.caughtUp;
     const state = engine.state as Configured;
     const [problem] = appliedFileProblems(written);

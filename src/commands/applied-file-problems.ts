@@ -1,9 +1,9 @@
 /** The errors of an applied file that do not depend on what a node has already, and that would get lost in its entries. */
-import { configuration as schema } from '../../events/settings/configuration.ts';
-import type { AppliedFile } from '../command.ts';
-import { type ConfigurationProblem, error } from './problem.ts';
-import { problemsOfValidPart } from './validate.ts';
-import { ownerOf } from './zones.ts';
+import { configuration as schema } from '../events/settings/configuration.ts';
+import type { AppliedFile } from './command.ts';
+import { type ConfigurationProblem, error } from './configuration/problem.ts';
+import { problemsOfValidPart } from './configuration/validate.ts';
+import { ownerOf } from './configuration/zones.ts';
 
 export function* appliedFileProblems({ regions = [], domains = [], zones = [] }: AppliedFile): Iterable<ConfigurationProblem> {
   const defaults = schema.parse({});
