@@ -41,7 +41,9 @@ export function inAnswerOrder(intent: Intent, active: ActiveConfiguration, domai
   const fileOrderOf = fileOrderIn(active, domain.name);
   return inSharedOrder(intent, servers)
     .map((server) => {
-      const applied = appliedPosition(intent, server);
+      // A server of the file that moved to another region follows those that are listed there. Peers registered it at different times.
+      const isMoved = server.source === 'static' && intent.has('server') && fileOrderOf(server) === undefined;
+      const applied = appliedPosition(intent, server) ?? (isMoved ? Number.MAX_SAFE_INTEGER - 1 : undefined);
       const position = applied ?? (fileOrderOf(server) ?? Number.MAX_SAFE_INTEGER) + 0.5;
       return { server, region: domain.regions.indexOf(server.region), position, name: applied === undefined ? '' : serverName(server) };
     })

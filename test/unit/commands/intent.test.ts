@@ -260,6 +260,17 @@ describe('domains and servers of a peer', () => {
     assert.deepEqual([ams.status(changes[0]).status, ams.status(changes[1]).status], ['suspended', 'applied']);
   });
 
+  it('keep one order when a server of the file moves to another region', () => {
+    const withServers = (...servers) =>
+      oneDomain([{ address: '192.0.2.9', region: 'us' }, ...servers], {}, { overwatch: file().overwatch });
+    const [fra, ams] = [nodeOf('fra', withServers(a, b)), nodeOf('ams', withServers(b))];
+    ams.run({ ...adding(c), region: 'us' });
+    ams.reload(withServers(a, b));
+    fra.run({ kind: 'updateServer', service: app, address: a, port: 80, region: 'us', force: false });
+    exchange(fra, ams);
+    assert.deepEqual([fra.order(), ams.order()], Array(2).fill(['192.0.2.9', a, c, b]));
+  });
+
   it('are updated by setting beside an entry for another file', () => {
     const [fra, ams] = [nodeOf('fra'), nodeOf('ams', file({ ttl: 20 }))];
     fra.run(changing('domain', app, { ttl: 20 }));
