@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { openOverwatchIdentity } from '../../src/identity/node-identity.ts';
-import { requestAgentKeys } from '../../src/nodes/agent/control-socket.ts';
+import { requestAgentKeys, requestAgentStatus } from '../../src/nodes/agent/control-socket.ts';
 import { makeKey } from '../support/gossip-members.ts';
 import { until } from '../support/until.ts';
 import {
@@ -35,7 +35,7 @@ const addresses = { 'web-1': '127.0.0.81', 'web-2': '127.0.0.82', foreign: '127.
 type AgentName = 'web-1' | 'web-2';
 const check = '{ type: http, path: /, interval: 200ms, timeout: 200ms, failure_threshold: 20, success_threshold: 1 }';
 
-describe('agents of two overwatches', { timeout: 240_000 }, () => {
+describe('agents of two overwatches', () => {
   let folder: string;
   let webPort: number;
   let proxy: Server;
@@ -171,9 +171,9 @@ agent:
     await until('both have the same keys', async () => (await keysOf(0)) === (await keysOf(1)));
     await answers(1, 'web-1', 'web-2', 'foreign');
     for (const index of [0, 1]) {
-      const events = await (await fetch(`${node(index).apiUrl}/events?limit=1000`)).text();
-      assert.match(events, /gossip_key.rotated/);
-      assert.ok(!`${events}${node(index).output()}`.includes(newKey), 'no key is logged');
+      const changes = await (await fetch(`${node(index).apiUrl}/changes`)).text();
+      assert.match(changes, /gossip-key/);
+      assert.ok(!`${changes}${node(index).output()}`.includes(newKey), 'no key is logged');
     }
   });
 
@@ -192,6 +192,8 @@ agent:
 
   test('forgets an agent on both overwatches once it is gone', async () => {
     assert.equal((await post(0, '/overwatch/agents/web-1/forget')).body.reason, 'agent-not-stale');
+    assert.equal((await post(0, '/overwatch/agents/web-1/forget?force=true')).status, 200);
+    for (const index of [0, 1]) await hasStatus(index, 'web-1', 'healthy');
     await killAgent('web-1');
     await hasStatus(0, 'web-1', 'stale');
     const { code, stderr } = await cli(0, 'agents', 'forget', 'web-1', '--reason', 'retired');
@@ -206,5 +208,13 @@ agent:
     await node(0).end('SIGKILL');
     startAgent('web-1');
     await answers(1, 'web-1', 'web-2', 'foreign');
+  });
+
+  test('stops reporting to a removed overwatch, although the file names it', async () => {
+    const { peers } = (await api<{ peers: readonly [{ fingerprint: string }] }>(`${node(1).apiUrl}/peers`)).body;
+    const removal = await api(`${node(1).apiUrl}/peers/${peers[0].fingerprint}`, 'DELETE');
+    assert.equal(removal.status, 200);
+    const names = async () => (await requestAgentStatus(socketOf('web-1'), { command: 'status' })).overwatches.map(({ name }) => name);
+    await until('only ow-1 is left', async () => (await names()).join() === 'ow-1');
   });
 });
