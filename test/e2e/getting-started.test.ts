@@ -48,7 +48,7 @@ after(async () => {
 
 function on(host: string) {
   mkdirSync(join(folder, host), { recursive: true });
-  return operatorAt(join(folder, host));
+  return operatorAt(join(folder, host), { OPENGSLB_TIMEOUT: '60s' });
 }
 
 const placeOf = (host: string, isAgent: boolean) => [
