@@ -7,7 +7,6 @@ import { after, test } from 'node:test';
 import { pino } from 'pino';
 import { z } from 'zod';
 import { type ApiRequest, createClient } from '../../src/cli/client/client.ts';
-import { peersOf } from '../../src/cli/client/peers.ts';
 import { readConfiguration } from '../../src/configuration/read.ts';
 import { makeCertificate } from '../../src/identity/certificate.ts';
 import { overwatchPaths } from '../../src/identity/node-identity.ts';
@@ -61,8 +60,8 @@ async function install(node: NewNode, files: OverwatchFiles) {
     read,
     restart,
     renew: () => restart(() => rotateIdentity(paths, openIdentity(paths, Date.now()), Date.now())),
-    peers: async () => (await peersOf(client)).peers,
-    fingerprint: async () => (await peersOf(client)).fingerprint,
+    peers: async () => (await send({ path: '/peers' })).peers,
+    fingerprint: async () => (await send({ path: '/peers' })).fingerprint,
     invite: async (body: object = { role: 'overwatch' }) =>
       parseJoinToken((await send({ method: 'POST', path: '/invitations', body })).tokens[0]) as JoinToken,
   };
