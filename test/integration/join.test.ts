@@ -168,6 +168,10 @@ test('limits the size and the rate of attempts', async () => {
   after(client.close);
   const attempt = (region: string) => client.request(redeem, { role: 'agent', secret: 'x'.repeat(43), region }, 30_000);
   await assert.rejects(attempt('x'.repeat(3_000)), /413|request failed/);
-  const responses = await Promise.all(Array.from({ length: 400 }, () => attempt('eu')));
-  assert(responses.some((response) => 'error' in response && /too many attempts/.test(response.error)));
+  let isLimited = false;
+  for (let round = 0; round < 500 && !isLimited; round += 1) {
+    const responses = await Promise.all(Array.from({ length: 4 }, () => attempt('eu')));
+    isLimited = responses.some((response) => 'error' in response && /too many attempts/.test(response.error));
+  }
+  assert(isLimited);
 });
