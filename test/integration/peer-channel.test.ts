@@ -24,6 +24,8 @@ async function connect(test, presented) {
     identity: presented({ renewed: () => rotateIdentity(first, expected, start), another: () => openIdentity(another, start) }),
     peers: () => [{ url: 'https://127.0.0.1:1', fingerprint: client.certificate.fingerprint }],
     services: new Map([[echo.path, { operation: echo, handle }]]),
+    openServices: new Map(),
+    isRemoved: () => false,
     onPeer() {},
     onUnknownPeer() {},
   });
