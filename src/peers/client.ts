@@ -2,13 +2,15 @@
  * Requests to one peer, over connections that stay open. A message is sent only after the certificate of the peer was recognized. If that
  * has changed, a request without content fetches the proof of its renewal first. Size and time are bounded.
  */
+
 import type { IncomingMessage } from 'node:http';
 import { Agent, type RequestOptions } from 'node:https';
 import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import type { OwnIdentity } from '../identity/own-certificate.ts';
-import { isTimeout, type JsonResponse, requestJson } from '../platform/http-request.ts';
+import { isTimeout, type JsonResponse, requestJson, timeoutError } from '../platform/http-request.ts';
 import { truncateText } from '../platform/truncate-text.ts';
+import { getOrCreate } from '../projections/endpoint.ts';
 import { certificatesOf, type Member } from '../projections/peers.ts';
 import { channelLimits, type Operation, type Peer, PeerError, rotationHeader } from './operation.ts';
 import { certificateOn, type RecognizedPeer, recognizePeer, rotationText, tlsIdentity } from './peer-identity.ts';
@@ -50,15 +52,30 @@ class PinnedAgent extends Agent {
   }
 }
 
+/** Limits the running requests of each operation. The agent's own limit would not count connections during their handshake. */
+function createTurns(): <T>(path: string, timeoutMs: number, send: (leftMs: number) => Promise<T>) => Promise<T> {
+  const queues = new Map<string, { running: number; readonly waiting: (() => void)[] }>();
+  return async (path, timeoutMs, send) => {
+    const queue = getOrCreate(queues, path, () => ({ running: 0, waiting: [] }));
+    const until = performance.now() + timeoutMs;
+    if (queue.running < channelLimits.requestsPerOperation) queue.running += 1;
+    else await new Promise<void>((resolve) => queue.waiting.push(resolve));
+    try {
+      if (performance.now() >= until) throw timeoutError();
+      return await send(Math.ceil(until - performance.now()));
+    } finally {
+      const next = queue.waiting.shift();
+      if (next === undefined) queue.running -= 1;
+      else next();
+    }
+  };
+}
+
 export function connectPeer(member: Member, identity: OwnIdentity, onRenewed: (fingerprint: string) => void): PeerClient {
   // The peer is authenticated by its certificate, not by its name or address.
   const tls = { ...tlsIdentity(identity), maxCachedSessions: 0, checkServerIdentity: () => undefined };
-  const agent = new PinnedAgent({
-    ...tls,
-    keepAlive: true,
-    maxSockets: channelLimits.connectionsPerPeer,
-    timeout: channelLimits.idleMsMax,
-  });
+  const agent = new PinnedAgent({ ...tls, keepAlive: true, timeout: channelLimits.idleMsMax });
+  const inTurn = createTurns();
   const closing = new AbortController();
   const headers = identity.rotation === null ? {} : { [rotationHeader]: rotationText(identity.rotation) };
   const common = { method: 'POST', headers, maxHeaderSize: channelLimits.headBytesMax, signal: closing.signal };
@@ -96,11 +113,13 @@ export function connectPeer(member: Member, identity: OwnIdentity, onRenewed: (f
     currentFingerprint: () => current,
     seen,
     async request(operation, message, timeoutMs) {
-      const { status, bytes, json } = await send(operation, message, timeoutMs).catch((cause) => {
-        if (cause instanceof PeerError) throw cause;
-        if (isTimeout(cause)) throw new PeerError(`no response within ${timeoutMs} ms`, { cause });
-        throw new PeerError(`request failed: ${cause instanceof Error ? cause.message || cause.name : String(cause)}`, { cause });
-      });
+      const { status, bytes, json } = await inTurn(operation.path, timeoutMs, (leftMs) => send(operation, message, leftMs)).catch(
+        (cause) => {
+          if (cause instanceof PeerError) throw cause;
+          if (isTimeout(cause)) throw new PeerError(`no response within ${timeoutMs} ms`, { cause });
+          throw new PeerError(`request failed: ${cause instanceof Error ? cause.message || cause.name : String(cause)}`, { cause });
+        },
+      );
       if (bytes === undefined) throw new PeerError('response too long', { status });
       if (status === 403 && Object(json()).removed === true) throw new PeerError(removedMessage, { status });
       if (status === 403) throw new PeerError("rejected this node's certificate: add its fingerprint to the peers there", { status });

@@ -66,8 +66,8 @@ export const channelLimits = {
   headBytesMax: 8_192,
   /** Open connections to this node; further ones are closed. */
   connectionsMax: 256,
-  /** Connections to one peer, so that a long transfer does not delay a change. */
-  connectionsPerPeer: 4,
+  /** Running requests of one operation to one peer. Further ones wait, and delay no other operation. */
+  requestsPerOperation: 4,
   /** Timeouts of the TLS handshake or the headers, and of a complete request. */
   handshakeMsMax: 10_000,
   requestMsMax: 60_000,

@@ -49,3 +49,9 @@ it('sends a message once to a peer that has renewed its certificate', async (tes
   assert.deepEqual(received, ['secret']);
   assert.notEqual(peer.currentFingerprint(), peer.fingerprint);
 });
+
+it('sends more requests at once than the peer accepts connections', async (test) => {
+  const { peer, received } = await connect(test, ({ renewed }) => renewed());
+  await Promise.all(Array.from({ length: 400 }, () => peer.request(echo, 'many', 60_000)));
+  assert.equal(received.length, 400);
+});
