@@ -72,6 +72,8 @@ interface Link extends Pick<PeerView, 'peer'> {
   /** Changes that wait for the running push, by version. */
   readonly queue: Map<string, { readonly change: IntentChange; readonly settlers: ((status: ChangeStatus | undefined) => void)[] }>;
   isPushing: boolean;
+  /** The last push of a large change, and until when its result counts. */
+  large?: { readonly version: string; readonly status: Promise<ChangeStatus | undefined>; until: number };
 }
 
 const manyEntries = 100;
@@ -170,6 +172,16 @@ export function createExchange({ engine, clock, channel, node, logger, upgrade }
 
   /** Resolves to undefined if the push fails. The next comparison then repairs it. */
   function send(link: Link, change: IntentChange): Promise<ChangeStatus | undefined> {
+    if (change.entries.length <= manyEntries) return enqueue(link, change);
+    // A peer may need longer for a large change than a request waits. Pushing it for each request would never confirm it.
+    if (link.large?.version === change.version && clock.now() < link.large.until) return link.large.status;
+    const large = { version: change.version, status: enqueue(link, change), until: Infinity };
+    void large.status.then((status) => (large.until = status === undefined ? 0 : clock.now() + exchangeLimits.largeStatusMs));
+    link.large = large;
+    return large.status;
+  }
+
+  function enqueue(link: Link, change: IntentChange): Promise<ChangeStatus | undefined> {
     const queued = link.queue.get(change.version) ?? { change, settlers: [] };
     link.queue.set(change.version, queued);
     // In the next turn, so that the request that waits for this change has joined.

@@ -12,6 +12,8 @@ export const exchangeLimits = {
   transferMsMax: 60_000,
   /** How long the response to a change waits for connected peers. */
   confirmMsMax: 1_000,
+  /** How long the status that a peer reported for a large change is used again. */
+  largeStatusMs: 15_000,
   /** How long after a start changes wait for the first merge; and DNS, for the first response of any peer. */
   firstMergeMsMax: 2_000,
   firstResponseMsMax: 500,
