@@ -7,9 +7,15 @@ import { type CommandPage, type OperatorCommand, operatorEvent, operatorEventsMa
 import { rememberedMs } from '../projections/executed-commands.ts';
 import { allEntries, changesOf, entriesOf, isRequested, isShared, isVoid, subjectKey } from '../projections/intent.ts';
 import { type Settings, settingsIn, targetIn, withoutFileSecrets } from '../projections/intent-subjects.ts';
+import { serverOf } from '../projections/registry.ts';
 import type { State } from '../projections/state.ts';
 import { isOfEarlierRelease, keyOfVersion } from './commands-as-changes.ts';
 import { type Configured, liveEntries, serverNamed, settingsOfServer, settingsWith } from './intent-values.ts';
+
+export interface CommandEvent {
+  readonly type: string;
+  readonly data: object;
+}
 
 export interface KeyedChange extends Pick<OperatorCommand, 'key' | 'digest'> {
   readonly change: IntentChange;
@@ -64,6 +70,7 @@ export function commandsAfter(state: Configured, after: number, now: number, wit
     const subjects = new Map(change.entries.map((entry) => [subjectKey(entry), entry]));
     const events = [...subjects.values()]
       .flatMap((entry) => eventsOfEntry(entry, reason, settingsNow(entry, state)))
+      .flatMap((event) => withRegistration(event, state))
       .flatMap((event) => operatorEvent.safeParse(event).data ?? []);
     // A large change has several commands, in one page.
     const parts = Array.from({ length: Math.ceil(events.length / operatorEventsMax) }, (_, part) => ({
@@ -85,6 +92,13 @@ export function commandsAfter(state: Configured, after: number, now: number, wit
   return { commands, position: state.position, complete: true };
 }
 
+/** The receiver repeats only the newest command of a server, and executes the event that fits: the registration, or the update. */
+function withRegistration(event: CommandEvent, { registry }: Configured): readonly CommandEvent[] {
+  const { service, address, port } = Object(event.data);
+  if (event.type !== 'server.updated' || serverOf(registry, service, address, port)?.source !== 'api') return [event];
+  return [{ type: 'server.registered', data: { ...event.data, source: 'api' } }, event];
+}
+
 /** A command has all settings of its subject. Undefined: the subject does not exist. */
 function settingsNow(entry: IntentEntry, { intent, configuration, at, registry }: Configured): Settings | undefined {
   if (entry.setting === undefined) return undefined;
@@ -98,7 +112,7 @@ export function eventsOfEntry(
   { section, name, setting, value, until, previous }: IntentEntry,
   reason: string | undefined,
   settings: Settings | undefined,
-): readonly { readonly type: string; readonly data: object }[] {
+): readonly CommandEvent[] {
   const one = (type: string, data: object) => [{ type, data }];
   const given = Object(value);
   if (section === 'override') {
@@ -117,9 +131,6 @@ export function eventsOfEntry(
   if (section !== 'server') return [];
   const { service, address, port } = targetIn(name);
   if (after === undefined) return one('server.deregistered', { service, address, port });
-  const updated = one('server.updated', { service, address, port, ...after });
-  if (setting !== undefined) return updated;
-  // The receiver executes the one that fits: a registration, or an update.
-  const registered = one('server.registered', { service, address, port, source: 'api', ...after });
-  return (previous?.value ?? null) === null && given.position === undefined ? registered : [...registered, ...updated];
+  const isNew = setting === undefined && (previous?.value ?? null) === null && given.position === undefined;
+  return one(isNew ? 'server.registered' : 'server.updated', { service, address, port, ...(isNew && { source: 'api' }), ...after });
 }

@@ -217,6 +217,17 @@ describe('changes as commands', () => {
     );
   });
 
+  it('register a server with its update, because the receiver repeats only the newest command of a server', () => {
+    const one = nodeOf('one');
+    one.run(1, adding);
+    one.run(2, { kind: 'updateServer', ...server, weight: 7 });
+    const newest = listed(one).commands.at(-1);
+    assert.deepEqual(
+      newest?.events.map(({ type }) => type),
+      ['server.registered', 'server.updated'],
+    );
+  });
+
   it('have pages within the changes of one event', () => {
     const [one, two] = [nodeOf('one'), nodeOf('two')];
     one.run(1, down('model'));
