@@ -145,6 +145,7 @@ test('an old overwatch gets the changes of a new one, also without a key, but no
   assert.match(JSON.stringify(await site.get('overwatch-2', '/domains/spare.shop.test')), /"ttl":77/);
   assert.match(JSON.stringify(await site.get('overwatch-2', '/services/spare.shop.test/servers')), /"weight":30/);
   assert.equal(await reasonOn('overwatch-2', `/overrides/${app}/127.0.1.101`), 'unknown-override');
+  assert.equal((await site.request(node, 'DELETE', `/overrides/${app}/127.0.1.101?only_this_node=true`)).status, 204);
   assert.doesNotMatch(site.output('overwatch-2'), /missed command rejected/);
   await assertSameAnswers();
 });
@@ -184,7 +185,10 @@ test('each command line reads and changes the overwatch of the other release', a
   };
   await use(old, 'overwatch-1');
   await use(checkout, 'overwatch-2');
-  for (const program of [old, checkout]) await site.run(program, 'status --all --context both');
+  // The old overwatch has lost an override, until its upgrade.
+  const differences = async (program: Program) =>
+    (await site.attempt(program, 'status --all --context both')).stdout.match(/^override \S+ \S+/gm)?.join();
+  for (const program of [old, checkout]) await becomes(() => differences(program), `override ${database} 127.0.1.11`);
   await assertSameAnswers();
 });
 
@@ -210,6 +214,7 @@ test('the upgraded overwatches converge: no newer override is lost, and changes 
       [20, 21, 22, 23, 30].map((part) => `127.${part}.0.0/16`),
     );
   }
+  await site.run(old, 'status --all --context both');
   assert.match(await site.run(checkout, 'sync --dry-run --context one'), /no change is missing on 2 nodes/);
   await assertSameAnswers();
 });
