@@ -6,7 +6,7 @@
 import type { IncomingMessage } from 'node:http';
 import { Agent, type RequestOptions } from 'node:https';
 import type { Duplex } from 'node:stream';
-import type { TLSSocket } from 'node:tls';
+import { createSecureContext, type TLSSocket } from 'node:tls';
 import type { OwnIdentity } from '../identity/own-certificate.ts';
 import { isTimeout, type JsonResponse, requestJson, timeoutError } from '../platform/http-request.ts';
 import { truncateText } from '../platform/truncate-text.ts';
@@ -73,7 +73,12 @@ function createTurns(): <T>(path: string, timeoutMs: number, send: (leftMs: numb
 
 export function connectPeer(member: Member, identity: OwnIdentity, onRenewed: (fingerprint: string) => void): PeerClient {
   // The peer is authenticated by its certificate, not by its name or address.
-  const tls = { ...tlsIdentity(identity), maxCachedSessions: 0, checkServerIdentity: () => undefined };
+  const tls = {
+    secureContext: createSecureContext(tlsIdentity(identity)),
+    rejectUnauthorized: false,
+    maxCachedSessions: 0,
+    checkServerIdentity: () => undefined,
+  };
   const agent = new PinnedAgent({ ...tls, keepAlive: true, timeout: channelLimits.idleMsMax });
   const inTurn = createTurns();
   const closing = new AbortController();
