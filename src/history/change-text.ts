@@ -17,10 +17,13 @@ export function confirmationLines(
     ...(applied.length === 0 ? [] : [{ isApplied: true, text: `applied on ${applied.join(', ')}` }]),
     ...others.map((other) => ({
       isApplied: false,
-      text: `${confirmationText(other)}${other.status === 'missing' ? '; it receives the change from its peers later' : ''}`,
+      text: `${confirmationText(other)}${followsLater(other) ? '; it receives the change from its peers later' : ''}`,
     })),
   ];
 }
+
+/** Not a node that has the change already, or whose peers have removed the sender. */
+const followsLater = ({ status, reason = '' }: ShownConfirmation) => status === 'missing' && !/still publishing|was removed/.test(reason);
 
 export function confirmationText({ node, status, reason }: ShownConfirmation): string {
   return `${status} on ${node}${reason === undefined ? '' : ` (${reason})`}`;

@@ -9,7 +9,7 @@
 import { effectsOf } from '../commands/intent-effects.ts';
 import type { Configured } from '../commands/intent-values.ts';
 import type { IntentChange } from '../events/intent.ts';
-import { type Entry, entriesOf, isRequested, isVoid, rivalOf, subjectKey, wholeEntry } from '../projections/intent.ts';
+import { type Entry, entriesOf, isRequested, isVoid, rivalOf, subjectKey, wholeEntry, wins } from '../projections/intent.ts';
 import type { State } from '../projections/state.ts';
 import { runSteps } from '../projections/steps.ts';
 import type { ChangeStatus } from './intent-protocol.ts';
@@ -22,6 +22,9 @@ export function statusesOf(state: State, changes: readonly IntentChange[]): Chan
     const winners = (requested[index] ?? []).flatMap((entry): readonly Entry[] => {
       const entries = entriesOf(state.intent, entry);
       const rival = rivalOf(entries, entry);
+      const shared =
+        entry.section === 'local-override' ? wholeEntry(entriesOf(state.intent, { ...entry, section: 'override' })) : undefined;
+      if (shared !== undefined && wins(shared, rival)) return [shared];
       const winner = rival !== undefined && isVoid(entries, rival) ? wholeEntry(entries) : rival;
       return winner === undefined ? [] : [winner];
     });

@@ -24,6 +24,8 @@ export interface ExchangeParts {
   /** The name of this node. */
   readonly node: string;
   readonly logger: Pick<Logger, 'info' | 'warn'>;
+  /** Whether DNS answers with all changes so far. Omitted: always. */
+  readonly isPublished?: () => boolean;
   /** Omitted: neither this node nor a peer ever ran a release without intent. */
   readonly upgrade?: {
     /** Resolves when the changes may be merged, to those that are merged. */
@@ -66,19 +68,29 @@ export interface Exchange {
   stop(): void;
 }
 
+type Status = Omit<Confirmation, 'node'>;
+
+/** Other changes are published before their command ends. */
+const changesNames = ({ entries }: IntentChange) => entries.some(({ section }) => sectionsOfFile.some((each) => each === section));
+
+/** A change is not applied before DNS answers with it. */
+function published(status: ChangeStatus | undefined, isPublishing: boolean): Status | undefined {
+  return status?.status === 'applied' && isPublishing ? { status: 'missing', reason: 'it is still publishing the names' } : status;
+}
+
 interface Link extends Pick<PeerView, 'peer'> {
   view: Omit<PeerView, 'peer'>;
   round: Promise<boolean> | undefined;
   /** Changes that wait for the running push, by version. */
-  readonly queue: Map<string, { readonly change: IntentChange; readonly settlers: ((status: ChangeStatus | undefined) => void)[] }>;
+  readonly queue: Map<string, { readonly change: IntentChange; readonly settlers: ((status: Status | undefined) => void)[] }>;
   isPushing: boolean;
   /** The last push of a large change, and until when its result counts. */
-  large?: { readonly version: string; readonly status: Promise<ChangeStatus | undefined>; until: number };
+  large?: { readonly version: string; readonly status: Promise<Status | undefined>; until: number };
 }
 
 const manyEntries = 100;
 
-export function createExchange({ engine, clock, channel, node, logger, upgrade }: ExchangeParts): Exchange {
+export function createExchange({ engine, clock, channel, node, logger, upgrade, isPublished = () => true }: ExchangeParts): Exchange {
   const { state } = engine;
   const digests = createIntentDigests(state.intent);
   const knownLinks = new WeakMap<Peer, Link>();
@@ -171,7 +183,7 @@ export function createExchange({ engine, clock, channel, node, logger, upgrade }
   }
 
   /** Resolves to undefined if the push fails. The next comparison then repairs it. */
-  function send(link: Link, change: IntentChange): Promise<ChangeStatus | undefined> {
+  function send(link: Link, change: IntentChange): Promise<Status | undefined> {
     if (change.entries.length <= manyEntries) return enqueue(link, change);
     // A peer may need longer for a large change than a request waits. Pushing it for each request would never confirm it.
     if (link.large?.version === change.version && clock.now() < link.large.until) return link.large.status;
@@ -181,7 +193,7 @@ export function createExchange({ engine, clock, channel, node, logger, upgrade }
     return large.status;
   }
 
-  function enqueue(link: Link, change: IntentChange): Promise<ChangeStatus | undefined> {
+  function enqueue(link: Link, change: IntentChange): Promise<Status | undefined> {
     const queued = link.queue.get(change.version) ?? { change, settlers: [] };
     link.queue.set(change.version, queued);
     // In the next turn, so that the request that waits for this change has joined.
@@ -206,9 +218,20 @@ export function createExchange({ engine, clock, channel, node, logger, upgrade }
       const timeoutMs = isLarge ? exchangeLimits.transferMsMax : exchangeLimits.compareMsMax;
       const response = await link.peer.request(push, message, timeoutMs).catch((error) => failed(link, error));
       if (response) succeeded(link);
-      for (const [index, { settlers }] of queued.entries()) for (const settle of settlers) settle(response?.statuses[index]);
+      for (const [index, { change, settlers }] of queued.entries()) {
+        for (const settle of settlers) settle(published(response?.statuses[index], response?.publishing === true && changesNames(change)));
+      }
     }
     link.isPushing = false;
+  }
+
+  /** Waits briefly for the end. */
+  async function isPublishing(changes: readonly IntentChange[]): Promise<boolean> {
+    if (!changes.some(changesNames)) return false;
+    for (const until = clock.now() + exchangeLimits.publishMsMax; !isPublished() && clock.now() < until; ) {
+      await new Promise<void>((resolve) => clock.schedule(clock.now() + 10, resolve));
+    }
+    return !isPublished();
   }
 
   async function confirmation(link: Link, change: IntentChange): Promise<Confirmation> {
@@ -235,7 +258,7 @@ export function createExchange({ engine, clock, channel, node, logger, upgrade }
   channel.serve(pull, ({ buckets }) => ({ changes: toWire(changesOf(digests.entriesIn(buckets)), clock.now()) }));
   channel.serve(push, async ({ node: from, changes, confirm }) => {
     const merged = await merge(from, changes);
-    return { statuses: confirm ? statusesOf(state, merged) : [] };
+    return confirm ? { statuses: statusesOf(state, merged), publishing: await isPublishing(merged) } : { statuses: [] };
   });
 
   return {
@@ -262,8 +285,9 @@ export function createExchange({ engine, clock, channel, node, logger, upgrade }
       await Promise.all(links().map((link) => Promise.resolve(link.round).then(() => round(link))));
     },
     async confirm(change) {
-      const ofPeers = await Promise.all((change.entries.every(isShared) ? links() : []).map((link) => confirmation(link, change)));
-      return [{ node, ...(statusesOf(state, [change])[0] as ChangeStatus) }, ...ofPeers];
+      const asked = (change.entries.every(isShared) ? links() : []).map((link) => confirmation(link, change));
+      const [publishing, ofPeers] = await Promise.all([isPublishing([change]), Promise.all(asked)]);
+      return [{ node, ...(published(statusesOf(state, [change])[0], publishing) as Status) }, ...ofPeers];
     },
     stop() {
       cancel?.();

@@ -14,6 +14,8 @@ export const exchangeLimits = {
   confirmMsMax: 1_000,
   /** How long the status that a peer reported for a large change is used again. */
   largeStatusMs: 15_000,
+  /** How long a confirmation waits until DNS answers with changed names. */
+  publishMsMax: 400,
   /** How long after a start changes wait for the first merge; and DNS, for the first response of any peer. */
   firstMergeMsMax: 2_000,
   firstResponseMsMax: 500,
@@ -54,11 +56,11 @@ export const pull = operation(
   transferBytesMax,
 );
 
-/** With `confirm`, the response has the status of each change. */
+/** With `confirm`, the response has the status of each change. `publishing`: DNS does not answer with their names yet. */
 export const push = operation(
   '/v1/intent/push',
   z.object({ node, changes, confirm: z.boolean() }),
-  z.object({ statuses: z.array(changeStatus) }),
+  z.object({ statuses: z.array(changeStatus), publishing: z.boolean().optional() }),
   transferBytesMax,
 );
 

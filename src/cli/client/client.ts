@@ -134,6 +134,17 @@ function relayed(relay: NodeClient, { name, fingerprint }: Parameters<NodeClient
         return await relay.request({ ...options, path: `/peers/${fingerprint}/read`, query: { path: `${path}${queryText(query)}` } });
       } catch (error) {
         if (!(error instanceof NodeError)) throw error;
+        // The relaying node has just listed its peers.
+        if (error.kind === 'unreachable') {
+          const remedy = 'check that overwatch with "opengslb peers list"';
+          throw new NodeError(
+            'unreachable',
+            endpoint,
+            `no response from peer ${endpoint} through ${relay.endpoint}`,
+            remedy,
+            'peer-unreachable',
+          );
+        }
         const kind = error.reason === 'peer-unreachable' ? 'unreachable' : error.kind;
         throw new NodeError(kind, endpoint, error.message, error.remedy, error.reason);
       }

@@ -218,7 +218,7 @@ async function cordonedServers(
 
 function replaceTokenCommand(): Command {
   const example = 'opengslb agents replace-token app.example.com --reason "peer removed"';
-  return withDryRunFlags(commandWith('replace-token', 'Replace the token that invitations give to agents', example))
+  return withDryRunFlags(commandWith('replace-token', 'Replace the agent token of a service', example))
     .argument('<service>', 'service name', serviceName)
     .requiredOption('--reason <text>', 'reason, stored in the log')
     .action((service: string, flags: AgentChangeFlags) => {

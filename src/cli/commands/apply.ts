@@ -30,7 +30,7 @@ const manySubjects = 1_000;
 
 export function applyCommand(): Command {
   const examples = ['opengslb apply config/apply/domains.yaml --dry-run'];
-  return withChangeFlags(commandWith('apply', 'Apply the domains, regions, servers and records of a file', ...examples))
+  return withChangeFlags(commandWith('apply', 'Apply the names and servers of a file', ...examples))
     .argument('<file>', 'regions, domains and dns.zones, as in a configuration file')
     .option('--prune', 'removal of what the file lacks, except what agents added')
     .option('--reason <text>', 'reason, required with --force')
@@ -104,14 +104,19 @@ function planText({ differences, notes, changes, shift }: Plan): string {
     return old === now ? [] : [`  ${plain(service)}: ${old} -> ${now}`];
   });
   return [
-    ...differences.flatMap(linesOf),
+    ...differences.filter(({ action }) => action !== 'left' || count('left') <= leftShownMax).flatMap(linesOf),
     ...notes.map((note) => style.dim(plain(note))),
     ...(answers.length === 0 ? [] : ['changed addresses in answers:', ...answers]),
     ...(shift === undefined || shift.moved === 0 ? [] : [shiftText(shift)]),
     [...counts, ...shared].join(', ') || 'nothing to change',
-    ...(count('left') === 0 ? [] : [`${count('left')} not in the file; --prune removes them`]),
+    ...(count('left') === 0
+      ? []
+      : [`${count('left')} not in the file; --prune removes them${count('left') > leftShownMax ? ', --json lists them' : ''}`]),
   ].join('\n');
 }
+
+/** More would bury the changes. */
+const leftShownMax = 20;
 
 function linesOf({ section, name, action, before = {}, after = {} }: Difference): readonly string[] {
   const subject = plain(`${section} ${name}`);

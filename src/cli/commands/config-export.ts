@@ -9,7 +9,7 @@ interface ExportFlags extends NodeFlags {
 }
 
 export function configExportCommand(): Command {
-  return withNodeFlags(commandWith('export', 'Export domains, regions and records as YAML', 'opengslb config export --changed'))
+  return withNodeFlags(commandWith('export', 'Print the active domains and regions', 'opengslb config export --changed'))
     .option('--changed', 'only what the configuration file does not contain')
     .action(async ({ changed = false, ...flags }: Omit<ExportFlags, 'changed'> & { readonly changed?: boolean }) => {
       const { regions, domains, dns, omitted } = await requestOne(flags, (client) => exportOf(client, changed));

@@ -58,7 +58,7 @@ function inviting(role: 'overwatch' | 'agent', command: Command): Command {
 }
 
 function cancelCommand(): Command {
-  const command = commandWith('cancel', 'Cancel all unused tokens of the selected overwatches', 'opengslb invite cancel');
+  const command = commandWith('cancel', 'Cancel all unused join tokens', 'opengslb invite cancel');
   return withNodeFlags(command).action(async (flags: NodeFlags) => {
     const request = { method: 'DELETE', path: '/invitations', shape: z.object({ cancelled: z.int() }) } as const;
     const outcomes = await requestEach(await nodesOf(flags), (client) => client.request(request));

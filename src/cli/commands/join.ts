@@ -15,7 +15,7 @@ interface JoinFlags extends SetupFlags {
 
 export function joinCommand(): Command {
   const examples = ['opengslb join TOKEN --address 198.51.100.53', 'opengslb join - --address 192.0.2.10 --region eu < token'];
-  const command = commandWith('join', 'Set up an overwatch or agent with a join token', ...examples)
+  const command = commandWith('join', 'Set up a node with a join token', ...examples)
     .argument('<token>', 'token from "opengslb invite", or - for standard input (safer)')
     .option('--region <name>', 'region of an agent');
   return withSetupFlags(command).action(async (argument: string, flags: JoinFlags) => {

@@ -45,7 +45,7 @@ const removed = z.looseObject({
 });
 
 function removeCommand(): Command {
-  const command = commandWith('remove', 'Remove an overwatch from all peers, for good', 'opengslb peers remove ns3 --reason "site closed"')
+  const command = commandWith('remove', 'Remove an overwatch for good', 'opengslb peers remove ns3 --reason "site closed"')
     .argument('<peer>', 'name, URL or fingerprint')
     .option('--reason <text>', 'reason, listed with the change');
   return withNodeFlags(command).action(async (wanted: string, flags: NodeFlags & { readonly reason?: string }) => {

@@ -41,6 +41,11 @@ export async function statusOfAll(flags: NodeFlags): Promise<void> {
     nodes_with_sections: described.map(({ client }) => client.endpoint),
   };
   const notes = notesOf(answered);
+  const overridden = answered.flatMap(({ status, answers }) =>
+    status.overrides.flatMap(({ service, only_this_node: isLocal }) =>
+      isLocal ? [{ service, node: status.endpoint, answer: answers.get(service) }] : [],
+    ),
+  );
   if (flags.json) {
     const nodes = outcomes.map((outcome) =>
       outcome.ok ? { ...outcome.value.status, answers: Object.fromEntries(outcome.value.answers) } : failureOf(outcome.error),
@@ -50,11 +55,26 @@ export async function statusOfAll(flags: NodeFlags): Promise<void> {
     // Sections name the setting itself.
     const others = ofStatus.filter(({ kind }) => kind !== 'settings' || described.length < answered.length || ofSections.length === 0);
     const parts = [nodeRows(outcomes), differenceRows([...ofSections, ...others]), noteLines(notes)];
-    const scope = scopeText(compared, failed, differences.length === 0);
+    const except =
+      overridden.length === 0
+        ? ''
+        : style.odd(
+            `\nnot compared: the answers of ${counted(new Set(overridden.map(({ service }) => service)).size, 'name')} with an override for one node`,
+          );
+    const scope = `${scopeText(compared, failed, differences.length === 0)}${except}`;
     process.stdout.write(`${[...parts, scope].filter((part) => part !== '').join('\n\n')}\n`);
   }
   const hasSuspended = answered.some(({ drift }) => (drift?.suspended_count ?? 0) > 0);
   if (differences.length > 0) throw new CommandFailure('the nodes differ', exitCodes.difference, remedyOf(differences, hasSuspended));
+  const emptied = overridden.find(({ answer }) => answer?.includes('SERVFAIL'));
+  if (emptied !== undefined) {
+    const remedy = 'end it there with "opengslb overrides clear SERVICE ADDRESS --only-this-node"';
+    throw new CommandFailure(
+      `${emptied.node} returns SERVFAIL for ${emptied.service}, and has an override of its own`,
+      exitCodes.difference,
+      remedy,
+    );
+  }
   if (failed.length === outcomes.length) throw noneReachable(failed);
   const ofPeer = failed.find(({ reason }) => reason === 'peer-unreachable');
   const exitCode = failed.length > 0 ? exitCodes.unreachable : findingExitCode(exitCodes.unreachable);

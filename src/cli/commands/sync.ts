@@ -42,7 +42,7 @@ interface SyncedNode {
 
 export function syncCommand(): Command {
   const examples = ['opengslb sync --dry-run', 'opengslb sync --context production'];
-  return withNodeFlags(commandWith('sync', 'Give all nodes the changes that they missed', ...examples))
+  return withNodeFlags(commandWith('sync', 'Give nodes the changes that they missed', ...examples))
     .option('--dry-run', 'preview without changes')
     .action(async (flags: SyncFlags) => {
       const isDryRun = flags.dryRun === true;

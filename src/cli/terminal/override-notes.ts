@@ -28,10 +28,11 @@ export function notesAbout(id: string, changes: readonly Pick<ShownChange, 'id' 
     if (before === undefined || before.action === after?.action) return [];
     if (after !== undefined)
       return `this replaces the ${before.action} override ("${before.reason}"), which clearing does not restore. To restore it: opengslb undo ${id}`;
-    const replaced = earlier
-      .filter((entry) => entry.section === section && entry.name === name)
-      .map((entry) => overrideIn(entry.previous))
-      .find((each) => each?.action !== before.action);
+    // The change that set the cleared action. If an earlier one ended an override, nothing was replaced.
+    const setting = earlier.find(
+      (entry) => entry.section.endsWith('override') && entry.name === name && overrideIn(entry.previous)?.action !== before.action,
+    );
+    const replaced = overrideIn(setting?.value) && overrideIn(setting?.previous);
     if (replaced === undefined || replaced.action === 'up') return [];
     const command = `opengslb overrides set ${service} ${target} ${replaced.action} --reason TEXT${section === 'override' ? '' : ' --only-this-node'}`;
     return `${target} of ${service} is live now, unless its health checks fail: the cleared ${before.action} override had replaced a ${replaced.action} override ("${replaced.reason}"). To restore that: ${command}`;

@@ -4,7 +4,7 @@
  * so that a backup contains no API token. The configuration only refers to them, and all users can read it.
  */
 import { once } from 'node:events';
-import { accessSync, chmodSync, constants, existsSync, lstatSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, lstatSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { ProgramError } from '../../errors/program-error.ts';
@@ -54,11 +54,19 @@ export async function checkHost(node: NewNode, ports: readonly PortName[]): Prom
 
 const nearestExisting = (path: string): string => (existsSync(path) ? path : nearestExisting(dirname(path)));
 
+const probeBytes = 64 * 1024;
+
 function checkWritable(folder: string): void {
+  const probe = join(folder, `.opengslb-${process.pid}`);
   try {
-    accessSync(join(folder, '/'), constants.W_OK);
+    // A real file also finds a full disk, before a join token is spent.
+    writeFileSync(probe, Buffer.alloc(probeBytes), { flag: 'wx' });
   } catch (error) {
+    if (errorCode(error) === 'ENOSPC' || errorCode(error) === 'EDQUOT')
+      throw new ProgramError(`the disk of ${folder} is full`, 'free some space', error);
     throw new ProgramError(`cannot create files in ${folder}`, 'use sudo, or select other places with --config and --data-dir', error);
+  } finally {
+    if (existsSync(probe)) rmSync(probe);
   }
 }
 
@@ -84,8 +92,9 @@ async function checkPort(node: NewNode, name: PortName): Promise<void> {
 export function writeFiles({ config }: NewNode, { configuration, secrets }: NodeFiles): void {
   const written: string[] = [];
   const write = (path: string, content: string, mode: number) => {
-    writeFileSync(path, content, { flag: 'wx', mode, flush: true });
+    writeFileSync(path, '', { flag: 'wx', mode });
     written.push(path);
+    writeFileSync(path, content, { flush: true });
     chmodSync(path, mode);
     syncFolder(dirname(path));
   };

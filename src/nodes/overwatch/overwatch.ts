@@ -55,7 +55,7 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
     setupExports(node, exports);
     const leases = setupLeases(node);
     setupDrift(node, peers);
-    await peers.open();
+    await peers.open(answers.publisher.isCurrent);
     const dnsPort = await setupDns(node, answers);
     setupPublishers(node, { answerOf: answers.readers.writer.answerOf, isReady: checks.isReady, permission: leases.permission, traefik });
     const { snapshots, recentQueries } = node;

@@ -131,6 +131,14 @@ describe('an override of a peer', () => {
 });
 
 describe('an override for one node', () => {
+  it('is listed as replaced after a newer shared one', () => {
+    const fra = nodeOf('fra');
+    const local = fra.run(settingOverride(a, 'down'), { onlyThisNode: true });
+    assert.equal(fra.status(local).status, 'applied');
+    const { id } = fra.run(settingOverride(a, 'drain'));
+    assert.deepEqual(fra.status(local), { status: 'replaced', reason: `by change ${id} on fra` });
+  });
+
   it('gives way to a shared up when it expires', () => {
     const fra = nodeOf('fra');
     fra.run(settingOverride(a, 'up'));

@@ -35,6 +35,8 @@ export interface AnswerPublisher {
   updateClients(): void;
   /** The addresses of the machine changed, which zones without configured nameservers name. */
   replaceZones(): void;
+  /** Whether DNS answers with all changes so far. Many names take seconds. */
+  isCurrent(): boolean;
   /** Stops publishing. */
   stop(): void;
 }
@@ -56,6 +58,7 @@ export function answerPublisher(state: State, geography = createGeography(state)
   const changed = new Set<string>();
   let zonesChanged = false;
   let isDue = false;
+  let zoneBuilds = 0;
   /** Client networks with another latency; undefined: all. */
   let latencies: string[] | undefined = [];
   /** Services whose answers are published in slices, each as it is at that time. */
@@ -103,7 +106,8 @@ export function answerPublisher(state: State, geography = createGeography(state)
     // Large zones take long to build; meanwhile the previous zones are served, and changes are published to both.
     if (zonesChanged) {
       const zones = zonesOf(state);
-      void table.replaceZonesInBackground(zones, state.at, state.position, publishNew());
+      zoneBuilds += 1;
+      void Promise.resolve(table.replaceZonesInBackground(zones, state.at, state.position, publishNew())).finally(() => (zoneBuilds -= 1));
     }
     zonesChanged = false;
     updateClients();
@@ -130,6 +134,7 @@ export function answerPublisher(state: State, geography = createGeography(state)
       publish();
     },
     updateClients,
+    isCurrent: () => !isDue && zoneBuilds + later.size === 0,
     replaceZones() {
       zonesChanged = true;
       publish();

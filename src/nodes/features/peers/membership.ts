@@ -2,14 +2,18 @@
  * Lets nodes join through this one, and keeps its own entry among the members current. A new overwatch enters the NS records only when it
  * has the zone keys, and servers for each name that its peers answer: agents find it a few seconds after its start.
  */
+
 import { join } from 'node:path';
 import { z } from 'zod';
+import { isRejection } from '../../../commands/command.ts';
 import type { Configured } from '../../../commands/intent-values.ts';
+import type { IntentEntry } from '../../../events/intent.ts';
 import { openInvitations } from '../../../peers/invitations.ts';
 import { isSelf, ownEntries, type Self } from '../../../peers/member-entries.ts';
 import { type Operation, PeerError } from '../../../peers/operation.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
 import { answerOf } from '../../../projections/answers.ts';
+import { isSame } from '../../../projections/configuration.ts';
 import { isSigned, keysOf } from '../../../projections/key-rotation.ts';
 import { membersOf } from '../../../projections/peers.ts';
 import type { Steps } from '../../../projections/steps.ts';
@@ -74,6 +78,8 @@ export function setupMembership(node: Node, peers: Omit<AdmissionParts & Members
 
   let cancel = () => {};
   let isStopped = false;
+  let repetitions = 0;
+  let announced: readonly IntentEntry[] = [];
   let warnAt = clock.now() + warnAfterMs;
   async function announce(): Promise<void> {
     const own = self();
@@ -86,9 +92,16 @@ export function setupMembership(node: Node, peers: Omit<AdmissionParts & Members
       warnAt = Number.POSITIVE_INFINITY;
     }
     const entries = ownEntries(state, own, isListed || (isWaiting && names.length === 0));
+    // Another process has replaced what this one announced. Both would go on for ever, and move the address of the nameserver each time.
+    if (entries.length > 0 && isSame(entries, announced)) repetitions += 1;
+    if (repetitions > 1) {
+      const remedy = 'stop the copy and restart this node; add an overwatch with "opengslb join", never by copying a data directory';
+      return logger.error({ remedy }, 'another overwatch uses this certificate');
+    }
     cancel = clock.schedule(clock.now() + checkEveryMs, () => void announce());
-    if (entries.length > 0)
-      await engine.execute({ actor: { kind: 'system', name: 'overwatch' }, origin, command: { kind: 'setEntries', entries, force: true } });
+    if (entries.length === 0) return;
+    const command = { kind: 'setEntries', entries, force: true } as const;
+    if (!isRejection(await engine.execute({ actor: { kind: 'system', name: 'overwatch' }, origin, command }))) announced = entries;
   }
   node.onStart(
     () => void announce(),

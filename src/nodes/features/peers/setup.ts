@@ -26,7 +26,7 @@ export interface NodePeers extends Sharing {
    * Opens the port, after all features have registered their operations. Returns when DNS may open: a node that was away should not answer
    * with a server that was drained meanwhile, but silent peers must not keep it from answering.
    */
-  open(): Promise<void>;
+  open(isPublished: () => boolean): Promise<void>;
 }
 
 /** `isUpgrade`: whether a release without intent wrote the log until this start. */
@@ -43,7 +43,8 @@ export async function setupPeers(node: Node, isUpgrade: boolean): Promise<NodePe
   node.onStop(firstMerge.stop);
   const outdated = serveOutdatedPeers({ engine, clock, channel, logger, beforeMerge: firstMerge.beforeMerge, raiseSerials });
   const upgrade = { beforeMerge: firstMerge.beforeMerge, fetchCommands: outdated.fetchCommands };
-  const exchange = createExchange({ engine, clock, channel, node: origin.node, logger, upgrade });
+  let isPublished = () => true;
+  const exchange = createExchange({ engine, clock, channel, node: origin.node, logger, upgrade, isPublished: () => isPublished() });
   node.onChange(exchange.listener);
   node.onStop(exchange.stop);
 
@@ -75,7 +76,8 @@ export async function setupPeers(node: Node, isUpgrade: boolean): Promise<NodePe
     channel,
     exchange,
     secrets,
-    async open() {
+    async open(ofAnswers) {
+      isPublished = ofAnswers;
       await channel.listen();
       firstMerge.start();
       // After an upgrade, merging begins only now.

@@ -30,6 +30,8 @@ describe('a rejected command', () => {
     'unknown-agent': 404,
     'unknown-change': 404,
     'final-change': 409,
+    'local-setting': 422,
+    'unknown-record': 404,
     'unknown-mapping': 404,
     'unknown-override': 404,
     'unknown-server': 404,

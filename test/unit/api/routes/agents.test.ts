@@ -166,7 +166,10 @@ test('cordons an agent with the reason, and shows who did it, until it is uncord
   assert.deepEqual([rejected.status, (rejected.body as { reason?: string }).reason ?? rejected.body], [409, 'would-empty-service']);
   const preview = await post('cordon', '?force=true&dry_run=true');
   assert.deepEqual([preview.status, engine.state.cordons.size], [200, 0]);
-  assert.deepEqual((await post('cordon', '?force=true')).body, { success: true, message: 'agent web-1 cordoned' });
+  assert.deepEqual((await post('cordon', '?force=true')).body, {
+    success: true,
+    message: 'agent web-1 cordoned; no effect on 1 of its backends, whose claims are rejected: service-not-proven',
+  });
   assert.deepEqual(await shown(), ['new disk', 'string', 'draining']);
   assert.deepEqual((await post('uncordon')).body, { success: true, message: 'agent web-1 uncordoned' });
   assert.deepEqual(await shown(), [undefined, 'undefined', 'healthy']);
