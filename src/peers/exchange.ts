@@ -12,7 +12,7 @@ import type { Logger } from '../platform/logger.ts';
 import { changesOf, entriesIn, entriesOf, isShared, mergeInto, rivalOf, timeOf, wins } from '../projections/intent.ts';
 import { sectionsOfFile } from '../projections/intent-subjects.ts';
 import { statusesOf } from './change-status.ts';
-import { createIntentDigests } from './intent-digests.ts';
+import { bucketCount, createIntentDigests } from './intent-digests.ts';
 import { type ChangeStatus, compare, exchangeLimits, fromWire, pull, push, toWire } from './intent-protocol.ts';
 import { isUnsupported, type Peer, PeerError, type Peers } from './operation.ts';
 
@@ -84,6 +84,8 @@ interface Link extends Pick<PeerView, 'peer'> {
   /** Changes that wait for the running push, by version. */
   readonly queue: Map<string, { readonly change: IntentChange; readonly settlers: ((status: Status | undefined) => void)[] }>;
   isPushing: boolean;
+  /** Until then the peer fetches and merges by itself, and a transfer from here would double its work. */
+  fetchingUntil: number;
   /** The last push of a large change, and until when its result counts. */
   large?: { readonly version: string; readonly status: Promise<Status | undefined>; until: number };
 }
@@ -105,7 +107,7 @@ export function createExchange({ engine, clock, channel, node, logger, upgrade, 
       syncedAt: null,
       clockOffsetMs: null,
     } as const;
-    const link = knownLinks.get(peer) ?? { peer, view, round: undefined, queue: new Map(), isPushing: false };
+    const link = knownLinks.get(peer) ?? { peer, view, round: undefined, queue: new Map(), isPushing: false, fetchingUntil: 0 };
     knownLinks.set(peer, link);
     return link;
   }
@@ -150,6 +152,7 @@ export function createExchange({ engine, clock, channel, node, logger, upgrade, 
     succeeded(link, { name, clockOffsetMs: now - clock.systemNow() });
     onResponse();
     const differing = digests.buckets().flatMap((digest, bucket) => (buckets === undefined || buckets[bucket] === digest ? [] : [bucket]));
+    if (differing.length > bucketCount / 2 && clock.now() < link.fetchingUntil) return;
     if (differing.length > 0) {
       const { changes: received } = await peer.request(pull, { buckets: differing }, exchangeLimits.transferMsMax);
       const theirs = mergeInto(new Map(), await merge(name, received));
@@ -252,7 +255,10 @@ export function createExchange({ engine, clock, channel, node, logger, upgrade, 
     const link = linkTo(peer);
     link.view = { ...link.view, name };
     // It has just started, or the network is back.
-    if (cancel !== undefined && link.view.connection !== 'connected') void round(link);
+    if (cancel !== undefined && link.view.connection !== 'connected') {
+      link.fetchingUntil = clock.now() + exchangeLimits.compareMsMax;
+      void round(link);
+    }
     return { node, now: clock.systemNow(), ...(digest !== digests.root() && { buckets: [...digests.buckets()] }) };
   });
   channel.serve(pull, ({ buckets }) => ({ changes: toWire(changesOf(digests.entriesIn(buckets)), clock.now()) }));

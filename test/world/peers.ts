@@ -92,7 +92,10 @@ async function measureNewPeer(what: string, change: (peers: Peered) => Promise<u
   const cpuBefore = childrenCpu();
   const start = performance.now();
   const started = peers.start(third);
+  await peers.logs(third, 'peer connected');
+  const connectedAt = performance.now();
   await peers.logs(third, 'many changes of a peer merged');
+  figures[`new peer, ${what}: from its connection to the merge, s`] = (performance.now() - connectedAt) / 1_000;
   figures[`new peer, ${what}: from its start to the merge, s`] = (performance.now() - start) / 1_000;
   await started;
   for (const name of names) await answers(third, name, count, 20);

@@ -34,7 +34,7 @@ export function agentsCommand(): Command {
     .addCommand(withWaitFlag(changeCommand('cordon', 'cordoned', 'Drain all backends of an agent', 'new disk')))
     .addCommand(changeCommand('uncordon', 'uncordoned', 'End the cordon of an agent', 'disk replaced'))
     .addCommand(changeCommand('revoke', 'revoked', 'Revoke an agent', 'host compromised'))
-    .addCommand(changeCommand('forget', 'forgotten', 'Remove an agent that is gone, with its servers', 'host retired'))
+    .addCommand(changeCommand('forget', 'forgotten', 'Remove a retired agent and its servers', 'host retired'))
     .addCommand(replaceTokenCommand());
 }
 
