@@ -14,13 +14,14 @@ import { parseJson } from '../../../platform/parse-json.ts';
 import { findPeer, peerPath } from './routes.ts';
 
 /** Not what streams, leaves the API, or is relayed again. */
-const path = z
-  .string()
-  .max(4_000)
-  .regex(
-    /^\/(?!peers\/|bundle|events\/stream)[\w-]+(?:\/(?!\.)[^/?#]+)*(?:\?[^#]*)?$/,
-    'expected the path of a route after /api/v1, such as /overrides',
+function isReadable(text: string): boolean {
+  const { pathname } = new URL(`http://peer/api/v1${text}`);
+  return (
+    pathname.startsWith('/api/v1/') && /^\/[a-z-]+(?:[/?]|$)/.test(text) && !/^\/api\/v1\/(?:peers\/|bundle|events\/stream)/.test(pathname)
   );
+}
+
+const path = z.string().max(4_000).refine(isReadable, 'expected the path of a route after /api/v1, such as /overrides');
 
 const read = {
   path: '/v1/read',
