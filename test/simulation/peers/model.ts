@@ -55,14 +55,15 @@ export function createModel(count: (what: string) => void) {
   const writes = new Map<string, Write>();
   const endedOnAnyDisk = new Set<string>();
 
-  function assertAim({ order: { aim, applied = new Map(), envelope }, change, after }: Acknowledged, wasSuspended: boolean): void {
+  function assertAim({ order: { aim, applied = new Map(), envelope }, change, before, after }: Acknowledged, wasSuspended: boolean): void {
     for (const [key, settings] of applied) assert.deepEqual(after.get(key), settings, `${key} is not as in the applied file`);
     if (aim === undefined) return;
     const has = after.get(aim.key);
     const isMet = aim.settings === null ? has === undefined : isDeepStrictEqual({ ...has, ...aim.settings }, has);
     assert(isMet, `${JSON.stringify(envelope.command)} left ${JSON.stringify(has)}`);
     const written = change.entries.filter(({ section, name }) => `${section} ${name}` === aim.key).map(({ setting }) => setting);
-    assert(written.length > 0, `${aim.key} is not shared`);
+    // A clear that is sent to several nodes may find only the override of a tool on one.
+    assert(written.length > 0 || (aim.settings === null && !before.has(aim.key)), `${aim.key} is not shared`);
     // An update of a suspended subject states all of it, because peers have other settings.
     if (aim.isUpdate && !wasSuspended)
       assert.deepEqual(written, Object.keys(aim.settings ?? {}), `an update of ${aim.key} replaces other settings`);
