@@ -32,7 +32,7 @@ import type { Steps } from '../projections/steps.ts';
 import type { CommandEnvelope, Decision, MergeIntent, Origin, Rejection, UndoChange } from './command.ts';
 import { effectsOf, subjectsOf } from './intent-effects.ts';
 import { wholeSubject } from './intent-entries.ts';
-import { type Configured, serverNamed } from './intent-values.ts';
+import { type Configured, currentValue, liveEntries, serverNamed } from './intent-values.ts';
 import { beyondLimits, lostNames } from './runtime-changes.ts';
 
 /** Tombstones count too. At this size the intent takes about half of the largest checkpoint that the log can store (I9). */
@@ -184,6 +184,11 @@ export function undoEntries({ id, authority }: UndoChange, state: Configured): r
   }
   return entries.map(({ section, name, setting, value, until, previous, file }) => {
     const subject = { section, name };
+    // The undo of a whole subject also ends them, and its own undo brings them back.
+    const hasLaterSettings =
+      setting === undefined &&
+      value !== null &&
+      liveEntries(entriesOf(state.intent, subject), state.at).some((each) => each.setting !== undefined);
     const restored = { value: null, ...previous };
     const isOfFile = (file !== undefined || value === null) && restored.value !== null && /^(domain|region|server|record)$/.test(section);
     return {
@@ -192,7 +197,7 @@ export function undoEntries({ id, authority }: UndoChange, state: Configured): r
       // A change of an agent's server lasts a short time only.
       ...(section === 'server' && until !== undefined && { until: state.at + until - (entries[0]?.change.at ?? 0) }),
       ...restored,
-      previous: { value, ...(until !== undefined && { until }) },
+      previous: { value: hasLaterSettings ? currentValue(state, subject) : value, ...(until !== undefined && { until }) },
       ...(isOfFile && { file: fileDigestOf(state.configuration.file, subject) }),
     };
   });

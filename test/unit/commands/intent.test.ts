@@ -319,6 +319,14 @@ describe('an undo', () => {
     assert.deepEqual([fra.domain().ttl, fra.domain().answers], [undefined, 'all']);
   });
 
+  it('of an undo restores the settings that were changed in between', () => {
+    const fra = nodeOf('fra');
+    const added = fra.run(changing('domain', www, { action: 'add', settings: { regions: ['eu'] } }));
+    fra.run(changing('domain', www, { ttl: 7 }));
+    fra.undo(fra.undo(added));
+    assert.equal(fra.domain(www).ttl, 7);
+  });
+
   it('restores a removed domain with its servers', () => {
     const fra = nodeOf('fra');
     fra.run(adding(c));
