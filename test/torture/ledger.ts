@@ -81,7 +81,8 @@ export function createLedger(): Ledger {
 export function factsByKey(events: readonly ShownEvent[]): ReadonlyMap<string, readonly ShownEvent[]> {
   const found = new Map<string, ShownEvent[]>();
   for (const event of events) {
-    const key = event.request?.key;
+    // The entries for peers follow each command, with the same key.
+    const key = event.type === 'intent.changed' ? undefined : event.request?.key;
     if (key === undefined) continue;
     const facts = found.get(key) ?? [];
     facts.push(event);
