@@ -103,7 +103,7 @@ const rows: readonly Row[] = [
     damage: 'a flipped byte in a table',
     on: 'restarted',
     damaging: async () => flipInReason(await fileOf(/\.ldb$/)),
-    sentence: /The log is broken at position \d+: its hash does not match the next batch/,
+    sentence: /The log is broken at positions \d+ to \d+: its hash does not match the next batch/,
     remedy: /restore the directory from a backup/,
   },
   {
