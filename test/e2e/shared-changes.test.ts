@@ -120,6 +120,10 @@ test('shows in the dashboard which overwatches may still answer', withBrowser, a
   await page.getByRole('link', { name: service }).first().click();
   const row = page.locator('.servers tr', { hasText: a });
   for (const text of ['override only on this overwatch', 'overwatch-2 still answers']) await row.getByText(text).waitFor();
+  const { page: ofPeer } = await openPage(browser, two.url);
+  await ofPeer.getByRole('link', { name: service }).first().click();
+  await ofPeer.locator('.servers tr', { hasText: a }).getByText('override "drain" only on overwatch-1: not in DNS there').waitFor();
+  await ofPeer.close();
 
   await three.kill();
   await row.getByRole('button').click();

@@ -4,6 +4,7 @@ import type { LiveNode } from '../sources/history-source.ts';
 import { useDashboard } from './dashboard-context.ts';
 import { Failure } from './elements.tsx';
 import { useLoaded } from './loaded.ts';
+import type { PeerAnswers } from './reservations.ts';
 
 /** As `GET /api/v1/peers` returns it. */
 interface Peer {
@@ -41,19 +42,16 @@ export function PeerNotices() {
   );
 }
 
-export interface PeerAnswers {
-  readonly name: string;
-  /** Undefined: the peer cannot be read. */
-  readonly candidates: Explanation['candidates'] | undefined;
-}
-
 export function usePeerAnswers(service: string): readonly PeerAnswers[] | undefined {
-  const path = encodeURIComponent(`/services/${encodeURIComponent(service)}/answers`);
   async function read(node: LiveNode, { name, fingerprint, connection }: Peer): Promise<PeerAnswers> {
-    if (connection !== 'connected') return { name, candidates: undefined };
-    return node.request<Explanation>('GET', `/peers/${fingerprint}/read?path=${path}`).then(
-      ({ candidates }) => ({ name, candidates }),
-      ({ reason }) => ({ name, candidates: reason === 'unknown-service' ? [] : undefined }),
+    if (connection !== 'connected') return { name, candidates: undefined, overrides: [] };
+    const get = <T,>(path: string) => node.request<T>('GET', `/peers/${fingerprint}/read?path=${encodeURIComponent(path)}`);
+    return Promise.all([
+      get<Explanation>(`/services/${encodeURIComponent(service)}/answers`),
+      get<Pick<PeerAnswers, 'overrides'>>('/overrides'),
+    ]).then(
+      ([{ candidates }, { overrides }]) => ({ name, candidates, overrides }),
+      ({ reason }) => ({ name, candidates: reason === 'unknown-service' ? [] : undefined, overrides: [] }),
     );
   }
   return useOfPeers(async (node) => Promise.all((await peersOf(node)).map((peer) => read(node, peer))), service);

@@ -6,18 +6,13 @@ import { endpointText } from '../../projections/endpoint.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { useCurrent } from '../parts/loaded.ts';
 import { StatusMark } from '../parts/marks.tsx';
-import { type PeerAnswers, usePeerAnswers } from '../parts/peers.tsx';
+import { usePeerAnswers } from '../parts/peers.tsx';
+import { isOverridden, localOverrideOf, type Override, reservationsOf } from '../parts/reservations.ts';
 import { momentText } from '../parts/time-text.ts';
 import { OverrideDialog } from './override-dialog.tsx';
 
 type Candidate = Explanation['candidates'][number];
 type Server = Candidate['servers'][number];
-
-/** As `GET /api/v1/overrides` returns it. */
-interface Override {
-  readonly position: number;
-  readonly only_this_node: boolean;
-}
 
 const rowsMax = 200;
 
@@ -27,7 +22,7 @@ export function ServerTable({ explanation: { name, candidates, at } }: { readonl
   const [change, setChange] = useState<string>();
   const peers = usePeerAnswers(name);
   const overrides = useCurrent<{ readonly overrides: readonly Override[] }>('/overrides')?.overrides ?? [];
-  const localOf = ({ health }: Server) => overrides.find((each) => each.only_this_node && health.causes.includes(each.position));
+  const localOf = (server: Server) => localOverrideOf(server, overrides);
   const mayChange = source.live !== undefined && source.live.role !== 'viewer' && address.at === undefined;
   const rows = candidates.flatMap((candidate) => candidate.servers.map((server) => ({ candidate, server })));
   return (
@@ -57,11 +52,13 @@ export function ServerTable({ explanation: { name, candidates, at } }: { readonl
               <td data-label="Site">{server.region}</td>
               <td data-label="In DNS">
                 {placeOf(candidate)}
-                {[...(localOf(server) ? ['override only on this overwatch'] : []), ...reservationsOf(candidate, peers)].map((text) => (
-                  <small key={text} class="reservation">
-                    <StatusMark of="warning" /> {text}
-                  </small>
-                ))}
+                {[...(localOf(server) ? ['override only on this overwatch'] : []), ...reservationsOf(candidate, server, peers)].map(
+                  (text) => (
+                    <small key={text} class="reservation">
+                      <StatusMark of="warning" /> {text}
+                    </small>
+                  ),
+                )}
               </td>
               <td data-label="Why">{reasonOf(candidate, server)}</td>
               <td data-label="Since">{momentText(Date.parse(server.health.since), Date.parse(at))}</td>
@@ -111,21 +108,6 @@ function Confirmations({ id }: { readonly id: string }) {
       ))}
     </div>
   );
-}
-
-const isOverridden = ({ health }: Server) => health.decided_by.endsWith('override');
-
-/** Why clients of other overwatches may receive an address that this one does not answer with. */
-function reservationsOf({ address, answers, servers: [own] }: Candidate, peers: readonly PeerAnswers[] | undefined): readonly string[] {
-  if (answers) return [];
-  if (peers === undefined) return ['other overwatches are not read yet'];
-  return peers.flatMap(({ name, candidates }) => {
-    if (candidates === undefined) return `${name} cannot be read, and may still answer`;
-    const theirs = candidates.find((each) => each.address === address);
-    if (theirs?.answers) return `${name} still answers`;
-    const lacksOverride = own !== undefined && isOverridden(own) && theirs?.servers.some(isOverridden) === false;
-    return lacksOverride ? `${name} does not have the override` : [];
-  });
 }
 
 function placeOf({ answers, standby, tier }: Candidate): string {

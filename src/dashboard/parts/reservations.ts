@@ -1,0 +1,41 @@
+/** Why "In DNS" of this overwatch may not hold for the clients of its peers. */
+import type { Explanation } from '../../history/explanation.ts';
+
+type Candidate = Explanation['candidates'][number];
+type Server = Candidate['servers'][number];
+
+/** As `GET /api/v1/overrides` returns it. */
+export interface Override {
+  readonly position: number;
+  readonly action: string;
+  readonly only_this_node: boolean;
+}
+
+export interface PeerAnswers {
+  readonly name: string;
+  /** Undefined: the peer cannot be read. */
+  readonly candidates: readonly Candidate[] | undefined;
+  readonly overrides: readonly Override[];
+}
+
+export const isOverridden = ({ health }: Server): boolean => health.decided_by.endsWith('override');
+
+/** Both must be of one node: each has its own positions. */
+export function localOverrideOf({ health }: Server, overrides: readonly Override[]): Override | undefined {
+  return overrides.find((each) => each.only_this_node && health.causes.includes(each.position));
+}
+
+/** `peers`: undefined if they are not read yet. */
+export function reservationsOf({ address, answers }: Candidate, own: Server, peers: readonly PeerAnswers[] | undefined): readonly string[] {
+  if (peers === undefined) return answers ? [] : ['other overwatches are not read yet'];
+  return peers.flatMap(({ name, candidates, overrides }) => {
+    if (candidates === undefined) return answers ? [] : `${name} cannot be read, and may still answer`;
+    const theirs = candidates.find((each) => each.address === address);
+    const server = theirs?.servers.find(({ port }) => port === own.port);
+    const local = server && localOverrideOf(server, overrides);
+    if (local !== undefined) return `override "${local.action}" only on ${name}: ${theirs?.answers ? 'in' : 'not in'} DNS there`;
+    if (answers) return [];
+    if (theirs?.answers) return `${name} still answers`;
+    return isOverridden(own) && server !== undefined && !isOverridden(server) ? `${name} does not have the override` : [];
+  });
+}
