@@ -49,6 +49,13 @@ test('lists an override for one node without an alarm, and shows its effect at a
   );
 });
 
+test('fails for a name that overrides for one node have emptied there', async () => {
+  const overrides = [a, b].map((address) => `${two.url}/api/v1/overrides/${service}/${address}?only_this_node=true&force=true`);
+  for (const override of overrides) await api(override, 'PUT', { action: 'drain', reason: 'test' });
+  assert.match(await run(4, 'status', '--all'), /critical +app.example.com: no healthy server at overwatch-2.*clear .* --only-this-node/s);
+  for (const override of overrides) await api(`${override}&reason=test`, 'DELETE');
+});
+
 test('rejects positions, and names logs that begin later', async () => {
   assert.match(await run(2, 'diff', '--from', '7', '--all'), /7 is a position/);
   assert.match(await run(1, 'explain', service, '--at', '-1h', '--all'), /overwatch-2 +unknown +its log does not reach back/);
@@ -63,4 +70,19 @@ test('names an unreachable peer, and the setting in which a file differs', async
   assert.match(await run(4, 'status', '--all'), /domain app.example.com slow_start +0s +http\S+\n +1m +overwatch-2.*files differ/s);
   await until('the lost peer is noticed', async () => /peer overwatch-3: unreachable/.test(await run(0, 'status')));
   assert.match(await run(0, 'status'), /peer overwatch-2: differs in: domain/);
+});
+
+test('fails for a name that drains on two separated overwatches have emptied', async () => {
+  await two.kill();
+  const file = join(trio.folder, two.name, 'config.yaml');
+  await writeFile(file, (await readFile(file, 'utf8')).replace(', slow_start: 1m', ''));
+  await api(`${one.url}/api/v1/overrides/${service}/${a}`, 'PUT', { action: 'drain', reason: 'test' });
+  await one.kill();
+  await Promise.all([two.start(), three.start()]);
+  await api(`${two.url}/api/v1/overrides/${service}/${b}`, 'PUT', { action: 'drain', reason: 'test' });
+  await one.start();
+  const emptied = async ({ url }: typeof one) => (await api<{ emptied: unknown[] }>(`${url}/api/v1/drift`)).body.emptied.length > 0;
+  await until('the drains are merged', async () => (await Promise.all(trio.members.map(emptied))).every(Boolean));
+  const named = /app.example.com: changes .* left no healthy server: (\w+) on overwatch-2, \w+ on overwatch-1.*opengslb undo \1/s;
+  for (const flags of [[], ['--all']]) assert.match(await run(1, 'status', ...flags), named);
 });

@@ -41,15 +41,17 @@ export const driftOf = (client: NodeClient) => unlessUnknown(client.request({ pa
 export const sectionsOf = async (client: NodeClient) =>
   (await unlessUnknown(client.request({ path: '/drift/sections', shape: sectionsShape })))?.sections;
 
+export const emptiedWarning = ({ service, changes }: ShownDrift['emptied'][number]) => ({
+  subject: service,
+  text: `changes on several overwatches together left no healthy server: ${changes.map(({ id, node }) => `${id} on ${node}`).join(', ')}`,
+  command: `opengslb undo ${changes[0]?.id}`,
+});
+
 /** Whatever keeps a node from following the others, apart from its connections. */
 export function driftWarnings({ peers, suspended, suspended_count: count, emptied }: ShownDrift) {
   const unlisted = count - suspended.length;
   return [
-    ...emptied.map(({ service, changes }) => ({
-      subject: service,
-      text: `changes on several overwatches together left no healthy server: ${changes.map(({ id, node }) => `${id} on ${node}`).join(', ')}`,
-      command: `opengslb undo ${changes[0]?.id}`,
-    })),
+    ...emptied.map(emptiedWarning),
     ...suspended.map(({ section, name, reason }) => ({
       subject: `${section} ${name}`,
       text: `its change is suspended: ${reason}`,

@@ -4,6 +4,7 @@ import { overrideSubject } from '../../projections/drift/override-subject.ts';
 import type { NodeClient } from '../client/client.ts';
 import { type Difference, differencesBetween } from '../client/differences.ts';
 import { commonSections, driftOf, driftWarnings, sectionDifferences, sectionsOf } from '../client/drift.ts';
+import { emptiedServices } from '../client/emptied-services.ts';
 import { type NodeOutcome, noneReachable } from '../client/many-nodes.ts';
 import type { NodeError } from '../client/node-error.ts';
 import { answerTextsOf, statusOf } from '../client/node-status.ts';
@@ -25,7 +26,10 @@ async function readNode(client: NodeClient) {
 }
 type ReadNode = Awaited<ReturnType<typeof readNode>>;
 
-/** 4 if nodes differ; otherwise 3 if a node is unreachable or not ready, because its data is unknown or incomplete. */
+/**
+ * 4 if nodes differ; otherwise 3 if a node is unreachable or not ready, because its data is unknown or incomplete; otherwise 1, as without
+ * `--all`, if a service is emptied. Servers that fail on all nodes are no finding of a comparison.
+ */
 export async function statusOfAll(flags: NodeFlags): Promise<void> {
   const outcomes = await overwatchesOf(flags, readNode);
   const answered = outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : []));
@@ -41,44 +45,37 @@ export async function statusOfAll(flags: NodeFlags): Promise<void> {
     nodes_with_sections: described.map(({ client }) => client.endpoint),
   };
   const notes = notesOf(answered);
-  const overridden = answered.flatMap(({ status, answers }) =>
-    status.overrides.flatMap(({ service, only_this_node: isLocal }) =>
-      isLocal ? [{ service, node: status.endpoint, answer: answers.get(service) }] : [],
-    ),
+  const emptied = emptiedServices(answered);
+  const overridden = new Set(
+    answered.flatMap(({ status }) => status.overrides.flatMap(({ service, only_this_node: isLocal }) => (isLocal ? service : []))),
   );
   if (flags.json) {
     const nodes = outcomes.map((outcome) =>
       outcome.ok ? { ...outcome.value.status, answers: Object.fromEntries(outcome.value.answers) } : failureOf(outcome.error),
     );
-    printJson({ nodes, differences, compared, notes });
+    printJson({ nodes, differences, compared, notes, emptied: emptied.map(({ service, text, remedy }) => ({ service, text, remedy })) });
   } else {
     // Sections name the setting itself.
     const others = ofStatus.filter(({ kind }) => kind !== 'settings' || described.length < answered.length || ofSections.length === 0);
-    const parts = [nodeRows(outcomes), differenceRows([...ofSections, ...others]), noteLines(notes)];
+    const critical = emptied.slice(0, notesShown).map(({ service, text }) => style.bad(plain(`critical  ${service}: ${text}`)));
+    const criticalLines = [...critical, ...moreLine(emptied.length - notesShown, 'more critical problem')].join('\n');
+    const parts = [nodeRows(outcomes), criticalLines, differenceRows([...ofSections, ...others]), noteLines(notes)];
     const except =
-      overridden.length === 0
+      overridden.size === 0
         ? ''
-        : style.odd(
-            `\nnot compared: the answers of ${counted(new Set(overridden.map(({ service }) => service)).size, 'name')} with an override for one node`,
-          );
+        : style.odd(`\nnot compared: the answers of ${counted(overridden.size, 'name')} with an override for one node`);
     const scope = `${scopeText(compared, failed, differences.length === 0)}${except}`;
     process.stdout.write(`${[...parts, scope].filter((part) => part !== '').join('\n\n')}\n`);
   }
   const hasSuspended = answered.some(({ drift }) => (drift?.suspended_count ?? 0) > 0);
   if (differences.length > 0) throw new CommandFailure('the nodes differ', exitCodes.difference, remedyOf(differences, hasSuspended));
-  const emptied = overridden.find(({ answer }) => answer?.includes('SERVFAIL'));
-  if (emptied !== undefined) {
-    const remedy = 'end it there with "opengslb overrides clear SERVICE ADDRESS --only-this-node"';
-    throw new CommandFailure(
-      `${emptied.node} returns SERVFAIL for ${emptied.service}, and has an override of its own`,
-      exitCodes.difference,
-      remedy,
-    );
-  }
+  const [worst] = emptied;
+  if (worst?.isDifference) throw new CommandFailure(`${worst.service}: ${worst.text}`, exitCodes.difference, worst.remedy);
   if (failed.length === outcomes.length) throw noneReachable(failed);
   const ofPeer = failed.find(({ reason }) => reason === 'peer-unreachable');
   const exitCode = failed.length > 0 ? exitCodes.unreachable : findingExitCode(exitCodes.unreachable);
   failIfUnavailable(failed.length + answered.filter(({ status }) => !status.ready).length, outcomes.length, exitCode, ofPeer?.remedy);
+  if (worst !== undefined) throw new CommandFailure(`${worst.service}: ${worst.text}`, findingExitCode(exitCodes.failed), worst.remedy);
 }
 
 /** A node that serves nothing is a failure of the command, so that scripts can rely on its exit code. */
@@ -182,7 +179,7 @@ function notesOf(nodes: readonly ReadNode[]): readonly Note[] {
     const cutOff = (drift?.peers ?? [])
       .filter(({ name, connection }) => connection === 'unreachable' && nodes.some((other) => other.status.node === name))
       .map(({ name, error }) => ({ subject: `peer ${name}`, text: `running, but unreachable: ${error}`, command: 'opengslb peers list' }));
-    for (const note of [...(drift === undefined ? [] : driftWarnings(drift)), ...cutOff, ...local]) {
+    for (const note of [...(drift === undefined ? [] : driftWarnings({ ...drift, emptied: [] })), ...cutOff, ...local]) {
       const key = JSON.stringify(note);
       notes.set(key, { ...note, nodes: [...(notes.get(key)?.nodes ?? []), status.endpoint] });
     }
