@@ -80,7 +80,14 @@ export function createModel(count: (what: string) => void) {
       for (const entry of change.entries.filter(({ section }) => section !== 'serial')) {
         const [id, key] = [idOf(version, entry), `${entry.section} ${entry.name}`];
         const shown = key.replace(/^local-/, '');
-        const values = { settings: after.get(shown), before: before.get(shown), inFile: file.get(key), isTombstone: entry.value === null };
+        // An undo can set a setting of a server that its own node does not have, because the domain does not use its region there.
+        const stated = entry.setting === undefined ? undefined : { [entry.setting]: Object(entry.value).to };
+        const values = {
+          settings: after.get(shown) ?? stated,
+          before: before.get(shown),
+          inFile: file.get(key),
+          isTombstone: entry.value === null,
+        };
         const unseen = [...writes.values()].filter((other) => other.key === key && !disk.has(other.id));
         if (unseen.some(({ setting }) => setting === entry.setting)) count('write concurrent with one of the same key');
         if (unseen.some(({ setting }) => setting && entry.setting && setting !== entry.setting))

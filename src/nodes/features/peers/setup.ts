@@ -79,6 +79,8 @@ export async function setupPeers(node: Node, isUpgrade: boolean): Promise<NodePe
     async open(ofAnswers) {
       isPublished = ofAnswers;
       await channel.listen();
+      // Peers found the port closed when they responded to the first comparison, and would not wait for this node until their next one.
+      void exchange.syncNow();
       firstMerge.start();
       // After an upgrade, merging begins only now.
       await (isUpgrade ? Promise.race([merged, after(exchangeLimits.firstMergeMsMax)]) : mayAnswer);
