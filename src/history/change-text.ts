@@ -5,6 +5,7 @@ export interface ShownConfirmation {
   readonly node: string;
   readonly status: string;
   readonly reason?: string | undefined;
+  readonly cause?: string | undefined;
 }
 
 /** One line for the overwatches that have applied a change, and one for each other. */
@@ -23,7 +24,7 @@ export function confirmationLines(
 }
 
 /** Not a node that has the change already, or whose peers have removed the sender. */
-const followsLater = ({ status, reason = '' }: ShownConfirmation) => status === 'missing' && !/still publishing|was removed/.test(reason);
+const followsLater = ({ status, cause }: ShownConfirmation) => status === 'missing' && cause === undefined;
 
 export function confirmationText({ node, status, reason }: ShownConfirmation): string {
   return `${status} on ${node}${reason === undefined ? '' : ` (${reason})`}`;

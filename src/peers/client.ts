@@ -12,7 +12,7 @@ import { isTimeout, type JsonResponse, requestJson, timeoutError } from '../plat
 import { truncateText } from '../platform/truncate-text.ts';
 import { getOrCreate } from '../projections/endpoint.ts';
 import { certificatesOf, type Member } from '../projections/peers.ts';
-import { channelLimits, type Operation, type Peer, PeerError, rotationHeader } from './operation.ts';
+import { channelLimits, type Operation, type Peer, PeerError, RemovedError, rotationHeader } from './operation.ts';
 import { certificateOn, type RecognizedPeer, recognizePeer, rotationText, tlsIdentity } from './peer-identity.ts';
 
 export interface PeerClient extends Peer {
@@ -126,7 +126,7 @@ export function connectPeer(member: Member, identity: OwnIdentity, onRenewed: (f
         },
       );
       if (bytes === undefined) throw new PeerError('response too long', { status });
-      if (status === 403 && Object(json()).removed === true) throw new PeerError(removedMessage, { status });
+      if (status === 403 && Object(json()).removed === true) throw new RemovedError(removedMessage, { status });
       if (status === 403) throw new PeerError("rejected this node's certificate: add its fingerprint to the peers there", { status });
       if (status === 503) throw new PeerError(truncateText(String(Object(json()).error), 300), { status });
       if (status !== 200) throw new PeerError(`unexpected status ${status}`, { status });

@@ -14,7 +14,7 @@ import { sectionsOfFile } from '../projections/intent-subjects.ts';
 import { statusesOf } from './change-status.ts';
 import { bucketCount, createIntentDigests } from './intent-digests.ts';
 import { type ChangeStatus, compare, exchangeLimits, fromWire, pull, push, toWire } from './intent-protocol.ts';
-import { isUnsupported, type Peer, PeerError, type Peers } from './operation.ts';
+import { isUnsupported, type Peer, PeerError, type Peers, RemovedError } from './operation.ts';
 
 export interface ExchangeParts {
   /** A running engine with a configuration. */
@@ -43,6 +43,8 @@ export interface PeerView {
   /** By the last request. `outdated`: it runs a release that exchanges no intent. */
   readonly connection: 'connected' | 'unreachable' | 'outdated';
   readonly error: string | null;
+  /** Whether the error is that it has removed this node. */
+  readonly hasRemovedThisNode: boolean;
   /** When both last had the same intent; null: not since the start. */
   readonly syncedAt: number | null;
   /** Its clock minus that of this node. */
@@ -54,6 +56,8 @@ export interface Confirmation {
   readonly node: string;
   readonly status: ChangeStatus['status'] | 'missing';
   readonly reason?: string | undefined;
+  /** Why it is missing, unless it still has to arrive. */
+  readonly cause?: 'publishing' | 'sender-removed';
 }
 
 export interface Exchange {
@@ -75,7 +79,9 @@ const changesNames = ({ entries }: IntentChange) => entries.some(({ section }) =
 
 /** A change is not applied before DNS answers with it. */
 function published(status: ChangeStatus | undefined, isPublishing: boolean): Status | undefined {
-  return status?.status === 'applied' && isPublishing ? { status: 'missing', reason: 'it is still publishing the names' } : status;
+  return status?.status === 'applied' && isPublishing
+    ? { status: 'missing', reason: 'it is still publishing the names', cause: 'publishing' }
+    : status;
 }
 
 interface Link extends Pick<PeerView, 'peer'> {
@@ -104,6 +110,7 @@ export function createExchange({ engine, clock, channel, node, logger, upgrade, 
       name: peer.name ?? peer.url,
       connection: 'unreachable',
       error: 'not contacted yet',
+      hasRemovedThisNode: false,
       syncedAt: null,
       clockOffsetMs: null,
     } as const;
@@ -115,7 +122,7 @@ export function createExchange({ engine, clock, channel, node, logger, upgrade, 
 
   function succeeded(link: Link, seen: Partial<Link['view']> = {}): void {
     if (link.view.connection !== 'connected') logger.info({ peer: link.peer.url }, 'peer connected');
-    link.view = { ...link.view, ...seen, connection: 'connected', error: null };
+    link.view = { ...link.view, ...seen, connection: 'connected', error: null, hasRemovedThisNode: false };
   }
 
   function failed(link: Link, error: unknown): void {
@@ -123,7 +130,12 @@ export function createExchange({ engine, clock, channel, node, logger, upgrade, 
     const isOutdated = isUnsupported(error);
     const reason = isOutdated ? 'it runs an earlier release' : error.message;
     if (cancel !== undefined && link.view.error !== reason) logger.warn({ peer: link.peer.url, reason }, 'peer exchange failed');
-    link.view = { ...link.view, connection: isOutdated ? 'outdated' : 'unreachable', error: reason };
+    link.view = {
+      ...link.view,
+      connection: isOutdated ? 'outdated' : 'unreachable',
+      error: reason,
+      hasRemovedThisNode: error instanceof RemovedError,
+    };
   }
 
   /** Returns the changes with the times of this node. */
@@ -248,7 +260,8 @@ export function createExchange({ engine, clock, channel, node, logger, upgrade, 
     if (status !== undefined) return { node: link.view.name, ...status };
     // Further changes do not wait for it until it responds.
     if (link.view.connection === 'connected') link.view = { ...link.view, connection: 'unreachable', error: 'it responds too slowly' };
-    return { node: link.view.name, status: 'missing', reason: link.view.error ?? undefined };
+    const { name, error, hasRemovedThisNode } = link.view;
+    return { node: name, status: 'missing', reason: error ?? undefined, ...(hasRemovedThisNode && { cause: 'sender-removed' }) };
   }
 
   channel.serve(compare, ({ node: name, digest }, peer) => {

@@ -29,6 +29,9 @@ export class PeerError extends ProgramError<undefined> {
   }
 }
 
+/** The peer has removed this node. */
+export class RemovedError extends PeerError {}
+
 /** Whether the peer runs a release without the operation. */
 export const isUnsupported = (error: unknown): boolean => error instanceof PeerError && error.status === 404;
 

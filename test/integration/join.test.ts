@@ -154,7 +154,7 @@ test('keeps a member through two renewals, and a removed one out after a third',
   await until('the connection', isKnown);
 
   await second.send({ method: 'DELETE', path: '/peers/first' });
-  await until('the notice', async () => /this node was removed/.test(Object((await first.peers())[0]).error));
+  await until('the notice', async () => Object((await first.peers())[0]).removed_this_node);
   await first.renew();
   await second.restart();
   await until('the notice after a renewal', async () => /this node was removed/.test(Object((await first.peers())[0]).error));

@@ -77,6 +77,10 @@ export const confirmationsSchema = z
           '`replaced`: by a later change. `suspended`: it cannot apply there. `missing`: not confirmed; it follows when reachable.',
         ),
       reason: z.string().optional(),
+      cause: z
+        .enum(['publishing', 'sender-removed'])
+        .optional()
+        .describe('Of `missing`: it has the change already, or has removed this node.'),
     }),
   )
   .describe('This node, then each of its peers.');

@@ -5,7 +5,9 @@ import type { NodeClient } from './client.ts';
 import { dryRunShape, yes } from './node-api.ts';
 
 /** The node that responds, then each of its peers. */
-const overwatches = z.array(z.looseObject({ node: z.string(), status: z.string(), reason: z.string().optional() }));
+const overwatches = z.array(
+  z.looseObject({ node: z.string(), status: z.string(), reason: z.string().optional(), cause: z.string().optional() }),
+);
 export type Confirmation = z.output<typeof overwatches>[number];
 
 const changeShape = z.looseObject({

@@ -45,9 +45,10 @@ export function confirmationReader(accepted: readonly Acceptance[]): () => Promi
 
 /** A command that changed nothing may repeat one that a peer still lacks. The peer has it after their next comparison. */
 function syncStatuses({ peers }: PeerList, first: PeerList): readonly Confirmation[] {
-  return peers.map(({ name: node, url, synced_at: syncedAt, error }) => {
+  return peers.map(({ name: node, url, synced_at: syncedAt, error, removed_this_node: isRemoved }) => {
     if (syncedAt !== null && syncedAt !== first.peers.find((peer) => peer.url === url)?.synced_at) return { node, status: 'applied' };
-    return { node, status: 'missing', reason: typeof error === 'string' ? error : 'not compared yet' };
+    const reason = typeof error === 'string' ? error : 'not compared yet';
+    return { node, status: 'missing', reason, ...(isRemoved === true && { cause: 'sender-removed' }) };
   });
 }
 

@@ -12,6 +12,7 @@ const driftShape = z.looseObject({
       name: z.string(),
       connection: z.string(),
       error: z.string().nullable(),
+      removed_this_node: z.boolean().optional(),
       wrong_clock_ms: z.number().nullable(),
       differing: z.array(z.string()).nullable(),
     }),

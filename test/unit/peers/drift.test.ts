@@ -216,7 +216,7 @@ it('compares with a peer only after a change or a minute, and exposes no drift w
       return to.link.handle(message as never, to.link.views.find(({ name }) => name === from.name)?.peer as Peer) as never;
     },
   });
-  const view = { connection: 'connected', error: null, syncedAt: null, clockOffsetMs: 1_500 } as const;
+  const view = { connection: 'connected', error: null, hasRemovedThisNode: false, syncedAt: null, clockOffsetMs: 1_500 } as const;
   fra.link.views = [{ ...view, name: 'ams', peer: peerOf(ams, fra) }];
   ams.link.views = [{ ...view, name: 'fra', peer: peerOf(fra, ams) }];
   const exposition = createExposition();

@@ -27,6 +27,7 @@ const driftAnswer = z.strictObject({
       name: z.string(),
       connection: z.enum(['connected', 'unreachable', 'outdated']),
       error: z.string().nullable(),
+      removed_this_node: z.boolean().describe('Whether it has removed this node from its peers.'),
       wrong_clock_ms: z.int().nullable().describe('Its clock minus that of this node; null: at most a minute, or unknown.'),
       differing: z.array(section).nullable().describe('null: not compared.'),
     }),
@@ -83,10 +84,11 @@ export function driftRoutes(api: Api, { engine: { state }, generatedAt }: RouteC
     const suspended = await drift.suspended();
     const emptied = await runInSlices(emptiedNames(state));
     return {
-      peers: drift.peers().map(({ name, connection, error, clockOffsetMs, differs }) => ({
+      peers: drift.peers().map(({ name, connection, error, hasRemovedThisNode, clockOffsetMs, differs }) => ({
         name,
         connection,
         error,
+        removed_this_node: hasRemovedThisNode,
         wrong_clock_ms: Math.abs(clockOffsetMs ?? 0) > exchangeLimits.clockOffsetMsMax ? clockOffsetMs : null,
         differing: differs === undefined ? null : sectionNames.filter((each) => differs.get(each)),
       })),

@@ -17,6 +17,7 @@ const peerSchema = z.strictObject({
   fingerprint: z.string().describe('Of its current certificate.'),
   connection: z.enum(['connected', 'unreachable', 'outdated']).describe('`outdated`: it runs a release that exchanges no intent.'),
   error: z.string().nullable(),
+  removed_this_node: z.boolean().describe('Whether it has removed this node from its peers.'),
   synced_at: timestamp.nullable().describe('When both last had the same changes; null: not since the start.'),
   clock_offset_ms: z.int().nullable().describe('Its clock minus that of this node.'),
 });
@@ -28,13 +29,14 @@ const listAnswer = z.strictObject({
   generated_at: timestamp,
 });
 
-function encodePeer({ peer, name, connection, error, syncedAt, clockOffsetMs }: PeerView): z.output<typeof peerSchema> {
+function encodePeer({ peer, name, connection, error, hasRemovedThisNode, syncedAt, clockOffsetMs }: PeerView): z.output<typeof peerSchema> {
   return {
     name,
     url: peer.url,
     fingerprint: peer.currentFingerprint(),
     connection,
     error,
+    removed_this_node: hasRemovedThisNode,
     synced_at: syncedAt === null ? null : formatTime(syncedAt),
     clock_offset_ms: clockOffsetMs,
   };
