@@ -5,6 +5,7 @@ import { entriesOf } from '../projections/intent.ts';
 import { settingsIn, toJson } from '../projections/intent-subjects.ts';
 import { recordSetOf } from '../projections/record-sets.ts';
 import type { Rejection, SetRecords } from './command.ts';
+import { remedyOutsideZones } from './configuration/changed-records.ts';
 import { wholeSubject } from './intent-entries.ts';
 import { type Configured, isWanted, liveEntries, settingsWith } from './intent-values.ts';
 
@@ -13,7 +14,10 @@ export function recordEntries({ owner, type, records }: SetRecords, state: Confi
   const before = settingsIn(state.configuration, subject);
   if (records === null) {
     if (before !== undefined || isWanted(state, subject)) return [wholeSubject(subject, 'removed', state)];
-    return { rejected: 'unknown-record', error: `${owner} has no ${type} record`, remedy: '"opengslb records list" lists the records' };
+    const { zones } = state.configuration.configuration.dns;
+    const isRelative = !owner.includes('.') && zones.length > 0 && !zones.some(({ name }) => name === owner);
+    const remedy = isRelative ? remedyOutsideZones(owner, zones) : '"opengslb records list" lists the records';
+    return { rejected: 'unknown-record', error: `${owner} has no ${type} record`, remedy };
   }
   const settings = recordSetOf(owner, records);
   const wanted = settingsWith(liveEntries(entriesOf(state.intent, subject), state.at), before);

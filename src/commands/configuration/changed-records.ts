@@ -27,13 +27,22 @@ export function* changedRecordProblems(
     const problem = (message: string, remedy: string) => ({ error: `record ${name}: ${message}`, remedy });
     const records = [name, `${owner} ${otherForms[type]}`].flatMap((each) => sets.get(each)?.records ?? []);
     if (zone === undefined) {
-      yield problem(`${owner} is not in any zone of dns.zones`, 'add its zone to the configuration file of each overwatch');
+      yield problem(`${owner} is not in any zone of dns.zones`, remedyOutsideZones(owner, zones));
     } else if (type === 'CNAME' && defaultNameservers.has(owner)) {
       yield problem(`${owner} is the nameserver of the zone, which cannot be a CNAME`, 'use another name');
     } else if (records.reduce((sum, record) => sum + 12 + dataBytes(record, zone), 0) > setBytesMax) {
       yield problem(`more than ${setBytesMax} bytes of records of one type do not fit into a DNS message`, 'remove some of them');
     }
   }
+}
+
+/** Zone files have relative names, so the zone is more often left out than missing. */
+export function remedyOutsideZones(owner: string, zones: readonly Zone[]): string {
+  const addZone = 'add its zone to dns.zones in the configuration file of each overwatch';
+  const names = zones.slice(0, 3).map(({ name }) => name);
+  if (names.length === 0) return addZone;
+  if (!owner.includes('.')) return `write the name with its zone, such as ${names.map((zone) => `${owner}.${zone}`).join(' or ')}`;
+  return `write the name with its zone, such as ${names.join(' or ')}, at the end; or ${addZone}`;
 }
 
 const textBytes = (text: string) => new TextEncoder().encode(text).length;

@@ -245,6 +245,13 @@ describe('static records at run time', () => {
     assert.deepEqual(replacedIn(node.log), ['record x.example.com TXT: the configuration file changed it']);
   });
 
+  it('need the zone in their name', () => {
+    const remedyOf = (owner, ...fields) => nodeOf('one').run(setting(owner, 'TXT', ...fields)).remedy;
+    for (const fields of [[{ name: 'www', text: 'x' }], []])
+      assert.equal(remedyOf('www', ...fields), 'write the name with its zone, such as www.example.com');
+    assert.match(remedyOf('www.example.org', { name: 'www', text: 'x' }), /such as example.com, at the end; or add its zone/);
+  });
+
   it('are suspended while their zone is missing', () => {
     const node = nodeOf('one');
     node.run(setting('x.example.com', 'TXT', { text: 'set' }));
