@@ -10,10 +10,25 @@ import { timestamp } from './values/scalars.ts';
 
 const shortDigest = z.string().max(64);
 
+export type Json = z.core.util.JSONType;
+
+/** The log can store neither a deeper value nor the key `__proto__` (I9). */
+const depthMax = 32;
+
+function isJson(value: unknown, depth: number): boolean {
+  if (typeof value !== 'object') return typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value);
+  if (value === null) return true;
+  const isPlain = Array.isArray(value) || (Object.getPrototypeOf(value) === Object.prototype && !Object.hasOwn(value, '__proto__'));
+  return isPlain && depth < depthMax && Object.values(value).every((inner) => isJson(inner, depth + 1));
+}
+
+/** `z.json()` is recursive, and zod then records every object of the enclosing event to find cycles, which doubles the cost of parsing. */
+const json = z.unknown().refine((value) => isJson(value, 0), `expected JSON with at most ${depthMax} levels`) as z.ZodType<Json, Json>;
+
 /** `time`: timestamps in the log, and milliseconds from now between peers, because their clocks differ. */
 export function changeSchema(time: z.ZodType<number, number>) {
   /** A null value is a tombstone. `until`: when the value expires. */
-  const valued = { value: z.json(), until: time.optional() };
+  const valued = { value: json, until: time.optional() };
   const entry = z.strictObject({
     /** The kind of subject, such as `override`, and its name among those. */
     section: z.string().regex(/^[a-z-]{1,40}$/),
@@ -50,7 +65,6 @@ export function changeSchema(time: z.ZodType<number, number>) {
 export const intentChange = changeSchema(timestamp);
 export type IntentChange = z.output<typeof intentChange>;
 export type IntentEntry = IntentChange['entries'][number];
-export type Json = IntentEntry['value'];
 
 export const intentChanged = defineEvent({
   type: 'intent.changed',
