@@ -28,6 +28,8 @@ type Difference = Plan['differences'][number];
 /** A node needs seconds for this many domains and servers. */
 const manySubjects = 1_000;
 
+const guardReasons: ReadonlySet<string | undefined> = new Set(['would-empty-service', 'shift-too-large']);
+
 export function applyCommand(): Command {
   const examples = ['opengslb apply config/apply/domains.yaml --dry-run'];
   return withChangeFlags(commandWith('apply', 'Apply the names and servers of a file', ...examples))
@@ -49,8 +51,8 @@ async function apply(path: string, given: ApplyFlags): Promise<void> {
   if (count >= manySubjects) warn(`sending ${count} domains and servers`);
   const flags = count >= manySubjects ? { timeout: '2m', ...given } : given;
 
-  async function send(client: NodeClient, key?: string): Promise<Plan> {
-    const query = { reason, force: yes(force), prune: yes(prune), dry_run: yes(key === undefined) };
+  async function send(client: NodeClient, key?: string, guards = { reason, force }): Promise<Plan> {
+    const query = { reason: guards.reason, force: yes(guards.force), prune: yes(prune), dry_run: yes(key === undefined) };
     const body = { regions, domains, dns: { zones } };
     try {
       return await client.request({
@@ -68,11 +70,23 @@ async function apply(path: string, given: ApplyFlags): Promise<void> {
     }
   }
 
+  /** A guard rejects without a plan. A forced dry run shows what it objects to. */
+  async function preview(client: NodeClient): Promise<{ readonly plan: Plan; readonly rejection?: NodeError }> {
+    try {
+      return { plan: await send(client) };
+    } catch (error) {
+      if (!(error instanceof NodeError) || !guardReasons.has(error.reason)) throw error;
+      return { plan: await send(client, undefined, { reason: 'dry run', force: true }), rejection: error };
+    }
+  }
+
   const fieldsOf = ({ differences, notes, changes, shift }: Plan) => ({ differences, changes, shift, notes, not_applied: notApplied });
   if (flags.dryRun && !flags.wait) {
-    const plan = await requestOne(flags, send);
-    if (flags.json) printJson({ dry_run: true, ...fieldsOf(plan) });
+    const { plan, rejection } = await requestOne(flags, preview);
+    const rejected = rejection && { reason: rejection.reason, message: rejection.message, remedy: rejection.remedy };
+    if (flags.json) printJson({ dry_run: true, ...fieldsOf(plan), rejected });
     else process.stdout.write(`${planText(plan)}\n${style.dim('dry run: nothing was applied')}\n`);
+    if (rejection !== undefined) throw rejection;
     return;
   }
   // Nodes that have received the change from a peer report no differences.
