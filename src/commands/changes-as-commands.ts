@@ -60,36 +60,61 @@ const indexBase = 10 ** 14;
  * The commands after a position. What an earlier release executed without a key is left out: the receiver may have a newer change without
  * one, which it would not compare. Replaced changes are left out on request, for the same reason.
  */
-export function commandsAfter(state: Configured, after: number, now: number, withReplaced: boolean): CommandPage {
+export function commandsAfter(
+  state: Configured,
+  after: number,
+  now: number,
+  withReplaced: boolean,
+  onTooLarge: (change: IntentChange) => void = () => {},
+): CommandPage {
   const commands: OperatorCommand[] = [];
   let bytes = 0;
   for (const [index, { key, digest, change, position, isReplaced }] of after === state.position ? [] : keyedChanges(state).entries()) {
-    const { at, actor, request, reason } = change;
+    const { at, request } = change;
     const isSent = now - at < rememberedMs && (withReplaced || !isReplaced) && (request !== undefined || !isOfEarlierRelease(change));
     if (!isSent || (after < indexBase ? position <= after : index < after - indexBase)) continue;
-    const subjects = new Map(change.entries.map((entry) => [subjectKey(entry), entry]));
-    const events = [...subjects.values()]
-      .flatMap((entry) => eventsOfEntry(entry, reason, settingsNow(entry, state)))
-      .flatMap((event) => withRegistration(event, state))
-      .flatMap((event) => operatorEvent.safeParse(event).data ?? []);
-    // A large change has several commands, in one page.
-    const parts = Array.from({ length: Math.ceil(events.length / operatorEventsMax) }, (_, part) => ({
-      key: part === 0 ? key : `${keyOfVersion(change.version)}-${part}`,
-      digest,
-      at,
-      age_ms: Math.max(0, now - at),
-      ...(actor !== undefined && { actor }),
-      events: events.slice(part * operatorEventsMax, (part + 1) * operatorEventsMax),
-    }));
-    const size = Buffer.byteLength(JSON.stringify(parts));
+    const parts = commandsOfChange({ key, digest, change }, state, now);
+    const size = bytesOf(parts);
     // An earlier release rejects a larger page, and would never receive the changes after it.
-    if (size > pageLimits.bytes) continue;
+    if (size > pageLimits.bytes) {
+      onTooLarge(change);
+      continue;
+    }
     if (bytes + size > pageLimits.bytes || commands.length + parts.length > pageLimits.commands)
       return { commands, position: indexBase + index, complete: false };
     commands.push(...parts);
     bytes += size;
   }
   return { commands, position: state.position, complete: true };
+}
+
+/** Whether `commandsAfter` leaves the change out for its size. */
+export function isTooLargeForPage(change: IntentChange, state: Configured, now: number): boolean {
+  return bytesOf(commandsOfChange({ ...requestOfChange(change), change }, state, now)) > pageLimits.bytes;
+}
+
+const bytesOf = (commands: readonly OperatorCommand[]) => Buffer.byteLength(JSON.stringify(commands));
+
+function commandsOfChange(
+  { key, digest, change }: Pick<KeyedChange, 'key' | 'digest' | 'change'>,
+  state: Configured,
+  now: number,
+): readonly OperatorCommand[] {
+  const { at, actor, reason } = change;
+  const subjects = new Map(change.entries.map((entry) => [subjectKey(entry), entry]));
+  const events = [...subjects.values()]
+    .flatMap((entry) => eventsOfEntry(entry, reason, settingsNow(entry, state)))
+    .flatMap((event) => withRegistration(event, state))
+    .flatMap((event) => operatorEvent.safeParse(event).data ?? []);
+  // A large change has several commands, in one page.
+  return Array.from({ length: Math.ceil(events.length / operatorEventsMax) }, (_, part) => ({
+    key: part === 0 ? key : `${keyOfVersion(change.version)}-${part}`,
+    digest,
+    at,
+    age_ms: Math.max(0, now - at),
+    ...(actor !== undefined && { actor }),
+    events: events.slice(part * operatorEventsMax, (part + 1) * operatorEventsMax),
+  }));
 }
 
 /** The receiver repeats only the newest command of a server, and executes the event that fits: the registration, or the update. */

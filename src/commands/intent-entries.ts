@@ -12,7 +12,16 @@ import { overrideOn } from '../projections/overrides.ts';
 import { serverOf } from '../projections/registry.ts';
 import { gossipKeyEntries } from '../projections/shared-keys.ts';
 import type { Command } from './command.ts';
-import { type Configured, currentValue, fileOf, liveEntries, settingsOfServer, settingsWith, type Valued } from './intent-values.ts';
+import {
+  type Configured,
+  currentValue,
+  fieldsOf,
+  fileOf,
+  liveEntries,
+  settingsOfServer,
+  settingsWith,
+  type Valued,
+} from './intent-values.ts';
 
 /** An agent states its servers itself, so a change of them is for the overwatches that are running now. */
 export const agentServerMs = 5 * 60_000;
@@ -83,7 +92,7 @@ function serverEntries(
   if (kind !== 'updateServer' || known === undefined) return [];
   const before = settingsOfServer(known);
   if (known.source === 'api' || settingsIn(state.configuration.file, subject) !== undefined) {
-    const whole = toJson({ order: nextTime(state), ...Object(currentValue(state, subject)), settings: withoutFileSecrets(settings) });
+    const whole = toJson({ order: nextTime(state), ...fieldsOf(currentValue(state, subject)), settings: withoutFileSecrets(settings) });
     return updateEntries(subject, before, settings, state) ?? [wholeSubject(subject, whole, state)];
   }
   return changedSettings(subject, before, settings).map((entry) => ({

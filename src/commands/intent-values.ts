@@ -13,7 +13,7 @@
  *     domain, region             NAME                       {settings}, "removed", or null: as in the file
  *     record                     OWNER TYPE                 the same
  *     server                     SERVICE ENDPOINT           the same, with the `order` of its addition or its `position` in an applied file
- *     peer                       FINGERPRINT                {url, name, nameserver, address}: `projections/peers.ts`
+ *     peer                       FINGERPRINT                {url, name, nameserver, address}, and two settings: `projections/peers.ts`
  *     serial                     ZONE, or . for all         a number
  *     upgrade                    log                        the last position of an earlier release, until the first merge has read it
  *
@@ -34,6 +34,9 @@ export type Valued = NonNullable<IntentEntry['previous']>;
 export type Configured = State & { readonly configuration: ActiveConfiguration };
 
 const wholeValue = z.object({ settings: z.record(z.string(), z.unknown()) });
+
+/** None if the value is no object, as one from a peer may be. */
+export const fieldsOf = (value: Json): Settings => (typeof value === 'object' && value !== null && !Array.isArray(value) ? value : {});
 
 export const isExpired = ({ until }: Valued, now: number): boolean => until !== undefined && until <= now;
 
@@ -60,8 +63,7 @@ function withSetting(settings: Settings, { setting, value }: Pick<Entry, 'settin
   if (setting === undefined || value === null) return settings;
   const [name = '', inner] = setting.split('.');
   const { [name]: before, ...others } = settings;
-  const after =
-    inner === undefined ? Reflect.get(Object(value), 'to') : withSetting({ ...(before as Settings) }, { setting: inner, value });
+  const after = inner === undefined ? fieldsOf(value).to : withSetting({ ...(before as Settings) }, { setting: inner, value });
   return after === undefined ? others : { ...others, [name]: after };
 }
 

@@ -12,7 +12,7 @@ import { isTimeout, type JsonResponse, requestJson, timeoutError } from '../plat
 import { truncateText } from '../platform/truncate-text.ts';
 import { getOrCreate } from '../projections/endpoint.ts';
 import { certificatesOf, type Member } from '../projections/peers.ts';
-import { channelLimits, type Operation, type Peer, PeerError, RemovedError, rotationHeader } from './operation.ts';
+import { channelLimits, type Operation, type Peer, PeerError, RemovedError, removedMessage, rotationHeader } from './operation.ts';
 import { certificateOn, type RecognizedPeer, recognizePeer, rotationText, tlsIdentity } from './peer-identity.ts';
 
 export interface PeerClient extends Peer {
@@ -21,8 +21,6 @@ export interface PeerClient extends Peer {
   /** Cancels running requests. */
   close(): void;
 }
-
-const removedMessage = 'this node was removed from the peers and receives no changes: stop it, and take it out of the delegation';
 
 class OtherCertificate extends PeerError {}
 

@@ -1,7 +1,8 @@
 /**
  * Keeps the intent of all peers the same. A change is pushed to every peer at once. Each node also compares digests with each peer at its
  * start and every few seconds, and then fetches and sends what differs. That repairs lost pushes, carries entries through third nodes, and
- * needs a connection in one direction only. Each peer has its own loop and queue, so a slow one delays no other.
+ * needs a connection in one direction only. Each peer has its own loop and queue, so a slow one delays no other. A node that
+ * learns of its removal exchanges nothing more, also with peers that do not know yet.
  */
 import { isRejection } from '../commands/command.ts';
 import { subjectsOf } from '../commands/intent-effects.ts';
@@ -14,7 +15,7 @@ import { sectionsOfFile } from '../projections/intent-subjects.ts';
 import { statusesOf } from './change-status.ts';
 import { bucketCount, createIntentDigests } from './intent-digests.ts';
 import { type ChangeStatus, compare, exchangeLimits, fromWire, pull, push, toWire } from './intent-protocol.ts';
-import { isUnsupported, type Peer, PeerError, type Peers, RemovedError } from './operation.ts';
+import { isUnsupported, type Operation, type Peer, PeerError, type Peers, RemovedError, removedMessage } from './operation.ts';
 
 export interface ExchangeParts {
   /** A running engine with a configuration. */
@@ -32,6 +33,8 @@ export interface ExchangeParts {
     beforeMerge(changes: readonly IntentChange[]): Promise<readonly IntentChange[]>;
     /** Takes the place of a comparison with an outdated peer. */
     fetchCommands(peer: Peer): Promise<void>;
+    /** Whether an outdated peer cannot fetch the change. */
+    isTooLarge(change: IntentChange): boolean;
   };
 }
 
@@ -43,7 +46,7 @@ export interface PeerView {
   /** By the last request. `outdated`: it runs a release that exchanges no intent. */
   readonly connection: 'connected' | 'unreachable' | 'outdated';
   readonly error: string | null;
-  /** Whether the error is that it has removed this node. */
+  /** Whether any peer has reported the removal of this node, which holds for all. */
   readonly hasRemovedThisNode: boolean;
   /** When both last had the same intent; null: not since the start. */
   readonly syncedAt: number | null;
@@ -65,6 +68,8 @@ export interface Exchange {
   /** Begins to compare. `responded`: any peer has; `merged`: the intent of one is merged. Both also resolve when all have failed. */
   start(): { readonly responded: Promise<void>; readonly merged: Promise<void> };
   views(): readonly PeerView[];
+  /** Whether a peer has reported the removal of this node since its start. */
+  isRemoved(): boolean;
   /** Compares with every peer now. */
   syncNow(): Promise<void>;
   /** The status of a change on this node and on each peer. Waits briefly, and only for connected peers. */
@@ -85,7 +90,7 @@ function published(status: ChangeStatus | undefined, isPublishing: boolean): Sta
 }
 
 interface Link extends Pick<PeerView, 'peer'> {
-  view: Omit<PeerView, 'peer'>;
+  view: Omit<PeerView, 'peer' | 'hasRemovedThisNode'>;
   round: Promise<boolean> | undefined;
   /** Changes that wait for the running push, by version. */
   readonly queue: Map<string, { readonly change: IntentChange; readonly settlers: ((status: Status | undefined) => void)[] }>;
@@ -103,6 +108,7 @@ export function createExchange({ engine, clock, channel, node, logger, upgrade, 
   const digests = createIntentDigests(state.intent);
   const knownLinks = new WeakMap<Peer, Link>();
   let onResponse = () => {};
+  let isRemoved = false;
   let cancel: (() => void) | undefined;
 
   function linkTo(peer: Peer): Link {
@@ -110,7 +116,6 @@ export function createExchange({ engine, clock, channel, node, logger, upgrade, 
       name: peer.name ?? peer.url,
       connection: 'unreachable',
       error: 'not contacted yet',
-      hasRemovedThisNode: false,
       syncedAt: null,
       clockOffsetMs: null,
     } as const;
@@ -120,22 +125,30 @@ export function createExchange({ engine, clock, channel, node, logger, upgrade, 
   }
   const links = () => channel.peers().map(linkTo);
 
+  const viewOf = ({ view }: Link): Link['view'] => (isRemoved ? { ...view, connection: 'unreachable', error: removedMessage } : view);
+
+  function serve<Request, Response>(
+    operation: Operation<Request, Response>,
+    handle: (message: Request, peer: Peer) => Response | Promise<Response>,
+  ): void {
+    channel.serve(operation, (message, peer) => {
+      if (isRemoved) throw new PeerError(`${node} was taken out of the peers by another overwatch`);
+      return handle(message, peer);
+    });
+  }
+
   function succeeded(link: Link, seen: Partial<Link['view']> = {}): void {
     if (link.view.connection !== 'connected') logger.info({ peer: link.peer.url }, 'peer connected');
-    link.view = { ...link.view, ...seen, connection: 'connected', error: null, hasRemovedThisNode: false };
+    link.view = { ...link.view, ...seen, connection: 'connected', error: null };
   }
 
   function failed(link: Link, error: unknown): void {
     if (!(error instanceof PeerError)) throw error;
+    isRemoved ||= error instanceof RemovedError;
     const isOutdated = isUnsupported(error);
     const reason = isOutdated ? 'it runs an earlier release' : error.message;
     if (cancel !== undefined && link.view.error !== reason) logger.warn({ peer: link.peer.url, reason }, 'peer exchange failed');
-    link.view = {
-      ...link.view,
-      connection: isOutdated ? 'outdated' : 'unreachable',
-      error: reason,
-      hasRemovedThisNode: error instanceof RemovedError,
-    };
+    link.view = { ...link.view, connection: isOutdated ? 'outdated' : 'unreachable', error: reason };
   }
 
   /** Returns the changes with the times of this node. */
@@ -177,6 +190,7 @@ export function createExchange({ engine, clock, channel, node, logger, upgrade, 
 
   /** Resolves to whether it succeeded. Concurrent calls share one round. */
   function round(link: Link): Promise<boolean> {
+    if (isRemoved) return Promise.resolve(false);
     link.round ??= synchronize(link)
       .then(
         () => true,
@@ -199,6 +213,7 @@ export function createExchange({ engine, clock, channel, node, logger, upgrade, 
 
   /** Resolves to undefined if the push fails. The next comparison then repairs it. */
   function send(link: Link, change: IntentChange): Promise<Status | undefined> {
+    if (isRemoved) return Promise.resolve(undefined);
     if (change.entries.length <= manyEntries) return enqueue(link, change);
     // A peer may need longer for a large change than a request waits. Pushing it for each request would never confirm it.
     if (link.large?.version === change.version && clock.now() < link.large.until) return link.large.status;
@@ -260,11 +275,12 @@ export function createExchange({ engine, clock, channel, node, logger, upgrade, 
     if (status !== undefined) return { node: link.view.name, ...status };
     // Further changes do not wait for it until it responds.
     if (link.view.connection === 'connected') link.view = { ...link.view, connection: 'unreachable', error: 'it responds too slowly' };
-    const { name, error, hasRemovedThisNode } = link.view;
-    return { node: name, status: 'missing', reason: error ?? undefined, ...(hasRemovedThisNode && { cause: 'sender-removed' }) };
+    const { name, connection, error } = viewOf(link);
+    const reason = connection === 'outdated' && upgrade?.isTooLarge(change) ? 'the change is too large for its release: upgrade it' : error;
+    return { node: name, status: 'missing', reason: reason ?? undefined, ...(isRemoved && { cause: 'sender-removed' }) };
   }
 
-  channel.serve(compare, ({ node: name, digest }, peer) => {
+  serve(compare, ({ node: name, digest }, peer) => {
     const link = linkTo(peer);
     link.view = { ...link.view, name };
     // It has just started, or the network is back.
@@ -274,8 +290,8 @@ export function createExchange({ engine, clock, channel, node, logger, upgrade, 
     }
     return { node, now: clock.systemNow(), ...(digest !== digests.root() && { buckets: [...digests.buckets()] }) };
   });
-  channel.serve(pull, ({ buckets }) => ({ changes: toWire(changesOf(digests.entriesIn(buckets)), clock.now()) }));
-  channel.serve(push, async ({ node: from, changes, confirm }) => {
+  serve(pull, ({ buckets }) => ({ changes: toWire(changesOf(digests.entriesIn(buckets)), clock.now()) }));
+  serve(push, async ({ node: from, changes, confirm }) => {
     const merged = await merge(from, changes);
     return confirm ? { statuses: statusesOf(state, merged), publishing: await isPublishing(merged) } : { statuses: [] };
   });
@@ -298,7 +314,8 @@ export function createExchange({ engine, clock, channel, node, logger, upgrade, 
       );
       return { responded: Promise.race([first, merged]), merged };
     },
-    views: () => links().map(({ peer, view }) => ({ peer, ...view })),
+    views: () => links().map((link) => ({ peer: link.peer, ...viewOf(link), hasRemovedThisNode: isRemoved })),
+    isRemoved: () => isRemoved,
     async syncNow() {
       // A running round may have compared before the caller's change.
       await Promise.all(links().map((link) => Promise.resolve(link.round).then(() => round(link))));

@@ -35,6 +35,10 @@ export class RemovedError extends PeerError {}
 /** Whether the peer runs a release without the operation. */
 export const isUnsupported = (error: unknown): boolean => error instanceof PeerError && error.status === 404;
 
+/** The error of a request to a peer that has removed this node. */
+export const removedMessage =
+  'this node was removed from the peers, so it receives no changes, and its own stay on it: stop it, and take it out of the delegation';
+
 export interface Peer {
   readonly url: string;
   /** Known before it responds, if it has joined or invited. */

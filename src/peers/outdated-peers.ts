@@ -3,7 +3,7 @@
  * idempotency key, so none returns to the node that it came from.
  */
 import { z } from 'zod';
-import { commandsAfter, keyedChanges } from '../commands/changes-as-commands.ts';
+import { commandsAfter, isTooLargeForPage, keyedChanges } from '../commands/changes-as-commands.ts';
 import { isRejection } from '../commands/command.ts';
 import { changeOfCommand, keyOfVersion } from '../commands/commands-as-changes.ts';
 import type { Configured } from '../commands/intent-values.ts';
@@ -28,7 +28,7 @@ export interface OutdatedParts {
   readonly engine: Engine;
   readonly clock: Clock;
   readonly channel: Peers;
-  readonly logger: Pick<Logger, 'info'>;
+  readonly logger: Pick<Logger, 'info' | 'warn'>;
   readonly beforeMerge: (changes: readonly IntentChange[]) => Promise<readonly IntentChange[]>;
   readonly raiseSerials: () => Promise<unknown>;
 }
@@ -36,6 +36,8 @@ export interface OutdatedParts {
 export interface OutdatedPeers {
   /** Rejects with a `PeerError`. */
   fetchCommands(peer: Peer): Promise<void>;
+  /** Whether an outdated peer cannot fetch the change. */
+  isTooLarge(change: IntentChange): boolean;
   /** The commands that this node does not know, as changes. */
   newChanges(from: string, commands: readonly OperatorCommand[]): Promise<readonly IntentChange[]>;
   /** Merges changes that come without serials. */
@@ -57,7 +59,13 @@ export async function commandsOf(peer: Peer, after: number, clock: Clock, timeou
 export function serveOutdatedPeers({ engine, clock, channel, logger, beforeMerge, raiseSerials }: OutdatedParts): OutdatedPeers {
   const state = engine.state as Configured;
   const positions = new WeakMap<Peer, number>();
-  channel.serve(listCommands, ({ after }) => commandsAfter(state, after, clock.now(), false));
+  /** A client that waits for a change asks about it twice a second. */
+  let measured: { readonly version: string; readonly isTooLarge: boolean } | undefined;
+  channel.serve(listCommands, ({ after }, peer) =>
+    commandsAfter(state, after, clock.now(), false, ({ id }) =>
+      logger.warn({ peer: peer.url, change: id, remedy: 'upgrade the peer' }, 'change too large for outdated peer'),
+    ),
+  );
 
   async function newChanges(from: string, commands: readonly OperatorCommand[]): Promise<readonly IntentChange[]> {
     const now = clock.now();
@@ -83,6 +91,11 @@ export function serveOutdatedPeers({ engine, clock, channel, logger, beforeMerge
   return {
     newChanges,
     merge,
+    isTooLarge(change) {
+      if (measured?.version !== change.version)
+        measured = { version: change.version, isTooLarge: isTooLargeForPage(change, state, clock.now()) };
+      return measured.isTooLarge;
+    },
     async fetchCommands(peer) {
       const after = positions.get(peer) ?? 0;
       const { received, position } = await commandsOf(peer, after, clock, exchangeLimits.compareMsMax);

@@ -62,6 +62,14 @@ export function renewalsIn(intent: Intent): ReadonlyMap<string, readonly string[
   return renewals;
 }
 
+const retiredValue = z.object({ to: z.string() });
+
+/** The setting `nameserver` keeps the label of a removed member: the glue in the parent zone may still have its address. */
+export function retiredNameservers(intent: Intent): readonly string[] {
+  const entries = [...(intent.get('peer')?.values() ?? [])].flat();
+  return entries.flatMap(({ setting, value }) => (setting === 'nameserver' ? (retiredValue.safeParse(value).data?.to ?? []) : []));
+}
+
 export const storedMember = (intent: Intent, name: string) => wholeEntry(entriesOf(intent, { section: 'peer', name }))?.value;
 
 export function isRemoved(intent: Intent, fingerprint: string, renewals = renewalsIn(intent)): boolean {

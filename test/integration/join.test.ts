@@ -1,5 +1,6 @@
-/** Join tokens and membership, between overwatches in this process. */
+/** Join tokens and membership, between overwatches in this process, and what the command line shows of them. */
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -22,6 +23,7 @@ import { freePort } from '../e2e/overwatch-process.ts';
 import { until } from '../support/until.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'opengslb-join-'));
+const main = join(import.meta.dirname, '../../dist/cli/main.js');
 const stops = new Map<string, () => Promise<unknown>>();
 after(async () => {
   for (const stop of stops.values()) await stop();
@@ -44,13 +46,13 @@ async function install(node: NewNode, files: OverwatchFiles) {
   const send = (request: Omit<ApiRequest<z.ZodType>, 'shape'>) => client.request({ ...request, shape: z.any() });
   const read = () => readConfiguration({ path: node.config, environment: {} }).configuration;
   async function restart(meanwhile = () => {}): Promise<void> {
-    await stops.get(node.name)?.();
+    await stops.get(node.dataDir)?.();
     meanwhile();
     const configuration = read();
     if (!needsGossip) delete configuration.overwatch.gossip;
     const options = { path: node.config, configuration, version: '0.0.0', logger: pino({ level: 'silent' }), environment: {} };
     const running = await startOverwatch(options);
-    stops.set(node.name, () => running.stop('test'));
+    stops.set(node.dataDir, () => running.stop('test'));
   }
   await restart();
   const paths = overwatchPaths(join(node.dataDir, 'secrets'), node.name);
@@ -59,6 +61,11 @@ async function install(node: NewNode, files: OverwatchFiles) {
     send,
     read,
     restart,
+    run: (...words: readonly string[]) =>
+      new Promise<{ readonly code: unknown; readonly output: string }>((resolve) => {
+        const env = { OPENGSLB_API: endpoints[0], OPENGSLB_TOKEN: token.trim(), NODE_EXTRA_CA_CERTS: caFile, HOME: folder };
+        execFile(process.execPath, [main, ...words], { env }, (error, out, err) => resolve({ code: error?.code ?? 0, output: out + err }));
+      }),
     renew: () => restart(() => rotateIdentity(paths, openIdentity(paths, Date.now()), Date.now())),
     peers: async () => (await send({ path: '/peers' })).peers,
     fingerprint: async () => (await send({ path: '/peers' })).fingerprint,
@@ -76,7 +83,7 @@ async function joined(inviter: Installed, name: string): Promise<Installed> {
 }
 
 const firstHost = await host('first');
-const initial = firstOverwatchFiles(firstHost, 'example.com', undefined);
+const initial = firstOverwatchFiles(firstHost, 'example.com', ['127.0.0.0/8']);
 const secret = 'Bearer a-secret-of-the-health-check';
 writeFileSync(join(folder, 'header'), secret);
 const domains = `
@@ -132,8 +139,38 @@ test('rejects an invitation for an unknown service, and a joiner with the name o
   await assert.rejects(redeemToken(await first.invite(), { ...agentHost, name: 'first' }, undefined), /already an overwatch named first/);
 });
 
+test('shows the differences of a file that a guard rejects, and then the rejection', async () => {
+  const [before, after] = [join(folder, 'before.yaml'), join(folder, 'after.yaml')];
+  const server = `{ service: app.example.com, address: 127.0.0.1, port: ${firstHost.ports.api} }`;
+  const check = `health_check: { headers: { Authorization: "\${file:header}" } }`;
+  writeFileSync(before, `regions: [{ name: eu, ${check} }, { name: us, health_check: { type: tcp }, servers: [${server}] }]`);
+  writeFileSync(after, 'domains: [{ name: api.example.com, regions: [eu] }]');
+  const applied = await first.run('apply', before);
+  assert.equal(applied.code, 0, applied.output);
+  const { code, output } = await first.run('apply', after, '--prune', '--dry-run');
+  assert.match(output, /- domain app\.example\.com.*nothing was applied.*app\.example\.com would not exist any more/s);
+  assert.equal(code, 1);
+  await first.send({ path: '/domains/app.example.com' });
+});
+
+test('limits the size and the rate of attempts', async () => {
+  const token = await first.invite();
+  const certificate = makeCertificate({ role: 'agent', id: 'agent', now: Date.now() });
+  const client = connectPeer(token, { certificate, rotation: null }, () => {});
+  after(client.close);
+  const attempt = (region: string) => client.request(redeem, { role: 'agent', secret: 'x'.repeat(43), region }, 30_000);
+  await assert.rejects(attempt('x'.repeat(3_000)), /413|request failed/);
+  let isLimited = false;
+  for (let round = 0; round < 500 && !isLimited; round += 1) {
+    const responses = await Promise.all(Array.from({ length: 4 }, () => attempt('eu')));
+    isLimited = responses.some((response) => 'error' in response && /too many attempts/.test(response.error));
+  }
+  assert(isLimited);
+});
+
 test('keeps a member through two renewals, and a removed one out after a third', async () => {
   needsGossip = false;
+  await first.restart();
   const second = await joined(first, 'second');
   assert.deepEqual([second.read().regions, second.read().domains], [first.read().regions, first.read().domains]);
   assert(!readFileSync(second.node.config, 'utf8').includes(secret));
@@ -159,19 +196,38 @@ test('keeps a member through two renewals, and a removed one out after a third',
   await second.restart();
   await until('the notice after a renewal', async () => /this node was removed/.test(Object((await first.peers())[0]).error));
   assert.deepEqual(await second.peers(), []);
+
+  // The removed node remembers it while no peer responds.
+  await stops.get(second.node.dataDir)?.();
+  stops.delete(second.node.dataDir);
+  for (const [ttl, ...flags] of [['ttl=7'], ['ttl=8', '--wait']]) {
+    const { code, output } = await first.run('domains', 'set', 'api.example.com', ttl as string, ...flags);
+    assert.match(output, /missing on second \(this node was removed.*first was removed from the peers: the change stays on this node/s);
+    assert.equal(code, 1);
+  }
+  await assert.rejects(first.invite(), /first was removed from the peers/);
+
+  // The glue of ns1 may still have the address of the removed node.
+  await second.restart();
+  const { admission } = await redeemToken(await second.invite(), await host('third'), undefined);
+  assert.equal(admission.role === 'overwatch' && admission.nameserver, 'ns3');
 });
 
-test('limits the size and the rate of attempts', async () => {
-  const token = await first.invite();
-  const certificate = makeCertificate({ role: 'agent', id: 'agent', now: Date.now() });
-  const client = connectPeer(token, { certificate, rotation: null }, () => {});
-  after(client.close);
-  const attempt = (region: string) => client.request(redeem, { role: 'agent', secret: 'x'.repeat(43), region }, 30_000);
-  await assert.rejects(attempt('x'.repeat(3_000)), /413|request failed/);
-  let isLimited = false;
-  for (let round = 0; round < 500 && !isLimited; round += 1) {
-    const responses = await Promise.all(Array.from({ length: 4 }, () => attempt('eu')));
-    isLimited = responses.some((response) => 'error' in response && /too many attempts/.test(response.error));
-  }
-  assert(isLimited);
+test('shows the copy of a running overwatch in status and in the list of peers', async () => {
+  const [node, copyHost] = [await host('original'), { ...(await host('copy')), name: 'original' }];
+  const inviterHost = await host('inviter');
+  const inviter = await install(inviterHost, firstOverwatchFiles(inviterHost, 'example.com', undefined));
+  const { admission, certificate } = await redeemToken(await inviter.invite(), node, undefined);
+  assert(admission.role === 'overwatch');
+  const both = [
+    await install(node, overwatchFiles(node, admission, certificate)),
+    await install(copyHost, overwatchFiles(copyHost, admission, certificate)),
+  ];
+  const problems = () => Promise.all(both.map(async ({ send }) => (await send({ path: '/peers' })).identity_problem));
+  assert.deepEqual(await problems(), [null, null]);
+  await until('the problem', async () => (await problems()).some(Boolean));
+  const { run } = both[(await problems()).findIndex(Boolean)] as Installed;
+  const [status, list] = await Promise.all([run('status'), run('peers', 'list')]);
+  assert.match(status.output, /critical +identity: another overwatch uses the certificate of this node: stop the copy/);
+  assert.match(list.output, /another overwatch uses the certificate of this node: stop the copy/);
 });

@@ -19,6 +19,7 @@ const driftShape = z.looseObject({
   ),
   suspended: z.array(z.looseObject({ section: z.string(), name: z.string(), reason: z.string() })),
   suspended_count: z.number(),
+  identity_problem: z.string().nullish(),
   emptied: z.array(z.looseObject({ service: z.string(), changes: z.array(z.looseObject({ id: z.string(), node: z.string() })) })),
 });
 export type ShownDrift = z.output<typeof driftShape>;
@@ -49,9 +50,10 @@ export const emptiedWarning = ({ service, changes }: ShownDrift['emptied'][numbe
 });
 
 /** Whatever keeps a node from following the others, apart from its connections. */
-export function driftWarnings({ peers, suspended, suspended_count: count, emptied }: ShownDrift) {
+export function driftWarnings({ peers, suspended, suspended_count: count, emptied, identity_problem: copied }: ShownDrift) {
   const unlisted = count - suspended.length;
   return [
+    ...(copied ? [{ severity: 'critical', subject: 'identity', text: copied, command: undefined } as const] : []),
     ...emptied.map(emptiedWarning),
     ...suspended.map(({ section, name, reason }) => ({
       subject: `${section} ${name}`,

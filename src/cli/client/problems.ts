@@ -175,7 +175,7 @@ function problemsOfNode({ status, overview, drift }: NodeView): readonly Problem
 function peerWarnings({ peers }: ShownDrift): readonly (Omit<Problem, 'severity'> & Partial<Problem>)[] {
   // It goes on answering with servers that the others have drained.
   const remover = peers.find((peer) => peer.removed_this_node);
-  if (remover !== undefined) return [{ severity: 'critical', subject: `peer ${remover.name}`, text: String(remover.error) }];
+  if (remover !== undefined) return [{ severity: 'critical', subject: 'peers', text: String(remover.error) }];
   return peers.flatMap(({ name, connection, error, differing }) => {
     const subject = `peer ${name}`;
     if (connection !== 'connected') return [{ subject, text: `${connection}: ${error}`, command: 'opengslb peers list' }];

@@ -19,7 +19,7 @@ const peer = z.looseObject({
   synced_at: z.string().nullable(),
   clock_offset_ms: z.number().nullable(),
 });
-const listed = z.looseObject({ node: z.string(), peers: z.array(peer), generated_at: z.string() });
+const listed = z.looseObject({ node: z.string(), identity_problem: z.string().nullish(), peers: z.array(peer), generated_at: z.string() });
 
 function listCommand(): Command {
   return withNodeFlags(commandWith('list', 'List the peers of an overwatch', 'opengslb peers list')).action(async (flags: NodeFlags) => {
@@ -35,6 +35,7 @@ function listCommand(): Command {
     ]);
     const table = filledColumns([`peer of ${plain(list.node)}`, 'url', 'connection', 'last sync', 'clock offset', 'error'], rows);
     process.stdout.write(`${rows.length > 0 ? table : `${plain(list.node)} has no peers. Add one: opengslb invite overwatch`}\n`);
+    if (list.identity_problem) process.stdout.write(`${style.bad(plain(list.identity_problem))}\n`);
   });
 }
 

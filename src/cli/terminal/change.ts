@@ -19,7 +19,7 @@ import type { DryRun } from '../client/node-api.ts';
 import type { NodeError } from '../client/node-error.ts';
 import { withPeers } from '../client/peers.ts';
 import { clientSettings } from '../client/settings.ts';
-import { confirmationRows, requireApplied, waitForAll } from './confirmations.ts';
+import { confirmationRows, requireApplied, requireMember, waitForAll } from './confirmations.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 import { type FollowedDrain, followDrain, notSafe, printStep } from './follow-drain.ts';
 import { type NodeFlags, printJson, warn, withNodeFlags } from './node-flags.ts';
@@ -117,7 +117,9 @@ export async function applyToNodes(flags: ChangeFlags, { apply, preview, drain, 
     for (const outcome of await requestEach([holder], (client) => notes(client, id))) if (outcome.ok) outcome.value.forEach(warn);
 
   failIfAny(outcomes, { retry: retryText(key, outcomes, overwatches.length - accepted.length), wait, isDrain: followed !== undefined });
-  if (wait) requireApplied(overwatches, followed === undefined ? '' : `${notSafe}: `);
+  const prefix = followed === undefined ? '' : `${notSafe}: `;
+  requireMember(overwatches, prefix);
+  if (wait) requireApplied(overwatches, prefix);
   if (followed !== undefined) await followDrain(clients, { ...(await followed(await withPeers(clients))), json });
 }
 

@@ -5,6 +5,7 @@
  *     applied on all                          0
  *     replaced or suspended on one            1, at once
  *     not confirmed by one in the timeout     3
+ *     on a removed overwatch only             1, at once, also without --wait
  */
 import { setTimeout } from 'node:timers/promises';
 import { confirmationLines, confirmationText } from '../../history/change-text.ts';
@@ -18,6 +19,16 @@ const queryEveryMs = 500;
 const isPending = ({ status }: Confirmation) => status === 'missing' || status === 'unknown';
 const notApplied = (overwatches: readonly Confirmation[]) => overwatches.filter(({ status }) => status !== 'applied');
 
+const isOnRemovedNode = ([, ...peers]: readonly Confirmation[]) =>
+  peers.length > 0 && peers.every(({ cause }) => cause === 'sender-removed');
+
+/** `prefix`: of the message. */
+export function requireMember(overwatches: readonly Confirmation[], prefix: string): void {
+  if (!isOnRemovedNode(overwatches)) return;
+  const message = plain(`${prefix}${overwatches[0]?.node} was removed from the peers: the change stays on this node`);
+  throw new CommandFailure(message, exitCodes.failed, 'send the command to another overwatch, and take this one out of the context');
+}
+
 export async function waitForAll(read: () => Promise<readonly Confirmation[]>, timeoutMs: number): Promise<readonly Confirmation[]> {
   const line = progress();
   const until = performance.now() + timeoutMs;
@@ -26,7 +37,7 @@ export async function waitForAll(read: () => Promise<readonly Confirmation[]>, t
       const overwatches = await read();
       const others = notApplied(overwatches);
       const leftMs = until - performance.now();
-      if (others.length === 0 || !others.every(isPending) || leftMs <= 0) return overwatches;
+      if (others.length === 0 || !others.every(isPending) || isOnRemovedNode(overwatches) || leftMs <= 0) return overwatches;
       line.show(() => `accepted; waiting for ${plain(others.map(({ node }) => node).join(', '))}: ${Math.ceil(leftMs / 1_000)} s left`);
     }
   } finally {

@@ -27,7 +27,7 @@ const driftAnswer = z.strictObject({
       name: z.string(),
       connection: z.enum(['connected', 'unreachable', 'outdated']),
       error: z.string().nullable(),
-      removed_this_node: z.boolean().describe('Whether it has removed this node from its peers.'),
+      removed_this_node: z.boolean().describe('Whether this node was removed, as reported by any peer.'),
       wrong_clock_ms: z.int().nullable().describe('Its clock minus that of this node; null: at most a minute, or unknown.'),
       differing: z.array(section).nullable().describe('null: not compared.'),
     }),
@@ -36,6 +36,7 @@ const driftAnswer = z.strictObject({
     .array(z.strictObject({ section: z.string(), name: z.string(), reason: z.string() }))
     .describe(`The first ${listedMax} subjects whose shared changes cannot apply on this node.`),
   suspended_count: z.int(),
+  identity_problem: z.string().nullable().describe('With its remedy, if a copy of this node is running.'),
   emptied: z
     .array(z.strictObject({ service: z.string(), changes: z.array(z.strictObject({ id: z.string(), node: z.string() })) }))
     .describe(`The first ${listedMax} services without a healthy server after changes on several overwatches, with the newest of these.`),
@@ -76,7 +77,12 @@ const itemsAnswer = z.strictObject({
   generated_at: timestamp,
 });
 
-export function driftRoutes(api: Api, { engine: { state }, generatedAt }: RouteContext, drift: Drift): void {
+export function driftRoutes(
+  api: Api,
+  { engine: { state }, generatedAt }: RouteContext,
+  drift: Drift,
+  identityProblem: () => string | null,
+): void {
   const config = { ...viewerAccess, takesTurns: true };
 
   api.get('/drift', { config, schema: routeSchema('Compare this overwatch with its peers', noQuery, driftAnswer) }, async () => {
@@ -94,6 +100,7 @@ export function driftRoutes(api: Api, { engine: { state }, generatedAt }: RouteC
       })),
       suspended: suspended.slice(0, listedMax),
       suspended_count: suspended.length,
+      identity_problem: identityProblem(),
       emptied: emptied
         .slice(0, listedMax)
         .map(({ service, changes }) => ({ service, changes: changes.slice(0, changesMax).map(({ id, node }) => ({ id, node })) })),

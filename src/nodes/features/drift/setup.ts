@@ -4,10 +4,13 @@ import type { Node } from '../../node.ts';
 import { driftMetrics } from './metrics.ts';
 import { driftRoutes } from './routes.ts';
 
-export function setupDrift(node: Node, { channel, exchange }: Pick<DriftParts, 'channel' | 'exchange'>): void {
+export function setupDrift(
+  node: Node,
+  { channel, exchange, identityProblem }: Pick<DriftParts, 'channel' | 'exchange'> & { readonly identityProblem: () => string | null },
+): void {
   const drift = createDrift({ state: node.engine.state, clock: node.world.clock, channel, exchange });
   node.onChange(drift.listener);
   node.onStart(drift.start, drift.stop);
-  node.routes((api, context) => driftRoutes(api, context, drift));
+  node.routes((api, context) => driftRoutes(api, context, drift, identityProblem));
   node.metrics((exposition) => driftMetrics(exposition, drift));
 }

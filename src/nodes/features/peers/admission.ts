@@ -7,15 +7,16 @@ import { createRateLimiter } from '../../../api/http/rate-limit.ts';
 import type { Sharing } from '../../../api/routes/route-context.ts';
 import { isRejection } from '../../../commands/command.ts';
 import type { Configured } from '../../../commands/intent-values.ts';
+import { agentRegion, inviterUrl, newMember } from '../../../commands/join-rules.ts';
+import { isSelf, joinEntries, type Self } from '../../../commands/member-entries.ts';
 import { sharedSettings } from '../../../configuration/shared-settings.ts';
 import { ProgramError } from '../../../errors/program-error.ts';
 import { joinHostPort, splitHostPort } from '../../../events/values/host-port.ts';
 import type { Channel } from '../../../peers/channel.ts';
 import type { Invitation, Invitations } from '../../../peers/invitations.ts';
 import { type AgentAdmission, type JoinRequest, type JoinResponse, type OverwatchAdmission, redeem } from '../../../peers/join-protocol.ts';
-import { isSelf, joinEntries, ownUrl, type Self } from '../../../peers/member-entries.ts';
 import type { Caller } from '../../../peers/operation.ts';
-import { isRemoved, membersOf } from '../../../projections/peers.ts';
+import { membersOf } from '../../../projections/peers.ts';
 import { tokenNameOf } from '../../../projections/wildcards.ts';
 import type { Node } from '../../node.ts';
 
@@ -28,37 +29,11 @@ export interface AdmissionParts extends Sharing {
 
 /** In requests of the API's limiter: an address has 100 attempts at once, and 10 each second. */
 const attemptCost = 10;
-/** As in `overwatch.peers`. */
-const membersMax = 64;
 
 const notValid = {
   error: 'the token is not valid: it was used or cancelled, or it has expired',
   remedy: 'create another with "opengslb invite". If you did not use this one, check "opengslb peers list" and "opengslb agents list"',
 };
-
-/** Throws unless this node knows where peers reach it. */
-export function inviterUrl(state: Configured, self: Self): string {
-  const url = ownUrl(state, self);
-  if (url !== undefined && self.fingerprints.length > 0) return url;
-  throw new ProgramError(
-    `${self.name} has no address at which other nodes reach it`,
-    'set overwatch.peer_address to an address of this host and a port, or list this node in overwatch.peers; then restart it',
-  );
-}
-
-/** The regions in which an agent can serve all these services. Throws if there is none. */
-export function regionsFor({ configuration }: Configured, services: readonly string[], wanted: string | undefined): readonly string[] {
-  const lists = services.map((service) => {
-    const domain = configuration.domains.get(service);
-    if (domain !== undefined) return domain.regions;
-    throw new ProgramError(`there is no domain named ${service}`, 'add it first, with "opengslb apply" or "opengslb domains add"');
-  });
-  const common = (lists[0] ?? []).filter((region) => lists.every((list) => list.includes(region)));
-  if (common.length === 0) throw new ProgramError(`${services.join(', ')} have no region in common`, 'invite an agent for each of them');
-  if (wanted === undefined) return common;
-  if (common.includes(wanted)) return [wanted];
-  throw new ProgramError(`${wanted} is not a region of ${services.join(', ')}`, `use --region with one of: ${common.join(', ')}`);
-}
 
 export function serveAdmission(node: Node, { channel, invitations, self, origin, confirm, agentToken }: AdmissionParts): void {
   const { engine, logger } = node;
@@ -72,20 +47,13 @@ export function serveAdmission(node: Node, { channel, invitations, self, origin,
     const own = self();
     const inviter = { url: inviterUrl(state, own), fingerprint: own.fingerprints[0] as string, name: own.name };
     const members = [inviter, ...membersOf(state).filter((member) => !isSelf(member, own))];
-    if (fingerprint === null || isRemoved(state.intent, fingerprint) || members.some((member) => member.fingerprint === fingerprint))
-      throw new ProgramError('the certificate is missing, in use or removed', 'join with an empty data directory');
-    const same = members.find((member) => member.name === name || member.url === url);
-    if (same !== undefined) {
-      const remedy = 'use another --name or --address; to replace that overwatch, first run "opengslb peers remove"';
-      throw new ProgramError(`there is already an overwatch ${same.name === name ? `named ${name}` : `at ${url}`}`, remedy);
-    }
-    if (members.length >= membersMax) throw new ProgramError(`there are already ${membersMax} overwatches`, 'remove one');
+    const joiner = newMember(state, members, name, url, fingerprint);
 
     const { configuration: file } = state.configuration.file;
     const shared = sharedSettings(file, (digest) =>
       digest === file.overwatch.gossip?.encryption_key && gossip ? gossipKey() : (node.secrets.current.get(digest) ?? digest),
     );
-    const { entries, nameserver } = joinEntries(state, own, inviter.url, { name, url, fingerprint });
+    const { entries, nameserver } = joinEntries(state, own, inviter.url, joiner);
     const outcome = await engine.execute({
       actor: by,
       origin,
@@ -101,12 +69,9 @@ export function serveAdmission(node: Node, { channel, invitations, self, origin,
     return { role: 'overwatch', ...shared, peers: members.map(({ url, fingerprint }) => ({ url, fingerprint })), nameserver };
   }
 
-  async function admitAgent({ backends, region: invited, healthPath }: Invitation, wanted = invited): Promise<AgentAdmission> {
-    if (invited !== undefined && wanted !== invited) throw new ProgramError(`the token is for the region ${invited}`, 'leave out --region');
+  async function admitAgent({ backends, region: invited, healthPath }: Invitation, wanted: string | undefined): Promise<AgentAdmission> {
     const services = backends.map(({ service }) => service);
-    const [region = '', ...others] = regionsFor(state, services, wanted);
-    if (others.length > 0)
-      throw new ProgramError('the region of this host is missing', `add --region with one of: ${[region, ...others].join(', ')}`);
+    const region = agentRegion(state, services, invited, wanted);
     const { host } = splitHostPort(new URL(inviterUrl(state, self())).host);
     const address = gossip?.advertise_address ?? joinHostPort(host, splitHostPort(gossip?.bind_address ?? '').port ?? 7946);
     return {

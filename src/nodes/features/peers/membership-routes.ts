@@ -7,6 +7,8 @@ import { adminAccess, noQuery, responses, routeSchema } from '../../../api/http/
 import { changeFields, commandEnvelope, executeChange, reasonText } from '../../../api/routes/execute-command.ts';
 import type { RouteContext } from '../../../api/routes/route-context.ts';
 import type { Configured } from '../../../commands/intent-values.ts';
+import { inviterUrl, regionsFor } from '../../../commands/join-rules.ts';
+import { removalEntries } from '../../../commands/member-entries.ts';
 import { ProgramError } from '../../../errors/program-error.ts';
 import { formatTime } from '../../../events/format-time.ts';
 import { backendCheck } from '../../../events/settings/health-check.ts';
@@ -15,10 +17,9 @@ import { duration, port, serviceName } from '../../../events/values/scalars.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
 import type { Exchange } from '../../../peers/exchange.ts';
 import { formatJoinToken } from '../../../peers/join-protocol.ts';
-import { removalEntries } from '../../../peers/member-entries.ts';
 import { isSigned } from '../../../projections/key-rotation.ts';
 import { type Member, membersOf } from '../../../projections/peers.ts';
-import { type AdmissionParts, inviterUrl, regionsFor } from './admission.ts';
+import type { AdmissionParts } from './admission.ts';
 import { findPeer, peerPath } from './routes.ts';
 
 const pendingMax = 1_000;

@@ -7,9 +7,9 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { isRejection } from '../../../commands/command.ts';
 import type { Configured } from '../../../commands/intent-values.ts';
+import { isSelf, ownEntries, type Self } from '../../../commands/member-entries.ts';
 import type { IntentEntry } from '../../../events/intent.ts';
 import { openInvitations } from '../../../peers/invitations.ts';
-import { isSelf, ownEntries, type Self } from '../../../peers/member-entries.ts';
 import { type Operation, PeerError } from '../../../peers/operation.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
 import { answerOf } from '../../../projections/answers.ts';
@@ -35,7 +35,13 @@ const answered: Operation<z.output<typeof serviceList>, z.output<typeof serviceL
   responseBytesMax: 64 * 1024,
 };
 
-export function setupMembership(node: Node, peers: Omit<AdmissionParts & MembershipParts, 'invitations' | 'self'>): void {
+const copied = {
+  text: 'another overwatch uses the certificate of this node',
+  remedy: 'stop the copy and restart this node; add an overwatch with "opengslb join", never by copying a data directory',
+};
+
+/** Returns a function that reads the problem with the identity of this node, with its remedy. */
+export function setupMembership(node: Node, peers: Omit<AdmissionParts & MembershipParts, 'invitations' | 'self'>): () => string | null {
   const { engine, world, logger } = node;
   const { clock } = world;
   const state = engine.state as Configured;
@@ -44,6 +50,7 @@ export function setupMembership(node: Node, peers: Omit<AdmissionParts & Members
     name: origin.node,
     fingerprints: channel.fingerprints(),
     hasMerged: exchange.views().some(({ syncedAt }) => syncedAt !== null),
+    isRemoved: exchange.isRemoved(),
   });
 
   const parts = { ...peers, self, invitations: openInvitations(join(node.folder, 'invitations.json'), clock) };
@@ -79,6 +86,7 @@ export function setupMembership(node: Node, peers: Omit<AdmissionParts & Members
   let cancel = () => {};
   let isStopped = false;
   let repetitions = 0;
+  const isCopied = () => repetitions > 1;
   let announced: readonly IntentEntry[] = [];
   let warnAt = clock.now() + warnAfterMs;
   async function announce(): Promise<void> {
@@ -94,10 +102,7 @@ export function setupMembership(node: Node, peers: Omit<AdmissionParts & Members
     const entries = ownEntries(state, own, isListed || (isWaiting && names.length === 0));
     // Another process has replaced what this one announced. Both would go on for ever, and move the address of the nameserver each time.
     if (entries.length > 0 && isSame(entries, announced)) repetitions += 1;
-    if (repetitions > 1) {
-      const remedy = 'stop the copy and restart this node; add an overwatch with "opengslb join", never by copying a data directory';
-      return logger.error({ remedy }, 'another overwatch uses this certificate');
-    }
+    if (isCopied()) return logger.error({ remedy: copied.remedy }, 'another overwatch uses this certificate');
     cancel = clock.schedule(clock.now() + checkEveryMs, () => void announce());
     if (entries.length === 0) return;
     const command = { kind: 'setEntries', entries, force: true } as const;
@@ -110,4 +115,5 @@ export function setupMembership(node: Node, peers: Omit<AdmissionParts & Members
       cancel();
     },
   );
+  return () => (isCopied() ? `${copied.text}: ${copied.remedy}` : null);
 }

@@ -17,7 +17,7 @@ const peerSchema = z.strictObject({
   fingerprint: z.string().describe('Of its current certificate.'),
   connection: z.enum(['connected', 'unreachable', 'outdated']).describe('`outdated`: it runs a release that exchanges no intent.'),
   error: z.string().nullable(),
-  removed_this_node: z.boolean().describe('Whether it has removed this node from its peers.'),
+  removed_this_node: z.boolean().describe('Whether this node was removed, as reported by any peer.'),
   synced_at: timestamp.nullable().describe('When both last had the same changes; null: not since the start.'),
   clock_offset_ms: z.int().nullable().describe('Its clock minus that of this node.'),
 });
@@ -25,6 +25,7 @@ const peerSchema = z.strictObject({
 const listAnswer = z.strictObject({
   node: z.string(),
   fingerprint: z.string().nullable().describe('null: this node has no peers, and no port for them.'),
+  identity_problem: z.string().nullable().describe('With its remedy, if a copy of this node is running.'),
   peers: z.array(peerSchema),
   generated_at: timestamp,
 });
@@ -45,12 +46,17 @@ function encodePeer({ peer, name, connection, error, hasRemovedThisNode, syncedA
 export function peerRoutes(
   api: Api,
   { log, generatedAt }: RouteContext,
-  { channel, exchange }: { readonly channel: Channel; readonly exchange: Exchange },
+  {
+    channel,
+    exchange,
+    identityProblem,
+  }: { readonly channel: Channel; readonly exchange: Exchange; readonly identityProblem: () => string | null },
 ): void {
   api.get('/peers', { config: viewerAccess, schema: routeSchema('List the peers of this overwatch', noQuery, listAnswer) }, () => ({
     node: log.node,
     peers: exchange.views().map(encodePeer),
     fingerprint: channel.fingerprint(),
+    identity_problem: identityProblem(),
     generated_at: generatedAt(),
   }));
 }

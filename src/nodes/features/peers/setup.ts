@@ -22,6 +22,8 @@ export interface NodePeers extends Sharing {
   readonly channel: Channel;
   readonly exchange: Exchange;
   readonly secrets: SharedSecrets;
+  /** With its remedy; null: none. */
+  readonly identityProblem: () => string | null;
   /**
    * Opens the port, after all features have registered their operations. Returns when DNS may open: a node that was away should not answer
    * with a server that was drained meanwhile, but silent peers must not keep it from answering.
@@ -42,7 +44,7 @@ export async function setupPeers(node: Node, isUpgrade: boolean): Promise<NodePe
   const firstMerge = await openFirstMerge({ engine, log: world.log, clock, channel, origin, logger }, isUpgrade);
   node.onStop(firstMerge.stop);
   const outdated = serveOutdatedPeers({ engine, clock, channel, logger, beforeMerge: firstMerge.beforeMerge, raiseSerials });
-  const upgrade = { beforeMerge: firstMerge.beforeMerge, fetchCommands: outdated.fetchCommands };
+  const upgrade = { beforeMerge: firstMerge.beforeMerge, fetchCommands: outdated.fetchCommands, isTooLarge: outdated.isTooLarge };
   let isPublished = () => true;
   const exchange = createExchange({ engine, clock, channel, node: origin.node, logger, upgrade, isPublished: () => isPublished() });
   node.onChange(exchange.listener);
@@ -69,13 +71,11 @@ export async function setupPeers(node: Node, isUpgrade: boolean): Promise<NodePe
     return exchange.views().some(({ connection }) => connection === 'connected') ? caughtUp : undefined;
   }
 
+  const sharing = { origin, caughtUp, confirm: exchange.confirm, channel, exchange };
   const peers: NodePeers = {
-    origin,
-    caughtUp,
-    confirm: exchange.confirm,
-    channel,
-    exchange,
+    ...sharing,
     secrets,
+    identityProblem: setupMembership(node, { ...sharing, agentToken: secrets.agentToken }),
     async open(ofAnswers) {
       isPublished = ofAnswers;
       await channel.listen();
@@ -87,7 +87,6 @@ export async function setupPeers(node: Node, isUpgrade: boolean): Promise<NodePe
     },
   };
   node.routes((api, context) => peerRoutes(api, context, peers));
-  setupMembership(node, { ...peers, agentToken: secrets.agentToken });
   node.routes(changeRoutes);
   node.routes((api, context) => syncRoutes(api, context, { exchange, outdated }));
   node.routes(openRelay(channel, exchange, node.configuration.api.enabled));

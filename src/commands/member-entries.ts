@@ -1,11 +1,21 @@
 /** The entries that change the membership: of a join, of a removal, and those with which a node describes itself. Pure. */
-import type { Configured } from '../commands/intent-values.ts';
+
 import type { IntentEntry } from '../events/intent.ts';
 import { joinHostPort, splitHostPort } from '../events/values/host-port.ts';
 import { canonicalAddress } from '../events/values/scalars.ts';
 import { isSame } from '../projections/configuration.ts';
 import { toJson } from '../projections/intent-subjects.ts';
-import { certificatesOf, type Member, type MemberValue, membersOf, peerSettings, renewalsIn, storedMember } from '../projections/peers.ts';
+import {
+  certificatesOf,
+  type Member,
+  type MemberValue,
+  membersOf,
+  peerSettings,
+  renewalsIn,
+  retiredNameservers,
+  storedMember,
+} from '../projections/peers.ts';
+import type { Configured } from './intent-values.ts';
 
 export interface Self {
   readonly name: string;
@@ -13,6 +23,8 @@ export interface Self {
   readonly fingerprints: readonly string[];
   /** Whether it has received the entries of a peer since its start. */
   readonly hasMerged: boolean;
+  /** Whether a peer has reported its removal. */
+  readonly isRemoved: boolean;
 }
 
 export const isSelf = (member: Member, { fingerprints }: Self): boolean =>
@@ -30,10 +42,10 @@ export function ownUrl(state: Configured, self: Self): string | undefined {
   return membersOf(state).find((member) => isSelf(member, self))?.url ?? (isWildcard ? undefined : urlAt(host));
 }
 
-/** The first label that no member has, and no name of a zone. */
+/** The first label that no member has or had, and no name of a zone. */
 function freeNameserver(state: Configured, taken: readonly (string | undefined)[] = []): string {
   const { domains, aliases, configuration } = state.configuration;
-  const labels = new Set([...taken, ...membersOf(state).map(({ nameserver }) => nameserver)]);
+  const labels = new Set([...taken, ...retiredNameservers(state.intent), ...membersOf(state).map(({ nameserver }) => nameserver)]);
   const isUsed = (label: string) =>
     configuration.dns.zones.some(({ name: zone, records }) => {
       const host = `${label}.${zone}`;
@@ -98,7 +110,11 @@ export function joinEntries(
 }
 
 /** `current`: the certificate that the peer last presented, which it may not have announced. */
-export function removalEntries({ intent }: Configured, fingerprint: string, current: string): readonly IntentEntry[] {
-  const all = new Set([fingerprint, current, ...(renewalsIn(intent).get(fingerprint) ?? [])]);
-  return Array.from(all, (name) => ({ section: 'peer', name, value: null }));
+export function removalEntries(state: Configured, fingerprint: string, current: string): readonly IntentEntry[] {
+  const all = new Set([fingerprint, current, ...(renewalsIn(state.intent).get(fingerprint) ?? [])]);
+  const label = membersOf(state).find((member) => certificatesOf(member).includes(fingerprint))?.nameserver;
+  return [
+    ...Array.from(all, (name) => ({ section: 'peer', name, value: null })),
+    ...(label === undefined ? [] : [{ section: 'peer', name: fingerprint, setting: 'nameserver', value: { to: label } }]),
+  ];
 }
