@@ -62,14 +62,12 @@ export const linuxUdp: LinuxUdp = {
 
 function linuxBatchOn(handles: readonly UdpSocketHandle[], options: UdpBatchOptions): LinuxBatch {
   checkBatchOptions(handles, options);
-  const sockets = handles.map(linuxHandle);
   const { slots, slotBytes, timeoutMs, counters = new Float64Array(udpCounters.length) } = options;
   const memory = linuxSlots(slots, slotBytes);
   const { peers } = memory;
-  const waitForSocket = sockets.length === 1 ? onlySocket(sockets, timeoutMs) : readySocket(sockets, timeoutMs, counters);
-  const receiveFlags = sockets.length === 1 ? flags.waitForOne : flags.dontWait;
+  let reader = socketReader(handles, timeoutMs, counters);
   /** The socket of the current batch. */
-  let current = sockets[0]!;
+  let current = linuxHandle(handles[0]!);
   let preparedFamily: LinuxHandle['family'] | undefined;
   let filled = 0;
   let replies = 0;
@@ -77,11 +75,11 @@ function linuxBatchOn(handles: readonly UdpSocketHandle[], options: UdpBatchOpti
   const receive = (): number => {
     filled = 0;
     replies = 0;
-    const socket = waitForSocket();
+    const socket = reader.waitForSocket();
     if (socket === undefined) return 0;
     current = socket;
     if (preparedFamily !== socket.family) memory.makeRoomForPeers((preparedFamily = socket.family));
-    const count = recvmmsg(socket.descriptor, memory.receiveAt, slots, receiveFlags, null);
+    const count = recvmmsg(socket.descriptor, memory.receiveAt, slots, reader.receiveFlags, null);
     if (count <= 0) {
       countFailure(errno(), counters);
       return 0;
@@ -115,6 +113,10 @@ function linuxBatchOn(handles: readonly UdpSocketHandle[], options: UdpBatchOpti
     },
     receive,
     send,
+    replaceSockets(next) {
+      checkBatchOptions(next, options);
+      reader = socketReader(next, timeoutMs, counters);
+    },
     async serve({ shouldContinue, handle }) {
       while (shouldContinue()) {
         const count = receive();
@@ -129,6 +131,19 @@ function linuxBatchOn(handles: readonly UdpSocketHandle[], options: UdpBatchOpti
 function linuxHandle(handle: UdpSocketHandle): LinuxHandle {
   if (handle.kind === 'linux') return handle;
   throw new TypeError(`a socket of the ${handle.kind} kind has no descriptor; use the implementation that opened it`);
+}
+
+interface SocketReader {
+  /** The socket to read next; undefined after a timeout. */
+  readonly waitForSocket: () => LinuxHandle | undefined;
+  readonly receiveFlags: number;
+}
+
+function socketReader(handles: readonly UdpSocketHandle[], timeoutMs: number, counters: Float64Array): SocketReader {
+  const sockets = handles.map(linuxHandle);
+  return sockets.length === 1
+    ? { waitForSocket: onlySocket(sockets, timeoutMs), receiveFlags: flags.waitForOne }
+    : { waitForSocket: readySocket(sockets, timeoutMs, counters), receiveFlags: flags.dontWait };
 }
 
 /** With one socket, the read itself waits. */

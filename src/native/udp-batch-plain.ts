@@ -33,31 +33,34 @@ export const plainUdp: Udp = { kind: 'plain', sharesPorts: false, openSockets, b
 async function openSockets({ host, port, receiveBufferBytes }: UdpSocketOptions, count: number): Promise<readonly UdpSocket[]> {
   if (count !== 1) throw new RangeError(`node:dgram has one socket on a port, not ${count}`);
   const family = familyOf(host);
-  const socket = await bindSocket({ kind: 'plain', host, port, receiveBufferBytes });
-  const boundPort = socket.address().port;
-  socket.close();
-  await once(socket, 'close');
+  const requested: PlainHandle = { kind: 'plain', host, port, receiveBufferBytes };
+  const socket = unboundSocket(requested);
+  let boundPort: number;
+  try {
+    await bind(socket, requested);
+    boundPort = socket.address().port;
+  } finally {
+    socket.close();
+    await once(socket, 'close');
+  }
   const handle: UdpSocketHandle = { kind: 'plain', host, port: boundPort, receiveBufferBytes };
   return [{ family, host, port: boundPort, receiveBufferBytes, handle, close: () => {} }];
 }
 
-async function bindSocket({ host, port, receiveBufferBytes }: PlainHandle): Promise<Socket> {
-  const socket = createSocket({
+/** The result of `bind` is an event, `listening` or `error`, which may be emitted before `bind` returns. */
+function unboundSocket({ host, receiveBufferBytes }: PlainHandle): Socket {
+  return createSocket({
     ...(familyOf(host) === 4 ? { type: 'udp4' } : { type: 'udp6', ipv6Only: true }),
     recvBufferSize: receiveBufferBytes,
     // Hosts are always addresses here; the default resolver would cost a turn of the event loop for each datagram.
     lookup: (address, _options, found) => found(null, address, familyOf(address)),
   });
-  try {
-    // The listener is added first, because with this resolver the socket may be bound before `bind` returns.
-    const listening = once(socket, 'listening');
-    socket.bind({ address: host, port, exclusive: true });
-    await listening;
-    return socket;
-  } catch (error) {
-    socket.close();
-    throw error;
-  }
+}
+
+async function bind(socket: Socket, { host, port }: PlainHandle): Promise<void> {
+  const listening = once(socket, 'listening');
+  socket.bind({ address: host, port, exclusive: true });
+  await listening;
 }
 
 function plainBatchOn(handles: readonly UdpSocketHandle[], options: UdpBatchOptions): UdpBatch {
@@ -70,6 +73,30 @@ function plainBatchOn(handles: readonly UdpSocketHandle[], options: UdpBatchOpti
   let length = 0;
   let wasTruncated = false;
   let replyLength = 0;
+  /** By address and port. */
+  const sockets = new Map<string, Socket>();
+  let onDatagram: (socket: Socket, packet: Buffer, peer: RemoteInfo) => void = () => {};
+  let onBindError: (error: unknown) => void = () => {};
+
+  /** Closes the other sockets at once, and resolves when the new ones are bound. */
+  const keepOpen = async (wanted: readonly PlainHandle[]): Promise<void> => {
+    const missing = new Map(wanted.map((handle) => [`${handle.host} ${handle.port}`, handle]));
+    for (const [key, socket] of sockets) {
+      if (missing.delete(key)) continue;
+      socket.close();
+      sockets.delete(key);
+    }
+    const binding = Array.from(missing, async ([key, handle]) => {
+      const socket = unboundSocket(handle);
+      sockets.set(key, socket);
+      socket.on('message', (packet, peer) => onDatagram(socket, packet, peer));
+      await bind(socket, handle);
+      socket.on('error', () => {
+        counters[receiveFailed]! += 1;
+      });
+    });
+    await Promise.all(binding);
+  };
 
   const storeDatagram = (packet: Buffer, peer: RemoteInfo): void => {
     filled = 1;
@@ -110,26 +137,21 @@ function plainBatchOn(handles: readonly UdpSocketHandle[], options: UdpBatchOpti
       else replyLength = replied;
     },
     async serve(handler) {
-      const sockets = await bindAll(plainHandles);
       try {
-        await serveOn(sockets, handler, timeoutMs, (socket, packet, peer) => {
-          storeDatagram(packet, peer);
-          handler.handle(1);
-          send(socket, peer);
-        });
+        await keepOpen(plainHandles);
+        await serveOpen(handler);
       } finally {
-        for (const socket of sockets) socket.close();
+        await keepOpen([]);
       }
+    },
+    replaceSockets(next) {
+      checkBatchOptions(next, options);
+      keepOpen(next.map(plainHandle)).catch(onBindError);
     },
   };
 
   /** Runs until `shouldContinue` returns false; rejects with any error thrown meanwhile. */
-  function serveOn(
-    sockets: readonly Socket[],
-    { shouldContinue }: UdpHandler,
-    everyMs: number,
-    onDatagram: (socket: Socket, packet: Buffer, peer: RemoteInfo) => void,
-  ): Promise<void> {
+  function serveOpen({ shouldContinue, handle }: UdpHandler): Promise<void> {
     return new Promise((resolve, reject) => {
       let isServing = true;
       const turn = (work: () => void): void => {
@@ -144,26 +166,20 @@ function plainBatchOn(handles: readonly UdpSocketHandle[], options: UdpBatchOpti
         isServing = false;
         clearInterval(timer);
       };
-      const timer = setInterval(turn, everyMs, () => {});
-      for (const socket of sockets) {
-        socket.on('error', () => {
-          counters[receiveFailed]! += 1;
+      const timer = setInterval(turn, timeoutMs, () => {});
+      onBindError = (error) =>
+        turn(() => {
+          throw error;
         });
-        socket.on('message', (packet, peer) => turn(() => onDatagram(socket, packet, peer)));
-      }
+      onDatagram = (socket, packet, peer) =>
+        turn(() => {
+          storeDatagram(packet, peer);
+          handle(1);
+          send(socket, peer);
+        });
       turn(() => {});
     });
   }
-}
-
-/** Opens all sockets, or none. */
-async function bindAll(plainHandles: readonly PlainHandle[]): Promise<readonly Socket[]> {
-  const results = await Promise.allSettled(plainHandles.map(bindSocket));
-  const sockets = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
-  const failed = results.find((result) => result.status === 'rejected');
-  if (failed === undefined) return sockets;
-  for (const socket of sockets) socket.close();
-  throw failed.reason;
 }
 
 function plainHandle(handle: UdpSocketHandle): PlainHandle {

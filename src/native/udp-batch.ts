@@ -112,6 +112,11 @@ export interface UdpBatch {
    * settled.
    */
   serve(handler: UdpHandler): Promise<void>;
+  /**
+   * Serves these sockets from now on; those that stay lose no datagram. Call it from `shouldContinue`. Once it returns,
+   * the others are no longer used. If a new socket cannot be served, `serve` ends with the error.
+   */
+  replaceSockets(handles: readonly UdpSocketHandle[]): void;
 }
 
 export interface Udp {

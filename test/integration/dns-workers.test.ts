@@ -28,10 +28,10 @@ async function stage(t: TestContext, ...given: Parameters<typeof openStage>): Pr
 const eachTurn = { withinMs: 20_000, pause: 0 };
 
 /** Sends `count` queries from separate sockets, and returns the responses within `withinMs`. */
-async function askAll(port: number, count: number, packet = (id: number) => query(steady, { id })): Promise<Buffer[]> {
+async function askAll(port: number, count: number, packet = (id: number) => query(steady, { id }), host = '127.0.0.1'): Promise<Buffer[]> {
   const asking = Array.from({ length: count }, async (_, id) => {
     const socket = createSocket('udp4');
-    socket.send(packet(id), port, '127.0.0.1');
+    socket.send(packet(id), port, host);
     try {
       const [reply] = (await once(socket, 'message', { signal: AbortSignal.timeout(10_000) })) as [Buffer];
       return [reply];
@@ -92,6 +92,29 @@ for (const udp of [undefined, plainUdp]) {
       assert.ok(slowestMs < 1_000, `the slowest took ${slowestMs} ms`);
       t.diagnostic(`${during} answers while blocked, the slowest after ${slowestMs} ms`);
       assert.equal(server.pool.crashes, 0);
+    });
+
+    it('keep running and lose no query while other addresses come and go', async (t) => {
+      const clock = virtualClock(0);
+      let addresses = ['127.0.0.1'];
+      let changes = 0;
+      const following = { clock, listenAddress: ':0', addressesNow: () => addresses, onAddresses: () => (changes += 1) };
+      const { server, clients } = await stage(t, 2, { ...options, ...following });
+      const asking = await clients(1);
+      let started = 0;
+      const countStart = () => (started += 1);
+      process.on('worker', countStart);
+      t.after(() => process.off('worker', countStart));
+      for (const [change, others] of [['127.0.0.81'], ['127.0.0.82'], [], ['127.0.0.81']].entries()) {
+        addresses = ['127.0.0.1', ...others];
+        await clock.moveTo(clock.now() + workerLimits.addressesEveryMs);
+        await until(() => changes > change, eachTurn);
+        const { answered } = asking.figures();
+        await until(() => asking.figures().answered > answered + 100, eachTurn);
+        for (const host of others) assert.equal((await askAll(server.port, 20, undefined, host)).length, 20);
+      }
+      const { lost, wrong } = await asking.stop();
+      assert.deepEqual({ lost, wrong, started, crashes: server.pool.crashes }, { lost: 0, wrong: 0, started: 0, crashes: 0 });
     });
 
     it('are replaced after a crash, which is logged once', async (t) => {
@@ -199,16 +222,6 @@ describe('crashed worker', () => {
     // Each socket has one query at a time, which a crashing worker may be processing.
     assert.ok(lost <= crashes * Math.min(24, workerLimits.slots), `${lost} lost`);
     assert.ok(answered > 100 * lost, `${answered} answered, ${lost} lost`);
-  });
-});
-
-describe('workers with replaced sockets', () => {
-  it('all continue without a crash', async (t) => {
-    const { server } = await stage(t, 2);
-    const { serving } = server.pool;
-    await server.pool.replaceSockets();
-    assert.equal((await askAll(server.port, 20)).length, 20);
-    assert.deepEqual([server.pool.serving, server.pool.crashes], [serving, 0]);
   });
 });
 

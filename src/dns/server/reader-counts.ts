@@ -41,6 +41,8 @@ export const words = {
   /** Responses for dnstap that are still queued, and those that were not sent because too many waited. */
   tapsWaiting: 8,
   tapsDropped: 9,
+  /** Set by the main thread after it sent other sockets to the worker, which clears it. */
+  hasNewSockets: 10,
 } as const;
 
 /** All threads of a process share this clock. */

@@ -37,7 +37,7 @@ export interface DnsSocketsOptions {
   readonly workers: number;
   readonly logger: Pick<Logger, 'info' | 'warn'>;
   /** The addresses to listen on. Default: those of the machine. */
-  readonly addressesNow?: (host: string) => readonly string[];
+  readonly addressesNow?: ((host: string) => readonly string[]) | undefined;
 }
 
 interface Wanted extends ListenAddress {

@@ -38,6 +38,8 @@ export interface TableServerOptions {
   readonly onAddresses?: () => void;
   /** How datagrams are received. Default: the fastest method available. */
   readonly udp?: Udp;
+  /** The addresses behind a listen address. Default: those of the machine. */
+  readonly addressesNow?: (host: string) => readonly string[];
 }
 
 export interface TableServer {
@@ -149,7 +151,7 @@ async function openThreads(udp: Udp, tcp: TcpServer, options: ThreadsOptions): P
     if (address === undefined) throw listenAddressInvalid('dns', text);
     return address;
   });
-  const sockets = await openDnsSockets({ udp, tcp, listen, workers: counts.length, logger });
+  const sockets = await openDnsSockets({ udp, tcp, listen, workers: counts.length, logger, addressesNow: options.addressesNow });
   try {
     const { control, workers } = readers.writer;
     const pool = await startWorkerPool({

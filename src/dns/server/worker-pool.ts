@@ -28,7 +28,7 @@ export interface WorkerPoolOptions {
   readonly tap: WorkerSettings['tap'];
   /** The reader has stopped. */
   readonly releaseReader: (worker: number) => void;
-  readonly onMessage: (worker: number, message: Exclude<WorkerMessage, { readonly kind: 'serving' }>) => void;
+  readonly onMessage: (worker: number, message: Exclude<WorkerMessage, { readonly kind: 'serving' | 'sockets-replaced' }>) => void;
   readonly clock: Clock;
   readonly logger: Pick<Logger, 'error'>;
 }
@@ -40,7 +40,7 @@ export interface WorkerPool {
   isAnswering(nowSeconds?: number): boolean;
   /** Crashed workers that were replaced. */
   readonly crashes: number;
-  /** Restarts the workers one by one with new sockets. Afterwards no worker uses the previous ones. */
+  /** Passes the current sockets to the running workers, which keep answering. Afterwards no worker uses a removed one. */
   replaceSockets(): Promise<void>;
   /** Terminates a worker without a graceful stop, like a crash. */
   crash(worker: number): Promise<void>;
@@ -53,13 +53,13 @@ interface Running {
   readonly port: MessagePort;
   readonly exited: Promise<void>;
   isServing: boolean;
+  /** Called when the worker has taken new sockets, or has exited. */
+  onSocketsReleased: () => void;
 }
 
 interface WorkerSlot {
   readonly worker: number;
   running: Running | undefined;
-  /** A stop was requested, so the exit is not a crash. */
-  isStopping: boolean;
   startedAt: number;
   /** Consecutive crashes shortly after a start. */
   failures: number;
@@ -72,7 +72,6 @@ export async function startWorkerPool(options: WorkerPoolOptions): Promise<Worke
   const slots: WorkerSlot[] = counts.map((_, worker) => ({
     worker,
     running: undefined,
-    isStopping: false,
     startedAt: 0,
     failures: 0,
     cancel: () => {},
@@ -100,7 +99,6 @@ export async function startWorkerPool(options: WorkerPoolOptions): Promise<Worke
     };
     const file = workerUrl(import.meta.url, 'worker-thread');
     const thread = new Worker(file, { workerData, transferList: [port2], name: `dns-${worker}` });
-    slot.isStopping = false;
     slot.startedAt = clock.now();
     return new Promise((resolve, reject) => {
       let error: unknown;
@@ -112,14 +110,16 @@ export async function startWorkerPool(options: WorkerPoolOptions): Promise<Worke
           port.close();
           options.releaseReader(worker);
           slot.running = undefined;
+          running.onSocketsReleased();
           resolveExited();
           reject(error ?? new Error(`exit code ${code}`));
           ended(slot, error ?? `exit code ${code}`);
         });
       });
-      const running: Running = { thread, port, exited, isServing: false };
+      const running: Running = { thread, port, exited, isServing: false, onSocketsReleased: () => {} };
       slot.running = running;
       port.on('message', (message: WorkerMessage) => {
+        if (message.kind === 'sockets-replaced') return running.onSocketsReleased();
         if (message.kind !== 'serving') return options.onMessage(worker, message);
         running.isServing = true;
         resolve();
@@ -134,7 +134,7 @@ export async function startWorkerPool(options: WorkerPoolOptions): Promise<Worke
    *     crashed later              restart at once; with increasing delay if it crashes repeatedly
    */
   function ended(slot: WorkerSlot, cause: unknown): void {
-    if (slot.isStopping || isClosing || !isStarted) return;
+    if (isClosing || !isStarted) return;
     crashes += 1;
     const wasStable = clock.now() - slot.startedAt >= workerLimits.stableMs;
     slot.failures = wasStable ? 1 : slot.failures + 1;
@@ -147,15 +147,22 @@ export async function startWorkerPool(options: WorkerPoolOptions): Promise<Worke
     else slot.cancel = clock.schedule(clock.now() + waitMs, restart);
   }
 
-  function requestStop(slot: WorkerSlot): void {
-    slot.isStopping = true;
-    slot.cancel();
-    Atomics.store(counts[slot.worker]!.words, words.stop, 1);
+  /** A worker that waits for its restart gets the current sockets when it starts. */
+  async function replaceSockets({ worker, running }: WorkerSlot): Promise<void> {
+    if (running === undefined) return;
+    await new Promise<void>((resolve) => {
+      running.onSocketsReleased = resolve;
+      running.thread.postMessage(options.socketsFor(worker));
+      Atomics.store(counts[worker]!.words, words.hasNewSockets, 1);
+    });
   }
 
   async function close(withinMs: number): Promise<void> {
     isClosing = true;
-    for (const slot of slots) requestStop(slot);
+    for (const slot of slots) {
+      slot.cancel();
+      Atomics.store(counts[slot.worker]!.words, words.stop, 1);
+    }
     const cancel = clock.schedule(clock.now() + withinMs, () => {
       for (const { running } of slots) void running?.thread.terminate();
     });
@@ -184,13 +191,7 @@ export async function startWorkerPool(options: WorkerPoolOptions): Promise<Worke
       return crashes;
     },
     async replaceSockets() {
-      for (const slot of slots) {
-        if (isClosing) return;
-        requestStop(slot);
-        await slot.running?.exited;
-        // A crash during the start is handled like any other crash.
-        if (!isClosing) await start(slot).catch(() => {});
-      }
+      await Promise.all(slots.map(replaceSockets));
     },
     async crash(worker) {
       await slots[worker]?.running?.thread.terminate();

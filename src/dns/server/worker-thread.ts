@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
-import { type MessagePort, receiveMessageOnPort, workerData } from 'node:worker_threads';
+import { type MessagePort, parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads';
 import { peerAddressAt, peerFamily, peerPort } from '../../native/kernel-address.ts';
 import { loadUdp } from '../../native/select-udp.ts';
 import type { UdpSocketHandle } from '../../native/udp-batch.ts';
@@ -36,6 +36,8 @@ export interface WorkerSettings {
 export type WorkerMessage =
   /** The worker is ready to answer. */
   | { readonly kind: 'serving' }
+  /** The worker uses only the sockets of the last message to its thread. */
+  | { readonly kind: 'sockets-replaced' }
   | { readonly kind: 'sampled'; readonly sample: QuerySample }
   | { readonly kind: 'tapped'; readonly frames: Uint8Array; readonly count: number }
   /** A response exceeded the rate limit: sent once in `limitLogEveryMs`. */
@@ -89,6 +91,15 @@ function sendSample(slot: number, length: number): void {
   if (sampled !== undefined) send({ kind: 'sampled', sample: sampled });
 }
 
+function takeSockets(): void {
+  Atomics.store(counts.words, words.hasNewSockets, 0);
+  const handles = receiveMessageOnPort(parentPort!)?.message as readonly UdpSocketHandle[] | undefined;
+  // The flag may be left from a worker that crashed.
+  if (handles === undefined) return;
+  batch.replaceSockets(handles);
+  send({ kind: 'sockets-replaced' });
+}
+
 let isReported = false;
 await batch.serve({
   shouldContinue() {
@@ -96,6 +107,7 @@ await batch.serve({
     if (!isReported) send({ kind: 'serving' });
     isReported = true;
     answers.takeUpdates();
+    if (Atomics.load(counts.words, words.hasNewSockets) !== 0) takeSockets();
     return Atomics.load(counts.words, words.stop) === 0;
   },
   handle(count) {
