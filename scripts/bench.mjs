@@ -3,7 +3,7 @@
  * test/bench contain shared code.
  */
 import { basename, dirname, join } from 'node:path';
-import { runNode } from './foreground.mjs';
+import { killGroupAtExit, runNode } from './foreground.mjs';
 import { ownNetwork } from './own-network.mjs';
 import { build, filesBelow, install, root } from './ready.mjs';
 
@@ -16,7 +16,10 @@ const path = benches.get(name);
 if (path !== undefined) {
   // Some benchmarks start the built program.
   build();
-  process.exitCode = await runNode(['--import', 'tsx', path, ...rest], { within: ownNetwork().within, cwd: root }).ended;
+  const { child, ended } = runNode(['--import', 'tsx', path, ...rest], { within: ownNetwork().within, cwd: root });
+  // An interrupted benchmark leaves servers behind, some of them stopped.
+  killGroupAtExit(child);
+  process.exitCode = await ended;
 } else {
   console.error(
     `bench: ${name === undefined ? 'missing name' : `unknown benchmark ${name}`}; available: ${[...benches.keys()].join(', ') || 'none'}`,

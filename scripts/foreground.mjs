@@ -23,6 +23,16 @@ export function killGroup(child) {
   }
 }
 
+/**
+ * Kills the group of the program when this process ends, also by SIGKILL: a shell outside both groups waits for the end of a
+ * pipe from here.
+ */
+export function killGroupAtExit(child) {
+  if (!ownGroup) return;
+  const script = 'read -r _; kill -s KILL -- "-$1"';
+  spawn('sh', ['-c', script, 'sh', String(child.pid)], { stdio: ['pipe', 'ignore', 'ignore'], detached: true }).unref();
+}
+
 /** Detects duplicate signals: `(signal, time in ms) => whether to forward it`. */
 export function echoFilter() {
   const last = new Map();

@@ -3,7 +3,8 @@
  * floor), and of other installed servers, on one core with the load from another. Requires Linux, a C
  * compiler and taskset. Nothing is installed. `npm run bench -- dns [WHAT...]`:
  *
- *     nothing        all cases in several rounds, and then the time from an event to the changed answer
+ *     nothing        10 and 100,000 names and client subnets, beside gdnsd and the floor, in less than five minutes
+ *     all            all cases and servers, and then the time from an event to the changed answer
  *     CASE...        only these and their baselines; `latency` for the last part only
  *     echo           datagrams only: kernel batches in a worker thread, C and node:dgram
  *     table          the answer table without a network
@@ -11,7 +12,7 @@
  *     signing        cost of signing 100,000 names
  *     start          time to the first answer and memory of an overwatch with 100,000 names
  *
- * BENCH_SECONDS is the duration of each measurement (default 1), and BENCH_ROUNDS the number of rounds (default 15).
+ * BENCH_SECONDS is the duration of each measurement (default 1), and BENCH_ROUNDS the number of rounds (default 7).
  */
 const [what, ...rest] = process.argv.slice(2);
 const parts: Readonly<Record<string, () => Promise<unknown>>> = {

@@ -67,8 +67,15 @@ export const cases: readonly Case[] = [
   { ...udp, id: 'dnsperf', world: 'ten', by: 'dnsperf' },
 ];
 
-/** The given cases and those with which they are compared; all cases by default. */
+const defaultIds = ['uniform-100000', 'zipf-100000', 'client-subnet'];
+const defaultServers: readonly ServerName[] = ['floor', 'overwatch', 'gdnsd'];
+
+/** The given cases and those with which they are compared. Default: a few cases and servers. */
 export function chosenCases(ids: readonly string[]): readonly Case[] {
+  if (ids.includes('all')) return cases;
+  if (ids.length === 0) {
+    return chosenCases(defaultIds).map((one) => ({ ...one, servers: one.servers.filter((name) => defaultServers.includes(name)) }));
+  }
   const baselines = cases.flatMap(({ id, baseline }) => (ids.includes(id) && baseline !== undefined ? [baseline] : []));
-  return ids.length === 0 ? cases : cases.filter(({ id }) => ids.includes(id) || baselines.includes(id));
+  return cases.filter(({ id }) => ids.includes(id) || baselines.includes(id));
 }

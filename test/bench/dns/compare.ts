@@ -2,6 +2,7 @@
  * The comparison: all servers are started once and stopped (SIGSTOP) except for their turns, so that each round contains
  * all cases and servers, and results are compared within a round.
  */
+import { rmSync } from 'node:fs';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -24,30 +25,32 @@ const bareServer = fileURLToPath(new URL('./bare-server.ts', import.meta.url));
 
 /** Many short rounds, because other programs affect results that are not measured at nearly the same time. */
 const seconds = Number(process.env.BENCH_SECONDS ?? 1);
-const rounds = Number(process.env.BENCH_ROUNDS ?? 15);
+const rounds = Number(process.env.BENCH_ROUNDS ?? 7);
 const warmMs = 250 * seconds;
 const changes = Math.max(20, Math.min(200, 14 * rounds));
 
 const say = (text: string) => console.log(text);
 
-/** `ids`: cases, or `latency`; default: everything. */
+/** `ids`: cases, `latency` or `all`. */
 export async function compare(ids: readonly string[]): Promise<void> {
-  const known = [...cases.map(({ id }) => id), 'latency'];
+  const known = [...cases.map(({ id }) => id), 'latency', 'all'];
   const strange = ids.find((id) => !known.includes(id));
   if (strange !== undefined) throw new Error(`there is no ${strange}; there are ${known.join(', ')}, and echo, table and signing`);
   checkMachine();
   const folder = await mkdtemp(join(tmpdir(), 'opengslb-dns-'));
   const stage = createStage(folder);
-  const endAll = async () => {
-    await stage.end();
-    await rm(folder, { recursive: true, force: true });
+  // Stopped processes react to no other signal, and the stage does not know servers that are still starting.
+  const interrupt = () => {
+    signal(familyOf(process.pid).slice(1), 'SIGKILL');
+    rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+    process.exit(1);
   };
-  // Stopped processes do not react to the end of this program.
-  for (const name of ['SIGINT', 'SIGTERM'] as const) process.once(name, () => void endAll().finally(() => process.exit(1)));
+  for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(name, interrupt);
   try {
     await measureAll(folder, stage, ids);
   } finally {
-    await endAll();
+    await stage.end();
+    await rm(folder, { recursive: true, force: true });
   }
 }
 
@@ -100,7 +103,7 @@ async function latencyIfWanted(
   folder: string,
   programs: Programs & { readonly watch: string },
 ): Promise<Latency | undefined> {
-  return ids.length === 0 || ids.includes('latency') ? measureLatency(folder, programs, changes) : undefined;
+  return ids.includes('all') || ids.includes('latency') ? measureLatency(folder, programs, changes) : undefined;
 }
 
 interface Stage {

@@ -61,6 +61,10 @@ const ratioOf =
 
 const plain = ours('plain-10');
 const goals: readonly Goal[] = [
+  ...['plain-10', 'uniform-100000', 'zipf-100000'].flatMap((id): Goal[] => [
+    { what: `${id}, of gdnsd`, most: 1.05, from: 'gdnsd', value: ratioOf(ours(id), [id, 'gdnsd']) },
+    { what: `${id}, of gdnsd, worst round`, most: 1.3, from: 'gdnsd', value: ({ results }) => results.worstRatio(ours(id), [id, 'gdnsd']) },
+  ]),
   { what: 'plain, of the floor', most: 1.15, from: 'plain-10', value: ratioOf(plain, ['plain-10', 'floor']) },
   { what: 'plain, of NSD', most: 1, from: 'nsd', value: ratioOf(plain, ['plain-10', 'nsd']) },
   { what: 'plain, of Knot', most: 1, from: 'knotd', value: ratioOf(plain, ['plain-10', 'knotd']) },

@@ -8,6 +8,8 @@ export interface Results {
   of(id: string, server: ServerName): readonly Measured[];
   /** Median over all rounds of the cost relative to another one. */
   ratio(one: Place, other: Place): number | undefined;
+  /** The highest of these ratios. */
+  worstRatio(one: Place, other: Place): number | undefined;
   /** Median over all rounds of the additional cost, in microseconds. */
   difference(one: Place, other: Place): number | undefined;
 }
@@ -25,15 +27,17 @@ export function createResults(): Results {
   const of: Results['of'] = (id, server) => rounds.get(`${id} ${server}`) ?? [];
   const pairs = (one: Place, other: Place, compare: (a: number, b: number) => number) => {
     const [ours, theirs] = [of(...one), of(...other)];
-    return median(ours.flatMap(({ usEach }, round) => (theirs[round] === undefined ? [] : [compare(usEach, theirs[round].usEach)])));
+    return ours.flatMap(({ usEach }, round) => (theirs[round] === undefined ? [] : [compare(usEach, theirs[round].usEach)]));
   };
+  const ratios = (one: Place, other: Place) => pairs(one, other, (a, b) => a / b);
   return {
     of,
     add({ id }, server, measured) {
       const key = `${id} ${server}`;
       rounds.set(key, [...(rounds.get(key) ?? []), measured]);
     },
-    ratio: (one, other) => pairs(one, other, (a, b) => a / b),
-    difference: (one, other) => pairs(one, other, (a, b) => a - b),
+    ratio: (one, other) => median(ratios(one, other)),
+    worstRatio: (one, other) => ratios(one, other).sort((a, b) => b - a)[0],
+    difference: (one, other) => median(pairs(one, other, (a, b) => a - b)),
   };
 }

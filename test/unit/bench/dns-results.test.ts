@@ -50,5 +50,21 @@ test('adds the baselines of the selected cases', () => {
     chosenCases(['two-workers']).map(({ id }) => id),
     ['sixteen-clients', 'two-workers'],
   );
-  assert.equal(chosenCases([]).length, cases.length);
+  assert.equal(chosenCases(['all']).length, cases.length);
+});
+
+test('measures by default what the goals beside gdnsd and of client subnets need', () => {
+  const results = createResults();
+  for (const usEach of [1, 1.4, 1]) {
+    for (const one of chosenCases([])) {
+      for (const server of one.servers)
+        results.add(one, server, { usEach: server === 'overwatch' ? usEach : 1, perSecond: 1, busy: 1, bytesEach: 55, lost: 0 });
+    }
+  }
+  const text = goalsText(measurements(results));
+  for (const id of ['plain-10', 'uniform-100000', 'zipf-100000']) {
+    assert.match(lineWith(text, `${id}, of gdnsd `), /^ {2}met .* 1\.000$/);
+    assert.match(lineWith(text, `${id}, of gdnsd, worst round`), /^ {2}not met .* 1\.400$/);
+  }
+  assert.match(lineWith(text, 'client-subnet, of plain'), /^ {2}met /);
 });

@@ -41,6 +41,21 @@ test('delivers an interrupt of the process group once, and returns the exit code
   assert.deepEqual(await once(child, 'exit'), [41, null]);
 });
 
+test('leaves no process of the program, not even a stopped one, after SIGKILL', {
+  skip: process.platform === 'win32',
+  timeout: 30_000,
+}, async () => {
+  const program = `
+    require('node:child_process').spawn('sleep', ['60'], { stdio: 'inherit' }).kill('SIGSTOP');
+    console.log('up');`;
+  const parent = `import { killGroupAtExit, runNode } from '${script}'; killGroupAtExit(runNode(['-e', ${JSON.stringify(program)}]).child); console.log('guarded');`;
+  const child = spawn(process.execPath, ['--input-type=module', '-e', parent]);
+  await until(child, 'guarded\nup');
+  child.kill('SIGKILL');
+  // The output ends when the last process that inherited it has exited.
+  await once(child.stdout.resume(), 'end');
+});
+
 test('distinguishes the duplicate of an interrupt from the next one', async () => {
   const { echoFilter } = (await import(script)) as { echoFilter: () => (signal: string, now: number) => boolean };
   const isFresh = echoFilter();
