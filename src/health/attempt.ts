@@ -87,7 +87,7 @@ export function attempt(target: CheckTarget, signal: AbortSignal, open: (attempt
         const stage = stopwatch.stage();
         // A response that is only a little late is still read, so that the server can finish it.
         const stop = stage === 'connect' || stage === 'tls' ? abandon : end;
-        stop(`${noAnswer} within ${durationText(target.timeoutMs)} (${stageWords[stage]})`);
+        stop(timedOut(target, stage));
       });
     const received = () => {
       isComplete = true;
@@ -137,7 +137,11 @@ function readRest(socket: Socket): void {
   });
 }
 
-function closedBy(stage: Stage): string {
+export function timedOut({ timeoutMs }: CheckTarget, stage: Stage): string {
+  return `${noAnswer} within ${durationText(timeoutMs)} (${stageWords[stage]})`;
+}
+
+export function closedBy(stage: Stage): string {
   return `connection closed by the server (${stageWords[stage]})`;
 }
 

@@ -13,8 +13,10 @@ import { createWebSocketCheck } from './websocket-check.ts';
 
 export type Checks = Readonly<Record<CheckTarget['type'], Check>>;
 
+export const userAgent = `opengslb-check/${version}`;
+
 export function createChecks(tlsContexts: TlsContexts = createTlsContexts()): Checks {
-  const options = { userAgent: `opengslb-check/${version}`, tlsContexts };
+  const options = { userAgent, tlsContexts };
   const http = createHttpCheck(options);
   const tcp = createTcpCheck(options);
   const grpc = createGrpcCheck(options);

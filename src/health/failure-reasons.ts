@@ -95,7 +95,10 @@ const families: readonly (readonly [prefix: string, sentence: string])[] = [
 
 /** Returns the sentence for an error of a socket, of TLS or of Node's HTTP client. */
 export function reasonOf(error: unknown): string {
-  const code = connectionErrorCode(error);
+  return reasonOfCode(connectionErrorCode(error));
+}
+
+export function reasonOfCode(code: string): string {
   const known = sentences[code];
   if (known !== undefined) return known;
   const family = families.find(([prefix]) => code.startsWith(prefix));

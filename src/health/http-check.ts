@@ -155,7 +155,7 @@ function followRedirect(exchange: Exchange, response: IncomingMessage, target: C
   discardBody(attempt, response, () => startExchange({ ...exchange, attempt: { ...attempt, target }, redirects: redirects + 1, cookies }));
 }
 
-function wrongStatus(status: number, expected: CheckTarget['expectedStatus']): string | null {
+export function wrongStatus(status: number, expected: CheckTarget['expectedStatus']): string | null {
   if (status < 100) return 'the answer is not HTTP (no such status)';
   if (expected.some(([from, to]) => status >= from && status <= to)) return null;
   const ranges = expected.map(([from, to]) => (from === to ? `${from}` : `${from}-${to}`));

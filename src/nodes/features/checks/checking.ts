@@ -7,6 +7,7 @@ import type { VantagePointSettings } from '../../../events/settings/vantage-poin
 import { type Checks, createChecks } from '../../../health/check-kinds.ts';
 import { countDiscardedResults } from '../../../health/discarded-results.ts';
 import { createHealthChecker, type HealthChecker, type ScheduledCheck, type ServerCheckResult } from '../../../health/health-checker.ts';
+import { createThreadedChecks } from '../../../health/threaded-checks.ts';
 import { createTlsContexts } from '../../../health/tls-contexts.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import type { Logger } from '../../../platform/logger.ts';
@@ -24,6 +25,7 @@ export interface Checking {
   readonly targets: () => readonly ScheduledCheck[];
   /** Replaces the scheduled checks by the current ones; the first call starts checking. */
   readonly assign: () => void;
+  readonly stop: () => Promise<void>;
   /** Reads the TLS files of the checks again. */
   readonly reloadFiles: () => void;
   /** Discarded check results since the start. */
@@ -38,6 +40,9 @@ export interface CheckingParts {
   readonly checks?: Checks;
 }
 
+/** A thread takes about 10 MiB, which fewer checks do not repay. */
+const serversForThread = 100;
+
 export function prepareChecks(
   { engine, world }: Pick<RecoveredEngine, 'engine' | 'world'>,
   { maxConcurrent, secrets, logger, ...parts }: CheckingParts,
@@ -50,10 +55,11 @@ export function prepareChecks(
     settings: vantagePointSettings(engine.state, secrets),
     record: ([first, ...others]) => first && engine.observe(first, ...others),
   });
+  const thread = createThreadedChecks(createChecks(tlsContexts), logger);
   const checker = createHealthChecker({
     clock: world.clock,
     random: world.random,
-    checks: parts.checks ?? createChecks(tlsContexts),
+    checks: parts.checks ?? thread.checks,
     maxConcurrent,
     record([first, ...others], target) {
       engine.observe(recorded(first), ...others.map(recorded));
@@ -66,7 +72,12 @@ export function prepareChecks(
     checker,
     vantagePoints,
     targets,
-    assign: () => checker.setChecks(targets()),
+    assign() {
+      const scheduled = targets();
+      if (scheduled.length >= serversForThread && parts.checks === undefined) thread.enable();
+      checker.setChecks(scheduled);
+    },
+    stop: () => checker.stop().then(thread.close),
     reloadFiles: tlsContexts.reload,
     discardedResults: discarded.total,
   };

@@ -16,7 +16,7 @@ export interface ServerChecks {
 export function setupChecks(node: Node): ServerChecks {
   const { engine, world, logger, secrets } = node;
   const maxConcurrent = concurrentChecksWithinFileLimit(node.configuration.overwatch.validation.max_concurrent, logger);
-  const { checker, vantagePoints, targets, assign, reloadFiles, discardedResults } = prepareChecks(node, {
+  const { checker, vantagePoints, targets, assign, stop, reloadFiles, discardedResults } = prepareChecks(node, {
     maxConcurrent,
     secrets,
     logger,
@@ -26,7 +26,7 @@ export function setupChecks(node: Node): ServerChecks {
   node.onReload((applied) => {
     if (applied) reloadFiles();
   });
-  node.onStart(assign, checker.stop);
+  node.onStart(assign, stop);
   node.onStart(vantagePoints.start, vantagePoints.stop);
   node.readiness('health', isReady);
   node.routes((api, context) => healthRoutes(api, context, vantagePoints.status));
