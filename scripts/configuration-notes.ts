@@ -5,7 +5,7 @@ export const notes: Readonly<Record<string, string>> = {
   'health_check.type': 'Backends of agents also have `warp`: a gateway container sends its traffic through Cloudflare WARP.',
   'health_check.failure_threshold': 'A higher value tolerates short failures, but keeps a failed server in DNS for longer.',
   'health_check.success_threshold': 'A higher value keeps a flapping server out of DNS.',
-  'monitor.max_concurrent': 'With fewer, hanging servers delay other checks; more need memory and open files.',
+  'monitor.max_concurrent': 'With too few, hanging servers delay other checks.',
   'lease.ttl': 'Shorter interruptions change no holder.',
   'dns_update[].port': 'Port of the nameserver.',
   'tsig.algorithm': 'Algorithm of the key.',

@@ -74,7 +74,7 @@ export function resultOf({ ok, status, error, dnsUs, connectUs, tlsUs, firstByte
   return { ok, status, error, dnsUs, connectUs, tlsUs, firstByteUs, totalUs };
 }
 
-/** Runs one check. `signal` aborts it, which counts as a failure. */
+/** Runs one check. `signal` aborts it, which counts as a failure. The signal is used again: a check removes its listeners when it ends. */
 export type Check = (target: CheckTarget, signal: AbortSignal) => Promise<FullResult>;
 
 /** All limits of health checks (I9). They bound the cost of any response that a server can send. */

@@ -1,138 +1,161 @@
 /**
  * Limits concurrent health checks. There are `maxConcurrent` slots and two lanes, each with its own queue and limit.
  * Unresponsive servers hold a slot for a whole timeout; the lanes prevent them from delaying the checks of other servers.
+ * Of the lanes with a free slot, urgent checks start first, and then the check that has been due longest.
  *
  *     lane      | servers                                    | limit
  *     passing   | the last check succeeded                   | 7/8 of the slots, so that recovery is detected under any load
  *     other     | the last check failed, or none has ended   | 1/2 of the slots; for monitors 3/4, so that a large outage is detected in time
  *
- * New servers use the second lane: a thousand of them may all be down, and must not delay the first lane.
+ * New servers use the second lane: a thousand of them may all be down, and must not take the slots of the first lane.
  *
  * In addition, each endpoint has a window, so that checks for many names do not overload one server. The window works like
- * the congestion window of TCP (RFC 5681), and is deleted with the last check of the endpoint:
+ * the congestion window of TCP (RFC 5681), and is deleted when the endpoint is idle after an answer:
  *
  *     a check of the endpoint                   the window
  *     starts, the first                         is `windowMin`
  *     succeeds slowly                           is halved, down to `windowMin`: the server is overloaded
- *     ends otherwise, while the window is full  grows by one: the server is fast, or down and cannot be overloaded
+ *     ends otherwise, while the window is full  grows by one
+ *     is unanswered, `windowMin` in a row       does not apply until the next answer: the server is down, and its checks must end in time
  */
 import assert from 'node:assert/strict';
-import { getOrCreate } from '../projections/endpoint.ts';
+import { type Agenda, createAgenda } from './schedule.ts';
 
-/** In order of priority. */
-const lanes = ['passing', 'other'] as const;
-export type Lane = (typeof lanes)[number];
+export type Lane = 'passing' | 'other';
+
+/** How a check ended. `slow`: it succeeded, but took long. `unanswered`: it failed after a long wait, without a response. */
+export type Outcome = 'normal' | 'slow' | 'unanswered';
 
 /** Minimum number of concurrent checks of one endpoint. */
 export const windowMin = 4;
 
+/** The request of an item for a slot. */
+export interface Ticket<T> {
+  readonly item: T;
+  readonly lane: Lane;
+  readonly dueAt: number;
+  readonly isUrgent: boolean;
+}
+
 export interface Slots<T> {
-  /** Adds the item to the end of the queue, or of its priority part (`isFirst`). An item in both parts is taken once. */
-  wait(item: T, lane: Lane, isFirst: boolean): void;
+  /** Queues the item. An item that is queued already keeps its place, unless it becomes urgent. */
+  wait(ticket: Ticket<T>): void;
   /** Removes the item from the queues. */
   leave(item: T): void;
   /** Takes a slot for the next item; `free` returns the slot. */
-  take(): { readonly item: T; readonly lane: Lane } | undefined;
-  /** `isSlow`: the check succeeded, but took long. */
-  free(item: T, lane: Lane, isSlow: boolean): void;
-}
-
-/** Items in insertion order, with their lanes. A Map keeps this order and removes any item in constant time. */
-interface Queue<T> {
-  readonly first: Map<T, Lane>;
-  readonly later: Map<T, Lane>;
+  take(): Ticket<T> | undefined;
+  free(ticket: Ticket<T>, outcome: Outcome): void;
 }
 
 /** Check state of one endpoint. */
 interface Endpoint<T> {
   running: number;
   window: number;
+  /** Unanswered checks in a row. */
+  unanswered: number;
   /** Checks that became due while the window was full. */
-  readonly waiting: Queue<T>;
+  waiting: Agenda<Ticket<T>> | undefined;
 }
 
 /** The part of the slots that servers of the second lane may use. */
 export const otherShare = { servers: 1 / 2, monitors: 3 / 4 } as const;
 
+/** Urgent checks are queued as if they had been due so much longer. */
+const urgentMs = 2 ** 48;
+const never = Number.POSITIVE_INFINITY;
+
 /** `maxConcurrent`: at least 2; with less, unresponsive servers could hold every slot. */
 export function createSlots<T>(maxConcurrent: number, endpointOf: (item: T) => string, share: number = otherShare.servers): Slots<T> {
   assert(maxConcurrent >= 2, 'at least 2 slots are required');
-  const limits: Readonly<Record<Lane, number>> = {
-    passing: maxConcurrent - Math.max(1, Math.floor(maxConcurrent / 8)),
-    other: Math.floor(maxConcurrent * share),
-  };
-  const queues: Readonly<Record<Lane, Queue<T>>> = { passing: newQueue(), other: newQueue() };
-  const taken = { passing: 0, other: 0 };
+  const newLane = (limit: number) => ({ limit, taken: 0, queue: createAgenda<Ticket<T>>() });
+  const passing = newLane(Math.min(maxConcurrent - 1, Math.ceil((maxConcurrent * 7) / 8)));
+  const other = newLane(Math.floor(maxConcurrent * share));
+  const laneOf = ({ lane }: Ticket<T>) => (lane === 'passing' ? passing : other);
+  const tickets = new Map<T, Ticket<T>>();
   const endpoints = new Map<string, Endpoint<T>>();
 
-  function remove(item: T): void {
-    for (const queue of [queues.passing, queues.other, endpoints.get(endpointOf(item))?.waiting]) {
-      queue?.first.delete(item);
-      queue?.later.delete(item);
-    }
+  function remove(ticket: Ticket<T>): void {
+    tickets.delete(ticket.item);
+    laneOf(ticket).queue.drop(ticket);
+    endpoints.get(endpointOf(ticket.item))?.waiting?.drop(ticket);
   }
 
   /** Whether the window of the endpoint allows another check; if not, the item waits in the endpoint's queue. */
-  function enter(item: T, lane: Lane, isFirst: boolean): boolean {
-    const endpoint = getOrCreate(endpoints, endpointOf(item), () => ({ running: 0, window: windowMin, waiting: newQueue<T>() }));
-    const isAllowed = endpoint.running < endpoint.window;
-    if (isAllowed) endpoint.running += 1;
-    else endpoint.waiting[isFirst ? 'first' : 'later'].set(item, lane);
-    return isAllowed;
+  function enter(ticket: Ticket<T>): boolean {
+    const key = endpointOf(ticket.item);
+    const endpoint = endpoints.get(key);
+    if (endpoint === undefined) endpoints.set(key, { running: 1, window: windowMin, unanswered: 0, waiting: undefined });
+    else if (availableOf(endpoint) > 0) endpoint.running += 1;
+    else {
+      endpoint.waiting ??= createAgenda();
+      enqueue(endpoint.waiting, ticket);
+      return false;
+    }
+    return true;
   }
 
-  /** Moves waiting items, as many as the window allows, to the priority part of their lanes: they have already waited. */
+  /** Returns waiting items to their lanes, as many as the window allows. */
   function releaseWaiting(key: string): void {
     const endpoint = endpoints.get(key);
     if (endpoint === undefined) return;
-    const { running, window, waiting } = endpoint;
-    let available = window - running;
-    for (const queue of [waiting.first, waiting.later]) {
-      for (const [item, lane] of queue) {
-        if (available <= 0) return;
-        available -= 1;
-        queue.delete(item);
-        queues[lane].first.set(item, lane);
-      }
+    if (endpoint.running === 0 && endpoint.unanswered === 0 && endpoint.waiting?.next() === undefined) endpoints.delete(key);
+    for (let available = availableOf(endpoint); available > 0; available--) {
+      const ticket = endpoint.waiting?.take(never);
+      if (ticket === undefined) break;
+      enqueue(laneOf(ticket).queue, ticket);
     }
-    if (running === 0) endpoints.delete(key);
   }
 
+  const firstOf = ({ taken, limit, queue }: typeof passing) => (taken < limit ? (queue.next() ?? never) : never);
+
   return {
-    wait(item, lane, isFirst) {
-      queues[lane][isFirst ? 'first' : 'later'].set(item, lane);
+    wait(ticket) {
+      const before = tickets.get(ticket.item);
+      if (before !== undefined && (before.isUrgent || !ticket.isUrgent)) return;
+      if (before !== undefined) remove(before);
+      tickets.set(ticket.item, ticket);
+      enqueue(laneOf(ticket).queue, ticket);
     },
     leave(item) {
-      remove(item);
-      releaseWaiting(endpointOf(item));
+      const ticket = tickets.get(item);
+      if (ticket !== undefined) remove(ticket);
+      const key = endpointOf(item);
+      const endpoint = endpoints.get(key);
+      // The item may be the last one of its endpoint.
+      if (endpoint?.running === 0) endpoint.unanswered = 0;
+      releaseWaiting(key);
     },
     take() {
-      if (taken.passing + taken.other >= maxConcurrent) return undefined;
-      for (const lane of lanes) {
-        if (taken[lane] >= limits[lane]) continue;
-        for (const part of ['first', 'later'] as const) {
-          for (const item of queues[lane][part].keys()) {
-            remove(item);
-            if (!enter(item, lane, part === 'first')) continue;
-            taken[lane] += 1;
-            return { item, lane };
-          }
-        }
+      while (passing.taken + other.taken < maxConcurrent) {
+        const lane = firstOf(other) < firstOf(passing) ? other : passing;
+        const ticket = lane.taken < lane.limit ? lane.queue.take(never) : undefined;
+        if (ticket === undefined) break;
+        if (!enter(ticket)) continue;
+        tickets.delete(ticket.item);
+        lane.taken += 1;
+        return ticket;
       }
       return undefined;
     },
-    free(item, lane, isSlow) {
-      taken[lane] -= 1;
-      const endpoint = endpoints.get(endpointOf(item));
+    free(ticket, outcome) {
+      laneOf(ticket).taken -= 1;
+      const key = endpointOf(ticket.item);
+      const endpoint = endpoints.get(key);
       assert(endpoint !== undefined, 'a running check has an endpoint');
-      if (isSlow) endpoint.window = Math.max(windowMin, endpoint.window >> 1);
-      else if (endpoint.running >= endpoint.window) endpoint.window += 1;
+      if (outcome === 'slow') endpoint.window = Math.max(windowMin, endpoint.window >> 1);
+      else if (endpoint.running >= endpoint.window && endpoint.unanswered < windowMin) endpoint.window += 1;
+      endpoint.unanswered = outcome === 'unanswered' ? endpoint.unanswered + 1 : 0;
       endpoint.running -= 1;
-      releaseWaiting(endpointOf(item));
+      releaseWaiting(key);
     },
   };
 }
 
-function newQueue<T>(): Queue<T> {
-  return { first: new Map(), later: new Map() };
+function enqueue<T>(queue: Agenda<Ticket<T>>, ticket: Ticket<T>): void {
+  queue.put(ticket, ticket.isUrgent ? ticket.dueAt - urgentMs : ticket.dueAt);
+}
+
+/** The number of further checks that the endpoint may have. */
+function availableOf<T>({ running, window, unanswered }: Endpoint<T>): number {
+  return unanswered >= windowMin ? Number.POSITIVE_INFINITY : window - running;
 }

@@ -13,20 +13,22 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import type { Clock, RandomSource } from '../platform/clock.ts';
+import type { Clock } from '../platform/clock.ts';
 import { endpointText } from '../projections/endpoint.ts';
 import { type CheckResult, type CheckTarget, resultOf } from './check.ts';
 import type { Checks } from './check-kinds.ts';
-import { createSlots, type Lane, windowMin } from './concurrency.ts';
+import { createSlots, type Lane, type Outcome, type Ticket, windowMin } from './concurrency.ts';
 import type { DiscardCause } from './discarded-results.ts';
+import { createDispatcher } from './dispatcher.ts';
 import { isWithoutResources } from './failure-reasons.ts';
+import { nextInPhase, phaseOf } from './phase.ts';
 import { createAgenda } from './schedule.ts';
 
 export interface ScheduledCheck {
   readonly service: string;
   readonly address: string;
   readonly port: number;
-  /** Time between the starts of two checks, with 10 % jitter. */
+  /** Time between the starts of two checks. */
   readonly intervalMs: number;
   readonly check: CheckTarget;
 }
@@ -40,8 +42,6 @@ export interface ServerCheckResult extends CheckResult {
 
 export interface HealthCheckerOptions {
   readonly clock: Clock;
-  /** Source of the jitter, which spreads checks that started together. */
-  readonly random: RandomSource;
   readonly checks: Checks;
   /** Maximum number of concurrent checks; at least 2. */
   readonly maxConcurrent: number;
@@ -69,6 +69,7 @@ export interface HealthChecker {
 }
 
 interface Backend {
+  readonly key: string;
   readonly target: ScheduledCheck;
   readonly check: SharedCheck;
 }
@@ -81,26 +82,30 @@ interface SharedCheck {
   /** Digest of the check settings. */
   readonly key: string;
   readonly target: CheckTarget;
+  readonly endpoint: string;
   readonly intervalMs: number;
-  /** Keys of the backends that share the check. Empty: all were removed while the check was running. */
-  readonly backends: string[];
+  /** The backends that share the check. Empty: all were removed while the check was running. */
+  backends: readonly Backend[];
+  /** Scheduled checks start a whole number of intervals from this time. */
+  phaseAt: number;
   lane: Lane;
   /** Discarded results since the last result without a stall. */
   discarded: number;
+  /** Of the running check. */
   running: AbortController | undefined;
 }
 
 const discardedMax = 2;
+/** Unused abort controllers that are kept. */
+const controllersMax = 1_024;
 /** A check is slow if it takes more than a quarter of its timeout. */
 const slowUsPerMs = 250;
-/** Jitter, as a fraction of the interval. */
-const jitter = 0.1;
 /** Maximum delay between new checks of one endpoint, for any interval. */
 const spreadMsMax = 50;
 /** Each backend has its own event, and the engine must be able to accept all events of one check at once. */
 const backendsOfCheckMax = 1_000;
 
-export function createHealthChecker({ clock, random, checks, maxConcurrent, record, discarded }: HealthCheckerOptions): HealthChecker {
+export function createHealthChecker({ clock, checks, maxConcurrent, record, discarded }: HealthCheckerOptions): HealthChecker {
   const backends = new Map<string, Backend>();
   /** By check key: the newest check with these settings. */
   const sharedChecks = new Map<string, SharedCheck>();
@@ -108,81 +113,65 @@ export function createHealthChecker({ clock, random, checks, maxConcurrent, reco
   const callers: Callers = new Map();
   const callersOfRunning: Callers = new Map();
   const agenda = createAgenda<SharedCheck>();
-  const slots = createSlots<SharedCheck>(maxConcurrent, endpointOf);
+  const slots = createSlots<SharedCheck>(maxConcurrent, ({ endpoint }) => endpoint);
+  const runQueued = createDispatcher({ clock, agenda, slots, due: queue, start: run });
+  /** Controllers of ended checks that were not aborted: a new one is expensive. */
+  const controllers: AbortController[] = [];
   let running = 0;
-  let timer: { readonly at: number; readonly cancel: () => void } | undefined;
   let stopping: Promise<void> | undefined;
   let onIdle = () => {};
 
-  /** Starts queued checks while slots are free, and sets one timer for the next scheduled check. */
-  function runQueued(): void {
-    for (let next = slots.take(); next !== undefined; next = slots.take()) void run(next.item, next.lane);
-    const at = agenda.next();
-    if (at === timer?.at) return;
-    timer?.cancel();
-    timer = at === undefined ? undefined : { at, cancel: clock.schedule(at, () => onDue(at)) };
-  }
-
-  /** The timer defines that `at` has been reached: a clock that does not advance must not stop the checks. */
-  function onDue(at: number): void {
-    timer = undefined;
-    const to = Math.max(at, clock.now());
-    for (let due = agenda.take(to); due !== undefined; due = agenda.take(to)) queue(due);
-    runQueued();
-  }
-
-  function queue(check: SharedCheck): void {
+  function queue(check: SharedCheck, dueAt: number = clock.now()): void {
     agenda.drop(check);
-    slots.wait(check, check.lane, isUrgent(check));
+    slots.wait({ item: check, lane: check.lane, dueAt, isUrgent: isUrgent(check) });
   }
 
   function isUrgent({ backends: own }: SharedCheck): boolean {
-    return callers.size > 0 && own.some((key) => callers.has(key));
+    return callers.size > 0 && own.some(({ key }) => callers.has(key));
   }
 
-  async function run(check: SharedCheck, lane: Lane): Promise<void> {
-    const { target, intervalMs } = check;
+  async function run(ticket: Ticket<SharedCheck>): Promise<void> {
+    const check = ticket.item;
+    const { target } = check;
     assert(check.backends.length > 0 && check.running === undefined, 'a check has backends and runs once at a time');
-    const abort = new AbortController();
+    const abort = controllers.pop() ?? new AbortController();
     check.running = abort;
     running += 1;
-    if (callers.size > 0) for (const key of check.backends) moveCallers(key, callers, callersOfRunning);
+    if (callers.size > 0) for (const { key } of check.backends) moveCallers(key, callers, callersOfRunning);
     const startedAt = clock.now();
     const measured = await checks[target.type](target, abort.signal);
-    const { isStalled = false } = measured;
-    const result = resultOf(measured);
     check.running = undefined;
     running -= 1;
-    slots.free(check, lane, result.ok && result.totalUs > target.timeoutMs * slowUsPerMs);
-    if (abort.signal.aborted) {
-      begin(check);
-    } else if (isStalled && !result.ok && check.discarded < discardedMax) {
-      check.discarded += 1;
-      discarded?.('stalled');
-      for (const key of check.backends) moveCallers(key, callersOfRunning, callers);
-      slots.wait(check, check.lane, true);
-    } else {
-      if (result.ok || !isStalled) check.discarded = 0;
-      const isDiscarded = isWithoutResources(result.error);
-      if (!isDiscarded) check.lane = result.ok ? 'passing' : 'other';
-      const recorded = check.backends.map((key) => {
-        const { service, address, port } = (backends.get(key) as Backend).target;
-        const validation = { service, address, port, ...result };
-        return { validation, answers: callersOfRunning.get(key) ?? [] };
-      });
-      for (const key of check.backends) callersOfRunning.delete(key);
-      if (isUrgent(check)) queue(check);
-      else agenda.put(check, startedAt + jittered(intervalMs));
-      if (isDiscarded) discarded?.('withoutResources');
-      else record(recorded.map(({ validation }) => validation) as [ServerCheckResult, ...ServerCheckResult[]], target);
-      for (const { validation, answers } of recorded) for (const answer of answers) answer(validation);
+    slots.free(ticket, outcomeOf(measured, target));
+    if (abort.signal.aborted) begin(check);
+    else {
+      if (controllers.length < controllersMax) controllers.push(abort);
+      finish(check, startedAt, resultOf(measured), measured.isStalled === true);
     }
     runQueued();
     if (running === 0) onIdle();
   }
 
-  function jittered(intervalMs: number): number {
-    return Math.round(intervalMs * (1 - jitter + 2 * jitter * random()));
+  /** Records or discards the result, and schedules the next check. */
+  function finish(check: SharedCheck, startedAt: number, result: CheckResult, isStalled: boolean): void {
+    const own = check.backends;
+    if (isStalled && !result.ok && check.discarded < discardedMax) {
+      check.discarded += 1;
+      discarded?.('stalled');
+      for (const { key } of own) moveCallers(key, callersOfRunning, callers);
+      slots.wait({ item: check, lane: check.lane, dueAt: clock.now(), isUrgent: true });
+      return;
+    }
+    if (result.ok || !isStalled) check.discarded = 0;
+    const isDiscarded = isWithoutResources(result.error);
+    if (!isDiscarded) check.lane = result.ok ? 'passing' : 'other';
+    const validations = own.map(({ target: { service, address, port } }) => ({ service, address, port, ...result }));
+    // Callers continue in a later microtask, after `record`.
+    if (callersOfRunning.size > 0) for (const [index, { key }] of own.entries()) answerCallers(key, callersOfRunning, validations[index]);
+    if (isUrgent(check)) queue(check);
+    else agenda.put(check, nextInPhase(startedAt, check.phaseAt, check.intervalMs));
+    if (isDiscarded) discarded?.('withoutResources');
+    else record(validations as [ServerCheckResult, ...ServerCheckResult[]], check.target);
   }
 
   /** Called after a cancelled check has ended: backends that joined it meanwhile are new. */
@@ -194,8 +183,8 @@ export function createHealthChecker({ clock, random, checks, maxConcurrent, reco
   }
 
   /** Moves the callers of a running check to the next check. */
-  function leave(key: string, check: SharedCheck): void {
-    check.backends.splice(check.backends.indexOf(key), 1);
+  function leave({ key, check }: Backend): void {
+    check.backends = check.backends.filter((backend) => backend.key !== key);
     moveCallers(key, callersOfRunning, callers);
     if (check.backends.length > 0) return;
     agenda.drop(check);
@@ -214,29 +203,31 @@ export function createHealthChecker({ clock, random, checks, maxConcurrent, reco
       .update(JSON.stringify([target.intervalMs, target.check]))
       .digest('base64');
     let check = sharedChecks.get(key);
-    if (check !== undefined && check.backends.length < backendsOfCheckMax) check.backends.push(backend);
-    else {
+    if (check === undefined || check.backends.length >= backendsOfCheckMax) {
       const { intervalMs, check: settings } = target;
-      check = { key, target: settings, intervalMs, backends: [backend], lane: 'other', discarded: 0, running: undefined };
+      const endpoint = endpointText(settings.address, settings.port);
+      const phaseAt = phaseOf(clock.now(), intervalMs);
+      check = { key, target: settings, endpoint, intervalMs, backends: [], phaseAt, lane: 'other', discarded: 0, running: undefined };
       sharedChecks.set(key, check);
     }
-    backends.set(backend, { target, check });
+    const joined = { key: backend, target, check };
+    check.backends = check.backends.concat(joined);
+    backends.set(backend, joined);
     return check;
   }
 
   function replace(targets: ReadonlyMap<string, ScheduledCheck>): void {
-    for (const [key, { check }] of backends) {
+    for (const [key, backend] of backends) {
       if (targets.has(key)) continue;
       backends.delete(key);
-      leave(key, check);
-      for (const answer of callers.get(key) ?? []) answer(undefined);
-      callers.delete(key);
+      leave(backend);
+      answerCallers(key, callers, undefined);
     }
     const joined = new Set<SharedCheck>();
     for (const [key, target] of targets) {
       const before = backends.get(key);
       if (isDeepStrictEqual(before?.target, target)) continue;
-      if (before !== undefined) leave(key, before.check);
+      if (before !== undefined) leave(before);
       joined.add(join(key, target));
     }
     spread([...joined].filter((check) => check.running === undefined && check.backends.length > 0));
@@ -248,18 +239,22 @@ export function createHealthChecker({ clock, random, checks, maxConcurrent, reco
     const now = clock.now();
     const byEndpoint = new Map<string, SharedCheck[]>();
     for (const check of newChecks) {
-      const endpoint = endpointOf(check);
+      const { endpoint } = check;
       const others = byEndpoint.get(endpoint);
       if (others === undefined) byEndpoint.set(endpoint, [check]);
       else others.push(check);
     }
+    let immediate = 0;
     for (const checksOfOne of byEndpoint.values()) {
       for (const [index, check] of checksOfOne.entries()) {
         const gapMs = Math.min(check.intervalMs / checksOfOne.length, spreadMsMax);
-        if (index < windowMin || isUrgent(check)) queue(check);
-        else {
+        if (index < windowMin || isUrgent(check)) {
+          check.phaseAt = phaseOf(now, check.intervalMs, immediate++);
+          queue(check, now);
+        } else {
+          check.phaseAt = phaseOf(now + (index - windowMin + 1) * gapMs, check.intervalMs);
           slots.leave(check);
-          agenda.put(check, Math.round(now + (index - windowMin + 1) * gapMs));
+          agenda.put(check, check.phaseAt);
         }
       }
     }
@@ -294,8 +289,15 @@ function keyOf({ service, address, port }: ScheduledCheck): string {
   return `${service} ${endpointText(address, port)}`;
 }
 
-function endpointOf({ target }: SharedCheck): string {
-  return endpointText(target.address, target.port);
+function outcomeOf({ ok, status, totalUs }: CheckResult, { timeoutMs }: CheckTarget): Outcome {
+  if (totalUs <= timeoutMs * slowUsPerMs) return 'normal';
+  if (ok) return 'slow';
+  return status === null ? 'unanswered' : 'normal';
+}
+
+function answerCallers(key: string, from: Callers, validation: ServerCheckResult | undefined): void {
+  for (const answer of from.get(key) ?? []) answer(validation);
+  from.delete(key);
 }
 
 function moveCallers(key: string, from: Callers, to: Callers): void {

@@ -18,55 +18,24 @@ interface Entry<T> {
   readonly at: number;
   /** Sequence number of entries, which keeps the order of equal times. */
   readonly sequence: number;
+  /** Position in the heap. */
+  index: number;
 }
 
 export function createAgenda<T>(): Agenda<T> {
   /** Binary heap: each entry precedes the entries at 2i + 1 and 2i + 2. */
   const heap: Entry<T>[] = [];
-  const indexOf = new Map<T, number>();
+  const entries = new Map<T, Entry<T>>();
   let lastSequence = 0;
 
-  const isBefore = (a: Entry<T>, b: Entry<T>) => a.at < b.at || (a.at === b.at && a.sequence < b.sequence);
-  const set = (index: number, entry: Entry<T>) => {
-    heap[index] = entry;
-    indexOf.set(entry.item, index);
-  };
-
-  /** Moves `entry` up from `from` to its position. */
-  const moveUp = (entry: Entry<T>, from: number) => {
-    let index = from;
-    while (index > 0) {
-      const above = (index - 1) >> 1;
-      const parent = heap[above] as Entry<T>;
-      if (!isBefore(entry, parent)) break;
-      set(index, parent);
-      index = above;
-    }
-    set(index, entry);
-  };
-
-  /** Moves `entry` down from `from` to its position. */
-  const moveDown = (entry: Entry<T>, from: number) => {
-    let index = from;
-    for (;;) {
-      const left = 2 * index + 1;
-      const [one, other] = [heap[left], heap[left + 1]];
-      const child = one !== undefined && other !== undefined && isBefore(other, one) ? other : one;
-      if (child === undefined || !isBefore(child, entry)) break;
-      set(index, child);
-      index = child === one ? left : left + 1;
-    }
-    set(index, entry);
-  };
-
   const drop = (item: T) => {
-    const index = indexOf.get(item);
-    if (index === undefined) return;
-    indexOf.delete(item);
-    const last = heap.pop();
-    if (last === undefined || last.item === item) return;
-    moveDown(last, index);
-    moveUp(last, indexOf.get(last.item) as number);
+    const entry = entries.get(item);
+    if (entry === undefined) return;
+    entries.delete(item);
+    const last = heap.pop() as Entry<T>;
+    if (last === entry) return;
+    moveDown(heap, last, entry.index);
+    moveUp(heap, last, last.index);
   };
 
   return {
@@ -74,8 +43,9 @@ export function createAgenda<T>(): Agenda<T> {
     put(item, at) {
       drop(item);
       lastSequence += 1;
-      const entry = { item, at, sequence: lastSequence };
-      moveUp(entry, heap.length);
+      const entry = { item, at, sequence: lastSequence, index: heap.length };
+      entries.set(item, entry);
+      moveUp(heap, entry, heap.length);
     },
     drop,
     take(to) {
@@ -85,4 +55,40 @@ export function createAgenda<T>(): Agenda<T> {
       return first.item;
     },
   };
+}
+
+function isBefore<T>(a: Entry<T>, b: Entry<T>): boolean {
+  return a.at < b.at || (a.at === b.at && a.sequence < b.sequence);
+}
+
+function place<T>(heap: Entry<T>[], entry: Entry<T>, index: number): void {
+  heap[index] = entry;
+  entry.index = index;
+}
+
+/** Moves `entry` up from `from` to its position. */
+function moveUp<T>(heap: Entry<T>[], entry: Entry<T>, from: number): void {
+  let index = from;
+  while (index > 0) {
+    const above = (index - 1) >> 1;
+    const parent = heap[above] as Entry<T>;
+    if (!isBefore(entry, parent)) break;
+    place(heap, parent, index);
+    index = above;
+  }
+  place(heap, entry, index);
+}
+
+/** Moves `entry` down from `from` to its position. */
+function moveDown<T>(heap: Entry<T>[], entry: Entry<T>, from: number): void {
+  let index = from;
+  for (let left = 2 * index + 1; left < heap.length; left = 2 * index + 1) {
+    const isRight = left + 1 < heap.length && isBefore(heap[left + 1] as Entry<T>, heap[left] as Entry<T>);
+    const below = isRight ? left + 1 : left;
+    const child = heap[below] as Entry<T>;
+    if (!isBefore(child, entry)) break;
+    place(heap, child, index);
+    index = below;
+  }
+  place(heap, entry, index);
 }

@@ -26,12 +26,16 @@ export function simulatedChecks({ observer, clock, servers, network, now }: Simu
       const isAnswered = response !== undefined && response.afterMs < target.timeoutMs;
       const afterMs = isAnswered ? response.afterMs : target.timeoutMs;
       const timeout = `${noAnswer} within ${durationText(target.timeoutMs)} (${isConnected ? stageWords.firstByte : stageWords.connect})`;
-      const end = () => resolve(isAnswered ? resultOf(target, response) : resultOf(target, { afterMs, status: null, error: timeout }));
+      const end = () => {
+        signal.removeEventListener('abort', abort);
+        resolve(isAnswered ? resultOf(target, response) : resultOf(target, { afterMs, status: null, error: timeout }));
+      };
       const cancel = clock.schedule(clock.now() + afterMs, end);
-      signal.addEventListener('abort', () => {
+      const abort = () => {
         cancel();
         end();
-      });
+      };
+      signal.addEventListener('abort', abort);
     });
   return Object.fromEntries(Object.keys(checkTypes).map((type) => [type, check])) as unknown as Checks;
 }

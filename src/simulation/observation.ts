@@ -51,8 +51,6 @@ export interface ObservedService {
   readonly quietMs: number;
 }
 
-/** Check intervals vary by 10 %, so that not all checks start together. */
-const jitter = 1.1;
 /** Time for the response of a server and the turn of the engine. */
 const marginMs = 1_000;
 
@@ -60,7 +58,7 @@ function limitsOf({ configuration }: State, server: Server): Pick<ObservedServer
   if (configuration === undefined) return { leavesWithinMs: Infinity, returnsWithinMs: Infinity };
   const { intervalMs, timeoutMs } = checkSettingsOf(configuration, server);
   const { failure, success } = thresholdsOf(configuration, server);
-  const within = (results: number) => results * intervalMs * jitter + timeoutMs + marginMs;
+  const within = (results: number) => results * intervalMs + timeoutMs + marginMs;
   // A check that began before a server worked again can still fail.
   return { leavesWithinMs: within(failure), returnsWithinMs: within(success + 1) };
 }

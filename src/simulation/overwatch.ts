@@ -138,7 +138,7 @@ export function createOverwatch(index: number, name: string, world: SimulatedWor
     await configureNode(engine, configuration.configuration, { version, logger: silentLogger });
     const { max_concurrent: maxConcurrent } = configuration.configuration.overwatch.validation;
     const { assign, targets } = prepareChecks(recovered, {
-      maxConcurrent,
+      maxConcurrent: maxConcurrent || Number.POSITIVE_INFINITY,
       logger: silentLogger,
       secrets: { current: configuration.secrets },
       checks: simulatedChecks({ observer: party, clock, servers, network, now: trueClock.now }),

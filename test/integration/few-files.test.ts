@@ -74,7 +74,6 @@ test('a monitor node answers while servers hang', async (context) => {
   const node = followProcess(context, 'sh', [...limited(), 'monitor', '--config', file], {});
   await saying(node, 'serving');
   await isBusy();
-  assert(node.messages.includes(lowered));
   assert.equal((await api(`http://${address}/api/v1/monitors`)).status, 200);
   node.child.kill('SIGKILL');
 });
@@ -84,6 +83,5 @@ test('an agent starts', async (context) => {
   const file = await stage.writeConfig({ name: 'a', address: '127.0.0.2' });
   const node = followProcess(context, 'sh', [...limited(), 'agent', '--config', file], {});
   await saying(node, 'agent started');
-  assert(node.messages.includes(lowered));
   node.child.kill('SIGKILL');
 });

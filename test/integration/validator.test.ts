@@ -47,7 +47,6 @@ test('two hundred servers that never respond do not delay ten that do', { timeou
   const startedAt = performance.now();
   const validator = createHealthChecker({
     clock: systemClock(),
-    random: Math.random,
     checks: { ...checks, http: (of, signal) => (of.port === dead.port ? checkDead : checks.http)(of, signal) },
     maxConcurrent: 16,
     record: (validations) => {

@@ -55,21 +55,22 @@ test('every server is checked eventually, and every request is answered', async 
         return new Promise((resolve) => {
           const end = (isOk: boolean) => {
             running -= 1;
+            signal.removeEventListener('abort', abort);
             const phases = { dnsUs: null, connectUs: null, tlsUs: null, firstByteUs: null };
             resolve({ ok: isOk, status: null, error: isOk ? null : 'no', ...phases, totalUs: takesMs * 1_000, isStalled });
           };
           const cancel = clock.schedule(clock.now() + takesMs, () => end(ok));
-          signal.addEventListener('abort', () => {
+          const abort = () => {
             cancel();
             setImmediate(() => end(false));
-          });
+          };
+          signal.addEventListener('abort', abort);
         });
       };
       const recordedAt = new Map<string, number>();
       const keyOf = ({ service, port }: Pick<ScheduledCheck, 'service' | 'port'>) => `${service} ${port}`;
       const validator = createHealthChecker({
         clock,
-        random: () => 0.5,
         checks: everyCheck(check),
         maxConcurrent,
         record: (validations) => {

@@ -1,7 +1,7 @@
 /** The sections `monitor` and `webhooks`: the node that runs monitors, and its notifications. */
 import { z } from 'zod';
 import { duration } from '../values/scalars.ts';
-import { httpUrl, path } from './fields.ts';
+import { concurrentChecks, httpUrl, path } from './fields.ts';
 import { monitorSettings, monitorsMax } from './monitor.ts';
 import { lease } from './stores.ts';
 
@@ -16,8 +16,8 @@ export const monitor = z.strictObject({
   node_id: z.string().min(1).max(253).optional(),
   /** Interval between reloads of the monitors in the database. At least 1s. */
   reload_interval: duration(1000).default('60s'),
-  /** Concurrent checks. By default enough for 5,000 monitors that all wait 10 s for an answer every 30 s. */
-  max_concurrent: z.int().min(2).max(10_000).default(2_500),
+  /** Concurrent checks. `0`: as many as are due, within the limit of open files. */
+  max_concurrent: concurrentChecks,
   /** The lease that allows one node of the datacenter at a time to run the monitors. */
   lease: lease.prefault({}),
   /** Folder of the log and the secrets. */

@@ -2,7 +2,18 @@
 import { z } from 'zod';
 import { durationMs } from '../values/duration.ts';
 import { address, agentName, domainName, duration, serviceName, sha256 } from '../values/scalars.ts';
-import { cidr, dnsServer, gossipKey, gossipPreset, listenAddress, path, reachableAddress, resolverAddress, token } from './fields.ts';
+import {
+  cidr,
+  concurrentChecks,
+  dnsServer,
+  gossipKey,
+  gossipPreset,
+  listenAddress,
+  path,
+  reachableAddress,
+  resolverAddress,
+  token,
+} from './fields.ts';
 import { threshold } from './health-check.ts';
 import { lease } from './stores.ts';
 import { vantagePoint, vantagePointsMax } from './vantage-points.ts';
@@ -140,8 +151,8 @@ export const overwatch = z.strictObject({
       failure_threshold: threshold.optional(),
       /** Successes in a row until an unhealthy server is healthy. Default `2`. */
       success_threshold: threshold.optional(),
-      /** Concurrent health checks. Failing servers use at most half of them. */
-      max_concurrent: z.int().min(2).max(10_000).default(256),
+      /** Concurrent health checks; failing servers use at most half of them. `0`: as many as are due, within the limit of open files. */
+      max_concurrent: concurrentChecks,
       /**
        * Servers whose health checks contain the region's secrets: its headers, except `Host`, `User-Agent` and `Accept`, secret
        * parameters of its path, and its client certificate. `listed`: configured servers, those with a `dns_name` only over TLS with `verify_tls`. `all`: also servers

@@ -118,7 +118,6 @@ export function createAgentCore(options: AgentCoreOptions): AgentCore {
     createAgentReport({
       configuration: active,
       clock,
-      random,
       checks,
       drains,
       containers,

@@ -9,7 +9,7 @@ import { durationMs } from '../../events/values/duration.ts';
 import type { Checks } from '../../health/check-kinds.ts';
 import type { DiscardCause } from '../../health/discarded-results.ts';
 import type { Claims, Signals } from '../../identity/agent-messages.ts';
-import type { Clock, RandomSource } from '../../platform/clock.ts';
+import type { Clock } from '../../platform/clock.ts';
 import type { AgentContainers } from './agent-containers.ts';
 import type { AgentSettings } from './agent-settings.ts';
 import type { AgentStatus } from './control-messages.ts';
@@ -45,7 +45,6 @@ export interface AgentReportOptions {
   /** It has a section `agent`. */
   readonly configuration: Configuration;
   readonly clock: Clock;
-  readonly random: RandomSource;
   readonly checks: Checks;
   readonly maxConcurrent: number;
   readonly drains: Pick<Drains, 'reasonOf'>;
@@ -62,7 +61,7 @@ export interface AgentReportOptions {
 
 /** Starts checks and measurements. */
 export function createAgentReport(options: AgentReportOptions): AgentReport {
-  const { configuration, clock, random, checks, drains, containers, hostAddress, changed, checked, discarded } = options;
+  const { configuration, clock, checks, drains, containers, hostAddress, changed, checked, discarded } = options;
   const settings = configuration.agent as AgentSettings;
   const { predictive } = settings;
   const failures = createErrorRate(durationMs(predictive.error_rate.window));
@@ -79,7 +78,6 @@ export function createAgentReport(options: AgentReportOptions): AgentReport {
   const backends = watchBackends({
     configuration,
     clock,
-    random,
     checks,
     checked,
     discarded,

@@ -11,7 +11,7 @@ import type { CheckTarget } from '../../health/check.ts';
 import type { Checks } from '../../health/check-kinds.ts';
 import type { DiscardCause } from '../../health/discarded-results.ts';
 import { createHealthChecker, type ScheduledCheck, type ServerCheckResult } from '../../health/health-checker.ts';
-import type { Clock, RandomSource } from '../../platform/clock.ts';
+import type { Clock } from '../../platform/clock.ts';
 import { checkSettingsOf, thresholdsOf } from '../../projections/checks.ts';
 import { type ActiveConfiguration, activeConfigurationOf } from '../../projections/configuration.ts';
 import { endpointText } from '../../projections/endpoint.ts';
@@ -47,9 +47,8 @@ export interface WatchedBackends {
 export interface WatchedBackendsOptions {
   readonly configuration: Configuration;
   readonly clock: Clock;
-  readonly random: RandomSource;
   readonly checks: Checks;
-  /** Default: that of the configuration. */
+  /** Default: no limit. */
   readonly maxConcurrent?: number;
   /** Called after a check that changed whether a backend is healthy. */
   readonly changed: () => void;
@@ -63,7 +62,7 @@ export interface WatchedBackendsOptions {
 
 /** Checks all backends immediately, and then each at its own interval. */
 export function watchBackends(options: WatchedBackendsOptions): WatchedBackends {
-  const { configuration, clock, random, checks, changed, failed, checked, discarded = () => {} } = options;
+  const { configuration, clock, checks, changed, failed, checked, discarded = () => {} } = options;
   const { agent } = configuration;
   assert(agent !== undefined, 'the configuration has no agent');
   // Regions apply to overwatches only: a backend has its own settings and the defaults.
@@ -84,8 +83,8 @@ export function watchBackends(options: WatchedBackendsOptions): WatchedBackends 
     changed();
   };
 
-  const { maxConcurrent = configuration.overwatch.validation.max_concurrent } = options;
-  const checker = createHealthChecker({ clock, random, checks, maxConcurrent, discarded, record: (results) => results.forEach(record) });
+  const { maxConcurrent = Number.POSITIVE_INFINITY } = options;
+  const checker = createHealthChecker({ clock, checks, maxConcurrent, discarded, record: (results) => results.forEach(record) });
   const setDiscovered = (discovered: readonly BackendSettings[]) => {
     const before = backends;
     backends = [...agent.backends, ...discovered];

@@ -5,6 +5,8 @@ import { createSlots, type Lane, otherShare, type Slots } from '../../../src/hea
 /** Gives each item its own endpoint. */
 const itself = (item: string) => item;
 
+const ticket = (item: string, lane: Lane, isUrgent = false, dueAt = 0) => ({ item, lane, isUrgent, dueAt });
+
 function takeAll(slots: Slots<string>): readonly string[] {
   const taken: string[] = [];
   for (let next = slots.take(); next !== undefined; next = slots.take()) taken.push(next.item);
@@ -12,7 +14,7 @@ function takeAll(slots: Slots<string>): readonly string[] {
 }
 
 function crowd(slots: Slots<string>, lane: Lane, count: number): void {
-  for (let number = 1; number <= count; number++) slots.wait(`${lane} ${number}`, lane, false);
+  for (let number = 1; number <= count; number++) slots.wait(ticket(`${lane} ${number}`, lane));
 }
 
 test('limits each lane and the total', () => {
@@ -51,34 +53,36 @@ test('gives failing monitors a larger part, and leaves slots for the others', ()
   }
 });
 
-test('serves the passing lane first, and each lane in order', () => {
+test('serves the item that has been due longest, of either lane', () => {
   const slots = createSlots<string>(4, itself);
-  crowd(slots, 'other', 2);
-  crowd(slots, 'passing', 2);
-  assert.deepEqual(takeAll(slots), ['passing 1', 'passing 2', 'other 1', 'other 2']);
+  slots.wait(ticket('c', 'other', false, 3));
+  slots.wait(ticket('d', 'passing', false, 4));
+  slots.wait(ticket('b', 'passing', false, 2));
+  slots.wait(ticket('a', 'other', false, 1));
+  assert.deepEqual(takeAll(slots), ['a', 'b', 'c', 'd']);
 });
 
 test('assigns a free slot to the next item', () => {
   const slots = createSlots<string>(2, itself);
   crowd(slots, 'other', 3);
   assert.deepEqual(takeAll(slots), ['other 1']);
-  slots.free('other 1', 'other', false);
+  slots.free(ticket('other 1', 'other'), 'normal');
   assert.deepEqual(takeAll(slots), ['other 2']);
 });
 
 test('serves urgent items first, and each item once', () => {
   const slots = createSlots<string>(16, itself);
   crowd(slots, 'other', 3);
-  slots.wait('other 3', 'other', true);
-  slots.wait('other 3', 'other', false);
-  slots.wait('other 2', 'other', false);
+  slots.wait(ticket('other 3', 'other', true));
+  slots.wait(ticket('other 3', 'other'));
+  slots.wait(ticket('other 2', 'other'));
   assert.deepEqual(takeAll(slots), ['other 3', 'other 1', 'other 2']);
 });
 
 test('does not serve removed items', () => {
   const slots = createSlots<string>(16, itself);
   crowd(slots, 'passing', 2);
-  slots.wait('asked', 'passing', true);
+  slots.wait(ticket('asked', 'passing', true));
   slots.leave('passing 1');
   slots.leave('asked');
   assert.deepEqual(takeAll(slots), ['passing 2']);
@@ -88,7 +92,7 @@ describe('endpoint window', () => {
   /** The endpoint is the first letter. */
   const endpointOf = (item: string) => item.slice(0, 1);
   const wait = (slots: Slots<string>, endpoint: string, count: number) => {
-    for (let number = 1; number <= count; number++) slots.wait(`${endpoint}${number}`, 'passing', false);
+    for (let number = 1; number <= count; number++) slots.wait(ticket(`${endpoint}${number}`, 'passing'));
   };
 
   it('limits the checks of one endpoint, and delays no other', () => {
@@ -107,7 +111,7 @@ describe('endpoint window', () => {
       const before = running;
       running = [];
       for (const item of before) {
-        slots.free(item, 'passing', isSlow);
+        slots.free(ticket(item, 'passing'), isSlow ? 'slow' : 'normal');
         running.push(...takeAll(slots));
       }
       sizes.push(running.length);
@@ -115,10 +119,21 @@ describe('endpoint window', () => {
     assert.deepEqual(sizes, [8, 16, 32, 4, 4, 4]);
   });
 
+  it('does not apply after four unanswered checks in a row, until the next answer', () => {
+    const slots = createSlots<string>(256, endpointOf);
+    wait(slots, 'a', 4);
+    for (const item of takeAll(slots)) slots.free(ticket(item, 'passing'), 'unanswered');
+    wait(slots, 'a', 40);
+    assert.equal(takeAll(slots).length, 40);
+    slots.free(ticket('a1', 'passing'), 'normal');
+    wait(slots, 'a', 1);
+    assert.deepEqual(takeAll(slots), []);
+  });
+
   it('admits waiting items when others are removed', () => {
     const slots = createSlots<string>(256, endpointOf);
     wait(slots, 'a', 40);
-    for (const item of takeAll(slots)) slots.free(item, 'passing', false);
+    for (const item of takeAll(slots)) slots.free(ticket(item, 'passing'), 'normal');
     for (let number = 5; number <= 30; number++) slots.leave(`a${number}`);
     assert.deepEqual(takeAll(slots), ['a31', 'a32', 'a33', 'a34']);
   });

@@ -23,7 +23,7 @@ async function turn() {
 }
 
 /** A health checker with scripted backends, identified by their ports. */
-function world(maxConcurrent: number, behaviour: (port: number, at: number) => Behaviour, random = () => 0.5) {
+function world(maxConcurrent: number, behaviour: (port: number, at: number) => Behaviour) {
   const clock = virtualClock(0);
   const started: { readonly port: number; readonly at: number }[] = [];
   const cancelled: number[] = [];
@@ -42,6 +42,7 @@ function world(maxConcurrent: number, behaviour: (port: number, at: number) => B
     return new Promise((resolve) => {
       const end = (isOk: boolean) => {
         running.delete(name);
+        signal.removeEventListener('abort', abort);
         resolve({
           ok: isOk,
           status: null,
@@ -55,11 +56,12 @@ function world(maxConcurrent: number, behaviour: (port: number, at: number) => B
         });
       };
       const cancel = clock.schedule(clock.now() + takesMs, () => end(ok));
-      signal.addEventListener('abort', () => {
+      const abort = () => {
         cancel();
         cancelled.push(port);
         setImmediate(() => end(false));
-      });
+      };
+      signal.addEventListener('abort', abort);
     });
   };
   const validator = createHealthChecker({
@@ -78,7 +80,6 @@ function world(maxConcurrent: number, behaviour: (port: number, at: number) => B
         };
       },
     },
-    random,
     checks: everyCheck(check),
     maxConcurrent,
     record: (validations) => recorded.push(...validations),
@@ -105,6 +106,12 @@ function target(port: number, intervalMs = 1_000, path = '/'): ScheduledCheck {
 }
 const targets = (count: number, intervalMs = 1_000) => Array.from({ length: count }, (_, index) => target(index + 1, intervalMs));
 
+function counts<T>(values: readonly T[]): ReadonlyMap<T, number> {
+  const counted = new Map<T, number>();
+  for (const value of values) counted.set(value, (counted.get(value) ?? 0) + 1);
+  return counted;
+}
+
 test('records a result, and starts the next check one interval after the last start', async () => {
   const { clock, validator, recorded, startsOf } = world(4, () => live);
   validator.setChecks([target(80)]);
@@ -126,16 +133,34 @@ test('records a result, and starts the next check one interval after the last st
   });
 });
 
-test('applies 10 % jitter to the interval', async () => {
-  const draws = [0, 1, 0.5];
-  const { clock, validator, startsOf } = world(
-    4,
-    () => live,
-    () => draws.shift() ?? 0.5,
-  );
-  validator.setChecks([target(80)]);
-  await clock.moveTo(3_500);
-  assert.deepEqual(startsOf(80), [0, 900, 2_000, 3_000]);
+test('spreads many checks over shared ticks, and keeps each exactly one interval apart', async () => {
+  const { clock, validator, started, startsOf } = world(Number.POSITIVE_INFINITY, () => live);
+  await clock.moveTo(37);
+  validator.setChecks(targets(400, 5_000));
+  await clock.moveTo(25_000);
+  const ticks = counts(started.slice(400).map(({ at }) => at));
+  assert.deepEqual(new Set([...ticks].map(([at, checks]) => `${at % 100} ${checks}`)), new Set(['0 8']));
+  assert.deepEqual(startsOf(1), [37, 5_000, 10_000, 15_000, 20_000, 25_000]);
+  assert.deepEqual(startsOf(400), [37, 100, 5_100, 10_100, 15_100, 20_100]);
+});
+
+test('keeps an interval that is no multiple of the longest tick', async () => {
+  const { clock, validator, startsOf } = world(4, () => live);
+  validator.setChecks([target(1, 1_250), target(2, 1_001)]);
+  await clock.moveTo(3_800);
+  assert.deepEqual([1, 2].map(startsOf), [
+    [0, 1_250, 2_500, 3_750],
+    [0, 1_001, 2_002, 3_003],
+  ]);
+});
+
+test('starts a large number of checks in many turns of the event loop, without delay', async () => {
+  const { clock, validator, started } = world(Number.POSITIVE_INFINITY, () => dead);
+  validator.setChecks(targets(1_000));
+  await turn();
+  assert.equal(started.length, 64);
+  await clock.moveTo(0);
+  assert.equal(started.length, 1_000);
 });
 
 test('a check that exceeds the interval is followed immediately, and never runs twice at once', async () => {
@@ -164,12 +189,12 @@ test('unresponsive servers take at most half of the slots, and others keep their
   validator.setChecks([...targets(10, 200), ...targets(210, 200).slice(10)]);
   await clock.moveTo(61_000);
   for (let port = 1; port <= 10; port++) {
-    const starts = startsOf(port);
+    const starts = startsOf(port).slice(1);
     assert.deepEqual(
       starts,
       starts.map((_, index) => (starts[0] as number) + index * 200),
     );
-    assert.equal(starts.at(-1), (starts[0] as number) + 304 * 200 + (starts[0] === 0 ? 200 : 0));
+    assert.equal(starts.length, 305);
   }
   assert.ok(most.running <= 16);
   // Eight at a time, a second each, in turn: each of the 200 once in 25 s.
@@ -260,14 +285,14 @@ test('a check on demand runs before scheduled ones, and resolves with the record
   assert.ok(recorded.includes(validations[0] as ServerCheckResult));
 });
 
-test('a check on demand starts immediately and restarts the interval', async () => {
+test('a check on demand starts immediately, and the schedule stays', async () => {
   const { clock, validator, startsOf } = world(4, () => ({ takesMs: 200, ok: true }));
   validator.setChecks([target(1), target(2)]);
   await clock.moveTo(900);
   const answer = validator.checkNow();
   await clock.moveTo(2_000);
   assert.equal((await answer).length, 2);
-  assert.deepEqual(startsOf(1), [0, 900, 1_900]);
+  assert.deepEqual(startsOf(1), [0, 900, 1_100, 2_000]);
 });
 
 test('a check on demand during a running check starts another one, for all callers', async () => {
@@ -439,7 +464,7 @@ const paths = (count: number, of = '') =>
   Array.from({ length: count }, (_, index) => named(`n${index}.example.com`, `/${of}${index}`, 10_000));
 
 test('three hundred different checks do not overload one server', async () => {
-  const { clock, validator, recorded, started } = world(256, slowServer(), Math.random);
+  const { clock, validator, recorded, started } = world(256, slowServer());
   validator.setChecks(paths(300));
   await clock.moveTo(11_000);
   assert.equal(recorded.length >= 300, true, `${recorded.length} of 300 in the first round`);
@@ -466,15 +491,19 @@ test('spreads the first checks of one server over the interval', async () => {
   assert.equal(started.filter(({ at }) => at === 0).length, 4);
 });
 
-test('detects a failed server with three hundred names as fast as with one', async () => {
-  const { clock, validator, recorded } = world(256, (_, at) => (at < 30_000 ? live : dead), Math.random);
-  validator.setChecks(paths(300));
-  await clock.moveTo(30_000);
-  const before = recorded.length;
-  await clock.moveTo(50_000);
-  const failed = new Set(servicesOf(recorded.slice(before).filter(({ ok }) => !ok)));
-  assert.equal(failed.size, 300);
-});
+for (const [count, intervalMs] of [
+  [2_000, 2_500],
+  [100, 30_000],
+] as const) {
+  test(`detects a failed server with ${count} different checks within two intervals and one timeout`, async () => {
+    const failsAt = intervalMs + 1_010;
+    const { clock, validator, recorded } = world(Number.POSITIVE_INFINITY, (_, at) => (at < failsAt ? live : dead));
+    validator.setChecks(paths(count).map((each) => ({ ...each, intervalMs })));
+    await clock.moveTo(failsAt + 2 * intervalMs + 1_000);
+    const failures = counts(servicesOf(recorded.filter(({ ok }) => !ok)));
+    assert.equal([...failures.values()].filter((each) => each >= 2).length, count);
+  });
+}
 
 test('stop cancels running checks and waits for their end', async () => {
   const { clock, validator, running, recorded, cancelled, started } = world(4, () => dead);
@@ -502,7 +531,7 @@ test('accepts a changed list of checks while a result is recorded', async () => 
   };
   validator.setChecks([target(1)]);
   await clock.moveTo(1_500);
-  assert.deepEqual([startsOf(1), startsOf(2)], [[0], [5, 1_005]]);
+  assert.deepEqual([startsOf(1), startsOf(2)], [[0], [5, 1_000]]);
 });
 
 test('continues if the clock does not advance', async () => {
@@ -527,7 +556,6 @@ test('continues if the clock does not advance', async () => {
         return () => {};
       },
     },
-    random: () => 0.5,
     checks: everyCheck(check),
     maxConcurrent: 2,
     record: () => (count += 1),
@@ -541,7 +569,7 @@ test('continues if the clock does not advance', async () => {
 });
 
 test('checks ten thousand backends with one timer and limited concurrency', async () => {
-  const { clock, validator, started, most, recorded } = world(256, (port) => (port % 100 === 0 ? dead : live), Math.random);
+  const { clock, validator, started, most, recorded } = world(256, (port) => (port % 100 === 0 ? dead : live));
   validator.setChecks(targets(10_000, 1_800_000));
   await clock.moveTo(3_600_000);
   assert.ok(started.length >= 20_000 && started.length <= 30_000, `${started.length}`);

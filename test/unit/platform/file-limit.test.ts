@@ -11,6 +11,7 @@ for (const [name, text, configured, used] of [
   ['the configured number if it fits', limits('512'), 256, 256],
   ['the configured number without a limit', limits('unlimited'), 10_000, 10_000],
   ['the configured number if the limit is unknown', undefined, 10_000, 10_000],
+  ['all that fit if no number is configured', limits('4096'), 0, 3_072],
 ] as const) {
   test(`allows checks ${name}`, () => {
     const warned: unknown[] = [];
@@ -19,6 +20,6 @@ for (const [name, text, configured, used] of [
       concurrentChecksWithinFileLimit(configured, { warn }, () => text),
       used,
     );
-    assert.deepEqual(warned, used === configured ? [] : [used]);
+    assert.deepEqual(warned, used === configured || configured === 0 ? [] : [used]);
   });
 }

@@ -58,7 +58,6 @@ export function prepareChecks(
   const thread = createThreadedChecks(createChecks(tlsContexts), logger);
   const checker = createHealthChecker({
     clock: world.clock,
-    random: world.random,
     checks: parts.checks ?? thread.checks,
     maxConcurrent,
     record([first, ...others], target) {

@@ -16,7 +16,8 @@ import type { NewEventOf } from '../../../events/event.ts';
 import type { MonitorSettings } from '../../../events/settings/monitor.ts';
 import type { CheckTarget, FullResult } from '../../../health/check.ts';
 import type { Checks } from '../../../health/check-kinds.ts';
-import { createSlots, type Lane, otherShare } from '../../../health/concurrency.ts';
+import { createSlots, type Lane, otherShare, type Ticket } from '../../../health/concurrency.ts';
+import { createDispatcher } from '../../../health/dispatcher.ts';
 import { isWithoutResources } from '../../../health/failure-reasons.ts';
 import { createAgenda } from '../../../health/schedule.ts';
 import type { Clock } from '../../../platform/clock.ts';
@@ -87,9 +88,9 @@ export function createRunner({ clock, checks, maxConcurrent, record, started = (
   const agenda = createAgenda<Job>();
   // Each monitor is an endpoint of its own: it runs one check at a time.
   const slots = createSlots<Job>(maxConcurrent, ({ monitor }) => monitor.id, otherShare.monitors);
+  const runQueued = createDispatcher({ clock, agenda, slots, due: queue, start: run });
   let term: RunnerTerm | undefined;
   let running = 0;
-  let timer: { readonly at: number; readonly cancel: () => void } | undefined;
   let stopping: Promise<void> | undefined;
   let onIdle = () => {};
 
@@ -113,30 +114,19 @@ export function createRunner({ clock, checks, maxConcurrent, record, started = (
     if (at !== undefined) agenda.put(job, at);
   }
 
-  function startDue(to: number): void {
-    for (let job = agenda.take(to); job !== undefined; job = agenda.take(to)) {
-      const at = nextTime(job, reasons.late);
-      if (at !== undefined && at > to) agenda.put(job, at);
-      else if (at !== undefined) slots.wait(job, job.lane, false);
-    }
-    for (let next = slots.take(); next !== undefined; next = slots.take()) void run(next.item, next.lane);
-    const at = agenda.next();
-    if (at === timer?.at) return;
-    timer?.cancel();
-    timer = at === undefined ? undefined : { at, cancel: clock.schedule(at, () => onTimer(at)) };
+  function queue(job: Job, dueAt: number): void {
+    const at = nextTime(job, reasons.late);
+    if (at !== undefined && at > dueAt) agenda.put(job, at);
+    else if (at !== undefined) slots.wait({ item: job, lane: job.lane, dueAt, isUrgent: false });
   }
 
-  function onTimer(at: number): void {
-    timer = undefined;
-    startDue(Math.max(at, clock.now()));
-  }
-
-  async function run(job: Job, lane: Lane): Promise<void> {
+  async function run(ticket: Ticket<Job>): Promise<void> {
+    const job = ticket.item;
     const { id, settings, target } = job.monitor;
     const scheduledAt = nextTime(job, reasons.busy);
     const startedAt = clock.now();
     if (term === undefined || scheduledAt === undefined || scheduledAt > startedAt) {
-      slots.free(job, lane, false);
+      slots.free(ticket, 'normal');
       if (scheduledAt !== undefined) agenda.put(job, scheduledAt);
       return;
     }
@@ -152,12 +142,12 @@ export function createRunner({ clock, checks, maxConcurrent, record, started = (
     running -= 1;
     job.running = undefined;
     job.lane = error === null ? 'passing' : 'other';
-    slots.free(job, lane, false);
+    slots.free(ticket, 'normal');
     const reason = missedReason(abort.signal, isStalled, measured);
     if (reason === undefined) record({ type: 'monitor.checked', data: { monitor: id, ...result, ok: error === null, error } });
     else miss(job, scheduledAt, scheduledAt, 1, reason);
     if (term !== undefined && jobs.get(id) === job) plan(job);
-    startDue(clock.now());
+    runQueued();
     if (running === 0) onIdle();
   }
 
@@ -184,7 +174,7 @@ export function createRunner({ clock, checks, maxConcurrent, record, started = (
         jobs.set(monitor.id, job);
         if (term !== undefined) plan(job);
       }
-      startDue(clock.now());
+      runQueued();
     },
     setTerm(next) {
       if (stopping !== undefined || next?.token === term?.token) return;
@@ -195,13 +185,13 @@ export function createRunner({ clock, checks, maxConcurrent, record, started = (
         job.doneUntil = Math.max(job.doneUntil, next.beganAt - 1);
         if (job.running === undefined) plan(job);
       }
-      startDue(clock.now());
+      runQueued();
     },
     stop() {
       stopping ??= new Promise((resolve) => {
         for (const job of jobs.values()) cancelScheduled(job);
         term = undefined;
-        startDue(clock.now());
+        runQueued();
         const cancel = clock.schedule(clock.now() + stopMs, () => {
           for (const { running: check } of jobs.values()) check?.abort(reasons.stopped);
         });
