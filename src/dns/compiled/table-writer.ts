@@ -26,7 +26,7 @@ import {
 } from './table-contents.ts';
 import { type InitialSizes, initialSizes } from './table-memory.ts';
 import type { TableBuffers } from './table-reader.ts';
-import { createVariantCounters, type Decisions } from './variant-counters.ts';
+import { createVariantCounters, type Decisions, type VariantCounters } from './variant-counters.ts';
 
 export interface TableWriter extends Omit<AnswerTable, 'publish' | 'replaceZones'> {
   /** `position`: log position of the answers, if known; it must not decrease. */
@@ -60,6 +60,8 @@ export interface TableWriter extends Omit<AnswerTable, 'publish' | 'replaceZones
   serviceNumbers(): ReadonlyMap<string, number>;
   /** Reports how often each decision was answered since the last call. */
   collectDecisions(report: (decision: Decision, count: number) => void): void;
+  /** For periodic work, which must not look up every decision. */
+  readonly counters: Pick<VariantCounters, 'gather' | 'openTally'>;
   size(): TableSize;
   /** Cancels a pending build. */
   stop(): void;
@@ -261,6 +263,7 @@ export function createTableWriter(source: AnswerTable, options: TableWriterOptio
     releaseReader: (worker) => leaveEpoch(control, worker),
     serviceNumbers: () => serviceNumbers,
     collectDecisions: (report) => counters.collect(report),
+    counters,
     size: () => contents.size(),
     stop() {
       pending?.cancel();

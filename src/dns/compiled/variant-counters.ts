@@ -5,8 +5,9 @@
  * looked up in the service's answer.
  */
 import { type Family, families } from '../../projections/address-family.ts';
-import type { Decision } from '../protocol/reply.ts';
+import type { Decision, DecisionTally } from '../protocol/reply.ts';
 import type { InitialSizes } from './table-memory.ts';
+import { createVariantTally, type VariantTally } from './variant-tally.ts';
 
 /** By family, in the order of the variants. */
 export type Decisions = ReadonlyMap<Family, readonly Decision[]>;
@@ -22,6 +23,10 @@ export interface VariantCounters {
   reclaim(isPast: (epoch: number) => boolean): void;
   /** Returns the counts since the last call. */
   collect(report: Report): void;
+  /** The same for replaced answers only; other counts are kept for `collect`. Call it before a counter can wrap around. */
+  gather(report: Report): void;
+  /** Counts separately from now on. */
+  openTally(periods: number): DecisionTally;
 }
 
 export interface VariantCountersOptions {
@@ -75,8 +80,7 @@ export function createVariantCounters(options: VariantCountersOptions): VariantC
   const free = new Map<number, number[]>();
   const retired: Retired[] = [];
   const outgrown: Outgrown[] = [];
-  /** Counts of removed variants that were not reported yet. */
-  let unreported: { readonly decision: Decision; readonly count: number }[] = [];
+  const tallies: VariantTally[] = [];
 
   const ownerOf = (service: string, family: Family): number => {
     const owner = families.length * numberOf(service) + families.indexOf(family);
@@ -102,30 +106,35 @@ export function createVariantCounters(options: VariantCountersOptions): VariantC
     owners.fill(owner, first, first + size);
     return first;
   };
-  /** The count of a number since the last collection. */
-  const countSince = (from: Int32Array, added: Int32Array, number: number): number => {
-    let sum = 0;
-    for (let at = number; at < from.length; at += added.length) sum = (sum + (from[at] as number)) | 0;
-    const count = (sum - (added[number] as number)) >>> 0;
-    // Unwritten memory is not allocated by the kernel.
-    if (count > 0) added[number] = sum;
-    return count;
-  };
-  const reportRetired = (from: Int32Array, added: Int32Array, { first, decisions }: Retired, report: Report) => {
-    for (const [variant, decision] of decisions.entries()) {
-      if (first + variant >= added.length) return;
-      const count = countSince(from, added, first + variant);
-      if (count > 0) report(decision, count);
+  /** Adds what readers counted for these numbers since the last time to all tallies. */
+  const drainBuffer = (from: Int32Array, added: Int32Array, first: number, last: number) => {
+    for (let number = first; number < Math.min(last, added.length); number += 1) {
+      let sum = 0;
+      for (let at = number; at < from.length; at += added.length) sum = (sum + (from[at] as number)) | 0;
+      const count = (sum - (added[number] as number)) >>> 0;
+      // Unwritten memory is not allocated by the kernel.
+      if (count === 0) continue;
+      added[number] = sum;
+      for (const tally of tallies) tally.add(number, count);
     }
   };
-  const reportAll = (from: Int32Array, added: Int32Array, report: Report) => {
-    for (const range of retired) reportRetired(from, added, range, report);
+  const drain = (first = 0, last = end) => {
+    for (const old of outgrown) drainBuffer(old.words, old.collected, first, last);
+    drainBuffer(words, collected, first, last);
+  };
+  const resolve = (countOf: (number: number) => number, report: Report) => {
+    for (const { first, decisions } of retired) {
+      for (const [variant, decision] of decisions.entries()) {
+        const count = countOf(first + variant);
+        if (count > 0) report(decision, count);
+      }
+    }
     // The numbers of an owner are consecutive.
     let decisionsOwner = noOwner;
     let decisions: readonly Decision[] | undefined;
-    for (let number = 0; number < Math.min(end, added.length); number += 1) {
+    for (let number = 0; number < end; number += 1) {
       const owner = owners[number] as number;
-      const count = owner === noOwner ? 0 : countSince(from, added, number);
+      const count = owner === noOwner ? 0 : countOf(number);
       if (count === 0) continue;
       if (owner !== decisionsOwner)
         decisions = decisionsOf(serviceOf(Math.floor(owner / families.length))).get(families[owner % families.length] as Family);
@@ -134,7 +143,9 @@ export function createVariantCounters(options: VariantCountersOptions): VariantC
       if (decision !== undefined) report(decision, count);
     }
   };
-  const release = ({ first, size }: Retired) => {
+  const release = ({ first, size, decisions }: Retired) => {
+    drain(first, first + size);
+    for (const tally of tallies) for (const [variant, decision] of decisions.entries()) tally.release(first + variant, decision);
     for (let number = first; number < first + size; number += 1) {
       collected[number] = 0;
       for (let at = number; at < words.length; at += collected.length) words[at] = 0;
@@ -143,7 +154,12 @@ export function createVariantCounters(options: VariantCountersOptions): VariantC
     ofSize.push(first);
     free.set(size, ofSize);
   };
-  const store: Report = (decision, count) => void unreported.push({ decision, count });
+  const openTally = (periods: number): DecisionTally => {
+    const tally = createVariantTally(periods, { capacity: () => collected.length, drain, resolve });
+    tallies.push(tally);
+    return tally;
+  };
+  const uncollected = openTally(1);
 
   return {
     get buffer() {
@@ -172,25 +188,22 @@ export function createVariantCounters(options: VariantCountersOptions): VariantC
       let count = 0;
       for (const range of retired) {
         if (!isPast(range.epoch)) break;
-        // The next owner of the numbers may still be counted in an outgrown buffer.
-        for (const old of outgrown) reportRetired(old.words, old.collected, range, store);
-        reportRetired(words, collected, range, store);
         release(range);
         count += 1;
       }
       if (count > 0) retired.splice(0, count);
       while (outgrown[0] !== undefined && isPast(outgrown[0].epoch)) {
         const { words: old, collected: added } = outgrown.shift() as Outgrown;
-        reportAll(old, added, store);
+        drainBuffer(old, added, 0, end);
       }
     },
     collect(report) {
-      const earlier = unreported;
-      unreported = [];
-      for (const { decision, count } of earlier) report(decision, count);
-      for (const old of outgrown) reportAll(old.words, old.collected, report);
-      reportAll(words, collected, report);
+      uncollected.gather(report);
+      uncollected.read(report);
+      uncollected.begin(0);
     },
+    gather: uncollected.gather,
+    openTally,
   };
 }
 

@@ -34,6 +34,16 @@ export interface Decision {
   readonly region?: string | null;
 }
 
+/** How often each decision was answered, in a fixed number of periods, which are numbered from 0. */
+export interface DecisionTally {
+  /** Adds new answers to the current period. The counts of replaced answers are reported, and leave the tally. */
+  gather(onReplaced: (decision: Decision, count: number, period: number) => void): void;
+  /** Reports the sums over all periods. Unlike `gather`, this allocates for each decision. */
+  read(report: (decision: Decision, count: number) => void): void;
+  /** Clears a period and makes it the current one. Call `gather` first. */
+  begin(period: number): void;
+}
+
 /** A type of a service that exists, without an available server for the client. */
 export interface Unavailable {
   readonly service: string;

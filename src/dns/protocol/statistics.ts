@@ -2,7 +2,7 @@
 
 import type { Udp } from '../../native/udp-batch.ts';
 import type { Rcode, TypeName } from './codes.ts';
-import type { Decision } from './reply.ts';
+import type { Decision, DecisionTally } from './reply.ts';
 
 export type Transport = 'udp' | 'tcp';
 
@@ -117,6 +117,8 @@ export interface DnsStatistics {
   collectDecisions(): void;
   /** Subscribes to the selected answer variants, with counts. */
   onDecisions(report: (decision: Decision, count: number) => void): void;
+  /** Counts the selected answer variants separately, from now on. */
+  openTally(periods: number): DecisionTally;
   table(): { readonly names: number; readonly bytes: number; readonly publication: number };
   threads(): WorkerStatistics;
 }

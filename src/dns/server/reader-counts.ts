@@ -139,6 +139,8 @@ export function createCounterTotals({ writer, counts }: CounterTotalsOptions): C
   let serviceCounters: ServiceCounters[] = counts.map(({ services }) => serviceCountersOf(services));
   /** Replaced counters, in which readers may count until the end of their batch. */
   const replaced: ServiceCounters[] = [];
+  /** Cells of the types that were queried. Reading the others too would take most of the time. */
+  const usedCells = new Set<number>();
   const answered = new Map<string, number>();
   const dropped = new Map<string, { readonly of: TableCounts['dropped'][number]; count: number }>();
   const collected = new Map<string, number>();
@@ -151,7 +153,7 @@ export function createCounterTotals({ writer, counts }: CounterTotalsOptions): C
     return difference;
   };
   const addCounters = ({ counted, services, collected: before }: ServiceCounters): void => {
-    for (let cell = 0; cell < serviceCells; cell += 1) {
+    for (const cell of usedCells) {
       const from = cell * services;
       for (let service = 0; service < services; service += 1) {
         const count = counted[from + service]!;
@@ -169,6 +171,7 @@ export function createCounterTotals({ writer, counts }: CounterTotalsOptions): C
       const tally = countsOf(control, reader);
       for (const { transport, type, rcode, count } of tally.answered) {
         const key = `${type} ${rcode}`;
+        usedCells.add(typeLabels.indexOf(type) + (rcode === 'SERVFAIL' ? typeLabels.length : 0));
         answered.set(key, (answered.get(key) ?? 0) + countSince(`${reader} ${transport} ${key}`, count));
       }
       for (const of of tally.dropped) {

@@ -95,6 +95,9 @@ export function createTableReaders(source: AnswerTable, threads: number): TableR
   createdWriter = writer;
   const ofThreads = counts.slice(0, threads);
   const subscribers: Parameters<DnsStatistics['onDecisions']>[0][] = [];
+  const reportDecision: (typeof subscribers)[number] = (decision, count) => {
+    for (const report of subscribers) report(decision, count);
+  };
 
   return {
     writer,
@@ -113,7 +116,10 @@ export function createTableReaders(source: AnswerTable, threads: number): TableR
       shared[rateLimitWords.network] = networkResponsesPerSecond;
       shared[rateLimitWords.mode] = rateLimitModes[mode];
     },
-    collectCounts: totals.collect,
+    collectCounts() {
+      totals.collect();
+      writer.counters.gather(reportDecision);
+    },
     answerTcp({ random, sample, onSample, tap: tapSettings, onError }) {
       const answers = createQueryProcessor({
         buffers: buffers as TableBuffers,
@@ -163,10 +169,8 @@ export function createTableReaders(source: AnswerTable, threads: number): TableR
         explored: () => total(counts.map((each) => each.words[words.explored]! >>> 0)),
         failed: () => total(counts.map((each) => each.words[words.failed]!)),
         socketFailed: () => tcp().socketFailed + total(udp('receiveFailed')),
-        collectDecisions: () =>
-          writer.collectDecisions((decision, count) => {
-            for (const report of subscribers) report(decision, count);
-          }),
+        collectDecisions: () => writer.collectDecisions(reportDecision),
+        openTally: writer.counters.openTally,
         onDecisions: (report) => void subscribers.push(report),
         table: () => {
           const { names, bufferBytes } = writer.size();

@@ -234,6 +234,7 @@ const dns: DnsStatistics = {
   socketFailed: () => 308,
   collectDecisions: () => {},
   onDecisions: () => {},
+  openTally: () => assert.fail('metrics use no tally of their own'),
   table: () => ({ names: 309, bytes: 310, publication: 311 }),
   threads: () => ({ kind: 'linux', serving: 2, crashes: 312, received: [313, 314], batches: [315, 316], samplesDropped: 317 }),
 };

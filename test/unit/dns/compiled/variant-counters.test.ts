@@ -45,6 +45,40 @@ describe('variant counters', () => {
     assert.deepEqual(collected(counters), ['app 192.0.2.2 1']);
   });
 
+  it('are gathered without a report while their answer is current, and add up beyond 32 bits', () => {
+    const { counters, replace } = counting(1, () => 1);
+    replace('app', ['192.0.2.1'], 1);
+    for (let round = 0; round < 3; round += 1) {
+      new Int32Array(counters.buffer)[counters.counterOf({ service: 'app', family: 'A' }, 0)]! += 2 ** 31;
+      counters.gather(() => assert.fail('no answer was replaced'));
+    }
+    assert.deepEqual(collected(counters), [`app 192.0.2.1 ${3 * 2 ** 31}`]);
+  });
+
+  it('keep the periods of a tally apart, also for a number that is reused', () => {
+    const { counters, replace } = counting(1, () => 1);
+    const tally = counters.openTally(2);
+    const lines: string[] = [];
+    const count = (service: string, times: number) => {
+      new Int32Array(counters.buffer)[counters.counterOf({ service, family: 'A' }, 0)]! += times;
+      tally.gather(({ service }, sum, period) => lines.push(`${service} ${sum} in ${period}`));
+    };
+    replace('app', ['192.0.2.1'], 1);
+    count('app', 2);
+    tally.begin(1);
+    count('app', 3);
+    replace('app', [], 1);
+    counters.reclaim(() => true);
+    replace('other', ['192.0.2.7'], 2);
+    count('other', 4);
+    tally.begin(0);
+    count('other', 5);
+    tally.read(({ service }, sum) => lines.push(`${service} ${sum}`));
+    tally.begin(1);
+    tally.read(({ service }, sum) => lines.push(`${service} ${sum}`));
+    assert.deepEqual(lines, ['app 2 in 0', 'app 3 in 1', 'other 9', 'other 5']);
+  });
+
   it('of a replaced answer are reported completely before their numbers are reused', () => {
     const { counters, replace } = counting(1, () => 1);
     replace('app', ['192.0.2.1'], 1);
@@ -92,7 +126,7 @@ describe('variant counters', () => {
     assert.equal(grown, 1);
     assert.notEqual(counters.buffer, old.buffer);
     new Int32Array(counters.buffer)[number]! += 10;
-    assert.deepEqual(collected(counters), ['app 192.0.2.1 1', 'app 192.0.2.1 10']);
+    assert.deepEqual(collected(counters), ['app 192.0.2.1 11']);
     old[number]! += 2;
     counters.reclaim((epoch) => epoch < 6);
     assert.deepEqual(collected(counters), ['app 192.0.2.1 2']);

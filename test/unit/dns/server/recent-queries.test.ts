@@ -14,15 +14,22 @@ it('counts by first address, and forgets queries after five minutes', async () =
   assert.deepEqual(recent.mix(), { seconds: 0, queries: 0, names: new Map() });
 
   const pair = pairOver(demoTable());
-  let report: Parameters<Parameters<typeof recent.follow>[0]['onDecisions']>[0] = () => {};
   let collections = 0;
+  let readings = 0;
   const stop = recent.follow({
-    collectDecisions() {
-      collections += 1;
-      pair.writer.collectDecisions(report);
-    },
-    onDecisions: (subscriber) => {
-      report = subscriber;
+    openTally(periods) {
+      const { begin, gather, read } = pair.writer.counters.openTally(periods);
+      return {
+        begin,
+        gather(onReplaced) {
+          collections += 1;
+          gather(onReplaced);
+        },
+        read(report) {
+          readings += 1;
+          read(report);
+        },
+      };
     },
   });
   const ask = (times: number) => {
@@ -38,7 +45,10 @@ it('counts by first address, and forgets queries after five minutes', async () =
 
   pair.writer.publish([serviceAnswer(app, { A: ['192.0.2.200', '192.0.2.1'] })], (demoSerial + 10) * 1_000);
   await clock.moveTo(200_000);
+  assert.equal(readings, 1, 'decisions are looked up on request only');
   ask(2);
+  // As a scrape does.
+  pair.writer.collectDecisions(() => {});
   assert.deepEqual(counts(), [200, 6, ['192.0.2.1 3', '192.0.2.2 1', '192.0.2.200 1', '192.0.2.3 1']]);
   await clock.moveTo(310_000);
   assert.deepEqual(counts(), [280, 2, ['192.0.2.1 1', '192.0.2.200 1']]);
