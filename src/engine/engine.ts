@@ -11,25 +11,28 @@
  * between turns, so a replay of the log goes through the same states. A command that reports an observation
  * (`isObservation`) is applied before it is synced, like any observation; its promise resolves after the sync.
  *
+ * Check results that change nothing are held and written together (`held-results.ts`), before any later input.
  * While the disk fails, observations are buffered and DNS continues: `disk-failure.ts`.
  */
 
 import assert from 'node:assert/strict';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { type Command, type CommandEnvelope, isRejection, type Rejection } from '../commands/command.ts';
+import { type CommandEnvelope, isRejection, type Rejection } from '../commands/command.ts';
 import { decide, decideInSteps, isObservation } from '../commands/decide.ts';
 import { areAboutClients, shiftIn } from '../commands/guard.ts';
-import type { Event, NewEvent, NewEventOf } from '../events/event.ts';
+import type { Event, NewEvent } from '../events/event.ts';
 import { type EventSource, LogError } from '../log/log.ts';
 import { runInSlices } from '../platform/run-in-slices.ts';
 import { earliestDeadline } from '../projections/deadlines.ts';
-import { subjectsIn } from '../projections/intent.ts';
 import { type AnswerChange, preview } from '../projections/preview.ts';
 import type { Shift } from '../projections/query-mix.ts';
+import { changesNothing } from '../projections/repetition.ts';
 import { isPreviewed } from '../projections/server-order.ts';
 import { initialState, type State } from '../projections/state.ts';
 import { type Outcome, repeatOf, stopping, tooMany, unavailable } from './command-outcomes.ts';
 import { createDiskFailure } from './disk-failure.ts';
+import { createHeldResults } from './held-results.ts';
+import { isLarge } from './large-commands.ts';
 import { createPublishedFold, type Listener } from './published-fold.ts';
 import type { World } from './world.ts';
 
@@ -68,7 +71,7 @@ export interface Engine {
   readonly dropped: number;
   /** The disk failure because of which commands are rejected; undefined while the disk is available. */
   readonly logError: LogError | undefined;
-  /** Queued observations and commands. */
+  /** Queued observations and commands, without held results. */
   readonly waiting: { readonly observations: number; readonly commands: number };
   /** Applies the events of a source to the current state: for recovery and replay. */
   fold(source: EventSource, onEvents?: (events: readonly Event[]) => void): Promise<void>;
@@ -79,6 +82,10 @@ export interface Engine {
    * batch.
    */
   observe(event: NewEvent, ...others: readonly NewEvent[]): void;
+  /** The same for the results of one check. If they change nothing, they are held for up to `holdMs`, at most `heldMsMax`. */
+  observeResults(results: readonly NewEvent[], holdMs: number): void;
+  /** Queues the held results. */
+  flush(): void;
   /**
    * Executes a command. Resolves when its events are synced and applied, or with a rejection. With `mayBuffer` its
    * events are buffered while the disk fails, like observations: for commands that a node needs to start.
@@ -99,22 +106,6 @@ export interface EngineOptions {
   readonly beforeTimePasses?: () => void;
 }
 
-/** Commands about this many names take tenths of a second or longer to decide. */
-const manyNames = 10_000;
-const manyEntries = 1_000;
-
-function isLarge(command: Command, { configuration, intent }: State): boolean {
-  if (command.kind === 'mergeIntent') return command.changes.reduce((sum, { entries }) => sum + entries.length, 0) >= manyEntries;
-  if (command.kind === 'applyFile') {
-    const { regions = [], domains = [] } = command.file;
-    return regions.reduce((sum, { servers }) => sum + servers.length, domains.length + (configuration?.domains.size ?? 0)) >= manyEntries;
-  }
-  if (command.kind === 'resumeIntent' || command.kind === 'undoChange') return subjectsIn(intent) >= manyEntries;
-  if (command.kind === 'attestAnswers' || command.kind === 'changeAtRunTime' || command.kind === 'setRecords')
-    return (configuration?.domains.size ?? 0) >= manyNames;
-  return command.kind === 'applyConfiguration' && command.configuration.domains.length >= manyNames;
-}
-
 export function createEngine(
   world: World,
   listeners: readonly Listener[],
@@ -123,7 +114,8 @@ export function createEngine(
 ): Engine {
   const { clock, log, recentQueries } = world;
   const observations: NewEvent[] = [];
-  const stalls: NewEventOf<'node.stalled'>[] = [];
+  /** `events`: the results that were held when the stall began, and the stall. */
+  const stalls: { readonly forMs: number; readonly events: readonly NewEvent[] }[] = [];
   const queuedCommands: QueuedCommand[] = [];
   /** Executed commands whose promises resolve with the next sync. */
   const unsettled: { readonly outcome: Outcome; readonly settle: QueuedCommand['settle'] }[] = [];
@@ -137,7 +129,13 @@ export function createEngine(
   let syncIsDue = false;
   /** Number of appended observations; a command is decided `after` those that were queued before it. */
   let appended = 0;
+  /** When so many are appended, the state includes every observation that may change it. */
+  let changingUpTo = 0;
   let batchWasLast = false;
+  const held = createHeldResults(clock, () => {
+    syncIsDue = true;
+    flush();
+  });
   const { passTime, foldEvents } = createPublishedFold(state, listeners);
   const disk = createDiskFailure(world, {
     state,
@@ -158,6 +156,34 @@ export function createEngine(
     else cancelSync ??= clock.schedule(Math.min(state.at, clock.now()) + syncWithinMs, askForSync);
     foldEvents(batch.events);
     return batch.events;
+  }
+
+  function queue(newEvents: readonly NewEvent[]): void {
+    for (const event of newEvents) {
+      if (event.type === 'node.stalled') stalls.push({ forMs: event.data.forMs, events: [...held.take(), event] });
+      else if (observations.length >= observationsMax) disk.drop(event, 'lost');
+      else observations.push(event);
+    }
+  }
+
+  function queueHeld(): void {
+    if (held.count === 0) return;
+    beforeTimePasses();
+    queue(held.take());
+  }
+
+  function flush(): void {
+    if (held.count === 0) return;
+    queueHeld();
+    turn();
+  }
+
+  function observe(newEvents: readonly NewEvent[]): void {
+    if (stopped) return;
+    if (newEvents[0]?.type !== 'node.stalled') queueHeld();
+    queue(newEvents);
+    changingUpTo = appended + observations.length;
+    turn();
   }
 
   function askForSync(): void {
@@ -190,12 +216,11 @@ export function createEngine(
   async function oneTurn(): Promise<boolean> {
     beforeTimePasses();
     const stall = stalls[0];
-    // A stall is appended with the time at which it began, so that no deadline fires for messages that could not be
-    // received.
-    passTime(clock.now() - (stall?.data.forMs ?? 0));
+    // A stall is appended with the time at which it began, so that no deadline fires for messages that could not be received.
+    if (passTime(clock.now() - (stall?.forMs ?? 0))) queue(held.take());
     if (stall !== undefined) {
-      if (disk.error === undefined) await append([stall], syncIsDue);
-      else disk.observe([stall]);
+      if (disk.error === undefined) await append(stall.events, syncIsDue);
+      else disk.observe(stall.events);
       stalls.shift();
       return true;
     }
@@ -311,19 +336,18 @@ export function createEngine(
       running = true;
       turn();
     },
-    observe(...newEvents) {
-      if (stopped) return;
-      for (const event of newEvents) {
-        if (event.type === 'node.stalled') stalls.push(event);
-        else if (observations.length >= observationsMax) disk.drop(event, 'lost');
-        else observations.push(event);
-      }
-      turn();
+    observe: (...newEvents) => observe(newEvents),
+    observeResults(results, holdMs) {
+      const stateIsCurrent = running && appended >= changingUpTo && queuedCommands.length === 0;
+      if (stateIsCurrent && results.every((result) => changesNothing(state, result))) held.add(results, holdMs);
+      else observe(results);
     },
+    flush,
     execute(envelope, { mayBuffer = false } = {}) {
       if (stopped) return Promise.resolve(stopping);
       if (disk.error !== undefined && !mayBuffer) return Promise.resolve(unavailable(disk.error));
       if (queuedCommands.length >= queuedCommandsMax) return Promise.resolve(tooMany(queuedCommandsMax));
+      queueHeld();
       return new Promise((settle) => {
         queuedCommands.push({ envelope, after: appended + observations.length, mayBuffer, settle });
         turn();
@@ -341,7 +365,7 @@ export function createEngine(
       return { newEvents, changes, shift: shift?.total() };
     },
     async stop() {
-      while (turning !== undefined) await turning;
+      for (flush(); turning !== undefined; flush()) await turning;
       running = false;
       stopped = true;
       for (const { settle } of queuedCommands.splice(0)) settle(stopping);

@@ -15,8 +15,8 @@ export interface Change {
 export type Listener = (change: Change, state: State) => void;
 
 export interface PublishedFold {
-  /** Fires the deadlines up to this time. */
-  passTime(to: number): void;
+  /** Fires the deadlines up to this time. Returns whether there were any. */
+  passTime(to: number): boolean;
   foldEvents(events: readonly Event[]): void;
 }
 
@@ -25,10 +25,13 @@ export function createPublishedFold(state: State, listeners: readonly Listener[]
     for (const listener of listeners) listener(change, state);
   }
 
-  function passTime(to: number): void {
+  function passTime(to: number): boolean {
+    let hasFired = false;
     for (let fired = advanceOnce(state, to); fired !== undefined; fired = advanceOnce(state, to)) {
       publish({ cause: { deadline: fired.deadline }, at: state.at, services: fired.services });
+      hasFired = true;
     }
+    return hasFired;
   }
 
   return {

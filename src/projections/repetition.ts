@@ -8,9 +8,10 @@
  */
 import type { NewEvent } from '../events/event.ts';
 import { staleSinceOf } from './agent-status.ts';
-import { delaysFailback } from './failover-state.ts';
+import { awaitsCheck, delaysFailback } from './failover-state.ts';
 import { healthOf } from './health.ts';
 import { serverOf } from './registry.ts';
+import { latencySettingsOf } from './server-latencies.ts';
 import type { State } from './state.ts';
 import { hasVantagePoints } from './votes.ts';
 
@@ -24,4 +25,18 @@ export function isRepetition(state: State, { type, data }: NewEvent): boolean {
   if (domain !== undefined && delaysFailback(domain)) return false;
   const agent = serverOf(state.registry, data.service, data.address, data.port)?.agent;
   return agent === undefined || staleSinceOf(state.liveness, agent) === null;
+}
+
+/**
+ * Whether applying a check result now changes no status and no answer, so that it may be written later. These repetitions can:
+ *
+ *     a failure that is not confirmed yet       may withhold its address family (`family-failures.ts`)
+ *     a success while a takeover is undecided   may make it final (`failover-state.ts`)
+ *     any, under the algorithm `latency`        may select other servers
+ */
+export function changesNothing(state: State, event: NewEvent): boolean {
+  if (event.type !== 'validation.recorded' || !isRepetition(state, event)) return false;
+  const { service, address, port, ok } = event.data;
+  if (latencySettingsOf(state.configuration, service) !== undefined) return false;
+  return ok ? !awaitsCheck(state, service) : healthOf(state.health, service, address, port)?.confirmed === true;
 }

@@ -61,7 +61,8 @@ export function prepareChecks(
     checks: parts.checks ?? thread.checks,
     maxConcurrent,
     record([first, ...others], target) {
-      engine.observe(recorded(first), ...others.map(recorded));
+      // At most half an interval, so that the times of results stay comparable (`failover-state.ts`) and current (`outdatedIntervals`).
+      engine.observeResults([first, ...others].map(recorded), Math.floor(target.timeoutMs / 2));
       if (!first.ok) vantagePoints.repeat(target, [first, ...others]);
     },
     discarded: discarded.add,

@@ -1,0 +1,20 @@
+/** The commands that the engine decides in steps, so that the event loop runs meanwhile. */
+import type { Command } from '../commands/command.ts';
+import { subjectsIn } from '../projections/intent.ts';
+import type { State } from '../projections/state.ts';
+
+/** Commands about this many names take tenths of a second or longer to decide. */
+const manyNames = 10_000;
+const manyEntries = 1_000;
+
+export function isLarge(command: Command, { configuration, intent }: State): boolean {
+  if (command.kind === 'mergeIntent') return command.changes.reduce((sum, { entries }) => sum + entries.length, 0) >= manyEntries;
+  if (command.kind === 'applyFile') {
+    const { regions = [], domains = [] } = command.file;
+    return regions.reduce((sum, { servers }) => sum + servers.length, domains.length + (configuration?.domains.size ?? 0)) >= manyEntries;
+  }
+  if (command.kind === 'resumeIntent' || command.kind === 'undoChange') return subjectsIn(intent) >= manyEntries;
+  if (command.kind === 'attestAnswers' || command.kind === 'changeAtRunTime' || command.kind === 'setRecords')
+    return (configuration?.domains.size ?? 0) >= manyNames;
+  return command.kind === 'applyConfiguration' && command.configuration.domains.length >= manyNames;
+}
