@@ -3,6 +3,7 @@
 /** Sentences that follow the description of a setting, by the end of its path. Only for what the description does not imply. */
 export const notes: Readonly<Record<string, string>> = {
   'health_check.type': 'Backends of agents also have `warp`: a gateway container sends its traffic through Cloudflare WARP.',
+  'health_check.retry_interval': 'A shorter one removes a failed server sooner, but also after a shorter failure.',
   'health_check.failure_threshold': 'A higher value tolerates short failures, but keeps a failed server in DNS for longer.',
   'health_check.success_threshold': 'A higher value keeps a flapping server out of DNS.',
   'monitor.max_concurrent': 'With too few, hanging servers delay other checks.',
@@ -70,6 +71,8 @@ export const ownSettings: readonly string[] = [
   'overwatch.latency_learning',
   'overwatch.lease',
   'overwatch.leader',
+  'overwatch.validation.retry_interval',
+  'overwatch.validation.recheck_region_after',
   'overwatch.validation.failure_threshold',
   'overwatch.validation.success_threshold',
   'overwatch.validation.max_concurrent',
@@ -108,6 +111,7 @@ export const ownSettings: readonly string[] = [
   'domains[].failback',
   'domains[].failback_delay',
   'domains[].slow_start',
+  'health_check.retry_interval',
   'health_check.expected_status',
   'health_check.expected_body',
   'health_check.method',

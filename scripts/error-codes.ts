@@ -132,7 +132,10 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
   ],
   'body-too-large': ['The body is larger than 64 KiB', 'Send a smaller one'],
   'media-type-unsupported': ['The body is not JSON', 'Send `Content-Type: application/json`'],
-  'check-inconsistent': ['The timeout of the health check is longer than its interval', 'Shorten the timeout, or lengthen the interval'],
+  'check-inconsistent': [
+    'The timeout or retry interval of the health check is longer than its interval',
+    'Shorten it, or lengthen the interval',
+  ],
   'configuration-inconsistent': [
     'Settings contradict each other, or a change made at run time',
     'Correct them, or reset the change, such as with `opengslb domains reset NAME`',

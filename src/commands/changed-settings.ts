@@ -41,6 +41,7 @@ function merged(before: Settings, requested: Settings): Settings {
 const harmless: ReadonlySet<string> = new Set([
   ...([
     'interval',
+    'retry_interval',
     'timeout',
     'failure_threshold',
     'success_threshold',

@@ -23,6 +23,7 @@
  */
 import type { DataOf } from '../events/event.ts';
 import type { HealthCheck } from '../events/settings/health-check.ts';
+import { durationMs } from '../events/values/duration.ts';
 import { type CheckedServer, checkSettingsOf } from '../projections/checks.ts';
 import type { ActiveConfiguration } from '../projections/configuration.ts';
 import { endpointText } from '../projections/endpoint.ts';
@@ -168,6 +169,14 @@ function attributeProblem(active: ActiveConfiguration, service: string, server: 
     };
   }
   const { intervalMs, timeoutMs } = checkSettingsOf(active, server);
+  const retryMs = durationMs(server.healthCheck?.retry_interval ?? '0ms');
+  if (retryMs > intervalMs) {
+    return {
+      rejected: 'check-inconsistent',
+      error: `the retry interval of ${retryMs} ms is longer than the health check interval of ${intervalMs} ms`,
+      remedy: 'shorten or remove health_check.retry_interval',
+    };
+  }
   if (timeoutMs <= intervalMs) return undefined;
   return {
     rejected: 'check-inconsistent',

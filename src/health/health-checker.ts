@@ -1,8 +1,8 @@
 /**
  * Schedules and runs the health checks of all backends, each at its own interval, and returns the results. Backends with the
  * same endpoint and check settings share one check, and the result is recorded for each of them. A check is scheduled,
- * queued or running, and never runs twice at once. Projections evaluate the results; here a failure only selects the lane of
- * the next check.
+ * queued or running, and never runs twice at once. Projections evaluate the results; here a result only selects the lane of
+ * the next check, and moves checks forward (`retries.ts`).
  *
  *     setChecks, due, checkNow ──> queued ──slot──> running ──result──> scheduled ──due──> queued ...
  *
@@ -14,6 +14,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../platform/clock.ts';
+import type { RetrySettings } from '../projections/checks.ts';
 import { endpointText } from '../projections/endpoint.ts';
 import { type CheckResult, type CheckTarget, resultOf } from './check.ts';
 import type { Checks } from './check-kinds.ts';
@@ -22,6 +23,7 @@ import type { DiscardCause } from './discarded-results.ts';
 import { createDispatcher } from './dispatcher.ts';
 import { isWithoutResources } from './failure-reasons.ts';
 import { nextInPhase, phaseOf } from './phase.ts';
+import { addRegionResult, addResult, type CheckHistory, joinRecheck, newHistory, type RegionFailures } from './retries.ts';
 import { createAgenda } from './schedule.ts';
 
 export interface ScheduledCheck {
@@ -30,6 +32,7 @@ export interface ScheduledCheck {
   readonly port: number;
   /** Time between the starts of two checks. */
   readonly intervalMs: number;
+  readonly retries?: RetrySettings | undefined;
   readonly check: CheckTarget;
 }
 
@@ -47,6 +50,8 @@ export interface HealthCheckerOptions {
   readonly maxConcurrent: number;
   /** Called once per check, with the result for each backend that shares it at that time. Removed or changed backends are left out. */
   readonly record: (validations: readonly [ServerCheckResult, ...ServerCheckResult[]], target: CheckTarget) => void;
+  /** The status of a backend before its first result, which decides whether a retry follows that. Default: unknown. */
+  readonly statusOf?: (target: ScheduledCheck) => CheckHistory['status'] | undefined;
   /** Called for each discarded result. */
   readonly discarded?: (cause: DiscardCause) => void;
 }
@@ -91,6 +96,8 @@ interface SharedCheck {
   lane: Lane;
   /** Discarded results since the last result without a stall. */
   discarded: number;
+  /** Undefined: there is no result yet, or no use for it. */
+  history: CheckHistory | undefined;
   /** Of the running check. */
   running: AbortController | undefined;
 }
@@ -105,7 +112,7 @@ const spreadMsMax = 50;
 /** Each backend has its own event, and the engine must be able to accept all events of one check at once. */
 const backendsOfCheckMax = 1_000;
 
-export function createHealthChecker({ clock, checks, maxConcurrent, record, discarded }: HealthCheckerOptions): HealthChecker {
+export function createHealthChecker({ clock, checks, maxConcurrent, record, statusOf, discarded }: HealthCheckerOptions): HealthChecker {
   const backends = new Map<string, Backend>();
   /** By check key: the newest check with these settings. */
   const sharedChecks = new Map<string, SharedCheck>();
@@ -117,6 +124,7 @@ export function createHealthChecker({ clock, checks, maxConcurrent, record, disc
   const runQueued = createDispatcher({ clock, agenda, slots, due: queue, start: run });
   /** Controllers of ended checks that were not aborted: a new one is expensive. */
   const controllers: AbortController[] = [];
+  const regions: RegionFailures = new Map();
   let running = 0;
   let stopping: Promise<void> | undefined;
   let onIdle = () => {};
@@ -168,16 +176,38 @@ export function createHealthChecker({ clock, checks, maxConcurrent, record, disc
     const validations = own.map(({ target: { service, address, port } }) => ({ service, address, port, ...result }));
     // Callers continue in a later microtask, after `record`.
     if (callersOfRunning.size > 0) for (const [index, { key }] of own.entries()) answerCallers(key, callersOfRunning, validations[index]);
+    const scheduledAt = nextInPhase(startedAt, check.phaseAt, check.intervalMs);
+    const nextAt = isDiscarded ? scheduledAt : moveChecks(check, result.ok, startedAt, scheduledAt);
     if (isUrgent(check)) queue(check);
-    else agenda.put(check, nextInPhase(startedAt, check.phaseAt, check.intervalMs));
+    else agenda.put(check, nextAt);
     if (isDiscarded) discarded?.('withoutResources');
     else record(validations as [ServerCheckResult, ...ServerCheckResult[]], check.target);
+  }
+
+  /** Queues the recheck that follows a result, if any, and returns the time of this check's next run. */
+  function moveChecks(check: SharedCheck, ok: boolean, startedAt: number, scheduledAt: number): number {
+    const { target } = check.backends[0] as Backend;
+    const { retries, address, intervalMs } = target;
+    if (retries === undefined) return scheduledAt;
+    const now = clock.now();
+    check.history ??= newHistory(statusOf?.(target));
+    if (addRegionResult(regions, retries, { ok, address, intervalMs, history: check.history }, now)) recheck(retries.region, now);
+    const isRetried = addResult(check.history, ok, now, retries.thresholds);
+    // A time that passed while the check was running is not late.
+    return Math.max(now, Math.min(scheduledAt, startedAt + (isRetried ? (retries.intervalMs ?? Infinity) : Infinity)));
+  }
+
+  function recheck(region: string, now: number): void {
+    for (const { target, check } of backends.values()) {
+      if (target.retries?.region === region && agenda.has(check) && joinRecheck(check.history, check.intervalMs, now)) queue(check, now);
+    }
   }
 
   /** Called after a cancelled check has ended: backends that joined it meanwhile are new. */
   function begin(check: SharedCheck): void {
     check.lane = 'other';
     check.discarded = 0;
+    check.history = undefined;
     if (check.backends.length > 0) queue(check);
     else forget(check);
   }
@@ -199,15 +229,28 @@ export function createHealthChecker({ clock, checks, maxConcurrent, record, disc
 
   /** Adds the backend to the existing check with its settings, if that is not full, or to a new one. */
   function join(backend: string, target: ScheduledCheck): SharedCheck {
+    const { retries } = target;
+    const retrying = retries?.intervalMs === undefined ? null : [retries.intervalMs, retries.thresholds];
     const key = createHash('sha256')
-      .update(JSON.stringify([target.intervalMs, target.check]))
+      .update(JSON.stringify([target.intervalMs, retrying, target.check]))
       .digest('base64');
     let check = sharedChecks.get(key);
     if (check === undefined || check.backends.length >= backendsOfCheckMax) {
       const { intervalMs, check: settings } = target;
       const endpoint = endpointText(settings.address, settings.port);
       const phaseAt = phaseOf(clock.now(), intervalMs);
-      check = { key, target: settings, endpoint, intervalMs, backends: [], phaseAt, lane: 'other', discarded: 0, running: undefined };
+      check = {
+        key,
+        target: settings,
+        endpoint,
+        intervalMs,
+        backends: [],
+        phaseAt,
+        lane: 'other',
+        discarded: 0,
+        history: undefined,
+        running: undefined,
+      };
       sharedChecks.set(key, check);
     }
     const joined = { key: backend, target, check };

@@ -25,7 +25,15 @@ export const probeLimits = {
 } as const;
 
 export const probe = healthCheck
-  .omit({ interval: true, failure_threshold: true, success_threshold: true, ca_path: true, client_cert_path: true, client_key_path: true })
+  .omit({
+    interval: true,
+    retry_interval: true,
+    failure_threshold: true,
+    success_threshold: true,
+    ca_path: true,
+    client_cert_path: true,
+    client_key_path: true,
+  })
   .extend({ address, port });
 export type Probe = z.output<typeof probe>;
 

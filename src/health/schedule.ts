@@ -8,6 +8,7 @@ export interface Agenda<T> {
   next(): number | undefined;
   /** Adds an item, or moves an existing one to `at`. */
   put(item: T, at: number): void;
+  has(item: T): boolean;
   drop(item: T): void;
   /** Removes and returns the earliest item, if its time is not after `to`. */
   take(to: number): T | undefined;
@@ -47,6 +48,7 @@ export function createAgenda<T>(): Agenda<T> {
       entries.set(item, entry);
       moveUp(heap, entry, heap.length);
     },
+    has: (item) => entries.has(item),
     drop,
     take(to) {
       const first = heap[0];

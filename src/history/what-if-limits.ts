@@ -1,7 +1,7 @@
 /** What recorded observations cannot tell about another policy, as sentences. The result is then an estimate in this respect. */
 import type { Configuration } from '../events/settings/configuration.ts';
 import type { HealthCheck } from '../events/settings/health-check.ts';
-import { type CheckSettings, checkSettingsOf } from '../projections/checks.ts';
+import { type CheckSettings, checkSettingsOf, retrySettingsOf, thresholdsOf } from '../projections/checks.ts';
 import { isSame, type LookupTables } from '../projections/configuration.ts';
 import { endpointText } from '../projections/endpoint.ts';
 import { type Subject, subjectKey } from '../projections/intent.ts';
@@ -29,6 +29,7 @@ const defaultsOfChecks = {
   failure_threshold: 'failure_threshold',
   success_threshold: 'success_threshold',
   check_interval: 'interval',
+  retry_interval: 'retry_interval',
   check_timeout: 'timeout',
 } as const;
 
@@ -58,18 +59,28 @@ function* limitsOfChecks(recorded: State, other: State): Iterable<string> {
   if (was === undefined || is === undefined) return;
   if (isValidated(is.configuration) && !isValidated(was.configuration))
     yield 'The node checked no servers, so none can fail under this policy.';
-  const counts = { interval: 0, timeout: 0, check: 0 };
+  const counts = { interval: 0, retries: 0, rechecks: 0, thresholds: 0, timeout: 0, check: 0 };
   for (const server of allServers(other.registry)) {
     const { service, address, port } = server;
     const known = serverOf(recorded.registry, service, address, port);
     if (known === undefined) continue;
     const [before, after] = [checkSettingsOf(was, known), checkSettingsOf(is, server)];
     if (before.intervalMs !== after.intervalMs) counts.interval += 1;
+    const [retried, retries] = [retrySettingsOf(was, known, before.intervalMs), retrySettingsOf(is, server, after.intervalMs)];
+    if (retried?.intervalMs !== retries?.intervalMs) counts.retries += 1;
+    if (retried?.regionFailures !== retries?.regionFailures) counts.rechecks += 1;
+    if (retried?.intervalMs !== undefined && !isSame(retried.thresholds, thresholdsOf(is, server))) counts.thresholds += 1;
     if (before.timeoutMs !== after.timeoutMs) counts.timeout += 1;
     if (!isSame(requestOf(before), requestOf(after))) counts.check += 1;
   }
   if (counts.interval > 0)
     yield `${servers(counts.interval)} would be checked at another interval. The recorded checks are used; none is added or left out.`;
+  if (counts.retries > 0)
+    yield `${servers(counts.retries)} would be checked with another retry_interval. The recorded checks are used, so its effect on the times is not shown.`;
+  if (counts.rechecks > 0)
+    yield `${servers(counts.rechecks)} would be checked with another recheck_region_after. The recorded checks are used, so its effect on the times is not shown.`;
+  if (counts.thresholds > 0)
+    yield `${servers(counts.thresholds)} had retries, which ended at the recorded thresholds. With a higher threshold they would continue, so a status would change sooner than shown.`;
   if (counts.timeout > 0)
     yield `${servers(counts.timeout)} would be checked with another timeout. Recorded results are used, although slow checks might have another one.`;
   if (counts.check > 0)

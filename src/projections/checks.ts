@@ -72,6 +72,31 @@ export function thresholdsOf(active: ActiveConfiguration | undefined, server: Pi
   };
 }
 
+/** What runs checks before their scheduled time; see `health/retries.ts`. */
+export interface RetrySettings {
+  /** Undefined: no retries. */
+  readonly intervalMs: number | undefined;
+  readonly thresholds: Thresholds;
+  readonly region: string;
+  /** Undefined: no rechecks of the region. */
+  readonly regionFailures: number | undefined;
+}
+
+/** Undefined: all checks run at their scheduled time. `checkIntervalMs`: a retry interval that is not shorter has no effect. */
+export function retrySettingsOf(
+  active: ActiveConfiguration | undefined,
+  server: Pick<Server, 'region' | 'healthCheck'>,
+  checkIntervalMs: number,
+): RetrySettings | undefined {
+  const { region, healthCheck: own } = server;
+  const all = active?.configuration.overwatch.validation;
+  const interval = own?.retry_interval ?? active?.regions.get(region)?.health_check.retry_interval ?? all?.retry_interval;
+  const intervalMs = interval !== undefined && durationMs(interval) < checkIntervalMs ? durationMs(interval) : undefined;
+  const regionFailures = all?.recheck_region_after;
+  if (intervalMs === undefined && regionFailures === undefined) return undefined;
+  return { intervalMs, thresholds: thresholdsOf(active, server), region, regionFailures };
+}
+
 export type CheckedServer = Pick<Server, 'source' | 'region' | 'host' | 'healthCheck'> & Partial<Pick<Server, 'dnsName'>>;
 
 export function checkSettingsOf(active: ActiveConfiguration, server: CheckedServer): CheckSettings {

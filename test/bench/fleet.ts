@@ -4,6 +4,7 @@
  *     npm run bench -- fleet [SIZE...] [PART...]      default: 400, 4000 and 16000 servers, all parts
  *
  *     gdnsd, same   CPU, memory and the outage, with the same check settings
+ *     init          the outage, with the settings for retries that `opengslb init` writes
  *     start         from the start to the first answer, in turns with gdnsd and the previous release
  *     agent         resident memory of an agent with one backend, and of the previous release
  *
@@ -11,6 +12,7 @@
  */
 import { networkInterfaces } from 'node:os';
 import { setTimeout } from 'node:timers/promises';
+import { initialValidation } from '../../src/nodes/install/overwatch-files.ts';
 import { buildCommit, checkout, type Program, previousRelease } from '../releases/programs.ts';
 import { median } from './dns/results.ts';
 import { found } from './dns/tools.ts';
@@ -19,7 +21,7 @@ import { addressesOf, firstAnswerSeconds, outageMsMax, requestCount, type Watche
 import { withProgram } from './fleet/processes.ts';
 import { costOf } from './load/child.ts';
 
-const allParts = ['gdnsd', 'same', 'start', 'agent'];
+const allParts = ['gdnsd', 'same', 'init', 'start', 'agent'];
 const words = process.argv.slice(2).flatMap((word) => word.split(','));
 const askedParts = words.filter((word) => allParts.includes(word));
 const askedSizes = words.filter((word) => !allParts.includes(word)).map(Number);
@@ -73,6 +75,7 @@ async function compareOutages(servers: number): Promise<void> {
   const gdnsd = parts.has('gdnsd') ? await watch((folder) => fleet.prepareGdnsd(folder, servers), false) : undefined;
   if (gdnsd !== undefined) reportWatched('gdnsd', gdnsd);
   if (parts.has('same')) reportWatched('opengslb', await overwatch({}), gdnsd);
+  if (parts.has('init')) reportWatched('with the retries of `init`', await overwatch({ validation: initialValidation }), gdnsd);
 }
 
 async function compareStarts(servers: number): Promise<void> {

@@ -4,6 +4,7 @@
  */
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { HealthCheck } from '../../events/settings/health-check.ts';
+import { durationMs } from '../../events/values/duration.ts';
 import { type ConfigurationPath, type ConfigurationProblem, error, warning } from './problem.ts';
 
 /** Backends of agents have more types than servers. */
@@ -37,6 +38,19 @@ export function* healthCheckProblems(configuration: Configuration): Iterable<Con
   yield* clientCertificates(configuration);
   yield* sharedAddresses(configuration);
   yield* blockedByMysql(configuration);
+  yield* slowRetries(configuration);
+}
+
+/** An inherited value is no problem, and neither is the interval itself: it turns retries off. */
+function* slowRetries(configuration: Configuration): Iterable<ConfigurationProblem> {
+  const { validation } = configuration.overwatch;
+  const defaults: ConfiguredCheck = { path: ['overwatch', 'validation'], own: { retry_interval: validation.retry_interval }, check: {} };
+  for (const { path, own, check } of [defaults, ...configuredChecks(configuration)]) {
+    const interval = check.interval ?? validation.check_interval;
+    if (own.retry_interval === undefined || durationMs(own.retry_interval) <= durationMs(interval)) continue;
+    const message = `${own.retry_interval} is longer than the interval of ${interval}, so it has no effect on checks with that interval`;
+    yield warning([...path, 'retry_interval'], message, 'shorten or remove it');
+  }
 }
 
 function* clientCertificates(configuration: Configuration): Iterable<ConfigurationProblem> {

@@ -22,6 +22,11 @@ export const healthCheck = z.strictObject({
   /** Interval between checks. Default `overwatch.validation.check_interval`, on an agent `5s`. At least 100ms. */
   interval: duration(100).optional(),
   /**
+   * Interval after a result that contradicts the status, until the status changes or a result confirms it. Default
+   * `overwatch.validation.retry_interval`, else `interval`. At least 100ms.
+   */
+  retry_interval: duration(100).optional(),
+  /**
    * Timeout of a check. Default `overwatch.validation.check_timeout`, on an agent `2s`, or `interval` if that is shorter. At least 10ms, at
    * most `interval`.
    */

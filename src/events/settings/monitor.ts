@@ -56,6 +56,11 @@ export const monitorSettings = z.strictObject({
     }),
   /** Interval between checks, at least 1s. Default 60s, if there is no `cron`. */
   interval: duration(1_000).optional(),
+  /**
+   * Time until a further check after a result that contradicts whether the monitor is down, at least 1s. It runs only if its `timeout`
+   * ends before the next scheduled check. Default: no further check.
+   */
+  retry_interval: duration(1_000).optional(),
   /** Times of the checks as a cron expression, instead of `interval`. */
   cron: cron.optional(),
   /** Time zone of `cron`. Default UTC. */

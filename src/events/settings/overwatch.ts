@@ -145,6 +145,13 @@ export const overwatch = z.strictObject({
       enabled: z.boolean().default(true),
       /** Interval between checks of a server. */
       check_interval: duration(100).default('30s'),
+      /** Interval after a result that contradicts the status of a server. Default: the interval of the check. */
+      retry_interval: duration(100).optional(),
+      /**
+       * Number of healthy servers of a region, at different addresses, that fail in a row until its other servers are checked at once.
+       * Default: they keep their schedule.
+       */
+      recheck_region_after: z.int().min(2).max(1000).optional(),
       /** Timeout of a check, at most `check_interval`. Default `5s`, or the interval of the check if that is shorter. */
       check_timeout: duration(10).optional(),
       /** Failures until a healthy server is unhealthy; they accumulate until `success_threshold` successes in a row. Default `3`. */

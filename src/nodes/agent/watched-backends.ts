@@ -12,7 +12,7 @@ import type { Checks } from '../../health/check-kinds.ts';
 import type { DiscardCause } from '../../health/discarded-results.ts';
 import { createHealthChecker, type ScheduledCheck, type ServerCheckResult } from '../../health/health-checker.ts';
 import type { Clock } from '../../platform/clock.ts';
-import { checkSettingsOf, thresholdsOf } from '../../projections/checks.ts';
+import { checkSettingsOf, retrySettingsOf, thresholdsOf } from '../../projections/checks.ts';
 import { type ActiveConfiguration, activeConfigurationOf } from '../../projections/configuration.ts';
 import { endpointText } from '../../projections/endpoint.ts';
 import { evolveHealth, forgetHealth, type Health, healthOf } from '../../projections/health.ts';
@@ -145,7 +145,8 @@ function scheduledCheckOf(settings: ActiveConfiguration, backend: BackendSetting
   const { intervalMs, ...check } = checkSettingsOf(settings, asServer(backend));
   const { service, address, port, health_check: own } = backend;
   const target = { address, port, ...check };
-  return { service, address, port, intervalMs, check: own.type === 'warp' ? warpTarget(target, own, settings) : target };
+  const retries = retrySettingsOf(undefined, asServer(backend), intervalMs);
+  return { service, address, port, intervalMs, retries, check: own.type === 'warp' ? warpTarget(target, own, settings) : target };
 }
 
 function warpTarget(target: CheckTarget, own: BackendSettings['health_check'], { configuration }: ActiveConfiguration): CheckTarget {

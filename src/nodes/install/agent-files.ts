@@ -29,8 +29,8 @@ export function agentFiles(node: NewNode, { region, backends, tokens, healthPath
     },
     state_dir: join(dataDir, 'agent'),
     backends: backends.map(({ service, port }) => {
-      const check = port === 443 ? { type: 'https', host: service.replace(/^\*\./, ''), path } : path && { path };
-      return { service, address, port, health_check: check };
+      const check = port === 443 ? { type: 'https', host: service.replace(/^\*\./, '') } : {};
+      return { service, address, port, health_check: { ...check, path, retry_interval: '1s' } };
     }),
     gossip: {
       ...gossipAddresses(node),

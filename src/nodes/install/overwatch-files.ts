@@ -25,13 +25,18 @@ const comments = {
   'overwatch.peer_address': 'Other overwatches connect here, and so does "opengslb join".',
   'overwatch.peers': 'The first contacts. Later members need no entry: see "opengslb peers list".',
   'overwatch.server_networks': 'Where the API and agents may add servers. Default: private networks.',
+  'overwatch.validation': 'Defaults of health checks: see docs/health-checks.md. The same on all overwatches.',
   'overwatch.gossip': 'Agents report here.',
   'overwatch.dnssec.bootstrap': 'This node creates the keys of zones; its peers fetch them.',
 };
 
+/** Overwatches that join copy these, with all other settings that decide answers. */
+export const initialValidation = { retry_interval: '2s', recheck_region_after: 3 } as const;
+
 export function firstOverwatchFiles(node: NewNode, zone: string, serverNetworks: readonly string[] | undefined): OverwatchFiles {
   const overwatch = {
     server_networks: serverNetworks,
+    validation: initialValidation,
     gossip: { encryption_key: `${credentialsReference}gossip.key}` },
     dnssec: { bootstrap: true },
   };

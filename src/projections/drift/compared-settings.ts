@@ -57,6 +57,8 @@ const treatments: Treatments<Configuration> = {
     validation: {
       enabled: 'compared',
       check_interval: 'compared',
+      retry_interval: 'compared',
+      recheck_region_after: 'compared',
       check_timeout: 'compared',
       failure_threshold: 'compared',
       success_threshold: 'compared',

@@ -84,6 +84,7 @@ const rows: readonly (readonly [string, RegisterServer | UpdateServer | Deregist
   ['another health check', updating(b, { healthCheck: { type: 'http' } }), [updated(b, { ...ofB, health_check: { type: 'http' } })]],
   ['no health check of its own', updating(b, { healthCheck: null }), [updated(b, { weight: 7, host: 'b.example' })]],
   ['a timeout above the interval', updating(b, { healthCheck: slow }), 'check-inconsistent'],
+  ['a retry interval above the interval', updating(b, { healthCheck: { retry_interval: '1h' } }), 'check-inconsistent'],
   ['a forbidden address of the health checks', updating(b, { healthCheck: { address: '127.0.0.1' } }), 'server-network'],
   ['another address for checks of the configuration', updating(a, { healthCheck: { address: b } }), 'static-server'],
   ['unchanged fields', updating(b, { weight: 7, region: 'eu', host: 'b.example', healthCheck: check }), []],

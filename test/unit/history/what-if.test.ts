@@ -182,6 +182,18 @@ describe('another policy', () => {
     assert.match(await limitsOf(vantage), /no recorded votes of the vantage points va/);
   });
 
+  it('names what the recording cannot tell about retries', async () => {
+    const limitsOf = async (validation: object, settings: Settings) => {
+      const log = await logOf(...outageOf({ ...oneDomain([a, b]), overwatch: { validation } }));
+      return (await compared(log, settings)).other.limits.join('\n');
+    };
+    assert.match(await limitsOf({}, { retry_interval: '1s' }), /^2 servers would be checked with another retry_interval[^\n]*$/);
+    assert.match(await limitsOf({}, { 'overwatch.validation.recheck_region_after': '3' }), /another recheck_region_after/);
+    assert.match(await limitsOf({ retry_interval: '1s' }, { failure_threshold: 5 }), /2 servers had retries, which ended at the recorded/);
+    assert.doesNotMatch(await limitsOf({}, { failure_threshold: 5 }), /retries/);
+    assert.equal(await limitsOf({ retry_interval: '1s', recheck_region_after: 3 }, { ttl: 5 }), '');
+  });
+
   it('warns if a region overrules a changed default', async () => {
     const regional = oneDomain([a]);
     const configuration = {

@@ -65,6 +65,7 @@ export function prepareChecks(
       engine.observeResults([first, ...others].map(recorded), Math.floor(target.timeoutMs / 2));
       if (!first.ok) vantagePoints.repeat(target, [first, ...others]);
     },
+    statusOf: ({ service, address, port }) => healthOf(engine.state.health, service, address, port)?.status,
     discarded: discarded.add,
   });
   const targets = validationTargets(engine.state, () => secrets.current);

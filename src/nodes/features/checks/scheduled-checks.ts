@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { restoreSecrets } from '../../../configuration/secrets.ts';
 import type { ScheduledCheck } from '../../../health/health-checker.ts';
-import { checkSettingsOf, isValidationEnabled } from '../../../projections/checks.ts';
+import { checkSettingsOf, isValidationEnabled, retrySettingsOf } from '../../../projections/checks.ts';
 import type { ActiveConfiguration } from '../../../projections/configuration.ts';
 import { type Server, type ServersOfService, serversOf } from '../../../projections/registry.ts';
 import type { State } from '../../../projections/state.ts';
@@ -69,6 +69,7 @@ function targetOf(active: ActiveConfiguration, server: Server, secrets: Readonly
     address,
     port,
     intervalMs,
+    retries: retrySettingsOf(active, server, intervalMs),
     check: { address, port, ...settings, path: restoreSecrets(path, secrets), headers: Object.fromEntries(plain) },
   };
 }

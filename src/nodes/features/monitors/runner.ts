@@ -8,17 +8,22 @@
  *     fails because of this machine                    monitor.missed
  *     is cancelled, as its monitor changed             monitor.missed
  *
+ * With `retry_interval`, a result that contradicts the status is followed by a further check (`retries.ts`), if that cannot delay the next
+ * scheduled one.
+ *
  * A successful check above a critical limit is recorded as failed, so that status, log output, metrics and database agree.
  *
  * The last time with an event is part of the state, so a restarted node continues behind it: nothing runs twice.
  */
 import type { NewEventOf } from '../../../events/event.ts';
 import type { MonitorSettings } from '../../../events/settings/monitor.ts';
+import { durationMs } from '../../../events/values/duration.ts';
 import type { CheckTarget, FullResult } from '../../../health/check.ts';
 import type { Checks } from '../../../health/check-kinds.ts';
 import { createSlots, type Lane, otherShare, type Ticket } from '../../../health/concurrency.ts';
 import { createDispatcher } from '../../../health/dispatcher.ts';
 import { isWithoutResources } from '../../../health/failure-reasons.ts';
+import { addResult, type CheckHistory, newHistory } from '../../../health/retries.ts';
 import { createAgenda } from '../../../health/schedule.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import { evaluate } from '../../../projections/monitors.ts';
@@ -35,6 +40,8 @@ export interface ScheduledMonitor {
   readonly doneUntil: number;
   /** Whether the last check succeeded: those that fail may wait long, and must not delay the others. */
   readonly passes: boolean;
+  /** The status before the next result. Default: unknown. */
+  readonly availability?: CheckHistory['status'];
 }
 
 /** The part of a lease's term that matters here. */
@@ -67,6 +74,9 @@ interface Job {
   /** All scheduled times up to this one have their event. */
   doneUntil: number;
   lane: Lane;
+  history?: CheckHistory;
+  /** A retry is due, if this is after `doneUntil`. */
+  retryAt: number;
   running: AbortController | undefined;
 }
 
@@ -100,13 +110,23 @@ export function createRunner({ clock, checks, maxConcurrent, record, started = (
 
   /** Records the scheduled times for which it is too late, and returns the next one. */
   function nextTime(job: Job, reason: string): number | undefined {
-    const { schedule, intervalMs } = job.monitor;
+    const { schedule, intervalMs, target } = job.monitor;
     const missed = schedule.between(job.doneUntil, clock.now() - Math.min(lateMsMax, intervalMs / 2));
     if (missed !== undefined) {
       miss(job, missed.first, missed.last, missed.count, reason);
       job.doneUntil = missed.last;
     }
-    return schedule.next(job.doneUntil);
+    const next = schedule.next(job.doneUntil);
+    const isRetried = job.retryAt > job.doneUntil && Math.max(job.retryAt, clock.now()) + target.timeoutMs < (next ?? Infinity);
+    return isRetried ? job.retryAt : next;
+  }
+
+  function planRetry(job: Job, ok: boolean, startedAt: number): void {
+    const { retry_interval: interval, failure_threshold: failure, success_threshold: success } = job.monitor.settings;
+    if (interval === undefined) return;
+    const now = clock.now();
+    job.history ??= newHistory(job.monitor.availability);
+    if (addResult(job.history, ok, now, { failure, success })) job.retryAt = Math.max(now, Math.round(startedAt + durationMs(interval)));
   }
 
   function plan(job: Job): void {
@@ -144,6 +164,7 @@ export function createRunner({ clock, checks, maxConcurrent, record, started = (
     job.lane = error === null ? 'passing' : 'other';
     slots.free(ticket, 'normal');
     const reason = missedReason(abort.signal, isStalled, measured);
+    if (reason === undefined) planRetry(job, error === null, startedAt);
     if (reason === undefined) record({ type: 'monitor.checked', data: { monitor: id, ...result, ok: error === null, error } });
     else miss(job, scheduledAt, scheduledAt, 1, reason);
     if (term !== undefined && jobs.get(id) === job) plan(job);
@@ -170,7 +191,7 @@ export function createRunner({ clock, checks, maxConcurrent, record, started = (
       for (const monitor of monitors) {
         if (jobs.has(monitor.id)) continue;
         const doneUntil = Math.max(monitor.doneUntil, (term?.beganAt ?? 0) - 1);
-        const job: Job = { monitor, doneUntil, lane: monitor.passes ? 'passing' : 'other', running: undefined };
+        const job: Job = { monitor, doneUntil, lane: monitor.passes ? 'passing' : 'other', retryAt: 0, running: undefined };
         jobs.set(monitor.id, job);
         if (term !== undefined) plan(job);
       }

@@ -16,7 +16,7 @@ export function scheduledMonitors(monitors: Monitors, secrets: Secrets): () => r
   return () => {
     const schedules = createSchedules();
     const now: typeof before = new Map();
-    for (const [id, { settings, definedAt, scheduledUntil, last }] of monitors) {
+    for (const [id, { settings, definedAt, scheduledUntil, last, availability }] of monitors) {
       const known = before.get(id);
       if (known?.settings === settings) {
         now.set(id, known);
@@ -25,7 +25,10 @@ export function scheduledMonitors(monitors: Monitors, secrets: Secrets): () => r
       const target = targetOf(settings, secrets);
       if (target === undefined) continue;
       const timing = { schedule: schedules(settings), intervalMs: intervalMsOf(settings), doneUntil: Math.max(definedAt, scheduledUntil) };
-      now.set(id, { settings, scheduled: { id, settings, target, ...timing, passes: last?.ok === true } });
+      now.set(id, {
+        settings,
+        scheduled: { id, settings, target, ...timing, passes: last?.ok === true, availability: availability.status },
+      });
     }
     before = now;
     return Array.from(now.values(), ({ scheduled }) => scheduled);

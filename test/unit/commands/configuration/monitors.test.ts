@@ -33,6 +33,11 @@ describe('problems of monitors', () => {
       one({ interval: '5s', cron: '* * * * *' }),
       'monitor.monitors.0.cron: a monitor has either an interval or a cron expression',
     ],
+    [
+      'a retry that never fits',
+      one({ interval: '10s', retry_interval: '1s' }),
+      'monitor.monitors.0.retry_interval: has no effect: a retry after 1s with a timeout of 10s would not end before the next check',
+    ],
     ['a zone without cron', one({ time_zone: 'UTC' }), 'monitor.monitors.0.time_zone: applies only to cron'],
     ['an unknown zone', one({ cron: '* * * * *', time_zone: 'Mars/X' }), 'monitor.monitors.0.time_zone: there is no time zone Mars/X'],
     [

@@ -357,6 +357,17 @@ check([
     ],
   },
   {
+    what: 'warns of a retry interval above the interval where it is written',
+    change: {
+      overwatch: { validation: { retry_interval: '31s' } },
+      regions: [{ name: 'eu', health_check: { interval: '6s' }, servers: [{ ...server, health_check: { retry_interval: '7s' } }] }],
+    },
+    expected: [
+      'warning overwatch.validation.retry_interval: 31s is longer than the interval of 30s, so it has no effect on checks with that interval',
+      'warning regions.0.servers.0.health_check.retry_interval: 7s is longer than the interval of 6s, so it has no effect on checks with that interval',
+    ],
+  },
+  {
     what: 'accepts a timeout equal to the interval',
     change: { regions: [{ ...region, health_check: { interval: '5s', timeout: '5s' } }] },
     expected: [],

@@ -25,6 +25,8 @@ test('writes a configuration without warnings for IPv4, IPv6 and a host behind N
     writeFiles(node, firstOverwatchFiles(node, 'example.com', undefined));
     const { configuration, warnings } = readConfiguration({ path: node.config, environment: {} });
     assert.deepEqual([warnings, configuration.overwatch.nameserver_address], [[], node.address]);
+    const { retry_interval: retry, recheck_region_after: failures } = configuration.overwatch.validation;
+    assert.deepEqual([retry, failures], ['2s', 3]);
     assert.equal(statSync(node.config).mode & 0o777, 0o644);
   }
 });
@@ -50,6 +52,7 @@ domains: [{ name: app.example.com, regions: [eu] }]
 metrics: { enabled: true }
 overwatch:
   gossip: { encryption_key: ${Buffer.alloc(32, 7).toString('base64')} }
+  validation: { retry_interval: 2s, recheck_region_after: 3 }
   agent_tokens: { app.example.com: a-token-of-the-service }
   geolocation: { database_path: /srv/countries.mmdb }
 `;

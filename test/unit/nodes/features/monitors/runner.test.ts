@@ -84,6 +84,24 @@ describe('runner', () => {
     );
   });
 
+  it('retries until the status changes, if the timeout ends before the next scheduled check', async () => {
+    const { clock, runner, story } = world({ behaviour: () => ({ ok: false, error: 'refused' }) });
+    const retried = (id: string, timeoutMs: number, availability: 'healthy' | 'unhealthy'): ScheduledMonitor => {
+      const settings = monitor({ id, cron: '*/10 * * * * *', retry_interval: '2s' });
+      const { target, ...others } = everySecond(id);
+      return { ...others, settings, schedule: scheduleOf(settings), target: { ...target, timeoutMs }, availability };
+    };
+    runner.setMonitors([retried('up', 1_000, 'healthy'), retried('slow', 7_000, 'healthy'), retried('down', 1_000, 'unhealthy')]);
+    runner.setTerm(firstTerm);
+    await clock.moveTo(begin + 29_000);
+    const secondsOf = (id: string) => story().flatMap((line) => (line.startsWith(id) ? [Number(line.split(' ')[1]) / 1_000] : []));
+    assert.deepEqual(['up', 'slow', 'down'].map(secondsOf), [
+      [10, 12, 14, 20],
+      [10, 12, 20],
+      [10, 20],
+    ]);
+  });
+
   it('records a check above a critical limit as failed, with the limit', async () => {
     const { clock, runner, story } = world({ behaviour: (id) => ({ totalUs: id === 'slow' ? 200_001 : 200_000 }) });
     const limits = { total: '200ms' };
