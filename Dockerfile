@@ -5,9 +5,10 @@ WORKDIR /build
 COPY .npmrc package.json package-lock.json ./
 RUN npm ci --ignore-scripts
 COPY tsconfig.json tsconfig.build.json ./
-COPY scripts/dashboard.mjs scripts/
+COPY scripts/dashboard.mjs scripts/bundle.mjs scripts/
 COPY src src
-RUN node node_modules/@typescript/native/bin/tsc -p tsconfig.build.json && node scripts/dashboard.mjs && npm prune --omit=dev --ignore-scripts
+RUN node node_modules/@typescript/native/bin/tsc -p tsconfig.build.json && node scripts/dashboard.mjs && node scripts/bundle.mjs \
+  && npm prune --omit=dev --ignore-scripts
 
 FROM node:24-bookworm-slim
 ENV NODE_ENV=production

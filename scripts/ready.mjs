@@ -18,6 +18,7 @@ const installStamp = join(modules, '.opengslb-installed');
 /** TypeScript 7. The package `typescript` is version 6, whose API knip and some tests use; both name their command `tsc`. */
 const compiler = join(modules, '@typescript', 'native', 'bin', 'tsc');
 const output = join(root, 'dist');
+const bundlers = ['dashboard.mjs', 'bundle.mjs'].map((name) => join(root, 'scripts', name));
 const buildStamp = join(output, '.opengslb-built');
 
 /** Returns all files below a folder as absolute paths in a stable order; none if the folder does not exist. */
@@ -58,9 +59,8 @@ function reasonToInstall() {
 
 const sourceFiles = () => [
   ...filesBelow(join(root, 'src')),
-  ...['tsconfig.json', 'tsconfig.build.json', 'tsconfig.types.json', 'package-lock.json', 'scripts/dashboard.mjs'].map((name) =>
-    join(root, name),
-  ),
+  ...['tsconfig.json', 'tsconfig.build.json', 'tsconfig.types.json', 'package-lock.json'].map((name) => join(root, name)),
+  ...bundlers,
 ];
 
 function reasonToBuild(sources) {
@@ -102,7 +102,7 @@ export function install() {
 /** Removes compiled files without a source, which could still be imported. */
 function removeOrphans() {
   for (const path of filesBelow(output)) {
-    if (!/\.js(\.map)?$/.test(path) || dirname(path) === join(output, 'dashboard')) continue;
+    if (!/\.js(\.map)?$/.test(path) || ['dashboard', 'bundles'].includes(relative(output, dirname(path)))) continue;
     const source = join(root, 'src', relative(output, path).replace(/\.js(\.map)?$/, '.ts'));
     if (!existsSync(source)) rmSync(path);
   }
@@ -117,7 +117,7 @@ export function build() {
   for (const project of ['tsconfig.build.json', 'tsconfig.types.json']) {
     run(process.execPath, [compiler, '-p', project], 'build failed. Correct the errors above.');
   }
-  run(process.execPath, [join(root, 'scripts', 'dashboard.mjs')], 'build of the dashboard failed. Correct the errors above.');
+  for (const script of bundlers) run(process.execPath, [script], `${basename(script)} failed. Correct the errors above.`);
   removeOrphans();
   // npx sets this mode only when it first uses this folder, not after a later build.
   chmodSync(join(output, 'cli', 'main.js'), 0o755);

@@ -36,8 +36,8 @@ function manifest(version: string): void {
 
 cpSync(join(repository, 'scripts'), join(project, 'scripts'), { recursive: true });
 for (const name of ['tsconfig.build.json', 'tsconfig.types.json']) cpSync(join(repository, name), join(project, name));
-// The small project has no dashboard.
-write('scripts/dashboard.mjs', '');
+// The small project has no dashboard and no packages to bundle.
+for (const name of ['dashboard', 'bundle']) write(`scripts/${name}.mjs`, '');
 write('part/package.json', { name: 'part', version: '1.0.0' });
 write('tsconfig.json', { compilerOptions: { module: 'nodenext', target: 'ES2023', types: [], rewriteRelativeImportExtensions: true } });
 write('src/cli/main.ts', "import { word } from '../word.ts';\nconsole.log(word);\n");
