@@ -35,8 +35,8 @@ const shared = {
   absWorkingDir: root,
   banner: { js: "import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(import.meta.url);" },
   bundle: true,
-  // They find native code or other files by their own path.
-  external: ['classic-level', 'koffi', 'pg'],
+  // They find their native code by their own path.
+  external: ['classic-level', 'koffi'],
   format: 'esm',
   legalComments: 'none',
   logLevel: 'warning',

@@ -9,6 +9,7 @@ import { modeRemedy } from '../platform/file-modes.ts';
 import type { Environment } from './environment.ts';
 import { isPattern, matchFiles } from './glob.ts';
 import { configurationLimits } from './limits.ts';
+import { treeWithPlainLists } from './plain-lists.ts';
 import { formatLocation, type Location, type Path, pathText, printable, quoted, type Report } from './problem.ts';
 import { fileKeys, unknownKeyProblem } from './schema-problems.ts';
 import { isPrivateUrl, mustBePrivate, secretLocations, urlLocations } from './secrets.ts';
@@ -106,7 +107,7 @@ export function readSources({ path, environment, report, warn, withLocations = t
 }
 
 function treeOf(source: YamlSource): MapTree | undefined {
-  return (source.withLocations ? undefined : jsonTree(source)) ?? yamlTree(source);
+  return source.withLocations ? yamlTree(source) : (jsonTree(source) ?? treeWithPlainLists(source));
 }
 
 /** Returns why a file cannot be included: a circular include, or a limit. */

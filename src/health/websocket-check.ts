@@ -2,19 +2,28 @@
  * Checks a WebSocket server, with or without TLS: it must accept the connection (RFC 6455 section 4) and answer a ping. A message that is
  * too long to be read is sufficient too. The phase `firstByte` ends with the accepted connection, `transfer` with the answer to the ping.
  */
+import { createRequire } from 'node:module';
 import type { Socket } from 'node:net';
-import WebSocket from 'ws';
 import { errorCode } from '../platform/error-code.ts';
 import { type Attempt, attempt } from './attempt.ts';
 import { type Check, type CheckTarget, checkLimits } from './check.ts';
 import { type ConnectionOptions, hostHeader, openConnection } from './connection.ts';
 
+type Library = typeof import('ws');
+
+const require = createRequire(import.meta.url);
+
 export function createWebSocketCheck(options: ConnectionOptions): Check {
-  return (target, signal) =>
-    attempt(target, signal, (attempt) => openConnection(attempt, options, (socket) => sendPing(attempt, socket, options.userAgent)));
+  return (target, signal) => {
+    // Loaded with the first check, before its time is measured.
+    const library = require('ws') as Library;
+    return attempt(target, signal, (attempt) =>
+      openConnection(attempt, options, (socket) => sendPing(library, attempt, socket, options.userAgent)),
+    );
+  };
 }
 
-function sendPing(attempt: Attempt, connection: Socket, userAgent: string): void {
+function sendPing({ WebSocket }: Library, attempt: Attempt, connection: Socket, userAgent: string): void {
   const { target } = attempt;
   const host = hostHeader(target);
   const { protocols, headers } = separateProtocols(target.headers);

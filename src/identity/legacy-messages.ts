@@ -4,7 +4,8 @@
  * backends are skipped and counted. Only heartbeats are used; other types are ignored, because those agents never send them or
  * they contain no health data.
  */
-import { canonicalAddress, isServiceName } from '../events/values/scalars.ts';
+import { isServiceName } from '../events/values/dns-name.ts';
+import { canonicalAddress } from '../events/values/scalars.ts';
 import { truncateText } from '../platform/truncate-text.ts';
 import { identityLimits } from './limits.ts';
 

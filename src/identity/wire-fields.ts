@@ -3,7 +3,8 @@
  * decoded, then each field. Records are encoded by position, so the order of fields is the wire order; a new field is appended
  * in a new protocol version. Decoding never throws.
  */
-import { canonicalAddress, canonicalNetwork, isServiceName } from '../events/values/scalars.ts';
+import { isServiceName } from '../events/values/dns-name.ts';
+import { canonicalAddress, canonicalNetwork } from '../events/values/scalars.ts';
 
 /** Result of decoding an invalid value. */
 export const invalid = Symbol('invalid');

@@ -3,7 +3,8 @@
  * only at a scrape. There may be half a million of them, so they are written here in time slices; the client library
  * would block for seconds. The library keeps the histograms, and only this file uses it.
  */
-import { collectDefaultMetrics, Histogram, type Metric, Registry } from 'prom-client';
+import { createRequire } from 'node:module';
+import type { Metric } from 'prom-client';
 import { runInSlices } from '../platform/run-in-slices.ts';
 import { getOrCreate } from '../projections/endpoint.ts';
 import type { Steps } from '../projections/steps.ts';
@@ -53,8 +54,23 @@ export interface HistogramSeries {
 
 const prefix = 'opengslb_';
 
+const require = createRequire(import.meta.url);
+
+const ignore = () => {};
+
+/** For a node without metrics, which then does not load the library. */
+export const disabledExposition: Exposition = {
+  counter: ignore,
+  gauge: ignore,
+  histogram: () => ({ withLabels: () => ignore, remove: ignore }),
+  countedHistogram: ignore,
+  contentType: 'text/plain',
+  render: async () => '',
+};
+
 /** Includes the library's process metrics, `process_*` and `nodejs_*`. */
 export function createExposition(): Exposition {
+  const { collectDefaultMetrics, Histogram, Registry } = require('prom-client') as typeof import('prom-client');
   const register = new Registry();
   collectDefaultMetrics({ register });
   const libraryOptions = ({ name, help, labels = [] }: MetricOptions) => ({

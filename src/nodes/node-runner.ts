@@ -31,7 +31,6 @@ import type { Node } from './node.ts';
 import { checkAfterCrash, closeToOtherUsers, openOwnLog } from './own-log.ts';
 import { recoverEngine } from './recovered-engine.ts';
 import { restoreReason } from './restores.ts';
-import { serveApi } from './serve-api.ts';
 
 export interface NodeOptions {
   /** Configuration with secrets. */
@@ -179,7 +178,9 @@ async function openNode(options: NodeOptions, { folder, nodeId, firstNeeded }: D
     async serve(sharing) {
       const metricsListener = metrics && (await listenMetrics(metrics, configuration.metrics.address));
       node.onStop(() => metricsListener?.close());
-      const apiPort = configuration.api.enabled ? await serveApi(node, { routes, reload, readiness, compatibility, sharing }) : null;
+      // Loaded only now, so that DNS does not wait for the HTTP framework.
+      const api = configuration.api.enabled ? await import('./serve-api.ts') : undefined;
+      const apiPort = (await api?.serveApi(node, { routes, reload, readiness, compatibility, sharing })) ?? null;
       for (const [start, stop] of starters) {
         if (stop !== undefined) node.onStop(stop);
         await start();

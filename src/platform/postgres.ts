@@ -2,10 +2,13 @@
  * Connections to PostgreSQL. Nothing waits longer than the timeout, also if the server hangs or a firewall dropped the connection. A
  * connection on which a statement failed is closed, because its state is unknown; that also rolls its transaction back.
  */
+import { createRequire } from 'node:module';
 import { Socket } from 'node:net';
-import pg from 'pg';
+import type { PoolClient, PoolConfig } from 'pg';
 import { PostgresError, postgresError } from './postgres-error.ts';
 import { parsePostgresUrl } from './postgres-url.ts';
+
+const require = createRequire(import.meta.url);
 
 /**
  * Runs one statement, with `$1` for the first value, and returns its rows: timestamps as `Date`, 64-bit numbers as text. Rejects with a
@@ -37,6 +40,8 @@ export interface PostgresOptions {
 
 /** Connects with the first statement. Throws a `PostgresError` if the URL is not valid. */
 export function openPostgres({ url, timeoutMs, connectionsMax }: PostgresOptions): Postgres {
+  // Loaded here, because most nodes have no database.
+  const pg = require('pg') as typeof import('pg');
   const target = parsePostgresUrl(url);
   const { user, password, database } = target;
   const sockets = new Set<Socket>();
@@ -77,7 +82,7 @@ export function openPostgres({ url, timeoutMs, connectionsMax }: PostgresOptions
   }
 
   /** Tries all servers, and continues without what one of them does not support. */
-  async function connect(triesLeft = target.servers.length): Promise<pg.PoolClient> {
+  async function connect(triesLeft = target.servers.length): Promise<PoolClient> {
     const server = currentServer();
     try {
       return await pool.connect();
@@ -163,7 +168,7 @@ export function openPostgres({ url, timeoutMs, connectionsMax }: PostgresOptions
 }
 
 /** Changes of the options after which the server accepts a connection; undefined: there are none. */
-function withoutUnsupported(reason: string, isTlsOptional: boolean): pg.PoolConfig | undefined {
+function withoutUnsupported(reason: string, isTlsOptional: boolean): PoolConfig | undefined {
   if (isTlsOptional && reason.includes('not support SSL')) return { ssl: false };
   // PgBouncer, unless it is configured to ignore it.
   if (reason.includes('unsupported startup parameter: statement_timeout')) return { statement_timeout: false };

@@ -5,8 +5,8 @@
  */
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { StaticRecord, Zone } from '../../events/settings/zones.ts';
+import { isServiceName } from '../../events/values/dns-name.ts';
 import { genericTypeNumber } from '../../events/values/record-data.ts';
-import { isServiceName } from '../../events/values/scalars.ts';
 import { isInZone, namesOf, zoneOfDomain } from '../../projections/configuration.ts';
 import { getOrCreate } from '../../projections/endpoint.ts';
 import { closestZoneName, ownerName } from '../../projections/record-sets.ts';

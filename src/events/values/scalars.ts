@@ -2,6 +2,7 @@
 import { domainToASCII } from 'node:url';
 import ipaddr from 'ipaddr.js';
 import { z } from 'zod';
+import { isDomainName, isServiceName } from './dns-name.ts';
 import { canonicalDuration, durationMs, durationPattern, durationText } from './duration.ts';
 
 /** Canonical IPv4 notation. Most addresses match it, and addresses are validated often. */
@@ -61,19 +62,6 @@ export const port = z.int().min(1).max(65_535);
 
 /** The name of an agent; unique among the agents of an overwatch. */
 export const agentName = z.string().min(1).max(128);
-
-/** Ordinary labels of at most 63 characters, joined by dots. */
-const ordinaryName = /^[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?(?:\.[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?)*$/;
-
-/** Whether this is a DNS name of ordinary labels, in lower case, without the final dot. `*` is not an ordinary label. */
-export function isDomainName(name: string): boolean {
-  return name.length <= 253 && ordinaryName.test(name);
-}
-
-/** The same, or a wildcard: `*.` and such a name (RFC 4592 section 2.1.1). */
-export function isServiceName(name: string): boolean {
-  return name.length <= 253 && isDomainName(name.startsWith('*.') ? name.slice(2) : name);
-}
 
 /**
  * The name with its international labels as DNS has them (IDNA): `bücher` is `xn--bcher-kva`. A label stays as it is if it contains

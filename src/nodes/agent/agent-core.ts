@@ -98,18 +98,21 @@ export function createAgentCore(options: AgentCoreOptions): AgentCore {
   const status = () =>
     agentStatusOf({ agent: name, version, boot, report, drains, links, latency: () => latency.status(), containers, overwatches });
   const discarded = countDiscardedResults(clock, logger);
-  const metrics = createAgentMetrics({
-    version,
-    agent: name,
-    region,
-    status,
-    lostLines,
-    discardedResults: discarded.total,
-    containerRestarts: () => containers.restartsTotal(),
-    signals: () => report.signals(),
-    badSignals: () => report.badSignals(),
-    gossipCounters: () => gossip?.counters() ?? Promise.reject(new Error('the gossip has not started yet')),
-  });
+  const metrics = createAgentMetrics(
+    {
+      version,
+      agent: name,
+      region,
+      status,
+      lostLines,
+      discardedResults: discarded.total,
+      containerRestarts: () => containers.restartsTotal(),
+      signals: () => report.signals(),
+      badSignals: () => report.badSignals(),
+      gossipCounters: () => gossip?.counters() ?? Promise.reject(new Error('the gossip has not started yet')),
+    },
+    configuration.metrics.enabled,
+  );
   const tlsContexts = createTlsContexts();
   const checks = options.checks ?? createChecks(tlsContexts);
   const containers = openAgentContainers({ settings, hostAddress: overwatches.hostAddress, clock, logger, changed: containersChanged });

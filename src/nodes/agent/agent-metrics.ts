@@ -1,7 +1,7 @@
 /** Agent metrics, with the names of the original OpenGSLB. Gauges are read at each scrape; the rest are counters. */
 import type { Gossip } from '../../gossip/host/gossip.ts';
 import type { Signals } from '../../identity/agent-messages.ts';
-import { countCheck, createExposition, createLabelledCounter, type Exposition } from '../../metrics/exposition.ts';
+import { countCheck, createExposition, createLabelledCounter, disabledExposition, type Exposition } from '../../metrics/exposition.ts';
 import { gossipMetrics } from '../../metrics/gossip.ts';
 import { logOutputMetrics, reloadCounter } from '../../metrics/node.ts';
 import type { AgentStatus } from './control-messages.ts';
@@ -39,8 +39,8 @@ export interface AgentMetrics extends AgentCounters {
   readonly contentType: string;
 }
 
-export function createAgentMetrics(readings: AgentReadings): AgentMetrics {
-  const exposition = createExposition();
+export function createAgentMetrics(readings: AgentReadings, isEnabled = true): AgentMetrics {
+  const exposition = isEnabled ? createExposition() : disabledExposition;
   const { version, agent, region, status, discardedResults, lostLines } = readings;
   const checks = createLabelledCounter();
   let heartbeats = 0;

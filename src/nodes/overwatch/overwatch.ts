@@ -4,7 +4,6 @@
  */
 
 import { resolve } from 'node:path';
-import { overwatchRoutes } from '../../api/overwatch-routes.ts';
 import { zoneSet } from '../../dns/zones/zones.ts';
 import { CodedError } from '../../errors/program-error.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
@@ -58,17 +57,20 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
     await peers.open(answers.publisher.isCurrent);
     const dnsPort = await setupDns(node, answers);
     setupPublishers(node, { answerOf: answers.readers.writer.answerOf, isReady: checks.isReady, permission: leases.permission, traefik });
-    const { snapshots, recentQueries } = node;
-    node.routes(
-      overwatchRoutes({
-        geography: countries.geography,
-        dnsNames,
-        gossip,
-        snapshots,
-        recentQueries: recentQueries.mix,
-        redactionKey: node.redactionKey,
-      }),
-    );
+    if (configuration.api.enabled) {
+      const { overwatchRoutes } = await import('../../api/overwatch-routes.ts');
+      const { snapshots, recentQueries } = node;
+      node.routes(
+        overwatchRoutes({
+          geography: countries.geography,
+          dnsNames,
+          gossip,
+          snapshots,
+          recentQueries: recentQueries.mix,
+          redactionKey: node.redactionKey,
+        }),
+      );
+    }
 
     const running = await serve(peers);
     const gossipPort = gossip?.port ?? null;

@@ -1,7 +1,8 @@
 /** A zone at Cloudflare: reads its records in pages, and writes changes in batches. */
 import { z } from 'zod';
 import type { CloudflareSettings } from '../../events/settings/publishers.ts';
-import { canonicalAddress, isServiceName } from '../../events/values/scalars.ts';
+import { isServiceName } from '../../events/values/dns-name.ts';
+import { canonicalAddress } from '../../events/values/scalars.ts';
 import type { LeasePermission } from '../../leases/lease-keeper.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { ownedRecordSet, ownerIn } from '../records/ownership.ts';

@@ -9,7 +9,7 @@
  *     not in `names`, if these are configured         no records, unless it is the name of a host
  */
 import type { RecordSettings } from '../../events/settings/publishers.ts';
-import { isServiceName } from '../../events/values/scalars.ts';
+import { isServiceName } from '../../events/values/dns-name.ts';
 import { type Family, families, familyOf } from '../../projections/address-family.ts';
 import type { FamilyAnswer, ServiceAnswer } from '../../projections/answers.ts';
 import { isInZone, namesOf, ttlSecondsOf } from '../../projections/configuration.ts';

@@ -10,7 +10,7 @@
  */
 import type { Domain } from '../../events/settings/domains.ts';
 import { defaultTraefikService, type TraefikService, type TraefikSettings } from '../../events/settings/traefik.ts';
-import { isDomainName } from '../../events/values/scalars.ts';
+import { isDomainName } from '../../events/values/dns-name.ts';
 import { answerOf, type Candidate } from '../../projections/answers.ts';
 import { endpointText, getOrCreate } from '../../projections/endpoint.ts';
 import type { Server } from '../../projections/registry.ts';
