@@ -1,10 +1,9 @@
 /**
- * Writes metrics in the Prometheus text format. Components keep counters and gauges as plain numbers, which are read
+ * Writes metrics in the Prometheus text format. Components keep their metrics as plain numbers, which are read
  * only at a scrape. There may be half a million of them, so they are written here in time slices; the client library
- * would block for seconds. The library keeps the histograms, and only this file uses it.
+ * would block for seconds. The library provides the metrics of the process, and only this file uses it.
  */
 import { createRequire } from 'node:module';
-import type { Metric } from 'prom-client';
 import { runInSlices } from '../platform/run-in-slices.ts';
 import { getOrCreate } from '../projections/endpoint.ts';
 import type { Steps } from '../projections/steps.ts';
@@ -24,6 +23,11 @@ export interface CounterOptions extends MetricOptions {
   readonly known?: readonly string[];
 }
 
+export interface HistogramOptions extends MetricOptions {
+  /** Upper bounds, ascending. */
+  readonly buckets: readonly number[];
+}
+
 /** A metric value, with its label values in the order of the label names. */
 export type Sample = readonly [value: number, ...labels: readonly string[]];
 
@@ -31,9 +35,9 @@ export interface Exposition {
   /** `read` returns the counts since the start, each series once; omitted series are no longer exposed. */
   counter(options: CounterOptions, read: () => Iterable<Sample>): void;
   gauge(options: MetricOptions, read: () => Iterable<Sample> | Promise<Iterable<Sample>>): void;
-  histogram(options: MetricOptions & { readonly buckets: readonly number[] }): HistogramSeries;
+  histogram(options: HistogramOptions): HistogramSeries;
   /** A histogram whose buckets are counted elsewhere. */
-  countedHistogram(options: MetricOptions & { readonly buckets: readonly number[] }, read: () => Iterable<CountedBuckets>): void;
+  countedHistogram(options: HistogramOptions, read: () => Iterable<CountedBuckets>): void;
   readonly contentType: string;
   render(): Promise<string>;
 }
@@ -70,82 +74,90 @@ export const disabledExposition: Exposition = {
 
 /** Includes the library's process metrics, `process_*` and `nodejs_*`. */
 export function createExposition(): Exposition {
-  const { collectDefaultMetrics, Histogram, Registry } = require('prom-client') as typeof import('prom-client');
+  const { collectDefaultMetrics, Registry } = require('prom-client') as typeof import('prom-client');
   const register = new Registry();
   collectDefaultMetrics({ register });
-  const libraryOptions = ({ name, help, labels = [] }: MetricOptions) => ({
-    name: prefix + name,
-    help,
-    labelNames: [...labels],
-    registers: [register],
-  });
-  const named = (names: readonly string[], values: readonly string[]) =>
-    Object.fromEntries(names.map((name, index) => [name, values[index] ?? '']));
-
-  const written: {
-    readonly type: string;
-    readonly options: CounterOptions;
-    readonly read: () => Iterable<Sample> | Promise<Iterable<Sample>>;
-  }[] = [];
+  /** Each returns the text of one metric. */
+  const writers: (() => Promise<string>)[] = [];
+  const countedHistogram: Exposition['countedHistogram'] = (options, read) => {
+    writers.push(() => runInSlices(histogramText(options, read())));
+  };
 
   return {
-    counter: (options, read) => written.push({ type: 'counter', options, read }),
-    gauge: (options, read) => written.push({ type: 'gauge', options, read }),
-    histogram({ labels = [], buckets, ...rest }) {
-      const histogram = new Histogram({ ...libraryOptions({ labels, ...rest }), buckets: [...buckets] });
+    counter: (options, read) => writers.push(() => runInSlices(textOf('counter', options, read()))),
+    gauge: (options, read) => writers.push(async () => runInSlices(textOf('gauge', options, await read()))),
+    histogram(options) {
+      const { buckets } = options;
+      const series = new Map<string, { readonly labels: readonly string[]; readonly counts: number[]; sum: number }>();
+      // A series with labels begins with its first value.
+      countedHistogram(options, () => [...series.values()].filter(({ labels, counts }) => labels.length === 0 || counts.some(Boolean)));
       return {
-        withLabels(...values) {
-          const child = histogram.labels(named(labels, values));
-          return (value) => child.observe(value);
+        withLabels(...labels) {
+          const own = getOrCreate(series, labels.join('\n'), () => ({
+            labels,
+            counts: new Array<number>(buckets.length + 1).fill(0),
+            sum: 0,
+          }));
+          return (value) => {
+            let index = 0;
+            while (index < buckets.length && value > (buckets[index] as number)) index += 1;
+            own.counts[index] = (own.counts[index] as number) + 1;
+            own.sum += value;
+          };
         },
-        remove: (...values) => histogram.remove(named(labels, values)),
+        remove: (...labels) => void series.delete(labels.join('\n')),
       };
     },
-    countedHistogram({ buckets, ...rest }, read) {
-      const { name, help, labelNames } = libraryOptions(rest);
-      const series = ({ labels, counts, sum }: CountedBuckets) => {
-        const own = named(labelNames, labels);
-        let below = 0;
-        const upTo = [...buckets, '+Inf'].map((le, index) => {
-          below += counts[index] ?? 0;
-          return { metricName: `${name}_bucket`, labels: { le, ...own }, value: below };
-        });
-        return [
-          ...upTo,
-          { metricName: `${name}_sum`, labels: own, value: sum },
-          { metricName: `${name}_count`, labels: own, value: below },
-        ];
-      };
-      const get = async () => ({ name, help, type: 'histogram', aggregator: 'sum', values: [...read()].flatMap(series) });
-      // The library needs only these members of a metric; its own histogram accepts only single observations.
-      register.registerMetric({ name, help, type: 'histogram', get } as unknown as Metric<string>);
-    },
+    countedHistogram,
     contentType: register.contentType,
     async render() {
       const texts = [await register.metrics()];
-      for (const { type, options, read } of written) texts.push(await runInSlices(textOf(type, options, await read())));
+      for (const write of writers) texts.push(await write());
       return texts.join('\n');
     },
   };
 }
 
+const headOf = (type: string, { name, help }: MetricOptions) => `# HELP ${prefix}${name} ${help}\n# TYPE ${prefix}${name} ${type}\n`;
+
+function lineOf(name: string, labels: readonly string[], [value, ...values]: Sample): string {
+  const pairs = labels.map((label, index) => `${label}="${escaped(values[index] ?? '')}"`);
+  return `${prefix}${name}${pairs.length === 0 ? '' : `{${pairs.join(',')}}`} ${value}\n`;
+}
+
+/** Writes one series per step. */
+function* histogramText(options: HistogramOptions, all: Iterable<CountedBuckets>): Steps<string> {
+  const { name, labels = [], buckets } = options;
+  const [bounds, bucketLabels] = [
+    [...buckets.map(String), '+Inf'],
+    ['le', ...labels],
+  ];
+  let text = headOf('histogram', options);
+  for (const { labels: values, counts, sum } of all) {
+    let below = 0;
+    for (const [index, bound] of bounds.entries()) {
+      below += counts[index] ?? 0;
+      text += lineOf(`${name}_bucket`, bucketLabels, [below, bound, ...values]);
+    }
+    text += lineOf(`${name}_sum`, labels, [sum, ...values]) + lineOf(`${name}_count`, labels, [below, ...values]);
+    yield;
+  }
+  return text;
+}
+
 /** Writes one line per step. */
-function* textOf(type: string, { name, help, labels = [], known = [] }: CounterOptions, samples: Iterable<Sample>): Steps<string> {
-  const head = `# HELP ${prefix}${name} ${help}\n# TYPE ${prefix}${name} ${type}\n`;
-  const lineOf = ([value, ...values]: Sample) => {
-    const pairs = labels.map((label, index) => `${label}="${escaped(values[index] ?? '')}"`);
-    return `${prefix}${name}${pairs.length === 0 ? '' : `{${pairs.join(',')}}`} ${value}\n`;
-  };
+function* textOf(type: string, options: CounterOptions, samples: Iterable<Sample>): Steps<string> {
+  const { name, labels = [], known = [] } = options;
   const uncounted = new Set(known);
   let lines = '';
   for (const sample of samples) {
-    lines += lineOf(sample);
+    lines += lineOf(name, labels, sample);
     uncounted.delete(sample[1] ?? '');
     yield;
   }
-  for (const value of uncounted) lines += lineOf([0, value]);
+  for (const value of uncounted) lines += lineOf(name, labels, [0, value]);
   // Without labels there is one series, even if nothing was counted.
-  return head + (lines === '' && labels.length === 0 ? `${prefix}${name} 0\n` : lines);
+  return headOf(type, options) + (lines === '' && labels.length === 0 ? `${prefix}${name} 0\n` : lines);
 }
 
 function escaped(label: string): string {

@@ -33,3 +33,24 @@ test('writes 0 for an unused metric without labels, and no series with labels', 
   const lines = (await exposition.render()).split('\n').filter((line) => line.startsWith('opengslb_'));
   assert.deepEqual(lines, ['opengslb_a_total 0']);
 });
+
+test('writes a histogram with cumulative buckets that include their bound, from the first value of a series on', async () => {
+  const exposition = createExposition();
+  const histogram = exposition.histogram({ name: 'wait_seconds', help: 'Waits.', labels: ['room'], buckets: [0.5, 1] });
+  for (const value of [0.5, 0.75, 3]) histogram.withLabels('hall')(value);
+  histogram.withLabels('unused');
+  histogram.withLabels('removed')(1);
+  histogram.remove('removed');
+  assert.deepEqual(
+    (await exposition.render()).split('\n').filter((line) => line.includes('opengslb_')),
+    [
+      '# HELP opengslb_wait_seconds Waits.',
+      '# TYPE opengslb_wait_seconds histogram',
+      'opengslb_wait_seconds_bucket{le="0.5",room="hall"} 1',
+      'opengslb_wait_seconds_bucket{le="1",room="hall"} 2',
+      'opengslb_wait_seconds_bucket{le="+Inf",room="hall"} 3',
+      'opengslb_wait_seconds_sum{room="hall"} 4.25',
+      'opengslb_wait_seconds_count{room="hall"} 3',
+    ],
+  );
+});

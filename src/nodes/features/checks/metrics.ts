@@ -1,8 +1,8 @@
 /** Metrics of health check results, counted as they are applied. The metrics of a server are deleted with the server. */
 import type { DataOf } from '../../../events/event.ts';
-import { countCheck, createLabelledCounter, type Exposition, type HistogramSeries } from '../../../metrics/exposition.ts';
+import { createLabelledCounter, type Exposition, type Sample } from '../../../metrics/exposition.ts';
 import type { MetricHooks } from '../../../metrics/metrics.ts';
-import { endpointText } from '../../../projections/endpoint.ts';
+import { endpointText, getOrCreate } from '../../../projections/endpoint.ts';
 import { allServers, serverOf } from '../../../projections/registry.ts';
 import type { State } from '../../../projections/state.ts';
 
@@ -10,13 +10,28 @@ import type { State } from '../../../projections/state.ts';
 const buckets = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5];
 const secondsPerUs = 1e-6;
 
+interface Results {
+  successes: number;
+  failures: number;
+}
+
+interface Timed {
+  readonly observe: (seconds: number) => void;
+}
+
 export function checkMetrics(exposition: Exposition, state: State, discardedResults: () => number): MetricHooks {
-  const byService = createLabelledCounter();
-  const byServer = createLabelledCounter();
+  const byService = new Map<string, Results & Timed>();
+  /** `servers`: by endpoint. */
+  const byRegion = new Map<string, Timed & { readonly servers: Map<string, Results> }>();
   const bySite = createLabelledCounter();
   exposition.counter(
     { name: 'overwatch_validation_checks_total', help: 'Recorded health checks: success or failure.', labels: ['service', 'result'] },
-    byService.samples,
+    function* (): Iterable<Sample> {
+      for (const [service, { successes, failures }] of byService) {
+        yield [successes, service, 'success'];
+        yield [failures, service, 'failure'];
+      }
+    },
   );
   exposition.counter(
     {
@@ -24,7 +39,15 @@ export function checkMetrics(exposition: Exposition, state: State, discardedResu
       help: 'Recorded health checks by server: healthy or unhealthy.',
       labels: ['region', 'server', 'result'],
     },
-    byServer.samples,
+    function* (): Iterable<Sample> {
+      for (const [region, { servers }] of byRegion) {
+        // The values of the original, for its dashboards.
+        for (const [server, { successes, failures }] of servers) {
+          yield [successes, region, server, 'healthy'];
+          yield [failures, region, server, 'unhealthy'];
+        }
+      }
+    },
   );
   exposition.counter(
     {
@@ -41,28 +64,20 @@ export function checkMetrics(exposition: Exposition, state: State, discardedResu
     },
     bySite.samples,
   );
-  const ofServices = createSeriesCache(
-    exposition.histogram({
-      name: 'overwatch_validation_latency_seconds',
-      help: 'Duration of health checks.',
-      labels: ['service'],
-      buckets,
-    }),
-  );
-  const ofRegions = createSeriesCache(
-    exposition.histogram({ name: 'health_check_duration_seconds', help: 'Duration of health checks.', labels: ['region'], buckets }),
-  );
+  const help = 'Duration of health checks.';
+  const ofServices = exposition.histogram({ name: 'overwatch_validation_latency_seconds', help, labels: ['service'], buckets });
+  const ofRegions = exposition.histogram({ name: 'health_check_duration_seconds', help, labels: ['region'], buckets });
 
   function count({ service, address, port, ok, totalUs }: DataOf<'validation.recorded'>): void {
     const server = serverOf(state.registry, service, address, port);
     if (server === undefined) return;
-    countCheck(byService, ok, service);
-    // The values of the original, for its dashboards.
-    const labels = [server.region, endpointText(address, port)] as const;
-    byServer.addMany(ok ? 1 : 0, ...labels, 'healthy');
-    byServer.addMany(ok ? 0 : 1, ...labels, 'unhealthy');
-    ofServices.observe(service, totalUs * secondsPerUs);
-    ofRegions.observe(server.region, totalUs * secondsPerUs);
+    const ofService = getOrCreate(byService, service, () => ({ successes: 0, failures: 0, observe: ofServices.withLabels(service) }));
+    const ofRegion = getOrCreate(byRegion, server.region, () => ({ servers: new Map(), observe: ofRegions.withLabels(server.region) }));
+    const ofServer = getOrCreate(ofRegion.servers, endpointText(address, port), () => ({ successes: 0, failures: 0 }));
+    ofService[ok ? 'successes' : 'failures'] += 1;
+    ofServer[ok ? 'successes' : 'failures'] += 1;
+    ofService.observe(totalUs * secondsPerUs);
+    ofRegion.observe(totalUs * secondsPerUs);
   }
 
   return {
@@ -75,32 +90,20 @@ export function checkMetrics(exposition: Exposition, state: State, discardedResu
       const sites = new Set(configuration?.configuration.overwatch.validation.vantage_points?.map(({ name }) => name));
       bySite.retain(([site = '']) => sites.has(site));
       // Without health checks, there is no need to iterate over hundreds of thousands of servers.
-      if (byServer.samples().length === 0) return;
+      if (byRegion.size === 0) return;
       const servers = allServers(registry);
       const known = new Set(servers.map(({ region, address, port }) => `${region} ${endpointText(address, port)}`));
       const regions = new Set(servers.map(({ region }) => region));
-      byService.retain(([service = '']) => registry.has(service));
-      byServer.retain(([region, server]) => known.has(`${region} ${server}`));
-      ofServices.retain((service) => registry.has(service));
-      ofRegions.retain((region) => regions.has(region));
-    },
-  };
-}
-
-/** A histogram with one label, and the observers of its values. */
-function createSeriesCache(histogram: HistogramSeries) {
-  const observers = new Map<string, (value: number) => void>();
-  return {
-    observe(label: string, value: number): void {
-      let observe = observers.get(label);
-      if (observe === undefined) observers.set(label, (observe = histogram.withLabels(label)));
-      observe(value);
-    },
-    retain(isWanted: (label: string) => boolean): void {
-      for (const label of observers.keys()) {
-        if (isWanted(label)) continue;
-        observers.delete(label);
-        histogram.remove(label);
+      for (const service of byService.keys()) {
+        if (registry.has(service)) continue;
+        byService.delete(service);
+        ofServices.remove(service);
+      }
+      for (const [region, { servers: counted }] of byRegion) {
+        for (const server of counted.keys()) if (!known.has(`${region} ${server}`)) counted.delete(server);
+        if (regions.has(region)) continue;
+        byRegion.delete(region);
+        ofRegions.remove(region);
       }
     },
   };
