@@ -46,6 +46,11 @@ export const syncWithinMs = 50;
 const observationsMax = 65_536;
 /** The largest batch of observations. */
 const batchMax = 4_096;
+/**
+ * Checks in a batch whose results may change answers, which take a quarter of a millisecond each to compile and sign. The limit grows with
+ * the duration of the previous write, so that a busy event loop or a slow disk does not hold them back.
+ */
+export const changesInBatch = { min: 32, perMs: 4 } as const;
 /** Maximum number of queued commands; further ones are rejected (I9). */
 const queuedCommandsMax = 1_024;
 
@@ -131,6 +136,9 @@ export function createEngine(
   let appended = 0;
   /** When so many are appended, the state includes every observation that may change it. */
   let changingUpTo = 0;
+  /** The value of `appended` after each queued check whose results may change answers. */
+  const changeEnds: number[] = [];
+  let writeMs = 0;
   let batchWasLast = false;
   const held = createHeldResults(clock, () => {
     syncIsDue = true;
@@ -151,6 +159,7 @@ export function createEngine(
   /** Appends at the time of the state, so that decisions made there are still valid when they are applied. */
   async function append(newEvents: readonly NewEvent[], sync: boolean): Promise<readonly Event[]> {
     const batch = await log.append(newEvents, state.at, { sync });
+    writeMs = Math.max(0, clock.now() - state.at);
     if (sync) syncDone();
     // The state may be ahead of the clock after the clock was set back; the sync does not wait for the clock.
     else cancelSync ??= clock.schedule(Math.min(state.at, clock.now()) + syncWithinMs, askForSync);
@@ -184,6 +193,12 @@ export function createEngine(
     queue(newEvents);
     changingUpTo = appended + observations.length;
     turn();
+  }
+
+  function nextBatch(): readonly NewEvent[] {
+    changeEnds.splice(0, changeEnds.findLastIndex((end) => end <= appended) + 1);
+    const end = changeEnds[changesInBatch.min + changesInBatch.perMs * writeMs - 1] ?? Infinity;
+    return observations.slice(0, Math.min(batchMax, end - appended));
   }
 
   function askForSync(): void {
@@ -235,7 +250,7 @@ export function createEngine(
     // Batches and commands alternate, so that neither can starve the other.
     const commandIsNext = next !== undefined && next.after <= appended && batchWasLast;
     if (observations.length > 0 && !commandIsNext) {
-      const batch = observations.slice(0, batchMax);
+      const batch = nextBatch();
       await append(batch, syncIsDue);
       observations.splice(0, batch.length);
       appended += batch.length;
@@ -338,9 +353,10 @@ export function createEngine(
     },
     observe: (...newEvents) => observe(newEvents),
     observeResults(results, holdMs) {
-      const stateIsCurrent = running && appended >= changingUpTo && queuedCommands.length === 0;
-      if (stateIsCurrent && results.every((result) => changesNothing(state, result))) held.add(results, holdMs);
-      else observe(results);
+      const isRepeated = results.every((result) => changesNothing(state, result));
+      if (isRepeated && running && appended >= changingUpTo && queuedCommands.length === 0) return held.add(results, holdMs);
+      observe(results);
+      if (!isRepeated && disk.error === undefined && changeEnds.length < observationsMax) changeEnds.push(changingUpTo);
     },
     flush,
     execute(envelope, { mayBuffer = false } = {}) {
