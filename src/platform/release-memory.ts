@@ -1,19 +1,27 @@
 /**
  * Releases the memory that was needed only for the start. Reading and applying a large configuration leaves a heap
  * several times larger than the retained data, and V8 does not shrink it until it is full again. Garbage collection
- * through the inspector also compacts the heap and returns free pages to the system; it opens no port.
+ * through the inspector also compacts the heap and returns free pages to the system; it opens no port. From then on
+ * the heap stays near the size of its live data.
  */
 import { Session } from 'node:inspector';
 import { setImmediate as turn } from 'node:timers/promises';
-import { getHeapStatistics } from 'node:v8';
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { trimFreeMemory } from '../native/free-memory.ts';
 
 /** One collection compacts the heap only partly; another one follows if the last was worthwhile. */
 const roundsMax = 4;
 const isWorthIt = (before: number, after: number) => after < 0.95 * before;
 
+/**
+ * By default V8 lets the heap grow to four times the live data before it collects it. The newest result of each server lives long enough
+ * to be moved to the old generation, so a node with many servers would always reach that size.
+ */
+const heapGrowingPercent = 30;
+
 /** Takes a few tenths of a second for a heap of a hundred thousand names; nothing else runs on this thread meanwhile. */
 export async function releaseUnusedMemory(): Promise<void> {
+  setFlagsFromString(`--heap-growing-percent=${heapGrowingPercent}`);
   const session = new Session();
   session.connect();
   try {

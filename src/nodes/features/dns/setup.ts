@@ -39,7 +39,7 @@ export async function setupAnswers(
     readers.writer.stop();
   });
   publisher.begin(readers.writer);
-  node.onChange(answerLog(node.logger, readers.writer.answerOf));
+  if (node.logger.isLevelEnabled('info')) node.onChange(answerLog(node.logger, readers.writer.answerOf));
   node.onStart(() => dnssec.begin(readers.writer));
 
   const storedSecrets = openKeyFile(join(node.folder, 'secrets', 'dns-cookies.key'), 'delete it; clients then get new DNS cookies');
