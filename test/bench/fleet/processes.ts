@@ -53,7 +53,8 @@ export async function withProgram<T>(prepare: (folder: string) => Command, use: 
     assertRunning();
     return result;
   } finally {
-    child.kill('SIGKILL');
+    // Profiles are written at an orderly end.
+    child.kill(process.env.BENCH_NODE_FLAGS === undefined ? 'SIGKILL' : 'SIGTERM');
     await exited;
   }
 }

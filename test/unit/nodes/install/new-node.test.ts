@@ -8,6 +8,7 @@ import { addContext } from '../../../../src/cli/client/use-context.ts';
 import { readConfiguration } from '../../../../src/configuration/read.ts';
 import { redactSecrets } from '../../../../src/configuration/secrets.ts';
 import { sharedSettings } from '../../../../src/configuration/shared-settings.ts';
+import { agentFiles } from '../../../../src/nodes/install/agent-files.ts';
 import { checkHost, type NewNode, writeFiles } from '../../../../src/nodes/install/new-node.ts';
 import { firstOverwatchFiles, overwatchFiles } from '../../../../src/nodes/install/overwatch-files.ts';
 import { startUnit } from '../../../../src/nodes/install/systemd-unit.ts';
@@ -29,6 +30,19 @@ test('writes a configuration without warnings for IPv4, IPv6 and a host behind N
     assert.deepEqual([retry, failures], ['2s', 3]);
     assert.equal(statSync(node.config).mode & 0o777, 0o644);
   }
+});
+
+test('gives each backend of an agent its check, with retries', () => {
+  const [node, service] = [nodeNamed('agent'), 'app.example.com'];
+  const gossip = { key: Buffer.alloc(32, 7).toString('base64'), overwatches: ['192.0.2.54:7946'] };
+  const backends = [80, 443].map((port) => ({ service, port }));
+  writeFiles(node, agentFiles(node, { role: 'agent', region: 'eu', backends, tokens: [[service, 'a-token-of-the-service']], gossip }));
+  const { agent } = readConfiguration({ path: node.config, environment: {} }).configuration;
+  const timing = { interval: '5s', retry_interval: '1s' };
+  assert.deepEqual(
+    agent?.backends.map(({ health_check: check }) => check),
+    [timing, { type: 'https', host: service, ...timing }],
+  );
 });
 
 test('overwrites nothing, and leaves no part behind', async () => {
