@@ -23,7 +23,7 @@ import { withoutAgent } from './claims.ts';
 import { isRejection, type Rejection } from './command.ts';
 import { serverEffects } from './intent-servers.ts';
 import { settingsEffects } from './intent-settings.ts';
-import { type Configured, isExpired } from './intent-values.ts';
+import { type Configured, fieldsOf, isExpired } from './intent-values.ts';
 
 export interface Effects {
   readonly events: readonly NewEvent[];
@@ -115,7 +115,7 @@ function overrideEffects(name: string, state: Configured, isNew: boolean): Retur
   if (entry.value === null || isExpired(entry, state.at)) {
     return known === undefined ? [] : [{ type: 'override.cleared', data: cleared, cause: known.position }];
   }
-  const data = overrideSet.data.safeParse({ ...Object(entry.value), ...targetIn(name), until: entry.until ?? null }).data;
+  const data = overrideSet.data.safeParse({ ...fieldsOf(entry.value), ...targetIn(name), until: entry.until ?? null }).data;
   if (data === undefined) return invalid;
   if (known?.action === data.action && known.reason === data.reason && known.until === data.until) return [];
   return known === undefined && data.action === 'up' && !isNew && mayHaveEnded(entry, state) ? [] : [{ type: 'override.set', data }];
@@ -142,7 +142,7 @@ function cordonEffects(agent: string, state: Configured): ReturnType<Rule> {
   if (entry === undefined || entry.value === null) {
     return known === undefined ? [] : [{ type: 'agent.uncordoned', data: { agent, reason: entry?.change.reason || 'uncordoned' } }];
   }
-  const data = agentCordoned.data.safeParse({ ...Object(entry.value), agent }).data;
+  const data = agentCordoned.data.safeParse({ ...fieldsOf(entry.value), agent }).data;
   if (data === undefined) return invalid;
   return known?.reason === data.reason ? [] : [{ type: 'agent.cordoned', data }];
 }
@@ -162,7 +162,7 @@ function revocationEffects(name: string, state: Configured): ReturnType<Rule> {
 /** An agent that has enrolled or reported here since the change is alive, and stays. So does its cordon, in case it returns. */
 function forgottenEffects(agent: string, state: Configured): ReturnType<Rule> {
   const entry = wholeEntry(entriesOf(state.intent, { section: 'forgotten-agent', name: agent }));
-  const data = agentForgotten.data.safeParse({ ...Object(entry?.value), agent }).data;
+  const data = agentForgotten.data.safeParse({ ...fieldsOf(entry?.value ?? null), agent }).data;
   if (entry === undefined || data === undefined) return invalid;
   const pin = trusted(state.trust, agent);
   if (pin === undefined || Math.max(pin.pinnedAt, state.liveness.get(agent)?.heardAt ?? 0) > entry.change.at) return [];
@@ -173,7 +173,7 @@ function networkEffects(cidr: string, state: Configured): ReturnType<Rule> {
   const value = storedValue(state, 'network', cidr);
   const known = state.geoMappings.find((mapping) => mapping.cidr === cidr);
   if (value === null) return known === undefined ? [] : [{ type: 'geo_mapping.removed', data: { cidr }, cause: known.position }];
-  const data = geoMappingSet.data.safeParse({ ...Object(value), cidr }).data;
+  const data = geoMappingSet.data.safeParse({ ...fieldsOf(value), cidr }).data;
   if (data === undefined) return invalid;
   if (known?.region === data.region && known.comment === data.comment) return [];
   return state.configuration.regions.has(data.region) ? [{ type: 'geo_mapping.set', data }] : `there is no region named ${data.region}`;

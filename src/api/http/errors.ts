@@ -200,7 +200,9 @@ export function handleErrors(api: Api, logger: Logger): void {
   });
   api.setErrorHandler(async (error: FastifyError, request, reply) => {
     const answer = errorOf(error, request.routeOptions.bodyLimit);
-    if (answer.body.code >= 500) logger.error({ err: error, method: request.method, url: shortened(request.url) }, 'request failed');
+    // The exchange logs an unreachable peer once, while a dashboard asks for it every few seconds.
+    if (answer.body.code >= 500 && answer.body.reason !== 'peer-unreachable')
+      logger.error({ err: error, method: request.method, url: shortened(request.url) }, 'request failed');
     // Otherwise a client that ignores `retry-after` takes the time of all others.
     if (answer.body.reason === 'too-many-requests') await setTimeout(apiLimits.rejectionDelayMs);
     return sendError(reply, answer);
