@@ -6,6 +6,8 @@ import type { State } from '../projections/state.ts';
 /** Commands about this many names take tenths of a second or longer to decide. */
 const manyNames = 10_000;
 const manyEntries = 1_000;
+/** Lower, because an attestation follows each minute in which an answer changed. */
+const manyAttestedNames = 2_000;
 
 export function isLarge(command: Command, { configuration, intent }: State): boolean {
   if (command.kind === 'mergeIntent') return command.changes.reduce((sum, { entries }) => sum + entries.length, 0) >= manyEntries;
@@ -14,7 +16,7 @@ export function isLarge(command: Command, { configuration, intent }: State): boo
     return regions.reduce((sum, { servers }) => sum + servers.length, domains.length + (configuration?.domains.size ?? 0)) >= manyEntries;
   }
   if (command.kind === 'resumeIntent' || command.kind === 'undoChange') return subjectsIn(intent) >= manyEntries;
-  if (command.kind === 'attestAnswers' || command.kind === 'changeAtRunTime' || command.kind === 'setRecords')
-    return (configuration?.domains.size ?? 0) >= manyNames;
+  if (command.kind === 'attestAnswers') return (configuration?.domains.size ?? 0) >= manyAttestedNames;
+  if (command.kind === 'changeAtRunTime' || command.kind === 'setRecords') return (configuration?.domains.size ?? 0) >= manyNames;
   return command.kind === 'applyConfiguration' && command.configuration.domains.length >= manyNames;
 }

@@ -10,6 +10,8 @@ import type { SnapshotFolder } from './snapshots.ts';
 
 /** Applying a hundred thousand events takes a fraction of a second. */
 export const snapshotEvery = 100_000;
+/** A snapshot of many servers takes longer, so it follows after more events: its cost per check result is the same at any size. */
+const eventsPerCheckedServer = 20;
 /** Minimum number of new events for a snapshot at a stop. */
 const eventsAtStopMin = 1_000;
 
@@ -27,20 +29,23 @@ export interface SnapshotKeeperOptions {
   /** Position of the snapshot that the start began with; 0: none. */
   readonly from: number;
   readonly warn: Warn;
-  /** Default: `snapshotEvery`. */
+  /** Default: `snapshotEvery`, or more with many checked servers. */
   readonly every?: number;
 }
 
-export function createSnapshotKeeper({ folder, log, from, warn, every = snapshotEvery }: SnapshotKeeperOptions): SnapshotKeeper {
+export function createSnapshotKeeper({ folder, log, from, warn, every }: SnapshotKeeperOptions): SnapshotKeeper {
   let newest = from;
   let writing: Promise<void> | undefined;
   let isDue = false;
+  let dueAfter = every ?? snapshotEvery;
 
   /** Events that are not on disk may never be in the log, so the snapshot is postponed. */
   function write(state: State): Promise<void> | undefined {
     const { end } = log;
     if (state.position !== end.position || state.position === newest) return undefined;
     newest = state.position;
+    const checkedServers = [...state.health.values()].reduce((sum, servers) => sum + servers.size, 0);
+    dueAfter = every ?? Math.max(snapshotEvery, eventsPerCheckedServer * checkedServers);
     return folder
       .write(state, log.node, end)
       .catch((error: unknown) => warn({ reason: (error as Error).message }, 'cannot write snapshot'));
@@ -48,7 +53,7 @@ export function createSnapshotKeeper({ folder, log, from, warn, every = snapshot
 
   return {
     listener: ({ cause }, state) => {
-      if (isDue || writing !== undefined || !('event' in cause) || state.position - newest < every) return;
+      if (isDue || writing !== undefined || !('event' in cause) || state.position - newest < dueAfter) return;
       isDue = true;
       // Runs after the complete batch is applied.
       queueMicrotask(() => {

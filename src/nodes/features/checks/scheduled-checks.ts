@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { restoreSecrets } from '../../../configuration/secrets.ts';
 import type { ScheduledCheck } from '../../../health/health-checker.ts';
-import { checkSettingsOf, isValidationEnabled, retrySettingsOf } from '../../../projections/checks.ts';
+import { type CheckSettings, checkSettingsOf, isValidationEnabled, retrySettingsOf } from '../../../projections/checks.ts';
 import type { ActiveConfiguration } from '../../../projections/configuration.ts';
 import { type Server, type ServersOfService, serversOf } from '../../../projections/registry.ts';
 import type { State } from '../../../projections/state.ts';
@@ -20,7 +20,7 @@ export function validationTargets(state: State, secrets: () => ReadonlyMap<strin
     const values = secrets();
     if (active !== inputs[0] || values !== inputs[1]) cache = noTargets();
     inputs = [active, values];
-    const build = (server: Server) => targetOf(active, server, values);
+    const build = targetBuilder(active, values);
     const targets: ScheduledCheck[] = [];
     for (const [service, servers] of registry) {
       if (!active.domains.has(service)) continue;
@@ -60,16 +60,37 @@ function ofList(
   return targets;
 }
 
-function targetOf(active: ActiveConfiguration, server: Server, secrets: ReadonlyMap<string, string>): ScheduledCheck {
+/** The servers of a region mostly have the same settings, which are then computed and stored once. */
+function targetBuilder(active: ActiveConfiguration, secrets: ReadonlyMap<string, string>): (server: Server) => ScheduledCheck {
+  const known = new Map<string, { readonly server: Server; readonly settings: TargetSettings }>();
+  return (server) => {
+    const before = known.get(server.region);
+    const isSame = before !== undefined && settingFields.every((field) => before.server[field] === server[field]);
+    const settings = isSame ? before.settings : settingsOf(active, server, secrets);
+    if (!isSame) known.set(server.region, { server, settings });
+    const { service, address, port } = server;
+    const { intervalMs, retries, check } = settings;
+    return { service, address, port, intervalMs, retries, check: { address, port, ...check } };
+  };
+}
+
+/** With the region, all that the settings of a server depend on. */
+const settingFields = ['source', 'host', 'healthCheck', 'dnsName'] as const;
+
+interface TargetSettings extends Pick<ScheduledCheck, 'intervalMs' | 'retries'> {
+  readonly check: Omit<CheckSettings, 'intervalMs'>;
+}
+
+function settingsOf(
+  active: ActiveConfiguration,
+  server: Pick<Server, 'region' | (typeof settingFields)[number]>,
+  secrets: ReadonlyMap<string, string>,
+): TargetSettings {
   const { intervalMs, headers, path, ...settings } = checkSettingsOf(active, server);
-  const { service, address, port } = server;
   const plain = Object.entries(headers).map(([name, value]) => [name, secrets.get(value) ?? value]);
   return {
-    service,
-    address,
-    port,
     intervalMs,
     retries: retrySettingsOf(active, server, intervalMs),
-    check: { address, port, ...settings, path: restoreSecrets(path, secrets), headers: Object.fromEntries(plain) },
+    check: { ...settings, path: restoreSecrets(path, secrets), headers: Object.fromEntries(plain) },
   };
 }

@@ -56,6 +56,13 @@ describe('the targets of health checks', () => {
     assert.deepEqual(targets(), after.slice(1));
   });
 
+  it('share equal settings, and no others', () => {
+    const state = known(oneDomain([a, b, { address: c, health_check: { expected_status: [204] } }]));
+    const [first, second, third] = validationTargets(state, () => none)().map(({ check }) => check.expectedStatus);
+    assert.equal(first, second);
+    assert.deepEqual(third, [[204, 204]]);
+  });
+
   it('are replaced when the configuration changes', () => {
     const state = known();
     const targets = validationTargets(state, () => none);
