@@ -9,16 +9,17 @@ import type { Configuration } from '../events/settings/configuration.ts';
 import type { Logger } from '../platform/logger.ts';
 import { allServers } from '../projections/registry.ts';
 import { reportExcludedServers } from './upgrade.ts';
-/** Applies the configuration, and records the start: required before any answer or check. */
+
+/** Applies the configuration, and records the start: required before any answer or check. `checkedDigest`: as in the command. */
 export async function configureNode(
   engine: Engine,
   configuration: Configuration,
-  { version, logger }: { readonly version: string; readonly logger: Logger },
+  { version, logger, ...checked }: { readonly version: string; readonly logger: Logger; readonly checkedDigest?: string },
 ): Promise<void> {
   const actor = { kind: 'system', name: configuration.mode } as const;
   const added = allServers(engine.state.registry).filter(({ source }) => source !== 'static');
   const isUpgrade = engine.state.version !== version;
-  const events = await executeAtStart(engine, { actor, command: { kind: 'applyConfiguration', configuration, force: true } });
+  const events = await executeAtStart(engine, { actor, command: { kind: 'applyConfiguration', configuration, ...checked, force: true } });
   logReplaced(logger, replacedIn(events));
   if (isUpgrade || events.length > 0) reportExcludedServers(added, engine.state, logger);
   // Agents do not become stale because of the node's own downtime.

@@ -33,7 +33,7 @@ import { recoverEngine } from './recovered-engine.ts';
 import { restoreReason } from './restores.ts';
 
 export interface NodeOptions {
-  /** Configuration with secrets. */
+  /** Validated configuration with secrets. */
   readonly configuration: Configuration;
   /** Path of the configuration file, which a reload reads again. Undefined: the configuration is from the environment. */
   readonly path: string | undefined;
@@ -103,6 +103,7 @@ async function openNode(options: NodeOptions, { folder, nodeId, firstNeeded }: D
   const { redactionKey } = openSecretsFolder(join(folder, 'secrets'));
   const redacted = redactSecrets(options.configuration, redactionKey);
   let first: Configuration | undefined = redacted.configuration;
+  const checkedDigest = redacted.digest;
   const secrets = { current: redacted.secrets };
 
   // Uses its own clock, so that watchdog pings do not wait for the log to open.
@@ -171,7 +172,7 @@ async function openNode(options: NodeOptions, { folder, nodeId, firstNeeded }: D
     async configure() {
       assert(first !== undefined, 'a node is configured once');
       await beforeApplying(first);
-      await configureNode(engine, first, { version, logger });
+      await configureNode(engine, first, { version, logger, checkedDigest });
       first = undefined;
       if (metrics !== undefined) node.onChange(metrics.listener);
     },

@@ -41,3 +41,12 @@ export async function releaseUnusedMemory(): Promise<void> {
   }
   await trimFreeMemory();
 }
+
+/**
+ * The same for a process that allocates little, and then keeps the young generation of each thread at its size: V8 would grow it to 32 MiB.
+ * Call it after threads have started, because with another flag they cannot use the compiled code that is a part of Node.
+ */
+export function keepMemorySmall(): Promise<void> {
+  setFlagsFromString('--semi-space-growth-factor=1');
+  return releaseUnusedMemory();
+}

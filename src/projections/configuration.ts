@@ -332,5 +332,11 @@ function sortedEntries(value: object): [string, unknown][] {
 export function sorted(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(sorted);
   if (typeof value !== 'object' || value === null) return value;
-  return Object.fromEntries(sortedEntries(value).map(([key, inner]) => [key, sorted(inner)]));
+  // An assignment to this key would set the prototype.
+  const copy: Record<string, unknown> = Object.hasOwn(value, '__proto__') ? Object.create(null) : {};
+  for (const key of Object.keys(value).sort()) {
+    const inner: unknown = Reflect.get(value, key);
+    if (inner !== undefined) copy[key] = sorted(inner);
+  }
+  return copy;
 }

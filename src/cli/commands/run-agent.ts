@@ -4,6 +4,7 @@
  * connect.
  */
 import type { ReadConfiguration } from '../../configuration/read.ts';
+import { keepMemorySmall } from '../../platform/release-memory.ts';
 import { version } from '../../platform/version.ts';
 import { exitCodes } from '../terminal/failure.ts';
 import { nextEndSignal, reloadAtSignal } from '../terminal/node-signals.ts';
@@ -26,6 +27,7 @@ export async function runAgent({ configuration, warnings, notes }: ReadConfigura
     process.exit(exitCodes.failed);
   });
 
+  void keepMemorySmall();
   const signal = await nextEndSignal();
   const interrupted = new AbortController();
   void nextEndSignal().then(() => interrupted.abort());

@@ -44,6 +44,8 @@ export function createAnswerTable(initialZones: ZoneSet, signed?: ZoneSigningSou
   const serials = new Map<Name, number>();
   let clients: ClientMap = noClientRegions;
 
+  /** Compiling or signing a name reads its answer many times in a row. */
+  let last: { readonly packed: PackedAnswer; readonly answer: ServiceAnswer } | undefined;
   const table: AnswerTable = {
     get zones() {
       return zones;
@@ -53,7 +55,9 @@ export function createAnswerTable(initialZones: ZoneSet, signed?: ZoneSigningSou
     },
     answerOf(service) {
       const answer = answers.get(service);
-      return answer && unpackAnswer(service, answer);
+      if (answer === undefined) return undefined;
+      if (last?.packed !== answer || last.answer.service !== service) last = { packed: answer, answer: unpackAnswer(service, answer) };
+      return last.answer;
     },
     // Serials wrap around at 32 bits (RFC 1982).
     serialOf: (zone) => getOrCreate(serials, zone.apex, () => currentSerial(zone) >>> 0),

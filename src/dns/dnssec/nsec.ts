@@ -9,7 +9,7 @@
  *       └──────────────────────────────────────────────────┘
  */
 import { types } from '../protocol/codes.ts';
-import { isAtOrBelow, type Name, suffixesOf, wildcardBelow } from '../protocol/names.ts';
+import { isAtOrBelow, type Name, wildcardBelow } from '../protocol/names.ts';
 import type { RRset } from '../protocol/reply.ts';
 import { cutAbove, denialTtlOf, type Zone } from '../zones/zone.ts';
 
@@ -92,15 +92,17 @@ function lastAtOrBefore(orders: readonly CanonicalOrder[], order: CanonicalOrder
 
 /** Types as bits, in windows of 256 that end with their last bit (RFC 4034 section 4.1.2). */
 export function typeBitmap(existing: readonly number[]): Buffer {
-  const windows = new Map<number, number[]>();
-  for (const type of [...new Set(existing)].sort((a, b) => a - b)) {
-    const bits = windows.get(type >> 8) ?? [];
-    const byte = (type & 0xff) >> 3;
-    while (bits.length <= byte) bits.push(0);
-    bits[byte] = (bits[byte] ?? 0) | (0x80 >> (type & 7));
-    windows.set(type >> 8, bits);
+  const bytes: number[] = [];
+  /** Position of the current window: its number, its length, then its bits. */
+  let start = 0;
+  for (const type of existing.toSorted((a, b) => a - b)) {
+    if (bytes[start] !== type >> 8) start = bytes.push(type >> 8, 0) - 2;
+    const at = start + 2 + ((type & 0xff) >> 3);
+    while (bytes.length <= at) bytes.push(0);
+    bytes[at] = (bytes[at] as number) | (0x80 >> (type & 7));
+    bytes[start + 1] = at - start - 1;
   }
-  return Buffer.from([...windows].flatMap(([window, bits]) => [window, bits.length, ...bits]));
+  return Buffer.from(bytes);
 }
 
 /**
@@ -141,14 +143,13 @@ export type CanonicalOrder = string & { readonly [ordered]: true };
  * So a name sorts directly before the names below it, and a label before longer ones that begin with it.
  */
 export function canonicalOrderOf(name: Name): CanonicalOrder {
-  const labels = [''];
-  for (const suffix of suffixesOf(name)) {
-    const length = suffix.charCodeAt(0);
-    if (length === 0) break;
-    labels.unshift(String.fromCharCode(...Array.from({ length }, (_, at) => suffix.charCodeAt(at + 1) + 1)));
+  const codes = new Array<number>(name.length - 1).fill(0);
+  for (let at = 0, length = name.charCodeAt(0); length > 0; at += 1 + length, length = name.charCodeAt(at)) {
+    const start = codes.length - at - length - 1;
+    for (let index = 0; index < length; index += 1) codes[start + index] = name.charCodeAt(at + 1 + index) + 1;
   }
-  // `join` creates a flat string; concatenation would keep the parts in memory, for each name.
-  return labels.join('\0') as CanonicalOrder;
+  // This creates a flat string; concatenation would keep the parts in memory, for each name.
+  return String.fromCharCode(...codes) as CanonicalOrder;
 }
 
 /** Negative if `one` comes first. Compares code units, independent of the locale. */

@@ -8,7 +8,7 @@
  *
  * A caller that stores signatures (the answer table) requests them again every `refreshMs`, and after a clock step.
  */
-import { createHash } from 'node:crypto';
+import crypto from 'node:crypto';
 import type { RandomSource } from '../../platform/clock.ts';
 import { types } from '../protocol/codes.ts';
 import type { Name } from '../protocol/names.ts';
@@ -83,7 +83,7 @@ export function createSignatureStore({ signingOf, now, random }: SignatureOption
     if (signing === undefined) return [];
     const caches = cachesOf(zone, signing);
     const records = signedRecords(rrset);
-    const digest = createHash('sha256').update(records).digest();
+    const digest = digestOf(records);
     return signersOf(rrset, signing).map((key) => {
       const cache = caches.get(key) as SignatureCache;
       const head = (validity: Validity) => rrsigHead(rrset, { zone: zone.apex, keyTag: key.keyTag, algorithm: key.algorithm }, validity);
@@ -110,6 +110,12 @@ export function createSignatureStore({ signingOf, now, random }: SignatureOption
       return { signatures: sum(caches.map((cache) => cache.size)), bytes: sum(caches.map((cache) => cache.bytes)) };
     },
   };
+}
+
+/** `crypto.hash` exists since Node 20.12. It needs no object for each digest, and returns a text much faster than a buffer. */
+function digestOf(records: Uint8Array): Buffer {
+  if (crypto.hash === undefined) return crypto.createHash('sha256').update(records).digest();
+  return Buffer.from(crypto.hash('sha256', records, 'binary'), 'binary');
 }
 
 type CacheResult = { readonly cached: Uint8Array } | { readonly task: SigningTask; readonly head: Uint8Array };

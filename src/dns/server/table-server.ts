@@ -18,6 +18,7 @@ import { createQueryLog, printableName } from './query-log.ts';
 import type { LimitedResponse } from './rate-limit.ts';
 import { type ReaderCounts, words } from './reader-counts.ts';
 import { type DnsSockets, openDnsSockets } from './sockets.ts';
+import type { SpareThreads } from './spare-threads.ts';
 import type { TableReaders } from './table-readers.ts';
 import { createTcpServer, type TcpServer } from './tcp.ts';
 import { startWorkerPool, type WorkerPool } from './worker-pool.ts';
@@ -26,6 +27,8 @@ export interface TableServerOptions {
   /** `host:port`, one or several; port 0: any port that is free for UDP and TCP; no host: all addresses. */
   readonly listenAddress: ListenSetting;
   readonly readers: TableReaders;
+  /** Default: threads are started now. */
+  readonly threads?: SpareThreads;
   readonly clock: Clock;
   readonly random: RandomSource;
   readonly logger: Pick<Logger, 'info' | 'warn' | 'error'>;
@@ -160,6 +163,7 @@ async function openThreads(udp: Udp, tcp: TcpServer, options: ThreadsOptions): P
       logger,
       sample,
       tap,
+      threads: options.threads,
       slot: { control, workers },
       updateFor: readers.updateFor,
       onUpdate: readers.onUpdate,

@@ -3,16 +3,16 @@
  * repeatedly is restarted with increasing delay. Workers stop on a flag in shared memory, or are terminated after a
  * timeout.
  */
-import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads';
+import { MessageChannel, type MessagePort, type Worker } from 'node:worker_threads';
 import type { UdpSocketHandle } from '../../native/udp-batch.ts';
 import { backoffMs } from '../../platform/backoff.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
-import { workerUrl } from '../../platform/worker-url.ts';
 import type { ReaderSlot } from '../compiled/table-reader.ts';
 import { workerLimits } from '../protocol/limits.ts';
 import type { TableUpdate } from './query-processor.ts';
 import { monotonicSeconds, type ReaderCounts, words } from './reader-counts.ts';
+import { type SpareThreads, startSpareThreads } from './spare-threads.ts';
 import type { WorkerMessage, WorkerSettings } from './worker-thread.ts';
 
 export interface WorkerPoolOptions {
@@ -25,6 +25,7 @@ export interface WorkerPoolOptions {
   readonly onUpdate: (callback: () => void) => void;
   readonly socketsFor: (worker: number) => readonly UdpSocketHandle[];
   readonly sample: number;
+  readonly threads?: SpareThreads | undefined;
   readonly tap: WorkerSettings['tap'];
   /** The reader has stopped. */
   readonly releaseReader: (worker: number) => void;
@@ -68,7 +69,7 @@ interface WorkerSlot {
 
 /** Rejects if a worker crashes before it is ready. */
 export async function startWorkerPool(options: WorkerPoolOptions): Promise<WorkerPool> {
-  const { counts, clock, logger } = options;
+  const { counts, clock, logger, threads = startSpareThreads(0) } = options;
   const slots: WorkerSlot[] = counts.map((_, worker) => ({
     worker,
     running: undefined,
@@ -88,7 +89,7 @@ export async function startWorkerPool(options: WorkerPoolOptions): Promise<Worke
     const ofWorker = counts[worker]!;
     ofWorker.services = domains;
     Atomics.store(ofWorker.words, words.stop, 0);
-    const workerData: WorkerSettings = {
+    const settings: WorkerSettings = {
       buffers,
       counts: ofWorker,
       port: port2,
@@ -97,8 +98,8 @@ export async function startWorkerPool(options: WorkerPoolOptions): Promise<Worke
       sockets: options.socketsFor(worker),
       slot: { ...options.slot, worker },
     };
-    const file = workerUrl(import.meta.url, 'worker-thread');
-    const thread = new Worker(file, { workerData, transferList: [port2], name: `dns-${worker}` });
+    const thread = threads.take(worker);
+    thread.postMessage(settings, [port2]);
     slot.startedAt = clock.now();
     return new Promise((resolve, reject) => {
       let error: unknown;

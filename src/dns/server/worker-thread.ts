@@ -1,11 +1,12 @@
 /**
  * DNS worker: receives UDP queries in batches on shared sockets and answers them in place from the answer table. Between
  * batches it reads updates from the main thread (shared memory and a message port); it never waits for it. Started by
- * worker-pool.ts only.
+ * spare-threads.ts only.
  */
 import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
-import { type MessagePort, parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads';
+import { once } from 'node:events';
+import { type MessagePort, parentPort, receiveMessageOnPort } from 'node:worker_threads';
 import { peerAddressAt, peerFamily, peerPort } from '../../native/kernel-address.ts';
 import { loadUdp } from '../../native/select-udp.ts';
 import type { UdpSocketHandle } from '../../native/udp-batch.ts';
@@ -19,7 +20,7 @@ import { createQueryProcessor, type TableUpdate } from './query-processor.ts';
 import { createRateLimiter, type LimitedResponse, limitedResponse } from './rate-limit.ts';
 import { monotonicSeconds, type ReaderCounts, words } from './reader-counts.ts';
 
-/** Worker data of a DNS worker. */
+/** The first message to the thread of a DNS worker. */
 export interface WorkerSettings {
   readonly sockets: readonly UdpSocketHandle[];
   readonly slot: ReaderSlot;
@@ -45,7 +46,7 @@ export type WorkerMessage =
   /** Answering failed for the first time in this thread; further failures are only counted. */
   | { readonly kind: 'failed'; readonly error: string };
 
-const { sockets, slot, buffers, counts, port, sample, tap: tapSettings } = workerData as WorkerSettings;
+const [{ sockets, slot, buffers, counts, port, sample, tap: tapSettings }] = (await once(parentPort!, 'message')) as [WorkerSettings];
 const [firstSocket] = sockets;
 assert(firstSocket !== undefined, 'the worker has a socket');
 

@@ -4,6 +4,8 @@
  */
 
 import { resolve } from 'node:path';
+import { startSpareThreads } from '../../dns/server/spare-threads.ts';
+import { threadsFor } from '../../dns/server/table-server.ts';
 import { zoneSet } from '../../dns/zones/zones.ts';
 import { CodedError } from '../../errors/program-error.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
@@ -34,6 +36,8 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
   return runNode(options, async (runner) => {
     const { configuration, logger } = options;
     checkZones(configuration, logger);
+    const dnsThreads = startSpareThreads(threadsFor(configuration.dns.workers));
+    runner.onStop(dnsThreads.close);
     const folder = resolve(configuration.overwatch.data_dir);
     // Before the log: Traefik may start at the same time, and gets the last document.
     const traefik = await openTraefik({ configuration, folder, logger, onStop: runner.onStop });
@@ -55,7 +59,7 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
     const leases = setupLeases(node);
     setupDrift(node, peers);
     await peers.open(answers.publisher.isCurrent);
-    const dnsPort = await setupDns(node, answers);
+    const dnsPort = await setupDns(node, answers, dnsThreads);
     setupPublishers(node, { answerOf: answers.readers.writer.answerOf, isReady: checks.isReady, permission: leases.permission, traefik });
     if (configuration.api.enabled) {
       const { overwatchRoutes } = await import('../../api/overwatch-routes.ts');

@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { oldQueryLine } from '../../../compatibility/old-outputs.ts';
 import { translate } from '../../../compatibility/translation.ts';
+import type { SpareThreads } from '../../../dns/server/spare-threads.ts';
 import type { TableReaders } from '../../../dns/server/table-readers.ts';
 import { createTableReaders } from '../../../dns/server/table-readers.ts';
 import { startTableServer, threadsFor } from '../../../dns/server/table-server.ts';
@@ -53,13 +54,14 @@ export async function setupAnswers(
 }
 
 /** Returns the port. */
-export async function setupDns(node: Node, { readers, publisher }: Answers): Promise<number> {
+export async function setupDns(node: Node, { readers, publisher }: Answers, threads: SpareThreads): Promise<number> {
   const { configuration, engine, world, logger, recentQueries } = node;
   const { listen_address: listenAddress, query_log: queryLog, dnstap } = configuration.dns;
   const formatters = { log: (fields: object) => translate(fields, oldQueryLine) as object };
   const dns = await startTableServer({
     listenAddress,
     readers,
+    threads,
     onAddresses: publisher.replaceZones,
     clock: world.clock,
     random: world.random,
@@ -68,6 +70,8 @@ export async function setupDns(node: Node, { readers, publisher }: Answers): Pro
     dnstap: dnstap && { ...dnstap, identity: world.log.node, version: `opengslb ${node.version}` },
   });
   node.onStop(() => dns.close());
+  // Sockets that cannot share a port have one worker.
+  await threads.close();
   node.onStop(recentQueries.follow(dns.numbers));
   node.readiness('dns', () => dns.pool.isAnswering());
   node.routes((api, context) => trafficRoutes(api, context, recentQueries.mix));
