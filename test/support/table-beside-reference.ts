@@ -7,6 +7,7 @@ import { answer } from '../../src/dns/compiled/answer.ts';
 import type { AnswerTable } from '../../src/dns/compiled/answer-table.ts';
 import { controlOf, cookieSecretsIn } from '../../src/dns/compiled/control.ts';
 import { packetBufferOf } from '../../src/dns/compiled/parsed-query.ts';
+import { createPrefetch } from '../../src/dns/compiled/prefetch.ts';
 import type { InitialSizes } from '../../src/dns/compiled/table-memory.ts';
 import { beginReading, createTableReader, endReading, type TableReader } from '../../src/dns/compiled/table-reader.ts';
 import { createTableVariantSelector, type TableVariantSelector } from '../../src/dns/compiled/table-variant-selector.ts';
@@ -126,7 +127,16 @@ function asked({ reader, draws, room, filler }: Side, packet: Uint8Array, transp
     isSent = true;
     return writer.buffers();
   });
-  const length = answer(packetBufferOf(view), packet.length, { transport }, reader, draws);
+  // As in a worker: whatever the packet is, this must neither throw nor change the reply.
+  const buffer = packetBufferOf(view);
+  createPrefetch(reader, {
+    packets: [buffer, buffer],
+    lengthOf: () => packet.length,
+    readSequence: () => 0,
+    readQueries: () => 0,
+    indexEntriesMin: 0,
+  })(2);
+  const length = answer(buffer, packet.length, { transport }, reader, draws);
   endReading(reader);
   return { length, room: view };
 }

@@ -22,7 +22,7 @@ import { type Heading, headerBytes, parsePacket } from '../protocol/wire.ts';
 import { answerSetForClient } from './client-regions.ts';
 import { answerSetPart, answersPart, firstEntry, indexEntryWords, nameBlock, selectionKind, templatePart, zoneEntry } from './layout.ts';
 import type { PacketBuffer } from './parsed-query.ts';
-import { type ParsedQuery, parseQuery } from './parsed-query.ts';
+import { hashFrom, type ParsedQuery, packetBufferOf, parseQuery } from './parsed-query.ts';
 import { responseBytesMax, writeEmptyResponse, writeNameError, writeTemplate } from './response-writer.ts';
 import type { TableReader } from './table-reader.ts';
 import { countDropped, countResponse } from './table-reader.ts';
@@ -46,7 +46,7 @@ export function answer(
   table.hasExplored = false;
   if (length < headerBytes) return countDropped(table, overTcp, 0);
   if (buffer.bytes[2]! >= 0x80) return countDropped(table, overTcp, 1);
-  if (!parseQuery(buffer.bytes, length, table.query)) return answerBySlowPath(buffer, length, overTcp, table, answerPlain, selector);
+  if (!parseQuery(buffer, length, table.query)) return answerBySlowPath(buffer, length, overTcp, table, answerPlain, selector);
   return answerPlain(buffer, overTcp, table, selector);
 }
 
@@ -57,20 +57,22 @@ function answerPlain(buffer: PacketBuffer, overTcp: boolean, table: TableReader,
   const rejection = rejectionOf(query);
   if (rejection !== 0) return writeEmptyReply(buffer, overTcp, table, rejection);
   const bytesMax = responseBytesMax(query, overTcp);
-  table.lastName = query.hashes[0]!;
+  table.lastName = query.hash;
 
-  const exact = query.labels === 0 ? 0 : find(table, 0, query.hashes[0]!);
+  const exact = query.labels === 0 ? 0 : find(table, 0, query.hash);
   if (exact !== 0) {
     const pairs = exact + nameBlock.bytes + ((query.nameBytes + 3) >> 2);
     return writeAnswer(buffer, overTcp, table, selector, exact, exact + nameBlock.answers, pairs, bytesMax, 0);
   }
   for (let label = 1; label < query.labels; label += 1) {
-    const encloser = find(table, query.starts[label]!, query.hashes[label]!);
+    const start = query.starts[label]!;
+    const hash = hashFrom(query, start);
+    const encloser = find(table, start, hash);
     if (encloser === 0) continue;
     const zone = table.zonesAt + zoneEntry.words * table.words[encloser + nameBlock.zone]!;
     const below = table.words[encloser + nameBlock.below]!;
     if (below !== 0) {
-      table.lastName = query.hashes[label]!;
+      table.lastName = hash;
       const answers = encloser + below;
       return writeAnswer(buffer, overTcp, table, selector, encloser, answers, answers + answersPart.pairs, bytesMax, zone);
     }
@@ -122,7 +124,7 @@ function isSame({ words, memory, query }: TableReader, block: number, start: num
 }
 
 /** The answer set for a type: its own, or the one for other types. `answers` and `pairs`: their positions. */
-function answerSetAt(words: Int32Array, block: number, answers: number, pairs: number, type: number): number {
+export function answerSetAt(words: Int32Array, block: number, answers: number, pairs: number, type: number): number {
   const end = pairs + 2 * words[answers + answersPart.entries]!;
   for (let at = pairs; at < end; at += 2) {
     const entry = words[at]!;
@@ -224,7 +226,7 @@ function answerBySlowPath(
   const { heading: header } = reading;
   if (reading.kind === 'query') {
     const plain = plainQuery(header);
-    parseQuery(plain, plain.length, table.query);
+    parseQuery(packetBufferOf(plain), plain.length, table.query);
     return answerPlain(buffer, overTcp, table, selector);
   }
   const reply = encodeReply(header, emptyReply(reading.rcode), replyBytesMax(overTcp ? 'tcp' : 'udp', header));

@@ -74,7 +74,9 @@ export function buildNameBlock(
 
   const positions = new Map<CompiledAnswerSet, number>();
   const positionOf = (each: CompiledAnswerSet, zoneAbove?: number): number => {
-    const at = positions.get(each) ?? buildAnswerSet(builder, each, numbers, zoneAbove);
+    const later: Later = [];
+    const at = positions.get(each) ?? buildAnswerSet(builder, each, numbers, zoneAbove, later);
+    for (const build of later) build();
     positions.set(each, at);
     return at;
   };
@@ -99,12 +101,19 @@ export function buildNameBlock(
   builder.setWord(nameBlock.below, belowAt);
 }
 
+/** Parts that are built behind all others of an answer set, because few queries read them. */
+type Later = (() => void)[];
+
+/** A plain body of this size is stored apart from the signed one that begins with it, close to the name. */
+const separateBodyBytes = 64;
+
 /** `zoneAbove`: for names below that do not exist, the number of their zone. */
 function buildAnswerSet(
   builder: BlockBuilder,
   { selection, selectionKey, variants, regions, firstCounter = 0 }: CompiledAnswerSet,
   numbers: TableNumbers,
   zoneAbove: number | undefined,
+  later: Later,
 ): number {
   const at = builder.add(answerSetPart.firstVariant + answerSetPart.variantWords * variants.length);
   const ends = endsOf(variants);
@@ -113,21 +122,24 @@ function buildAnswerSet(
   const weights = isByClient ? variants.flatMap(({ decision, weight }) => [candidateNumber(decision?.addresses[0] ?? ''), weight]) : ends;
   const endsAt = isEven ? 0 : builder.add(2 * weights.length);
   if (!isEven) builder.setDoubles(endsAt, weights);
-  // The signed template first, because the plain one is its beginning.
-  const templates = variants.map(({ plain, signed }) => {
-    const signedAt = buildTemplate(builder, signed, numbers, zoneAbove);
-    return { signedAt, plainAt: signed === plain ? signedAt : buildTemplate(builder, plain, numbers, zoneAbove) };
-  });
   builder.setWord(at + answerSetPart.selection, selectionKind[selection]);
   builder.setWord(at + answerSetPart.variants, variants.length);
   builder.setWord(at + answerSetPart.slot, selectionKey === undefined ? 0 : numbers.selectionSlot(selectionKey));
   builder.setWord(at + answerSetPart.cumulativeWeights, endsAt);
   builder.setDoubles(at + answerSetPart.totalWeight, [ends.at(-1) ?? 0]);
-  builder.setWord(at + answerSetPart.regions, regions === undefined ? 0 : buildRegions(builder, regions, numbers, zoneAbove));
-  variants.forEach(({ decision }, index) => {
+  builder.setWord(at + answerSetPart.regions, regions === undefined ? 0 : buildRegions(builder, regions, numbers, zoneAbove, later));
+  variants.forEach(({ decision, plain, signed }, index) => {
     const variantAt = at + answerSetPart.firstVariant + answerSetPart.variantWords * index;
-    builder.setWord(variantAt, templates[index]!.plainAt);
-    builder.setWord(variantAt + 1, templates[index]!.signedAt);
+    const build = (template: ResponseTemplate) => buildTemplate(builder, template, numbers, zoneAbove);
+    if (decision !== undefined && signed !== plain && plain.body.length <= separateBodyBytes) {
+      builder.setWord(variantAt, build(plain));
+      later.push(() => builder.setWord(variantAt + 1, build(signed)));
+    } else {
+      // The signed template first, because the plain one is its beginning.
+      const signedAt = build(signed);
+      builder.setWord(variantAt, signed === plain ? signedAt : build(plain));
+      builder.setWord(variantAt + 1, signedAt);
+    }
     builder.setWord(
       variantAt + 2,
       selectionKey === undefined || decision === undefined ? -1 : numbers.counter(selectionKey, firstCounter + index),
@@ -136,8 +148,16 @@ function buildAnswerSet(
   return at;
 }
 
-function buildRegions(builder: BlockBuilder, regions: CompiledRegions, numbers: TableNumbers, zoneAbove: number | undefined): number {
-  const positionOf = (answerSet: CompiledAnswerSet) => buildAnswerSet(builder, answerSet, numbers, zoneAbove);
+function buildRegions(
+  builder: BlockBuilder,
+  regions: CompiledRegions,
+  numbers: TableNumbers,
+  zoneAbove: number | undefined,
+  later: Later,
+): number {
+  const count = regions.answerSets.length + regions.substitutes.length + regions.views.flatMap(({ clients }) => clients).length;
+  const at = builder.add(regionsPart.first + regionsPart.words * count);
+  const positionOf = (answerSet: CompiledAnswerSet) => buildAnswerSet(builder, answerSet, numbers, zoneAbove, later);
   const own = new Map(regions.answerSets.map(({ region, answerSet }) => [region, positionOf(answerSet)]));
   const substitutes = regions.substitutes.map(({ region, by }) => [region, own.get(by) ?? 0] as const);
   const views = regions.views.flatMap(({ clients, answerSet }) => {
@@ -145,7 +165,6 @@ function buildRegions(builder: BlockBuilder, regions: CompiledRegions, numbers: 
     return clients.map((client) => [client, position] as const);
   });
   const pairs = [...own, ...substitutes, ...views];
-  const at = builder.add(regionsPart.first + regionsPart.words * pairs.length);
   builder.setWord(at + regionsPart.flags, (regions.usesSubnet ? usesSubnet : 0) | (regions.usesLatency ? usesLatency : 0));
   builder.setWord(at + regionsPart.explorations, regions.explorations);
   builder.setWord(at + regionsPart.regions, own.size);

@@ -90,7 +90,7 @@ function readPeer({ client, peer, peerAt, peerBytes }: TableReader): number {
 }
 
 /** The answer set of a region among `count` pairs from the pair `first` on, relative to the block; 0: it has none. */
-function answerSetOf(words: Int32Array, regionsAt: number, first: number, count: number, region: number): number {
+export function answerSetOf(words: Int32Array, regionsAt: number, first: number, count: number, region: number): number {
   if (region === 0) return 0;
   const begin = regionsAt + regionsPart.first + regionsPart.words * first;
   const end = begin + regionsPart.words * count;
@@ -119,7 +119,7 @@ function regionOfClient(table: TableReader, addressWords: number, needsScope: bo
     if (clients === 0) return 0;
     const part = clients + (addressWords === 1 ? clientsBlock.ipv4 : clientsBlock.ipv6);
     const first = clients + words[part + rangesPart.first]!;
-    const index = rangeOf(table, clients + words[part + rangesPart.index]!, part, first, addressWords);
+    const index = rangeOf(table, slotOf(words, clients, part, client[0]!), first, addressWords);
     const range = first + (addressWords + 1) * index;
     if (needsScope) {
       const next = index === words[part + rangesPart.ranges]! - 1 ? 0 : range + addressWords + 1;
@@ -132,12 +132,16 @@ function regionOfClient(table: TableReader, addressWords: number, needsScope: bo
   return 0;
 }
 
-/** The number of the last range that begins at or before the client. `part`: `rangesPart`; `slots`: its index. */
-function rangeOf({ words, client }: TableReader, slots: number, part: number, first: number, addressWords: number): number {
+/** Position of the index entry for an address that begins with this word. `part`: `rangesPart` in the block `clients`. */
+export function slotOf(words: Int32Array, clients: number, part: number, address: number): number {
   const from = words[part + rangesPart.slotsFrom]! >>> 0;
-  const value = client[0]! >>> 0;
+  const value = address >>> 0;
   const slot = value < from ? 0 : (value - from) >>> words[part + rangesPart.slotBits]!;
-  const at = slots + Math.min(slot, words[part + rangesPart.slots]! - 1);
+  return clients + words[part + rangesPart.index]! + Math.min(slot, words[part + rangesPart.slots]! - 1);
+}
+
+/** The number of the last range that begins at or before the client. `at`: its index entry. */
+function rangeOf({ words, client }: TableReader, at: number, first: number, addressWords: number): number {
   let low = words[at]!;
   let high = words[at + 1]!;
   while (low < high) {

@@ -12,11 +12,12 @@
  *     index ──~──> name block ──> answer set (by type, for other types, for names below)
  *                                   └──> a template for each variant, plain and signed ──> response body
  *
- * Positions within a block are relative to its first word, so that it can be copied.
+ * Positions within a block are relative to its first word, so that it can be copied. What a plain query for an address reads is at the
+ * beginning of the name block, in a few cache lines.
  */
 
 /** Incremented with every change of the format: readers of another format stop instead of misreading. */
-export const tableFormat = 6;
+export const tableFormat = 7;
 
 /** Words of the header. */
 export const header = {
@@ -200,17 +201,37 @@ export const denialBlock = {
   data: 5,
 } as const;
 
-/** Hash of a name in lower case, from its end to its beginning, so that one pass gives the hashes of all its suffixes. */
-export const hashSeed = 0x811c9dc5 | 0;
-export const hashPrime = 0x01000193;
+/*
+ * The hash of a name takes four bytes at a time from its end, and then the up to three bytes that remain. So one pass gives nearly all
+ * of the hashes of its suffixes. The case of letters makes no difference.
+ */
 
-export function hashOf(bytes: Uint8Array): number {
-  let hash: number = hashSeed;
-  for (let at = bytes.length - 1; at >= 0; at -= 1) hash = Math.imul(hash ^ bytes[at]!, hashPrime);
-  return hash;
+export const hashSeed = 0x811c9dc5 | 0;
+
+/** Adds four bytes, read as a little-endian number. */
+export function hashStep(hash: number, word: number): number {
+  const product = Math.imul(hash ^ (word | 0x20202020), 0x9e3779b1 | 0);
+  return product ^ (product >>> 15);
+}
+
+/** Adds the bytes that remain of a name of this length. `firstWord`: its first four bytes. */
+export function hashEnd(hash: number, firstWord: number, length: number): number {
+  return hashStep(hash, firstWord & ((1 << (8 * (length & 3))) - 1));
+}
+
+/** Of the name from `start` to `end`. Reads at least four bytes. */
+export function hashAt(view: DataView, start: number, end: number): number {
+  let hash = hashSeed;
+  for (let at = end - 4; at >= start; at -= 4) hash = hashStep(hash, view.getInt32(at, true));
+  return hashEnd(hash, view.getInt32(start, true), end - start);
+}
+
+export function hashOf(name: Uint8Array): number {
+  const padded = Buffer.concat([name], name.length + 4);
+  return hashAt(new DataView(padded.buffer, padded.byteOffset, padded.length), 0, name.length);
 }
 
 /** The entry of the index where a search begins. */
 export function firstEntry(hash: number, mask: number): number {
-  return (hash ^ (hash >>> 15)) & mask;
+  return hash & mask;
 }

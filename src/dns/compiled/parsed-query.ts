@@ -6,16 +6,19 @@ import { types } from '../protocol/codes.ts';
 import { cookieBytesMax, cookieOption, isCookieLength } from '../protocol/cookies.ts';
 import { dnsLimits } from '../protocol/limits.ts';
 import { headerBytes } from '../protocol/wire.ts';
-import { hashPrime, hashSeed } from './layout.ts';
+import { hashEnd, hashSeed, hashStep } from './layout.ts';
 
 export interface ParsedQuery {
   /** The name in lower case, padded with zeros to a whole word. */
   readonly name: Uint8Array;
   readonly nameWords: Int32Array;
+  readonly nameView: DataView;
   nameBytes: number;
   labels: number;
-  /** Start of each label, and the hash of the name from there on. */
+  /** Start of each label. */
   readonly starts: Uint8Array;
+  /** The hash of the name, and its state after the last 0, 4, 8, ... bytes. */
+  hash: number;
   readonly hashes: Int32Array;
   questionEnd: number;
   type: number;
@@ -45,10 +48,12 @@ export function createParsedQuery(): ParsedQuery {
   return {
     name,
     nameWords: new Int32Array(name.buffer),
+    nameView: new DataView(name.buffer),
     nameBytes: 0,
     labels: 0,
     starts: new Uint8Array(nameBytesMax),
-    hashes: new Int32Array(nameBytesMax),
+    hash: 0,
+    hashes: new Int32Array(name.length / 4).fill(hashSeed),
     questionEnd: 0,
     type: 0,
     class: 0,
@@ -65,19 +70,23 @@ export function createParsedQuery(): ParsedQuery {
   };
 }
 
-/** Maps ASCII letters to lower case, and other bytes to themselves. */
-const lower = Uint8Array.from({ length: 256 }, (_, byte) => (byte >= 0x41 && byte <= 0x5a ? byte | 0x20 : byte));
+/** Converts the ASCII letters among four bytes to lower case. The sums have the top bit of a byte set from `A` on, and after `Z`. */
+function lowerCase(word: number): number {
+  const low = word & 0x7f7f7f7f;
+  return word | (((low + 0x3f3f3f3f) & ~(low + 0x25252525) & ~word & 0x80808080) >>> 2);
+}
 
 /** Parses into `query`; returns whether it is a usual query. Reads no bytes after `length`. */
-export function parseQuery(packet: Uint8Array, length: number, query: ParsedQuery): boolean {
+export function parseQuery({ bytes: packet, view }: PacketBuffer, length: number, query: ParsedQuery): boolean {
   if (length > dnsLimits.queryBytesMax || (packet[2]! & 0x78) !== 0) return false;
-  const additional = packet[11]!;
-  const others = packet[4]! | (packet[5]! ^ 1) | packet[6]! | packet[7]! | packet[8]! | packet[9]! | packet[10]!;
-  if (others !== 0 || additional > 1) return false;
-  const at = readName(packet, length, query);
+  // One question, and no answers; no authority records, and at most one additional record.
+  const additional = view.getInt32(8);
+  if (view.getInt32(4) !== 0x10000 || (additional & ~1) !== 0) return false;
+  const at = readLabels(packet, length, query);
   if (at === 0 || at + 4 > length) return false;
-  query.type = (packet[at]! << 8) | packet[at + 1]!;
-  query.class = (packet[at + 2]! << 8) | packet[at + 3]!;
+  readName(view, at, query);
+  query.type = view.getUint16(at);
+  query.class = view.getUint16(at + 2);
   query.questionEnd = at + 4;
   query.subnetBytes = 0;
   query.cookieBytes = 0;
@@ -90,40 +99,43 @@ export function parseQuery(packet: Uint8Array, length: number, query: ParsedQuer
 }
 
 /** Returns the end of the name; 0: truncated, too long, or with a pointer. */
-function readName(packet: Uint8Array, length: number, query: ParsedQuery): number {
-  const { name, starts, hashes } = query;
-  let at = headerBytes;
-  let written = 0;
-  let labels = 0;
-  for (;;) {
-    if (at >= length) return 0;
+function readLabels(packet: Uint8Array, length: number, query: ParsedQuery): number {
+  const { starts } = query;
+  const limit = Math.min(length, headerBytes + nameBytesMax);
+  for (let at = headerBytes, labels = 0; at < limit; labels += 1) {
     const bytes = packet[at]!;
-    if (bytes === 0) break;
-    const end = at + 1 + bytes;
-    if (bytes > labelBytesMax || end > length || written + 1 + bytes >= nameBytesMax) return 0;
-    starts[labels] = written;
-    labels += 1;
-    name[written] = bytes;
-    for (let from = at + 1, to = written + 1; from < end; from += 1, to += 1) name[to] = lower[packet[from]!]!;
-    written += 1 + bytes;
-    at = end;
+    if (bytes > labelBytesMax) break;
+    if (bytes === 0) {
+      query.labels = labels;
+      return at + 1;
+    }
+    starts[labels] = at - headerBytes;
+    at += 1 + bytes;
   }
-  name[written] = 0;
-  name[written + 1] = 0;
-  name[written + 2] = 0;
-  name[written + 3] = 0;
-  query.nameBytes = written + 1;
-  query.labels = labels;
+  return 0;
+}
 
-  let hash = Math.imul(hashSeed, hashPrime);
-  let until = written;
-  for (let label = labels - 1; label >= 0; label -= 1) {
-    const start = starts[label]!;
-    for (let index = until - 1; index >= start; index -= 1) hash = Math.imul(hash ^ name[index]!, hashPrime);
-    hashes[label] = hash;
-    until = start;
+/** Copies and hashes the name. Type and class follow it, so the last word can be read whole. No length of a label is a letter. */
+function readName(packet: DataView, end: number, query: ParsedQuery): void {
+  const { nameView, hashes } = query;
+  const length = end - headerBytes;
+  const words = length >> 2;
+  let hash = hashSeed;
+  for (let word = 0; word < words; word += 1) {
+    nameView.setInt32(4 * word, lowerCase(packet.getInt32(headerBytes + 4 * word, true)), true);
+    hash = hashStep(hash, packet.getInt32(end - 4 - 4 * word, true));
+    hashes[word + 1] = hash;
   }
-  return at + 1;
+  const rest = packet.getInt32(headerBytes + 4 * words, true) & ((1 << (8 * (length & 3))) - 1);
+  nameView.setInt32(4 * words, lowerCase(rest), true);
+  query.nameBytes = length;
+  query.hash = hashEnd(hash, packet.getInt32(headerBytes, true), length);
+}
+
+/** The hash of the name from `start` on. */
+export function hashFrom({ hashes, nameView, nameBytes }: ParsedQuery, start: number): number {
+  const length = nameBytes - start;
+  return hashEnd(hashes[length >> 2]!, nameView.getInt32(start, true), length);
 }
 
 /** Accepts an OPT at the end of the packet with version 0, complete options and at most one client subnet, valid like the cookie. */

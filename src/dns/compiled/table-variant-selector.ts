@@ -6,8 +6,13 @@ export interface TableVariantSelector {
   random(total: number): number;
 }
 
+export interface CountingSelector extends TableVariantSelector {
+  /** The next result of `sequence`, without advancing it. */
+  peek(slot: number): number;
+}
+
 /** A selector with its own counters: four bytes for each slot that was used. */
-export function createTableVariantSelector(random: () => number): TableVariantSelector {
+export function createTableVariantSelector(random: () => number): CountingSelector {
   let counts = new Uint32Array(1024);
   return {
     sequence(slot) {
@@ -20,6 +25,7 @@ export function createTableVariantSelector(random: () => number): TableVariantSe
       counts[slot] = count + 1;
       return count;
     },
+    peek: (slot) => (slot < counts.length ? counts[slot]! : 0),
     random: (total) => Math.floor(random() * total),
   };
 }

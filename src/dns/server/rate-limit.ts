@@ -16,7 +16,6 @@
 import ipaddr from 'ipaddr.js';
 import { mixBits } from '../../projections/routing/mix-bits.ts';
 import { rateLimitModes, rateLimitWords } from '../compiled/control.ts';
-import { hashPrime } from '../compiled/layout.ts';
 import type { TableReader } from '../compiled/table-reader.ts';
 import { rcodes } from '../protocol/codes.ts';
 
@@ -25,6 +24,9 @@ const networkBytes = { 4: 3, 16: 7 } as const;
 
 /** With `mode: report`, one response of so many is counted. */
 export const reportSample = 16;
+
+/** Of FNV-1a. */
+const hashPrime = 0x01000193;
 
 /** Sets of the table; each has the size of a cache line. */
 const sets = 4096;

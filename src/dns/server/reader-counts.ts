@@ -92,12 +92,24 @@ const labelOfType = Uint8Array.from({ length: knownTypes }, (_, type) => {
   return typeLabels.indexOf(name ?? 'other');
 });
 
+/** Position of a counter of a service; -1: the service is newer than the buffer. */
+function serviceCounterAt(counts: Int32Array, service: number, type: number, isFailure: boolean): number {
+  const services = (counts.length / serviceCells) | 0;
+  if (service >= services) return -1;
+  const label = type < knownTypes ? labelOfType[type]! : labelOfType[0]!;
+  return (isFailure ? label + typeLabels.length : label) * services + service;
+}
+
 /** Counts a query for a service's own name. Services newer than the buffer are counted as other names. */
 export function countServiceQuery({ services: counts }: ReaderCounts, service: number, type: number, isFailure: boolean): void {
-  const services = counts.length / serviceCells;
-  if (service >= services) return;
-  const label = type < knownTypes ? labelOfType[type]! : labelOfType[0]!;
-  counts[(isFailure ? label + typeLabels.length : label) * services + service]! += 1;
+  const at = serviceCounterAt(counts, service, type, isFailure);
+  if (at >= 0) counts[at]! += 1;
+}
+
+/** The number of answered queries, as this reader counted them. */
+export function serviceQueries({ services: counts }: ReaderCounts, service: number, type: number): number {
+  const at = serviceCounterAt(counts, service, type, false);
+  return at < 0 ? 0 : counts[at]!;
 }
 
 /*

@@ -11,6 +11,7 @@ import { peerAddressAt, peerFamily, peerPort } from '../../native/kernel-address
 import { loadUdp } from '../../native/select-udp.ts';
 import type { UdpSocketHandle } from '../../native/udp-batch.ts';
 import { packetBufferOf } from '../compiled/parsed-query.ts';
+import { createPrefetch } from '../compiled/prefetch.ts';
 import type { ReaderSlot, TableBuffers } from '../compiled/table-reader.ts';
 import { createTableVariantSelector } from '../compiled/table-variant-selector.ts';
 import { workerLimits } from '../protocol/limits.ts';
@@ -18,7 +19,7 @@ import { createTap, type TapSettings } from './dnstap-tap.ts';
 import { peerText, type QuerySample, sampleOf, sampling } from './query-log.ts';
 import { createQueryProcessor, type TableUpdate } from './query-processor.ts';
 import { createRateLimiter, type LimitedResponse, limitedResponse } from './rate-limit.ts';
-import { monotonicSeconds, type ReaderCounts, words } from './reader-counts.ts';
+import { monotonicSeconds, type ReaderCounts, serviceQueries, words } from './reader-counts.ts';
 
 /** The first message to the thread of a DNS worker. */
 export interface WorkerSettings {
@@ -53,12 +54,13 @@ assert(firstSocket !== undefined, 'the worker has a socket');
 const send = (message: WorkerMessage) => port.postMessage(message);
 let hasFailed = false;
 let limitReportedAt = Number.NEGATIVE_INFINITY;
+const selector = createTableVariantSelector(Math.random);
 const answers = createQueryProcessor({
   slot,
   buffers,
   counts,
   transport: 'udp' as const,
-  selector: createTableVariantSelector(Math.random),
+  selector,
   rateLimiter: createRateLimiter(randomInt(2 ** 32)),
   onLimited: reportLimited,
   receive: () => receiveMessageOnPort(port)?.message as TableUpdate | undefined,
@@ -75,6 +77,12 @@ const batch = udp.batchOn(sockets, { slots, slotBytes, timeoutMs, counters: coun
 const packetBuffers = Array.from({ length: batch.slots }, (_, slot) =>
   packetBufferOf(batch.bytes.subarray(slot * slotBytes, (slot + 1) * slotBytes)),
 );
+const prefetch = createPrefetch(answers.reader, {
+  packets: packetBuffers,
+  lengthOf: batch.lengthOf,
+  readSequence: selector.peek,
+  readQueries: (service, type) => serviceQueries(counts, service, type),
+});
 const isSampled = sampling(sample, Math.random);
 const tap = tapSettings && createTap(tapSettings, counts, Math.random, (frames, count) => send({ kind: 'tapped', frames, count }));
 
@@ -113,6 +121,7 @@ await batch.serve({
   },
   handle(count) {
     answers.beginBatch();
+    prefetch(count);
     for (let slot = 0; slot < count; slot += 1) {
       answers.setClient(batch.peers, peerAddressAt(batch.peers, slot), peerFamily(batch.peers, slot) === 4 ? 4 : 16);
       const length = answers.answer(packetBuffers[slot]!, batch.lengthOf(slot));

@@ -55,6 +55,18 @@ describe('answer table, compared with the reference', () => {
     });
   }
 
+  it('returns the same response for every byte at each position of a word, and for names up to the limit and beyond', () => {
+    for (let at = 0; at < 4; at += 1) {
+      for (let byte = 0; byte < 256; byte += 1) {
+        const packet = query('Appx.demo.local', dnssecOk);
+        packet[13 + at] = byte;
+        pair.compare(packet, 'udp');
+      }
+    }
+    const long = 'x'.repeat(63);
+    for (let bytes = 44; bytes < 54; bytes += 1) pair.compare(query(`${'y'.repeat(bytes)}.${long}.${long}.${long}.demo.local`), 'udp');
+  });
+
   it('returns the same response for all query types', () => {
     for (let type = 0; type < 300; type += 1) pair.compare(query('app.demo.local', { type }), 'udp');
   });
@@ -90,7 +102,7 @@ describe('answer table, compared with the reference', () => {
   });
 
   it('distinguishes names with equal hashes, and finds names with other characters than letters', () => {
-    const [one, other] = ['s0lz50.demo.local', 's0pcpb.demo.local'] as const;
+    const [one, other] = ['s1eh2imz.demo.local', 's0e6cwtr.demo.local'] as const;
     assert.equal(...([one, other].map((name) => hashOf(Buffer.from(nameOf(name) as string, 'latin1'))) as [number, number]));
     const record = (name: string, text: string) => ({ name, type: 'TXT', text });
     for (const names of [[one], [other], [one, other]]) {
