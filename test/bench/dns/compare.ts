@@ -83,7 +83,9 @@ async function measureAll(folder: string, stage: Stage, ids: readonly string[]):
         const measured = await measure(server, one, { programs, namesFile, ms: 1_000 * seconds, warmMs, seed: round });
         results.add(one, name, measured);
         const lost = measured.lost > 0.001 ? ` (${(100 * measured.lost).toFixed(1)} % lost)` : '';
-        line.push(`${name} ${measured.usEach.toFixed(2)}${lost}`);
+        const { elsewhere = 0 } = measured;
+        const background = elsewhere > 0.02 ? ` (${(100 * elsewhere).toFixed(0)} % in other threads)` : '';
+        line.push(`${name} ${measured.usEach.toFixed(2)}${lost}${background}`);
       }
       say(`round ${round} of ${rounds}, ${one.id}: ${line.join(', ')} µs`);
     }

@@ -24,15 +24,14 @@ export function familyOf(pid: number): readonly number[] {
 }
 
 /** CPU time of the threads that are running now. Linux counts it in nanoseconds, but that of a process in hundredths of a second. */
-function cpuMsOf(pid: number): number {
-  const threads = readdirSync(`/proc/${pid}/task`);
-  const nanoseconds = threads.map((thread) => Number(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8').split(' ')[0]));
-  return nanoseconds.reduce((sum, each) => sum + each, 0) / 1e6;
+export function cpuMsByThread(pids: readonly number[]): ReadonlyMap<string, number> {
+  const threads = pids.flatMap((pid) => readdirSync(`/proc/${pid}/task`).map((thread) => `/proc/${pid}/task/${thread}/schedstat`));
+  return new Map(threads.map((file) => [file, Number(readFileSync(file, 'utf8').split(' ')[0]) / 1e6]));
 }
 
 export function costOfFamily(pids: readonly number[]): Cost {
   return {
-    cpuMs: pids.reduce((sum, pid) => sum + cpuMsOf(pid), 0),
+    cpuMs: [...cpuMsByThread(pids).values()].reduce((sum, each) => sum + each, 0),
     rssMiB: pids.reduce((sum, pid) => sum + costOf(pid).rssMiB, 0),
   };
 }

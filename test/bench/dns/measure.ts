@@ -4,7 +4,7 @@
  */
 import { setTimeout } from 'node:timers/promises';
 import type { Case } from './cases.ts';
-import { costOfFamily, familyOf } from './cpu.ts';
+import { cpuMsByThread, familyOf } from './cpu.ts';
 import type { BenchServer } from './server.ts';
 import { cores, pinned, run } from './tools.ts';
 
@@ -24,6 +24,8 @@ export interface Measured {
   readonly bytesEach: number | undefined;
   /** Share of queries without a response. */
   readonly lost: number;
+  /** Share of the CPU time that other threads than the busiest one used. */
+  readonly elsewhere?: number;
 }
 
 interface Replies {
@@ -63,14 +65,16 @@ export async function measure(
   signal(family, 'SIGCONT');
   try {
     await ask(warmMs);
-    const before = costOfFamily(family);
+    const before = cpuMsByThread(family);
     const replies = await ask(ms);
-    const cpuMs = costOfFamily(family).cpuMs - before.cpuMs;
+    const byThread = Array.from(cpuMsByThread(family), ([thread, total]) => total - (before.get(thread) ?? 0));
+    const cpuMs = byThread.reduce((sum, each) => sum + each, 0);
     return {
       usEach: (1_000 * cpuMs) / replies.replies,
       perSecond: (1_000 * replies.replies) / replies.ms,
       busy: cpuMs / replies.ms,
       bytesEach: replies.bytes === undefined ? undefined : replies.bytes / replies.replies,
+      elsewhere: 1 - Math.max(...byThread) / cpuMs,
       lost: (replies.lost ?? 0) / replies.replies,
     };
   } finally {
