@@ -1,6 +1,10 @@
 /** The answer table with client regions, compared with the reference: all kinds of ranges, and all changes of a name. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { answer as answerFromTable } from '../../../../src/dns/compiled/answer.ts';
+import { packetBufferOf } from '../../../../src/dns/compiled/parsed-query.ts';
+import { createPrefetch } from '../../../../src/dns/compiled/prefetch.ts';
+import { beginReading } from '../../../../src/dns/compiled/table-reader.ts';
 import type { ServiceAnswer } from '../../../../src/projections/answers.ts';
 import type { Mapping } from '../../../../src/projections/geo-mappings.ts';
 import { signedZones } from '../../../support/dnssec-keys.ts';
@@ -123,6 +127,24 @@ describe('answer table with client regions returns the same as the reference', (
     pair.writer.publish([serviceAnswer('app.demo.local', { A: ['192.0.2.9'] })], 2_000_000_003_000);
     pair.compare(asked(subnets[3] as Buffer), 'udp');
   });
+});
+
+it('prefetches the answer sets that the queries of a batch get', () => {
+  const { writer, readers } = pairWith(placed());
+  const dense = Array.from({ length: 40 }, (_, index) => [`10.1.${3 * index}.0/24`, index % 2 === 0 ? 'eu' : 'us'] as const);
+  writer.setClients(clientsOf(mappings(...dense, ['128.0.0.0/1', 'us'])));
+  const networks = [[9, 0, 0], [200, 0, 0], ...Array.from({ length: 125 }, (_, index) => [10, 1, index])];
+  const queries = [query('APP.demo.local'), query('nowhere.demo.local'), ...networks.map((each) => asked(subnetOption(1, 24, 0, each)))];
+  const packets = queries.map((each) => packetBufferOf(Buffer.concat([each], 512)));
+  const lengthOf = (slot: number) => queries[slot]!.length;
+  const reader = readers[0]!;
+  beginReading(reader, writer.buffers);
+  const [prefetched, used]: [number[], number[]] = [[], []];
+  createPrefetch(reader, { packets, lengthOf, readSequence: (slot) => prefetched.push(slot), readQueries: () => 0 })(packets.length);
+  const selector = { sequence: (slot: number) => used.push(slot), random: () => 0 };
+  for (const [slot, packet] of packets.entries()) answerFromTable(packet, lengthOf(slot), { transport: 'udp' }, reader, selector);
+  assert.deepEqual(prefetched, used);
+  assert.equal(new Set(used).size, 3);
 });
 
 it('counts variants of all client regions', () => {
