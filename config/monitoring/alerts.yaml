@@ -96,6 +96,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} lost results of health checks or heartbeats"
           runbook: docs/runbooks/observations-lost.md
+      - alert: OpengslbChecksLate
+        expr: opengslb_check_delay_seconds > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} runs checks late ({{ $labels.cause }}), so it detects failures late"
+          runbook: docs/runbooks/checks-late.md
       - alert: OpengslbConfigurationRejected
         expr: increase(opengslb_config_reloads_total{result="failure"}[10m]) > 0
         labels:

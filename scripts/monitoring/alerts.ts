@@ -148,6 +148,15 @@ export const alerts: readonly Alert[] = [
     quiet: { [series('observations_dropped_total')]: '9x20' },
   },
   {
+    name: 'ChecksLate',
+    severity: 'warning',
+    expression: 'opengslb_check_delay_seconds > 0',
+    for: '2m',
+    summary: '$instance runs checks late ($cause), so it detects failures late',
+    fires: { [series('check_delay_seconds', 'cause="slots"')]: '0 0 12x20' },
+    quiet: { [series('check_delay_seconds', 'cause="busy"')]: '0x6 3 3 0x20' },
+  },
+  {
     name: 'ConfigurationRejected',
     severity: 'warning',
     expression: 'increase(opengslb_config_reloads_total{result="failure"}[10m]) > 0',

@@ -35,6 +35,8 @@ export interface Ticket<T> {
   readonly lane: Lane;
   readonly dueAt: number;
   readonly isUrgent: boolean;
+  /** Set when the window of its endpoint makes it wait. */
+  isHeld?: true;
 }
 
 export interface Slots<T> {
@@ -45,6 +47,9 @@ export interface Slots<T> {
   /** Takes a slot for the next item; `free` returns the slot. */
   take(): Ticket<T> | undefined;
   free(ticket: Ticket<T>, outcome: Outcome): void;
+  waiting(): Iterable<Ticket<T>>;
+  /** The limit that a ticket waits for, or waited for before it was taken; undefined: none. */
+  limitOf(ticket: Ticket<T>): 'slots' | 'endpoint' | undefined;
 }
 
 /** Check state of one endpoint. */
@@ -67,12 +72,14 @@ const never = Number.POSITIVE_INFINITY;
 /** `maxConcurrent`: at least 2; with less, unresponsive servers could hold every slot. */
 export function createSlots<T>(maxConcurrent: number, endpointOf: (item: T) => string, share: number = otherShare.servers): Slots<T> {
   assert(maxConcurrent >= 2, 'at least 2 slots are required');
-  const newLane = (limit: number) => ({ limit, taken: 0, queue: createAgenda<Ticket<T>>() });
+  const newLane = (limit: number) => ({ limit, taken: 0, fullAt: -never, queue: createAgenda<Ticket<T>>() });
   const passing = newLane(Math.min(maxConcurrent - 1, Math.ceil((maxConcurrent * 7) / 8)));
   const other = newLane(Math.floor(maxConcurrent * share));
   const laneOf = ({ lane }: Ticket<T>) => (lane === 'passing' ? passing : other);
   const tickets = new Map<T, Ticket<T>>();
   const endpoints = new Map<string, Endpoint<T>>();
+  /** The latest time at which an item was due. It is the `fullAt` of a lane whose items find no slot. */
+  let latestAt = -never;
 
   function remove(ticket: Ticket<T>): void {
     tickets.delete(ticket.item);
@@ -87,6 +94,7 @@ export function createSlots<T>(maxConcurrent: number, endpointOf: (item: T) => s
     if (endpoint === undefined) endpoints.set(key, { running: 1, window: windowMin, unanswered: 0, waiting: undefined });
     else if (availableOf(endpoint) > 0) endpoint.running += 1;
     else {
+      ticket.isHeld = true;
       endpoint.waiting ??= createAgenda();
       enqueue(endpoint.waiting, ticket);
       return false;
@@ -114,6 +122,7 @@ export function createSlots<T>(maxConcurrent: number, endpointOf: (item: T) => s
       if (before !== undefined && (before.isUrgent || !ticket.isUrgent)) return;
       if (before !== undefined) remove(before);
       tickets.set(ticket.item, ticket);
+      latestAt = Math.max(latestAt, ticket.dueAt);
       enqueue(laneOf(ticket).queue, ticket);
     },
     leave(item) {
@@ -135,6 +144,8 @@ export function createSlots<T>(maxConcurrent: number, endpointOf: (item: T) => s
         lane.taken += 1;
         return ticket;
       }
+      if (passing.queue.next() !== undefined) passing.fullAt = latestAt;
+      if (other.queue.next() !== undefined) other.fullAt = latestAt;
       return undefined;
     },
     free(ticket, outcome) {
@@ -147,6 +158,11 @@ export function createSlots<T>(maxConcurrent: number, endpointOf: (item: T) => s
       endpoint.unanswered = outcome === 'unanswered' ? endpoint.unanswered + 1 : 0;
       endpoint.running -= 1;
       releaseWaiting(key);
+    },
+    waiting: () => tickets.values(),
+    limitOf(ticket) {
+      if (ticket.dueAt <= laneOf(ticket).fullAt) return 'slots';
+      return ticket.isHeld ? 'endpoint' : undefined;
     },
   };
 }

@@ -16,7 +16,7 @@ export interface DispatcherOptions<T> {
 }
 
 /** Checks that start in one turn of the event loop. */
-export const startsMax = 64;
+const startsMax = 64;
 
 /** Returns the function to call after each change of the agenda or the slots. */
 export function createDispatcher<T>({ clock, agenda, slots, due, start }: DispatcherOptions<T>): () => void {
@@ -52,4 +52,18 @@ export function createDispatcher<T>({ clock, agenda, slots, due, start }: Dispat
   }
 
   return dispatch;
+}
+
+/** Unused abort controllers that are kept. */
+const controllersMax = 1_024;
+
+/** Reuses the abort controllers of checks that were not aborted: a new one is expensive. */
+export function createControllers(): { take(): AbortController; free(controller: AbortController): void } {
+  const unused: AbortController[] = [];
+  return {
+    take: () => unused.pop() ?? new AbortController(),
+    free(controller) {
+      if (!controller.signal.aborted && unused.length < controllersMax) unused.push(controller);
+    },
+  };
 }

@@ -20,9 +20,10 @@ import { type CheckResult, type CheckTarget, resultOf } from './check.ts';
 import type { Checks } from './check-kinds.ts';
 import { createSlots, type Lane, type Outcome, type Ticket, windowMin } from './concurrency.ts';
 import type { DiscardCause } from './discarded-results.ts';
-import { createDispatcher } from './dispatcher.ts';
+import { createControllers, createDispatcher } from './dispatcher.ts';
 import { isWithoutResources } from './failure-reasons.ts';
-import { nextInPhase, phaseOf } from './phase.ts';
+import { createLateness, type Delay, lateMsMin } from './lateness.ts';
+import { nextInPhase, phaseShareOf, tickAt } from './phase.ts';
 import { addRegionResult, addResult, type CheckHistory, joinRecheck, newHistory, type RegionFailures } from './retries.ts';
 import { createAgenda } from './schedule.ts';
 
@@ -69,6 +70,8 @@ export interface HealthChecker {
    * because this machine lacks a resource is returned without being recorded.
    */
   checkNow(filter?: (target: ScheduledCheck) => boolean): Promise<readonly ServerCheckResult[]>;
+  /** Why checks are late; empty: they are not. */
+  readonly delays: () => readonly Delay[];
   /** Cancels all checks and resolves when the last one has ended. No further result is recorded. */
   stop(): Promise<void>;
 }
@@ -103,8 +106,6 @@ interface SharedCheck {
 }
 
 const discardedMax = 2;
-/** Unused abort controllers that are kept. */
-const controllersMax = 1_024;
 /** A check is slow if it takes more than a quarter of its timeout. */
 const slowUsPerMs = 250;
 /** Maximum delay between new checks of one endpoint, for any interval. */
@@ -122,9 +123,9 @@ export function createHealthChecker({ clock, checks, maxConcurrent, record, stat
   const agenda = createAgenda<SharedCheck>();
   const slots = createSlots<SharedCheck>(maxConcurrent, ({ endpoint }) => endpoint);
   const runQueued = createDispatcher({ clock, agenda, slots, due: queue, start: run });
-  /** Controllers of ended checks that were not aborted: a new one is expensive. */
-  const controllers: AbortController[] = [];
   const regions: RegionFailures = new Map();
+  const lateness = createLateness(clock, slots, ({ endpoint }) => endpoint);
+  const controllers = createControllers();
   let running = 0;
   let stopping: Promise<void> | undefined;
   let onIdle = () => {};
@@ -142,20 +143,19 @@ export function createHealthChecker({ clock, checks, maxConcurrent, record, stat
     const check = ticket.item;
     const { target } = check;
     assert(check.backends.length > 0 && check.running === undefined, 'a check has backends and runs once at a time');
-    const abort = controllers.pop() ?? new AbortController();
+    const abort = controllers.take();
     check.running = abort;
     running += 1;
     if (callers.size > 0) for (const { key } of check.backends) moveCallers(key, callers, callersOfRunning);
     const startedAt = clock.now();
+    lateness.started(ticket, startedAt);
     const measured = await checks[target.type](target, abort.signal);
     check.running = undefined;
     running -= 1;
     slots.free(ticket, outcomeOf(measured, target));
     if (abort.signal.aborted) begin(check);
-    else {
-      if (controllers.length < controllersMax) controllers.push(abort);
-      finish(check, startedAt, resultOf(measured), measured.isStalled === true);
-    }
+    else finish(check, startedAt, resultOf(measured), measured.isStalled === true);
+    controllers.free(abort);
     runQueued();
     if (running === 0) onIdle();
   }
@@ -163,23 +163,27 @@ export function createHealthChecker({ clock, checks, maxConcurrent, record, stat
   /** Records or discards the result, and schedules the next check. */
   function finish(check: SharedCheck, startedAt: number, result: CheckResult, isStalled: boolean): void {
     const own = check.backends;
+    const now = clock.now();
     if (isStalled && !result.ok && check.discarded < discardedMax) {
       check.discarded += 1;
       discarded?.('stalled');
+      if (now - startedAt > lateMsMin) lateness.lost(check, 'busy', now - startedAt);
       for (const { key } of own) moveCallers(key, callersOfRunning, callers);
-      slots.wait({ item: check, lane: check.lane, dueAt: clock.now(), isUrgent: true });
+      slots.wait({ item: check, lane: check.lane, dueAt: now, isUrgent: true });
       return;
     }
     if (result.ok || !isStalled) check.discarded = 0;
     const isDiscarded = isWithoutResources(result.error);
-    if (!isDiscarded) check.lane = result.ok ? 'passing' : 'other';
+    if (isDiscarded) lateness.lost(check, 'resources', check.intervalMs);
+    else check.lane = result.ok ? 'passing' : 'other';
     const validations = own.map(({ target: { service, address, port } }) => ({ service, address, port, ...result }));
     // Callers continue in a later microtask, after `record`.
     if (callersOfRunning.size > 0) for (const [index, { key }] of own.entries()) answerCallers(key, callersOfRunning, validations[index]);
     const scheduledAt = nextInPhase(startedAt, check.phaseAt, check.intervalMs);
     const nextAt = isDiscarded ? scheduledAt : moveChecks(check, result.ok, startedAt, scheduledAt);
     if (isUrgent(check)) queue(check);
-    else agenda.put(check, nextAt);
+    // A time that passed while the check was running is not late.
+    else agenda.put(check, Math.max(now, nextAt));
     if (isDiscarded) discarded?.('withoutResources');
     else record(validations as [ServerCheckResult, ...ServerCheckResult[]], check.target);
   }
@@ -193,8 +197,7 @@ export function createHealthChecker({ clock, checks, maxConcurrent, record, stat
     check.history ??= newHistory(statusOf?.(target));
     if (addRegionResult(regions, retries, { ok, address, intervalMs, history: check.history }, now)) recheck(retries.region, now);
     const isRetried = addResult(check.history, ok, now, retries.thresholds);
-    // A time that passed while the check was running is not late.
-    return Math.max(now, Math.min(scheduledAt, startedAt + (isRetried ? (retries.intervalMs ?? Infinity) : Infinity)));
+    return Math.min(scheduledAt, startedAt + (isRetried ? (retries.intervalMs ?? Infinity) : Infinity));
   }
 
   function recheck(region: string, now: number): void {
@@ -238,7 +241,7 @@ export function createHealthChecker({ clock, checks, maxConcurrent, record, stat
     if (check === undefined || check.backends.length >= backendsOfCheckMax) {
       const { intervalMs, check: settings } = target;
       const endpoint = endpointText(settings.address, settings.port);
-      const phaseAt = phaseOf(clock.now(), intervalMs);
+      const phaseAt = tickAt(clock.now(), intervalMs);
       check = {
         key,
         target: settings,
@@ -277,7 +280,7 @@ export function createHealthChecker({ clock, checks, maxConcurrent, record, stat
     runQueued();
   }
 
-  /** Starts the first checks: a few per endpoint at once, the others in sequence. */
+  /** Starts the first checks: a few per endpoint at once, the others in sequence. The phases spread later checks over the interval. */
   function spread(newChecks: readonly SharedCheck[]): void {
     const now = clock.now();
     const byEndpoint = new Map<string, SharedCheck[]>();
@@ -289,15 +292,17 @@ export function createHealthChecker({ clock, checks, maxConcurrent, record, stat
     }
     let immediate = 0;
     for (const checksOfOne of byEndpoint.values()) {
+      const share = phaseShareOf(immediate);
+      immediate += Math.min(windowMin, checksOfOne.length);
       for (const [index, check] of checksOfOne.entries()) {
-        const gapMs = Math.min(check.intervalMs / checksOfOne.length, spreadMsMax);
-        if (index < windowMin || isUrgent(check)) {
-          check.phaseAt = phaseOf(now, check.intervalMs, immediate++);
-          queue(check, now);
-        } else {
-          check.phaseAt = phaseOf(now + (index - windowMin + 1) * gapMs, check.intervalMs);
+        const { intervalMs } = check;
+        const gaps = Math.max(0, index - windowMin + 1);
+        const gapMs = intervalMs / checksOfOne.length;
+        check.phaseAt = tickAt(now + share * intervalMs + gaps * gapMs, intervalMs);
+        if (gaps === 0 || isUrgent(check)) queue(check, now);
+        else {
           slots.leave(check);
-          agenda.put(check, check.phaseAt);
+          agenda.put(check, tickAt(now + gaps * Math.min(gapMs, spreadMsMax), intervalMs));
         }
       }
     }
@@ -317,6 +322,7 @@ export function createHealthChecker({ clock, checks, maxConcurrent, record, stat
       runQueued();
       return (await Promise.all(answers)).filter((validation) => validation !== undefined);
     },
+    delays: lateness.delays,
     stop() {
       stopping ??= new Promise((resolve) => {
         replace(new Map());

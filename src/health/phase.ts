@@ -5,18 +5,25 @@
  */
 
 const ticksMs = [100, 50, 20, 10, 5, 2];
-/** New checks fill a tick with so many before they use the next one. */
-const checksOfTick = 8;
+/** New checks share a phase in groups of this size. */
+export const checksOfPhase = 8;
+/** Its multiples spread evenly over an interval, however many there are. */
+const goldenRatio = (Math.sqrt(5) - 1) / 2;
 
 /** The longest tick that divides the interval into at least ten parts. */
 function tickOf(intervalMs: number): number {
   return ticksMs.find((tickMs) => intervalMs % tickMs === 0 && intervalMs >= 10 * tickMs) ?? 1;
 }
 
-/** The phase of a check that first runs at `at`. `index` counts checks that do so together: many are spread over the interval. */
-export function phaseOf(at: number, intervalMs: number, index = 0): number {
+/** The last tick that is not after `at`. */
+export function tickAt(at: number, intervalMs: number): number {
   const tickMs = tickOf(intervalMs);
-  return (Math.floor(at / tickMs) - Math.floor(index / checksOfTick)) * tickMs;
+  return Math.floor(at / tickMs) * tickMs;
+}
+
+/** Where the phase of a new check is, as a part of its interval. `index` counts the checks that are added together. */
+export function phaseShareOf(index: number): number {
+  return (Math.floor(index / checksOfPhase) * goldenRatio) % 1;
 }
 
 /** The first time after `at` that is a whole number of intervals from `phaseAt`. */

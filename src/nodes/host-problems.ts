@@ -16,7 +16,7 @@
  *
  * Of a monitor node: `monitor.data_dir` and `api.tls`, as of an overwatch.
  *
- * What this user may not read is a warning: the node may run as another user.
+ * Too few open files for the checks are a warning. What this user may not read is a warning: the node may run as another user.
  */
 
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
@@ -36,17 +36,20 @@ import { agentPaths, overwatchPaths } from '../identity/node-identity.ts';
 import { checkIdentity } from '../identity/own-certificate.ts';
 import { LogError } from '../log/log.ts';
 import { nodeOfLog } from '../log/offline-log.ts';
+import { openFilesLimit } from '../platform/file-limit.ts';
 import { parseListenAddress } from '../platform/listen.ts';
 import { checkSecretsFolder } from '../platform/secrets-folder.ts';
 import { peerSettings } from '../projections/peers.ts';
 import { checkControlPath, controlPath } from './agent/control-socket.ts';
 import { openDrains } from './agent/drains.ts';
 import { existingStateFolder, openPins } from './agent/state-folder.ts';
+import { capacityProblems } from './check-capacity.ts';
 
 export function hostProblems(configuration: Configuration): readonly ConfigurationProblem[] {
   return [
     ...tlsFileProblems(configuration),
     ...countryDatabaseProblems(configuration),
+    ...capacityProblems(configuration, openFilesLimit()),
     ...problemsOfMode[configuration.mode](configuration),
   ];
 }

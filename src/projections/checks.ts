@@ -97,6 +97,14 @@ export function retrySettingsOf(
   return { intervalMs, thresholds: thresholdsOf(active, server), region, regionFailures };
 }
 
+export type CheckTimes = Pick<CheckSettings, 'intervalMs' | 'timeoutMs'>;
+
+export function checkTimesOf(validation: Configuration['overwatch']['validation'], check: HealthCheck): CheckTimes {
+  const intervalMs = durationMs(check.interval ?? validation.check_interval);
+  const timeout = check.timeout ?? validation.check_timeout;
+  return { intervalMs, timeoutMs: timeout === undefined ? Math.min(defaultTimeoutMs, intervalMs) : durationMs(timeout) };
+}
+
 export type CheckedServer = Pick<Server, 'source' | 'region' | 'host' | 'healthCheck'> & Partial<Pick<Server, 'dnsName'>>;
 
 export function checkSettingsOf(active: ActiveConfiguration, server: CheckedServer): CheckSettings {
@@ -106,12 +114,11 @@ export function checkSettingsOf(active: ActiveConfiguration, server: CheckedServ
   const check = server.dnsName === undefined || mayNamesGetSecrets(active.configuration, all) ? all : withoutSecrets(all);
   const { validation } = active.configuration.overwatch;
   const host = server.healthCheck?.host ?? server.host ?? region.host ?? server.dnsName;
-  const intervalMs = durationMs(check.interval ?? validation.check_interval);
-  const timeout = check.timeout ?? validation.check_timeout;
+  const { intervalMs, timeoutMs } = checkTimesOf(validation, check);
   return {
     type: check.type ?? defaults.type,
     intervalMs,
-    timeoutMs: timeout === undefined ? Math.min(defaultTimeoutMs, intervalMs) : durationMs(timeout),
+    timeoutMs,
     path: check.path ?? defaults.path,
     method: check.method ?? defaults.method,
     headers: check.headers ?? {},

@@ -95,6 +95,7 @@ interface SeenCondition {
 export function createObserver({ now, overwatches, servers, network, zone, agents, endpoints, isDisturbed }: ObserverOptions): Observer {
   /** overwatch -> timeout and endpoint -> condition */
   const seen = new Map<string, Map<string, SeenCondition>>();
+  const byEndpoint = new Map(servers.all.map((server) => [endpointText(server.address, server.port), server]));
   const overrides = new Map<string, ObservedOverride>();
   /** Since when an overwatch can write the published zone. */
   let writableSince = zone === undefined ? Infinity : now();
@@ -145,7 +146,7 @@ export function createObserver({ now, overwatches, servers, network, zone, agent
         const conditions = seen.get(overwatch.name);
         for (const [key, { condition }] of conditions ?? []) {
           const [timeoutMs = '', endpoint = ''] = key.split(' ');
-          const server = servers.all.find(({ address, port }) => endpointText(address, port) === endpoint);
+          const server = byEndpoint.get(endpoint);
           const current = server === undefined ? condition : currentCondition(overwatch, server, Number(timeoutMs));
           if (current !== condition) conditions?.set(key, { condition: current, since: now() });
         }

@@ -35,6 +35,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'engine',
     'exporters',
     'gossip',
+    'health',
     'leases',
     'log',
     'notifications',

@@ -15,6 +15,16 @@ const limited = (files = 200) => ['-c', `ulimit -n ${files}; exec "$@"`, 'sh', p
 const hanging = Array.from({ length: 250 }, (_, index) => `127.0.1.${index + 1}`);
 const lowered = 'max_concurrent lowered to fit ulimit -n';
 
+const tooFew = 'too few concurrent checks allowed';
+
+/** Waits until `opengslb status` names the cause of late checks. */
+async function expectLateChecks(apiUrl: string): Promise<void> {
+  const isLate = async () => JSON.stringify(await api(`${apiUrl}/health/delays`)).includes('slots');
+  await until('checks are late', isLate);
+  const { stdout } = await collectOutput(spawn(process.execPath, [program, 'status', '--api', new URL(apiUrl).origin]));
+  assert.match(stdout, /checks are \d+s late, because the limit of open files allows only 100 at a time: raise ulimit -n/);
+}
+
 /** A folder, and a port that accepts connections and never answers. */
 async function openStage(context: TestContext) {
   const stage = await openAgentStage();
@@ -51,10 +61,13 @@ test('an overwatch answers, explains the past and reloads while servers hang', a
     regions: [{ name: 'r', servers: [{ service: 'good.test', address: '127.0.0.1', port: stage.webPort }, ...slow] }],
     domains: ['good.test', 'hangs.test'].map((name) => ({ name, regions: ['r'] })),
   });
+  const validated = await collectOutput(spawn('sh', [...limited(), 'config', 'validate', file]));
+  assert.match(validated.stderr, /the limit of 200 open files is too low for 251 checks.*to at least 1004/s);
   const overwatch = await startOverwatchProcess(file, { command: ['sh', ...limited()] });
   try {
     await isBusy();
-    assert(overwatch.output().includes(lowered));
+    assert(overwatch.output().includes(lowered) && overwatch.output().includes(tooFew));
+    await expectLateChecks(overwatch.apiUrl);
     assert.equal(await resolve(overwatch.dnsPort, 'good.test'), '127.0.0.1');
     const explain = ['explain', 'good.test', '--at', new Date().toISOString(), '--api', new URL(overwatch.apiUrl).origin];
     const { code, stderr } = await collectOutput(spawn('sh', [...limited(), ...explain]));
@@ -74,6 +87,8 @@ test('a monitor node answers while servers hang', async (context) => {
   const node = followProcess(context, 'sh', [...limited(), 'monitor', '--config', file], {});
   await saying(node, 'serving');
   await isBusy();
+  assert(node.messages.includes(tooFew));
+  await expectLateChecks(`http://${address}/api/v1`);
   assert.equal((await api(`http://${address}/api/v1/monitors`)).status, 200);
   node.child.kill('SIGKILL');
 });

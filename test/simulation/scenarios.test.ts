@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { readConfiguration } from '../../src/configuration/read.ts';
+import { configuration as configurationSchema } from '../../src/events/settings/configuration.ts';
 import { exportLines } from '../../src/log/export.ts';
 import { type GuaranteeId, guarantees } from '../../src/simulation/guarantees.ts';
 import type { SimulatedOverwatch } from '../../src/simulation/overwatch.ts';
@@ -39,6 +40,26 @@ test('one seed leads to the same events, byte for byte, and another seed to othe
   const first = await run(5);
   assert.deepEqual(await run(5), first);
   assert.notDeepEqual(await run(6), first);
+});
+
+describe('2,000 servers hang at once', () => {
+  const services = Array.from({ length: 100 }, (_, index) => `n${index}.example.com`);
+  const servers = services.flatMap((name, index) =>
+    Array.from({ length: 20 }, (_, host) => ({ service: name, address: `10.0.${index}.${host + 1}`, port: 80 })),
+  );
+  const violated = async (limit: object) => {
+    const fleet = configurationSchema.parse({
+      overwatch: { validation: { check_interval: '5s', check_timeout: '2s', failure_threshold: 2, ...limit } },
+      regions: [{ name: 'europe', servers }],
+      domains: services.map((name) => ({ name, regions: ['europe'] })),
+    });
+    const scenario = schema.parse({ overwatches: 1, duration: '16s', steps: [{ at: '1s', slow: { server: 'all', by: '1m' } }] });
+    const { violations } = await simulate({ scenario, configuration: fleet, seed: 1 });
+    return [...new Set(violations.map(({ guarantee }) => guarantee))];
+  };
+
+  test('they leave in time', async () => assert.deepEqual(await violated({}), []));
+  test('they leave late with 256 slots', async () => assert.deepEqual(await violated({ max_concurrent: 256 }), ['failed-server-leaves']));
 });
 
 describe('a broken product violates', () => {

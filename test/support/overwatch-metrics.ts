@@ -4,6 +4,7 @@ import type { Agents } from '../../src/agent-sessions/agents.ts';
 import type { KeySync } from '../../src/dns/dnssec/key-sync/key-sync.ts';
 import type { Keys } from '../../src/dns/dnssec/keys/keys.ts';
 import type { DnsStatistics } from '../../src/dns/protocol/statistics.ts';
+import { delayMetric } from '../../src/metrics/check-delays.ts';
 import { gossipMetrics } from '../../src/metrics/gossip.ts';
 import type { Metrics, MetricsOptions } from '../../src/metrics/metrics.ts';
 import { createMetrics } from '../../src/metrics/metrics.ts';
@@ -44,6 +45,7 @@ export function overwatchMetrics({ clock, dns, agents, keys = noKeys, discardedR
   metrics.add((exposition) => logHeadMetrics(exposition, () => undefined));
   metrics.add((exposition) => dns && dnsMetrics(exposition, dns, state));
   metrics.add((exposition) => checkMetrics(exposition, state, discardedResults));
+  metrics.add((exposition) => delayMetric(exposition, () => [{ cause: 'busy', delayMs: 2_500, subject: '' }]));
   metrics.add((exposition) => serverHealthMetrics(exposition, state));
   metrics.add((exposition) => overrideMetrics(exposition, state));
   metrics.add((exposition) => agentMetrics(exposition, { state, clock, agents }));

@@ -198,6 +198,15 @@ export type ShownVantagePoint = z.output<typeof vantagePointsShape>['vantage_poi
 export const vantagePointsOf = async (client: NodeClient) =>
   (await client.request({ path: '/health/vantage-points', shape: vantagePointsShape, alsoStatus: 404 })).vantage_points;
 
+const delaysShape = z.looseObject({
+  /** Missing: the node has an older release, without this route. */
+  delays: z.array(z.looseObject({ cause: z.string(), delay_seconds: z.number(), message: z.string(), remedy: z.string() })).default([]),
+});
+export type ShownDelay = z.output<typeof delaysShape>['delays'][number];
+
+export const checkDelaysOf = async (client: NodeClient) =>
+  (await client.request({ path: '/health/delays', shape: delaysShape, alsoStatus: 404 })).delays;
+
 const leasesShape = z.looseObject({
   /** Missing: the node has an older release, without this route. */
   leases: z

@@ -5,12 +5,14 @@ import type { NodeClient } from './client.ts';
 import { clientLimits } from './limits.ts';
 import {
   answersOf,
+  checkDelaysOf,
   dnssecOf,
   eventsOf,
   leasesOf,
   overridesOf,
   readinessOf,
   type ServiceSummary,
+  type ShownDelay,
   type ShownLease,
   type ShownOverride,
   type ShownVantagePoint,
@@ -47,6 +49,8 @@ export interface NodeStatus {
   readonly vantagePoints: readonly ShownVantagePoint[];
   readonly publishers: ShownPublishers['publishers'];
   readonly leases: readonly ShownLease[];
+  /** Why checks are late. */
+  readonly delays: readonly ShownDelay[];
 }
 
 export async function statusOf(client: NodeClient): Promise<NodeStatus> {
@@ -61,6 +65,7 @@ export async function statusOf(client: NodeClient): Promise<NodeStatus> {
     vantagePoints,
     { publishers },
     leases,
+    delays,
   ] = await Promise.all([
     versionOf(client),
     readinessOf(client),
@@ -72,6 +77,7 @@ export async function statusOf(client: NodeClient): Promise<NodeStatus> {
     vantagePointsOf(client),
     listPublishers(client),
     leasesOf(client),
+    checkDelaysOf(client),
   ]);
   const node = events[0]?.node ?? null;
   const unsigned = dnssec.message ?? (dnssec.enabled ? null : 'DNS answers are not signed');
@@ -93,6 +99,7 @@ export async function statusOf(client: NodeClient): Promise<NodeStatus> {
     vantagePoints,
     publishers,
     leases,
+    delays,
   };
 }
 

@@ -107,6 +107,7 @@ function problemsOfNode({ status, overview, drift }: NodeView): readonly Problem
   const problems: Problem[] = [];
   if (!ready) problems.push({ severity: 'critical', subject: endpoint, text: `not ready: ${missing ?? 'no reason given'}` });
   else if (missing !== null) problems.push({ severity: 'warning', subject: endpoint, text: missing });
+  problems.push(...delayProblems(endpoint, status.delays));
   for (const { name, problems: found } of overview.services) {
     const [worst] = found;
     if (worst === undefined) continue;
@@ -170,6 +171,10 @@ function problemsOfNode({ status, overview, drift }: NodeView): readonly Problem
   if (unsigned !== null) problems.push({ severity: 'notice', subject: 'zones', text: unsigned, command: 'opengslb dnssec status' });
   if (Math.abs(eventTimeOffset) >= 2) problems.push({ severity: 'notice', subject: endpoint, text: offsetText(eventTimeOffset) });
   return problems;
+}
+
+export function delayProblems(endpoint: string, delays: NodeStatus['delays']): readonly Problem[] {
+  return delays.map(({ message, remedy }) => ({ severity: 'warning', subject: endpoint, text: `${message}: ${remedy}` }));
 }
 
 function peerWarnings({ peers }: ShownDrift): readonly (Omit<Problem, 'severity'> & Partial<Problem>)[] {

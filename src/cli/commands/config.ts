@@ -32,7 +32,7 @@ interface ValidateOptions {
 }
 
 async function validate(path: string, { json, host }: ValidateOptions): Promise<void> {
-  const found = host ? await readWithHost(path) : read(path, () => []);
+  const found = host ? await readWithHost(path) : await readWithoutHost(path);
   if (json) printJson(asJson(found));
   if (found instanceof ConfigurationError) {
     if (!json) throw found;
@@ -55,6 +55,11 @@ function contentsOf({ mode, domains, agent, monitor }: Configuration): string {
   const [count, what] = counts[mode];
   const others = monitor?.from_database === true ? ' and those of the database' : '';
   return `${counted(count, what)}${others}`;
+}
+
+async function readWithoutHost(path: string): Promise<ReadConfiguration | ConfigurationError> {
+  const { capacityProblems } = await import('../../nodes/check-capacity.ts');
+  return read(path, (configuration) => capacityProblems(configuration, Number.POSITIVE_INFINITY));
 }
 
 /** Also finds what a start on this host would reject. */

@@ -8,11 +8,12 @@ import type { NodeClient } from '../client/client.ts';
 import { driftOf } from '../client/drift.ts';
 import { type NodeOutcome, noneReachable, requestEach } from '../client/many-nodes.ts';
 import { activeMonitors } from '../client/monitors.ts';
-import { readinessOf, versionOf } from '../client/node-api.ts';
+import { checkDelaysOf, readinessOf, versionOf } from '../client/node-api.ts';
 import { type NodeStatus, statusOf } from '../client/node-status.ts';
 import {
   counted,
   countProblems,
+  delayProblems,
   firstOf,
   type NodeView,
   problemsOfNodes,
@@ -76,11 +77,19 @@ async function statusOfNodes(clients: readonly NodeClient[], { json }: StatusFla
 }
 
 async function statusOfMonitors(nodes: readonly NodeClient[], { json }: StatusFlags): Promise<void> {
-  const [{ client, shown }, readiness] = await Promise.all([activeMonitors(nodes), requestEach(nodes, readinessOf)]);
+  const [{ client, shown }, readiness, delays] = await Promise.all([
+    activeMonitors(nodes),
+    requestEach(nodes, readinessOf),
+    requestEach(nodes, checkDelaysOf),
+  ]);
+  const late = delays.flatMap(({ endpoint, ...outcome }) =>
+    delayProblems(endpoint, outcome.ok ? outcome.value : []).map((problem) => ({ ...problem, nodes: [endpoint] })),
+  );
   const problems = readiness.flatMap((outcome) => nodeProblem(outcome) ?? []);
-  if (json) printJson({ endpoint: client.endpoint, ...shown, unavailable: problems });
+  if (json) printJson({ endpoint: client.endpoint, ...shown, unavailable: problems, problems: late });
   else {
     const lines = problems.map(({ endpoint, problem }) => style.bad(`${endpoint}: ${plain(problem)}`));
+    lines.push(...late.flatMap((problem) => problemLines(problem, nodes.length)));
     process.stdout.write(`${[`monitor node at ${client.endpoint}`, ...lines, '', monitorRows(shown)].join('\n')}\n`);
   }
   failIfUnavailable(problems.length, nodes.length, exitCodes.unreachable);

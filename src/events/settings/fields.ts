@@ -56,10 +56,12 @@ export const gossipPreset = z.enum(['lan', 'wan', 'local']);
 
 export const httpUrl = z.url({ protocol: /^https?$/, error: 'expected a URL such as https://example.com/path' });
 
+export const concurrentChecksMax = 10_000;
+
 /** `max_concurrent`. 0 is no limit; a single slot could be held by an unresponsive server. */
 export const concurrentChecks = z
   .int()
   .min(0)
-  .max(10_000)
+  .max(concurrentChecksMax)
   .refine((count) => count !== 1, 'expected at least 2, or 0 for no limit')
   .default(0);

@@ -13,9 +13,10 @@ import type { Claims } from '../../identity/agent-messages.ts';
 import type { RenewingIdentity } from '../../identity/node-identity.ts';
 import type { Clock, RandomSource } from '../../platform/clock.ts';
 import type { Closer } from '../../platform/close-all.ts';
-import { concurrentChecksWithinFileLimit } from '../../platform/file-limit.ts';
+import { concurrentChecksWithinFileLimit, openFilesLimit } from '../../platform/file-limit.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Supervisor } from '../../platform/supervisor.ts';
+import { logCapacityProblems } from '../check-capacity.ts';
 import { type AgentContainers, openAgentContainers } from './agent-containers.ts';
 import { gossipTransport } from './agent-gossip.ts';
 import { type AgentMetrics, createAgentMetrics } from './agent-metrics.ts';
@@ -106,6 +107,7 @@ export function createAgentCore(options: AgentCoreOptions): AgentCore {
       status,
       lostLines,
       discardedResults: discarded.total,
+      delays: () => report.delays(),
       containerRestarts: () => containers.restartsTotal(),
       signals: () => report.signals(),
       badSignals: () => report.badSignals(),
@@ -117,8 +119,9 @@ export function createAgentCore(options: AgentCoreOptions): AgentCore {
   const checks = options.checks ?? createChecks(tlsContexts);
   const containers = openAgentContainers({ settings, hostAddress: overwatches.hostAddress, clock, logger, changed: containersChanged });
   closers.push(() => containers.stop());
-  const reportFor = (active: Configuration) =>
-    createAgentReport({
+  const reportFor = (active: Configuration) => {
+    logCapacityProblems(active, openFilesLimit(), logger);
+    return createAgentReport({
       configuration: active,
       clock,
       checks,
@@ -130,6 +133,7 @@ export function createAgentCore(options: AgentCoreOptions): AgentCore {
       discarded: discarded.add,
       hostAddress: overwatches.hostAddress,
     });
+  };
   let report = reportFor(configuration);
   const tokens = createProvenTokens(settings);
   closers.push(() => report.stop());

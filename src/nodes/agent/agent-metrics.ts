@@ -1,6 +1,8 @@
 /** Agent metrics, with the names of the original OpenGSLB. Gauges are read at each scrape; the rest are counters. */
 import type { Gossip } from '../../gossip/host/gossip.ts';
+import type { Delay } from '../../health/lateness.ts';
 import type { Signals } from '../../identity/agent-messages.ts';
+import { delayMetric } from '../../metrics/check-delays.ts';
 import { countCheck, createExposition, createLabelledCounter, disabledExposition, type Exposition } from '../../metrics/exposition.ts';
 import { gossipMetrics } from '../../metrics/gossip.ts';
 import { logOutputMetrics, reloadCounter } from '../../metrics/node.ts';
@@ -22,6 +24,7 @@ export interface AgentReadings {
   readonly status: () => AgentStatus;
   /** Discarded check results since the start. */
   readonly discardedResults: () => number;
+  readonly delays: () => readonly Delay[];
   /** Dropped log lines since the start. Default: none. */
   readonly lostLines?: (() => number) | undefined;
   /** Restarts of unhealthy containers since the start. */
@@ -72,6 +75,7 @@ export function createAgentMetrics(readings: AgentReadings, isEnabled = true): A
     },
     () => [[discardedResults()]],
   );
+  delayMetric(exposition, readings.delays);
   exposition.counter({ name: 'agent_heartbeats_sent_total', help: 'Heartbeats sent to overwatches.' }, () => [[heartbeats]]);
   exposition.counter({ name: 'agent_heartbeat_failures_total', help: 'Failed attempts to reach an overwatch or to enroll.' }, () => [
     [failures],

@@ -19,14 +19,14 @@ import { hostDescriptionOf } from './host-description.ts';
 import type { OverwatchAddresses } from './overwatch-addresses.ts';
 import type { OverwatchLinks } from './overwatch-links.ts';
 import { badSignals, createErrorRate, loadReader, type SignalName, type SignalPolicy, signalsMessageOf, watchSignals } from './signals.ts';
-import { keyOf, type WatchedBackend, watchBackends } from './watched-backends.ts';
+import { keyOf, type WatchedBackend, type WatchedBackends, watchBackends } from './watched-backends.ts';
 
 export interface ReportedBackend extends WatchedBackend {
   /** Reason why this backend drains by itself, whatever `drains` contains. */
   readonly draining?: string | null;
 }
 
-export interface AgentReport {
+export interface AgentReport extends Pick<WatchedBackends, 'delays'> {
   readonly settings: AgentSettings;
   backends(): readonly ReportedBackend[];
   /** Applies changes of the containers. */
@@ -136,6 +136,7 @@ export function createAgentReport(options: AgentReportOptions): AgentReport {
     backends: reported,
     signals: () => signals,
     badSignals: () => bad,
+    delays: backends.delays,
     stop() {
       stopMeasuring();
       return backends.stop();

@@ -10,7 +10,7 @@ import { durationMs } from '../../events/values/duration.ts';
 import type { CheckTarget } from '../../health/check.ts';
 import type { Checks } from '../../health/check-kinds.ts';
 import type { DiscardCause } from '../../health/discarded-results.ts';
-import { createHealthChecker, type ScheduledCheck, type ServerCheckResult } from '../../health/health-checker.ts';
+import { createHealthChecker, type HealthChecker, type ScheduledCheck, type ServerCheckResult } from '../../health/health-checker.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { checkSettingsOf, retrySettingsOf, thresholdsOf } from '../../projections/checks.ts';
 import { type ActiveConfiguration, activeConfigurationOf } from '../../projections/configuration.ts';
@@ -35,7 +35,7 @@ export interface WatchedBackend {
   readonly error: string | null;
 }
 
-export interface WatchedBackends {
+export interface WatchedBackends extends Pick<HealthChecker, 'delays'> {
   /** In the order of the configuration, then of the discovered ones. */
   list(): readonly WatchedBackend[];
   /** Replaces the backends that are not in the configuration. Unchanged ones keep their health and the schedule of their checks. */
@@ -96,6 +96,7 @@ export function watchBackends(options: WatchedBackendsOptions): WatchedBackends 
   return {
     list: () => backends.map((backend) => watched(backend, health)),
     setDiscovered,
+    delays: checker.delays,
     stop: () => checker.stop(),
   };
 }

@@ -1,8 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { configuration } from '../../../src/events/settings/configuration.ts';
 import type { CheckResult, CheckTarget, Measured } from '../../../src/health/check.ts';
 import { reasonOf } from '../../../src/health/failure-reasons.ts';
-import { createHealthChecker, type ScheduledCheck, type ServerCheckResult } from '../../../src/health/health-checker.ts';
+import {
+  createHealthChecker,
+  type HealthChecker,
+  type ScheduledCheck,
+  type ServerCheckResult,
+} from '../../../src/health/health-checker.ts';
+import { capacityProblems } from '../../../src/nodes/check-capacity.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
 import { everyCheck } from '../../support/every-check.ts';
 
@@ -32,6 +39,8 @@ function world(maxConcurrent: number, behaviour: (port: number, at: number) => B
   const most = { running: 0, timers: 0 };
   const discarded: number[] = [];
   let timers = 0;
+  /** How late the checker's timers fire, as in a busy process. */
+  const skew = { ms: 0 };
   const check = ({ port, path }: CheckTarget, signal: AbortSignal): Promise<Measured> => {
     const name = `${port}${path}`;
     assert.ok(!running.has(name), `the check of ${name} runs twice at once`);
@@ -70,7 +79,7 @@ function world(maxConcurrent: number, behaviour: (port: number, at: number) => B
       schedule(at, wake) {
         timers += 1;
         most.timers = Math.max(most.timers, timers);
-        const cancel = clock.schedule(at, () => {
+        const cancel = clock.schedule(at + skew.ms, () => {
           timers -= 1;
           wake();
         });
@@ -86,7 +95,7 @@ function world(maxConcurrent: number, behaviour: (port: number, at: number) => B
     discarded: () => discarded.push(clock.now()),
   });
   const startsOf = (port: number) => started.filter((start) => start.port === port).map((start) => start.at);
-  return { clock, validator, started, cancelled, running, recorded, discarded, most, startsOf };
+  return { clock, validator, started, cancelled, running, recorded, discarded, most, startsOf, skew };
 }
 
 function target(port: number, intervalMs = 1_000, path = '/'): ScheduledCheck {
@@ -139,9 +148,9 @@ test('spreads many checks over shared ticks, and keeps each exactly one interval
   validator.setChecks(targets(400, 5_000));
   await clock.moveTo(25_000);
   const ticks = counts(started.slice(400).map(({ at }) => at));
-  assert.deepEqual(new Set([...ticks].map(([at, checks]) => `${at % 100} ${checks}`)), new Set(['0 8']));
+  assert.deepEqual(new Set([...ticks].map(([at, checks]) => `${at % 100} ${checks}`)), new Set(['0 8', '0 16']));
   assert.deepEqual(startsOf(1), [37, 5_000, 10_000, 15_000, 20_000, 25_000]);
-  assert.deepEqual(startsOf(400), [37, 100, 5_100, 10_100, 15_100, 20_100]);
+  assert.deepEqual(startsOf(400), [37, 1_400, 6_400, 11_400, 16_400, 21_400]);
 });
 
 test('keeps an interval that is no multiple of the longest tick', async () => {
@@ -504,6 +513,59 @@ for (const [count, intervalMs] of [
     assert.equal([...failures.values()].filter((each) => each >= 2).length, count);
   });
 }
+
+const causesOf = ({ delays }: HealthChecker) => delays().map(({ cause }) => cause);
+
+test('reports checks that wait for a slot, until a minute after the last late one', async () => {
+  const { clock, validator } = world(2, (_, at) => (at < 10_000 ? { ...dead, takesMs: 4_000 } : live));
+  validator.setChecks(targets(3, 5_000));
+  await clock.moveTo(1_000);
+  assert.deepEqual(validator.delays(), []);
+  await clock.moveTo(3_000);
+  assert.deepEqual(validator.delays(), [{ cause: 'slots', delayMs: 3_000, subject: '192.0.2.1:2' }]);
+  await clock.moveTo(70_000);
+  assert.deepEqual(causesOf(validator), ['slots']);
+  await clock.moveTo(73_000);
+  assert.deepEqual(validator.delays(), []);
+});
+
+for (const [name, checks, behaviour, causes] of [
+  ['the window of an endpoint', paths(300), { takesMs: 600, ok: true }, ['endpoint']],
+  ['a lack of resources', targets(1), { takesMs: 0, ok: false, error: 'this machine has too many open files' }, ['resources']],
+  ['results that are discarded after a stall', targets(1), { ...dead, takesMs: 3_000, isStalled: true }, ['busy']],
+  ['nothing if checks take longer than their interval', targets(1), { ...dead, takesMs: 3_000 }, []],
+] as const) {
+  test(`reports as cause of late checks ${name}`, async () => {
+    const { clock, validator } = world(Number.POSITIVE_INFINITY, () => behaviour);
+    validator.setChecks(checks);
+    await clock.moveTo(10_000);
+    assert.deepEqual(causesOf(validator), causes);
+  });
+}
+
+test('reports a busy process, but not during the first checks', async () => {
+  const { clock, validator, skew } = world(Number.POSITIVE_INFINITY, () => live);
+  skew.ms = 3_000;
+  validator.setChecks(targets(100, 10_000));
+  skew.ms = 0;
+  await clock.moveTo(4_000);
+  assert.deepEqual(causesOf(validator), []);
+  skew.ms = 2_000;
+  await clock.moveTo(10_000);
+  assert.deepEqual(causesOf(validator), ['busy']);
+});
+
+test('no check is late with the max_concurrent that a configuration is advised to use', async () => {
+  const servers = targets(1_000).map(({ service, address, port }) => ({ service, address, port }));
+  const validation = { check_interval: '5s', check_timeout: '1s', max_concurrent: 256 };
+  const [problem] = capacityProblems(configuration.parse({ overwatch: { validation }, regions: [{ name: 'r', servers }] }), 65_536);
+  const { clock, validator, started } = world(Number(problem?.remedy?.split(' ').at(-1)), (_, at) => (at < 5_000 ? live : dead));
+  validator.setChecks(targets(1_000, 5_000));
+  await clock.moveTo(16_000);
+  assert.deepEqual(new Set(started.filter(({ at }) => at >= 5_000).map(({ at }) => at % 100)), new Set([0]));
+  assert.equal(started.filter(({ at }) => at >= 10_000 && at < 15_000).length, 1_000);
+  assert.deepEqual(validator.delays(), []);
+});
 
 test('stop cancels running checks and waits for their end', async () => {
   const { clock, validator, running, recorded, cancelled, started } = world(4, () => dead);

@@ -191,6 +191,11 @@ overwatch_validation_checks_total{service="app.example.com",result="success"} 2
 overwatch_validation_checks_total{service="other.example.com",result="failure"} 0
 overwatch_validation_checks_total{service="other.example.com",result="success"} 1
 overwatch_validation_discarded_total 7
+check_delay_seconds{cause="slots"} 0
+check_delay_seconds{cause="endpoint"} 0
+check_delay_seconds{cause="busy"} 2.5
+check_delay_seconds{cause="resources"} 0
+check_delay_seconds{cause="log"} 0
 overwatch_validation_latency_seconds_count{service="app.example.com"} 5
 overwatch_validation_latency_seconds_count{service="other.example.com"} 1
 overwatch_validation_latency_seconds_sum{service="app.example.com"} 0.0055

@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs';
 import { it } from 'node:test';
 import { createEngine, type Listener } from '../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../src/log/memory-log.ts';
+import { delayMetric } from '../../../src/metrics/check-delays.ts';
 import { createMetrics } from '../../../src/metrics/metrics.ts';
 import { exportMetrics } from '../../../src/nodes/features/exports/metrics.ts';
 import { monitorMetrics, startDelayMetric } from '../../../src/nodes/features/monitors/metrics.ts';
@@ -22,6 +23,7 @@ it('exposes the metrics of docs/metrics.md, otherwise only those of an overwatch
   metrics.add((exposition) => monitorMetrics(exposition, { ...node, engine }));
   metrics.add((exposition) => exportMetrics(exposition, () => []));
   metrics.add((exposition) => startDelayMetric(exposition)(20));
+  metrics.add((exposition) => delayMetric(exposition, () => []));
   listeners.push(metrics.listener);
   engine.start();
   const certificateExpiresAt = 86_400_000;

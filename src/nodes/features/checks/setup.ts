@@ -1,5 +1,6 @@
 /** Health checks of the servers, from this node and from vantage points, and the statuses that result. */
 import { concurrentChecksWithinFileLimit } from '../../../platform/file-limit.ts';
+import { reportLateChecks } from '../../late-checks.ts';
 import type { Node } from '../../node.ts';
 import { backendRoutes } from './backend-routes.ts';
 import { afterServersChanged, createHealthReadiness, prepareChecks } from './checking.ts';
@@ -15,7 +16,8 @@ export interface ServerChecks {
 
 export function setupChecks(node: Node): ServerChecks {
   const { engine, world, logger, secrets } = node;
-  const maxConcurrent = concurrentChecksWithinFileLimit(node.configuration.overwatch.validation.max_concurrent, logger);
+  const configured = node.configuration.overwatch.validation.max_concurrent;
+  const maxConcurrent = concurrentChecksWithinFileLimit(configured, logger);
   const { checker, vantagePoints, targets, assign, stop, reloadFiles, discardedResults } = prepareChecks(node, {
     maxConcurrent,
     secrets,
@@ -34,5 +36,6 @@ export function setupChecks(node: Node): ServerChecks {
   node.metrics((exposition) => checkMetrics(exposition, engine.state, discardedResults));
   node.metrics((exposition) => serverHealthMetrics(exposition, engine.state));
   node.metrics((exposition) => overrideMetrics(exposition, engine.state));
+  reportLateChecks(node, { delays: checker.delays, setting: 'overwatch.validation.max_concurrent', configured, maxConcurrent });
   return { isReady };
 }

@@ -21,8 +21,9 @@ import { durationMs } from '../../../events/values/duration.ts';
 import type { CheckTarget, FullResult } from '../../../health/check.ts';
 import type { Checks } from '../../../health/check-kinds.ts';
 import { createSlots, type Lane, otherShare, type Ticket } from '../../../health/concurrency.ts';
-import { createDispatcher } from '../../../health/dispatcher.ts';
+import { createControllers, createDispatcher } from '../../../health/dispatcher.ts';
 import { isWithoutResources } from '../../../health/failure-reasons.ts';
+import { createLateness, type Delay, lateMsMin } from '../../../health/lateness.ts';
 import { addResult, type CheckHistory, newHistory } from '../../../health/retries.ts';
 import { createAgenda } from '../../../health/schedule.ts';
 import type { Clock } from '../../../platform/clock.ts';
@@ -65,6 +66,8 @@ export interface Runner {
   setMonitors(monitors: readonly ScheduledMonitor[]): void;
   /** Runs the checks from the beginning of the term on. Undefined: another node does; checks that have started still count. */
   setTerm(term: RunnerTerm | undefined): void;
+  /** Why checks are late or missed; empty: they are not. */
+  readonly delays: () => readonly Delay[];
   /** Runs no further check, and resolves when the last one has ended. Those that take long are cancelled. */
   stop(): Promise<void>;
 }
@@ -99,6 +102,8 @@ export function createRunner({ clock, checks, maxConcurrent, record, started = (
   // Each monitor is an endpoint of its own: it runs one check at a time.
   const slots = createSlots<Job>(maxConcurrent, ({ monitor }) => monitor.id, otherShare.monitors);
   const runQueued = createDispatcher({ clock, agenda, slots, due: queue, start: run });
+  const lateness = createLateness(clock, slots, ({ monitor }) => monitor.id);
+  const controllers = createControllers();
   let term: RunnerTerm | undefined;
   let running = 0;
   let stopping: Promise<void> | undefined;
@@ -131,27 +136,30 @@ export function createRunner({ clock, checks, maxConcurrent, record, started = (
 
   function plan(job: Job): void {
     const at = nextTime(job, reasons.late);
-    if (at !== undefined) agenda.put(job, at);
+    if (at !== undefined) agenda.put(job, Math.max(at, clock.now()));
   }
 
   function queue(job: Job, dueAt: number): void {
+    const { doneUntil } = job;
     const at = nextTime(job, reasons.late);
+    if (job.doneUntil > doneUntil) lateness.lost(job, 'busy', clock.now() - dueAt);
     if (at !== undefined && at > dueAt) agenda.put(job, at);
     else if (at !== undefined) slots.wait({ item: job, lane: job.lane, dueAt, isUrgent: false });
   }
 
   async function run(ticket: Ticket<Job>): Promise<void> {
     const job = ticket.item;
-    const { id, settings, target } = job.monitor;
+    const { id, settings, target, intervalMs } = job.monitor;
     const scheduledAt = nextTime(job, reasons.busy);
     const startedAt = clock.now();
+    lateness.started(ticket, startedAt, Math.min(lateMsMin, intervalMs / 2));
     if (term === undefined || scheduledAt === undefined || scheduledAt > startedAt) {
       slots.free(ticket, 'normal');
       if (scheduledAt !== undefined) agenda.put(job, scheduledAt);
       return;
     }
     const { token } = term;
-    const abort = new AbortController();
+    const abort = controllers.take();
     job.doneUntil = scheduledAt;
     job.running = abort;
     running += 1;
@@ -165,6 +173,8 @@ export function createRunner({ clock, checks, maxConcurrent, record, started = (
     slots.free(ticket, 'normal');
     const reason = missedReason(abort.signal, isStalled, measured);
     if (reason === undefined) planRetry(job, error === null, startedAt);
+    if (reason !== undefined && !abort.signal.aborted) lateness.lost(job, isStalled ? 'busy' : 'resources', intervalMs);
+    controllers.free(abort);
     if (reason === undefined) record({ type: 'monitor.checked', data: { monitor: id, ...result, ok: error === null, error } });
     else miss(job, scheduledAt, scheduledAt, 1, reason);
     if (term !== undefined && jobs.get(id) === job) plan(job);
@@ -208,6 +218,7 @@ export function createRunner({ clock, checks, maxConcurrent, record, started = (
       }
       runQueued();
     },
+    delays: lateness.delays,
     stop() {
       stopping ??= new Promise((resolve) => {
         for (const job of jobs.values()) cancelScheduled(job);

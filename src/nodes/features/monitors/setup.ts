@@ -4,6 +4,7 @@ import { durationMs } from '../../../events/values/duration.ts';
 import type { LeaseStatus } from '../../../leases/lease-keeper.ts';
 import type { Notifier } from '../../../notifications/notifier.ts';
 import { concurrentChecksWithinFileLimit } from '../../../platform/file-limit.ts';
+import { reportLateChecks } from '../../late-checks.ts';
 import type { Node } from '../../node.ts';
 import type { DatabaseMonitors } from './database-monitors.ts';
 import { followDatabaseMonitors } from './database-monitors.ts';
@@ -38,6 +39,7 @@ export async function setupMonitors(node: Node, settings: MonitorSection): Promi
   const secrets: Secrets = { get: (digest) => node.secrets.current.get(digest) ?? database?.secrets().get(digest) };
   const maxConcurrent = concurrentChecksWithinFileLimit(settings.max_concurrent, logger);
   const { runner, runNow, assign } = prepareMonitoring(node, { maxConcurrent, secrets, checkStarted });
+  reportLateChecks(node, { delays: runner.delays, setting: 'monitor.max_concurrent', configured: settings.max_concurrent, maxConcurrent });
   database = await openDatabaseMonitors(node, settings, assign);
   assign();
 

@@ -22,6 +22,7 @@ const healthy: Omit<NodeStatus, 'endpoint'> = {
   agents: [],
   rejectedAgents: [],
   vantagePoints: [],
+  delays: [],
   publishers: [],
   leases: [],
 };

@@ -34,13 +34,15 @@ function world({ maxConcurrent = 8, behaviour = () => ({}) }: { maxConcurrent?: 
       return new Promise((resolve) => {
         const end = (more: Partial<FullResult>) => {
           running.delete(address);
+          signal.removeEventListener('abort', abort);
           resolve({ ...success, ...result, ...more });
         };
         const cancel = clock.schedule(clock.now() + takesMs, () => end({}));
-        signal.addEventListener('abort', () => {
+        const abort = () => {
           cancel();
           end({ ok: false, error: 'cancelled' });
-        });
+        };
+        signal.addEventListener('abort', abort);
       });
     }),
   });
@@ -159,6 +161,10 @@ describe('runner', () => {
     await clock.moveTo(begin + 20_000);
     const missed = events.filter(({ type }) => type === 'monitor.missed');
     assert.ok(missed.length > 0);
+    assert.deepEqual(
+      runner.delays().map(({ cause }) => cause),
+      ['slots'],
+    );
     for (const { data } of missed) assert.match('reason' in data ? `${data.monitor} ${data.reason}` : '', /^slow\d+ too many checks/);
     // Each scheduled time has one event: a result, or it was missed.
     const times = new Map<string, number>();
@@ -179,6 +185,7 @@ describe('runner', () => {
       runner.setTerm(firstTerm);
       await clock.moveTo(begin + 1_500);
       assert.deepEqual(story(), [`a 1000-1000 missed 1: ${reason}`]);
+      assert.deepEqual(runner.delays(), [{ cause: 'isStalled' in result ? 'busy' : 'resources', delayMs: 1_000, subject: 'a' }]);
     });
   }
 

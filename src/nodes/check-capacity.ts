@@ -1,0 +1,88 @@
+/**
+ * Warns if `max_concurrent` or the limit of open files would delay checks while all servers of a configuration hang. Each check then
+ * holds a slot for its timeout, once in each interval. Servers of agents and of the API, and monitors of a database, are not counted.
+ */
+import { type ConfigurationProblem, warning } from '../commands/configuration/problem.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
+import { concurrentChecksMax } from '../events/settings/fields.ts';
+import { durationMs } from '../events/values/duration.ts';
+import { otherShare } from '../health/concurrency.ts';
+import { checksOfPhase } from '../health/phase.ts';
+import { openFilesFor } from '../platform/file-limit.ts';
+import type { Logger } from '../platform/logger.ts';
+import { type CheckTimes, checkTimesOf } from '../projections/checks.ts';
+import { intervalMsOf } from '../projections/schedule.ts';
+
+/** Phases are not spread perfectly: allow for a tenth more, and for some groups of checks. */
+const unevenness = { factor: 1.1, checks: 4 * checksOfPhase } as const;
+
+export const fileLimitRemedy = 'raise ulimit -n, or LimitNOFILE= of the service';
+
+export function capacityProblems(configuration: Configuration, openFilesMax: number): readonly ConfigurationProblem[] {
+  const { mode, monitor, overwatch } = configuration;
+  const isMonitor = mode === 'monitor';
+  const path = isMonitor ? ['monitor', 'max_concurrent'] : ['overwatch', 'validation', 'max_concurrent'];
+  const configured = (isMonitor ? monitor : overwatch.validation)?.max_concurrent || Number.POSITIVE_INFINITY;
+  const share = isMonitor ? otherShare.monitors : otherShare.servers;
+  const { count, checks } = loadOf[mode](configuration);
+  // Enough for all at once: a large configuration need not be examined.
+  if (count / share <= configured && openFilesFor(count / share) <= openFilesMax) return [];
+
+  const all = checks();
+  const mean = all.reduce((sum, { timeoutMs, intervalMs }) => sum + Math.min(1, timeoutMs / intervalMs), 0);
+  const needed = Math.ceil(Math.min(all.length, Math.ceil(mean * unevenness.factor) + unevenness.checks) / share);
+  const message = (limit: string) => `${limit} is too low for ${all.length} checks: if all servers hang, failures are detected late`;
+  const problems: ConfigurationProblem[] = [];
+  if (configured < needed) {
+    const remedy = needed > concurrentChecksMax ? 'remove it' : `remove it, or set it to at least ${needed}`;
+    problems.push(warning(path, message(`max_concurrent of ${configured}`), remedy));
+  }
+  if (openFilesMax < openFilesFor(needed)) {
+    const remedy = `${fileLimitRemedy}, to at least ${openFilesFor(needed)}`;
+    problems.push(warning(path.slice(0, -1), message(`the limit of ${openFilesMax} open files`), remedy));
+  }
+  return problems;
+}
+
+export function logCapacityProblems(configuration: Configuration, openFilesMax: number, logger: Pick<Logger, 'warn'>): void {
+  for (const { message, remedy } of capacityProblems(configuration, openFilesMax))
+    logger.warn({ reason: message, remedy }, 'too few concurrent checks allowed');
+}
+
+interface Load {
+  /** Not less than the number of checks. */
+  readonly count: number;
+  readonly checks: () => readonly CheckTimes[];
+}
+
+/** Of a check that may run at the same time as all others. */
+const always: CheckTimes = { timeoutMs: 1, intervalMs: 1 };
+
+const loadOf: Readonly<Record<Configuration['mode'], (configuration: Configuration) => Load>> = {
+  overwatch: (configuration) => ({
+    count: configuration.overwatch.validation.enabled ? configuration.regions.reduce((sum, { servers }) => sum + servers.length, 0) : 0,
+    checks: () => checksOfServers(configuration),
+  }),
+  // An agent has few backends, and those start together.
+  agent: ({ agent }) => ({ count: agent?.backends.length ?? 0, checks: () => agent?.backends.map(() => always) ?? [] }),
+  monitor: ({ monitor }) => ({
+    count: monitor?.monitors.length ?? 0,
+    checks: () =>
+      monitor?.monitors.map((each) =>
+        each.cron === undefined ? { timeoutMs: durationMs(each.timeout), intervalMs: intervalMsOf(each) } : always,
+      ) ?? [],
+  }),
+};
+
+/** Servers of a region with the same endpoint and settings share one check. */
+function checksOfServers({ overwatch: { validation }, regions }: Configuration): readonly CheckTimes[] {
+  return regions.flatMap(({ servers, health_check: ofRegion = {} }) => {
+    const regional = checkTimesOf(validation, ofRegion);
+    const checks = new Map<string, CheckTimes>();
+    for (const { address, dns_name: name, port, host, health_check: own } of servers) {
+      const times = own === undefined ? regional : checkTimesOf(validation, { ...ofRegion, ...own });
+      checks.set(`${address ?? name} ${port} ${host} ${JSON.stringify(own)}`, times);
+    }
+    return [...checks.values()];
+  });
+}

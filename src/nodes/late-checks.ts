@@ -1,0 +1,84 @@
+/** Reports late checks of an overwatch or a monitor node: beforehand in the log, and while they are late in the API and the metrics. */
+import { z } from 'zod';
+import { noQuery, routeSchema, viewerAccess } from '../api/http/shapes.ts';
+import type { Listener } from '../engine/engine.ts';
+import { durationText } from '../events/values/duration.ts';
+import { type Delay, lateMsMin, reportedMs } from '../health/lateness.ts';
+import { timestamp } from '../history/answer-shapes.ts';
+import { delayCauses, delayMetric } from '../metrics/check-delays.ts';
+import type { Clock } from '../platform/clock.ts';
+import { openFilesLimit } from '../platform/file-limit.ts';
+import { fileLimitRemedy, logCapacityProblems } from './check-capacity.ts';
+import type { Node } from './node.ts';
+
+const delaySchema = z.strictObject({
+  cause: z.enum(delayCauses),
+  delay_seconds: z.number().describe('Delay of the latest late check, or of a waiting one if that is longer.'),
+  message: z.string(),
+  remedy: z.string(),
+});
+
+export interface LateChecksOptions {
+  readonly delays: () => readonly Delay[];
+  /** The path of `max_concurrent`, and its value. */
+  readonly setting: string;
+  readonly configured: number;
+  /** The number of slots; if it is not the configured one, the limit of open files decides. */
+  readonly maxConcurrent: number;
+}
+
+export function reportLateChecks(node: Node, options: LateChecksOptions): void {
+  const logCapacity = () => {
+    const active = node.engine.state.configuration;
+    if (active !== undefined) logCapacityProblems(active.configuration, openFilesLimit(), node.logger);
+  };
+  node.onStart(logCapacity);
+  node.onReload((applied) => {
+    if (applied) logCapacity();
+  });
+  const dropped = followDroppedResults(node.world.clock);
+  const delays = () => [...options.delays(), ...dropped.delays()];
+  node.onChange(dropped.listener);
+  node.metrics((exposition) => delayMetric(exposition, delays));
+  node.routes((api, { generatedAt }) => {
+    const answer = z.strictObject({ delays: z.array(delaySchema), generated_at: timestamp });
+    const schema = routeSchema('List why checks were late in the last minute', noQuery, answer);
+    api.get('/health/delays', { config: viewerAccess, schema }, () => ({
+      delays: delays().map((delay) => encodeDelay(delay, options)),
+      generated_at: generatedAt(),
+    }));
+  });
+}
+
+/** Results that the engine dropped, as `log.gap` records them. */
+export function followDroppedResults(clock: Pick<Clock, 'now'>): { readonly listener: Listener; readonly delays: () => readonly Delay[] } {
+  let gap: { readonly since: number; readonly until: number } | undefined;
+  return {
+    listener({ cause }) {
+      if (!('event' in cause) || cause.event.type !== 'log.gap') return;
+      const { data } = cause.event;
+      if (data.dropped.some(({ type, lost }) => lost > 0 && (type === 'validation.recorded' || type === 'monitor.checked'))) gap = data;
+    },
+    delays() {
+      if (gap === undefined || clock.now() - gap.until > reportedMs) return [];
+      return [{ cause: 'log', delayMs: Math.max(lateMsMin, gap.until - gap.since), subject: '' }];
+    },
+  };
+}
+
+function encodeDelay({ cause, delayMs, subject }: Delay, options: LateChecksOptions): z.output<typeof delaySchema> {
+  const { setting, configured, maxConcurrent } = options;
+  const texts: Readonly<Record<Delay['cause'], readonly [reason: string, remedy: string]>> = {
+    slots:
+      configured === maxConcurrent
+        ? [`${setting} allows only ${maxConcurrent} at a time`, 'remove or raise this setting, and restart the node']
+        : [`the limit of open files allows only ${maxConcurrent} at a time`, `${fileLimitRemedy}, and restart the node`],
+    endpoint: [`${subject} responds too slowly for its checks`, 'give its servers the same check settings, or a longer interval'],
+    busy: ['the process is too busy, or was stalled', 'give the host more CPU, or use longer intervals'],
+    resources: ['this machine has too few file descriptors or too little memory', `${fileLimitRemedy}, or add memory`],
+    log: ['results were dropped before they reached the log', 'use a faster disk, free space on it, or use longer intervals'],
+  };
+  const [reason, remedy] = texts[cause];
+  const late = durationText(Math.max(1, Math.round(delayMs / 1_000)) * 1_000);
+  return { cause, delay_seconds: delayMs / 1_000, message: `checks are ${late} late, because ${reason}`, remedy };
+}

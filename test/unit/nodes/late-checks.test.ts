@@ -1,0 +1,24 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { createEngine } from '../../../src/engine/engine.ts';
+import { openMemoryLog } from '../../../src/log/memory-log.ts';
+import { followDroppedResults } from '../../../src/nodes/late-checks.ts';
+import { virtualClock } from '../../../src/platform/clock.ts';
+
+for (const [name, dropped, isReported] of [
+  ['reports lost results for a minute', { type: 'validation.recorded', repetitions: 0, lost: 1 }, true],
+  ['does not report dropped repetitions', { type: 'validation.recorded', repetitions: 1, lost: 0 }, false],
+  ['does not report other lost events', { type: 'vote.recorded', repetitions: 0, lost: 1 }, false],
+] as const) {
+  test(name, async () => {
+    const clock = virtualClock(5_000);
+    const { listener, delays } = followDroppedResults(clock);
+    const engine = createEngine({ clock, random: () => 0, log: openMemoryLog({ node: 'a' }) }, [listener], () => {});
+    engine.start();
+    engine.observe({ type: 'log.gap', data: { since: 2_000, until: 5_000, dropped: [dropped] } });
+    await engine.stop();
+    assert.deepEqual(delays(), isReported ? [{ cause: 'log', delayMs: 3_000, subject: '' }] : []);
+    await clock.moveTo(65_001);
+    assert.deepEqual(delays(), []);
+  });
+}
