@@ -155,7 +155,7 @@ describe('recheck of a region', () => {
   const harmless: Readonly<Record<string, readonly [Fleet['behaviour'], Partial<Fleet>?]>> = {
     'fewer servers fail than the setting': [(server, at) => (at >= 10_000 && [0, 2].includes(server) ? 'refuses' : 'answers')],
     'successes come between the failures': [(server, at) => (at >= 10_000 && server % 4 === 0 ? 'refuses' : 'answers')],
-    'servers were never healthy': [(server) => (server < 100 ? 'refuses' : 'answers')],
+    'servers were never healthy': [(server) => (server < 100 ? 'hangs' : 'answers')],
     'all failures are at one address': [
       (server, at) => (at >= 10_000 && server < 100 ? 'refuses' : 'answers'),
       { addressOf: (server) => `127.0.0.${server < 100 ? 1 : 2}` },
