@@ -56,7 +56,8 @@ const position = z.int().positive();
 const batchMark = z.strictObject({ batch: z.strictObject({ first: position, last: position, hash: sha256, previous: sha256.optional() }) });
 
 export function createLineReader(versions: Versions): LineReader {
-  const schemas = new Map([...versions.byType].map(([type, lineage]) => [type, lineage.map(eventSchema)]));
+  /** Built with the first line, because most nodes never read one. */
+  let schemas: ReadonlyMap<string, readonly ReturnType<typeof eventSchema>[]> | undefined;
 
   function read(text: string): StoredLine {
     if (text.length > lineCharactersMax) return { problem: `the line has ${text.length} characters, the maximum is ${lineCharactersMax}` };
@@ -75,6 +76,7 @@ export function createLineReader(versions: Versions): LineReader {
       return 'problem' in checked ? checked : checked.value;
     }
     const { type, v } = line as { readonly type?: unknown; readonly v?: unknown };
+    schemas ??= new Map([...versions.byType].map(([name, lineage]) => [name, lineage.map(eventSchema)]));
     const lineage = typeof type === 'string' ? schemas.get(type) : undefined;
     if (lineage === undefined) return problem(`type: unknown event type ${shown(type)}; a newer version may support it`);
     const schema = typeof v === 'number' ? lineage[v - 1] : undefined;

@@ -54,8 +54,8 @@ export function quickCheck(schema: z.core.$ZodType): QuickCheck | undefined {
       return inner && ((value) => value === null || inner(value));
     }
     case 'optional':
-      // An omitted field is not checked, and one that is present but undefined is left to zod.
-      return definition.innerType && quickCheck(definition.innerType);
+      // An omitted field is not checked, and one that is present but undefined is left to zod, like one that cannot be compiled.
+      return (definition.innerType && quickCheck(definition.innerType)) ?? (() => false);
     case 'array':
       return arrayCheck(definition);
     case 'boolean':

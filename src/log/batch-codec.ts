@@ -25,7 +25,7 @@ import {
   type NewEvent,
 } from '../events/event.ts';
 import { createLineReader, type LineReader } from '../events/ndjson.ts';
-import { quickCheck } from '../events/quick-check.ts';
+import { type QuickCheck, quickCheck } from '../events/quick-check.ts';
 import { type EventVersion, earlierLayoutOf, type Layout, openCatalogue, type Versions } from '../events/versions.ts';
 import { batchFormat, hashOf } from './hash-chain.ts';
 import { type Batch, broken, noHash, type StoredBatch, tooNew, unknownLayout } from './log.ts';
@@ -71,9 +71,11 @@ export interface BatchCodec {
 function createBatchCodec(versions: Versions): BatchCodec {
   let encoder = createEncoder();
   const decoder = new Decoder({ maxArrayLength: elementsMax, maxMapLength: elementsMax });
-  const eventSchemas = new Map([...versions.byType].map(([type, lineage]) => [type, eventSchema(lineage.at(-1) as EventVersion)]));
-  /** Check results are frequent and already canonical, so they skip validation by zod. */
-  const quickChecks = new Map([...eventSchemas].map(([type, schema]) => [type, quickCheck(schema)]));
+  /** Built with the first event of a type. Check results are frequent and already canonical, so `isCanonical` saves their validation by zod. */
+  const validators = new Map<
+    EventVersion,
+    { readonly schema: ReturnType<typeof eventSchema>; readonly isCanonical: QuickCheck | undefined }
+  >();
 
   function encode({ previousHash, at }: Omit<Contents<unknown>, 'events'>, rows: readonly (readonly unknown[])[]): Uint8Array {
     const count = rows.length;
@@ -95,11 +97,18 @@ function createBatchCodec(versions: Versions): BatchCodec {
     return [listHead(list.length), ...list.flatMap(inner)];
   }
 
+  function addValidator(version: EventVersion) {
+    const schema = eventSchema(version);
+    const validator = { schema, isCanonical: quickCheck(schema) };
+    validators.set(version, validator);
+    return validator;
+  }
+
   function newEventRow(event: NewEvent): unknown[] {
-    const schema = eventSchemas.get(event.type);
-    assert(schema !== undefined, `${event.type} is not in the catalogue`);
-    const version = versions.byType.get(event.type)?.at(-1) as EventVersion;
-    if (quickChecks.get(event.type)?.(event)) return rowOf(event, version);
+    const version = versions.byType.get(event.type)?.at(-1);
+    assert(version !== undefined, `${event.type} is not in the catalogue`);
+    const { schema, isCanonical } = validators.get(version) ?? addValidator(version);
+    if (isCanonical?.(event)) return rowOf(event, version);
     const row = rowOf(event, version);
     // Encoded values are already validated.
     if (hasEncoded(row)) return row;

@@ -1,5 +1,5 @@
 /** The active configuration, with lookup tables by name. */
-import { createHash, type Hash } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import type { EventOf } from '../events/event.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import type { Domain } from '../events/settings/domains.ts';
@@ -296,30 +296,39 @@ export function fallbackPolicyOf(configuration: Configuration, domain: Domain): 
 /** The digest of a configuration: equal digests mean equal configurations. The input must not contain secrets. */
 export function configurationDigest(configuration: Configuration): string {
   const hash = createHash('sha256');
-  update(hash, configuration, 0);
-  return hash.digest('hex');
+  let text = '';
+  const write = (piece: string): void => {
+    text += piece;
+    if (text.length < hashedAtOnce) return;
+    hash.update(text);
+    text = '';
+  };
+  writeSorted(write, configuration, 0);
+  return hash.update(text).digest('hex');
 }
 
 /** Depth from which values are encoded as a whole; regions and domains are encoded one by one. */
 const encodedWholeFrom = 4;
+/** Characters: a call of the hash costs more than a short piece. */
+const hashedAtOnce = 16_384;
 
 /** As JSON with the keys of each object sorted. */
-function update(hash: Hash, value: unknown, depth: number): void {
-  if (depth === encodedWholeFrom || typeof value !== 'object' || value === null) hash.update(JSON.stringify(sorted(value)));
+function writeSorted(write: (piece: string) => void, value: unknown, depth: number): void {
+  if (depth === encodedWholeFrom || typeof value !== 'object' || value === null) write(JSON.stringify(sorted(value)));
   else if (Array.isArray(value)) {
     for (const [index, inner] of value.entries()) {
-      hash.update(index === 0 ? '[' : ',');
-      update(hash, inner, depth + 1);
+      write(index === 0 ? '[' : ',');
+      writeSorted(write, inner, depth + 1);
     }
-    hash.update(value.length === 0 ? '[]' : ']');
+    write(value.length === 0 ? '[]' : ']');
   } else {
     // Numeric keys come first in any object, and therefore also in JSON.
     const entries = Object.entries(Object.fromEntries(sortedEntries(value)));
     for (const [index, [key, inner]] of entries.entries()) {
-      hash.update(`${index === 0 ? '{' : ','}${JSON.stringify(key)}:`);
-      update(hash, inner, depth + 1);
+      write(`${index === 0 ? '{' : ','}${JSON.stringify(key)}:`);
+      writeSorted(write, inner, depth + 1);
     }
-    hash.update(entries.length === 0 ? '{}' : '}');
+    write(entries.length === 0 ? '{}' : '}');
   }
 }
 

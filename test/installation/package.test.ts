@@ -182,6 +182,7 @@ describe('the tarball', () => {
       'replay-fixtures/outage.ndjson',
       'docs/cli.md',
       'dist/deployment/services.d.ts',
+      'dist/bundles/licenses.txt',
     ];
     const services = ['opengslb-agent.service', 'opengslb-overwatch.service', 'opengslb-overwatch.service.d/notify-reload.conf'];
     const units = services.map((name) => `config/systemd/${name}`);

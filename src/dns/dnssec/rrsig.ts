@@ -3,7 +3,7 @@
  * read.
  */
 import { classIn } from '../protocol/codes.ts';
-import { isWildcard, type Name, rootName, suffixesOf } from '../protocol/names.ts';
+import { isWildcard, type Name } from '../protocol/names.ts';
 import type { RRset } from '../protocol/reply.ts';
 import { canonicalRdata } from './nsec.ts';
 import type { SigningKey } from './zone-signing.ts';
@@ -48,9 +48,7 @@ function signedOwnerOf(rrset: RRset): Name {
 /** Labels without the root and without the `*` of a wildcard (RFC 4034 section 3.1.3). */
 function labelsOf(owner: Name): number {
   let labels = 0;
-  for (const suffix of suffixesOf(owner)) {
-    if (suffix !== rootName) labels += 1;
-  }
+  for (let at = 0; at < owner.length - 1; at += 1 + owner.charCodeAt(at)) labels += 1;
   return isWildcard(owner) ? labels - 1 : labels;
 }
 

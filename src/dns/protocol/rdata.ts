@@ -33,5 +33,11 @@ export function textChunks(texts: readonly string[]): Buffer[] {
 
 /** Encodes an address. IPv4 addresses are frequent, so they do not need dns-packet. */
 export function addressRdata(family: Family, address: string): Buffer {
-  return family === 'A' ? Buffer.from(address.split('.').map(Number)) : encodeRdata({ type: family, data: address });
+  if (family !== 'A') return encodeRdata({ type: family, data: address });
+  const bytes = Buffer.allocUnsafe(4).fill(0);
+  for (let at = 0, index = 0; at < address.length; at += 1) {
+    if (address[at] === '.') index += 1;
+    else bytes[index] = 10 * (bytes[index] as number) + address.charCodeAt(at) - 0x30;
+  }
+  return bytes;
 }
