@@ -87,7 +87,7 @@ export interface Engine {
    * batch.
    */
   observe(event: NewEvent, ...others: readonly NewEvent[]): void;
-  /** The same for the results of one check. If they change nothing, they are held for up to `holdMs`, at most `heldMsMax`. */
+  /** The same for the results of one check. If they change nothing, they are held for up to `holdMs`, at most a second. */
   observeResults(results: readonly NewEvent[], holdMs: number): void;
   /** Queues the held results. */
   flush(): void;

@@ -6,7 +6,7 @@ import type { NewEvent } from '../events/event.ts';
 import type { Clock } from '../platform/clock.ts';
 
 /** Maximum time that a result is held. A crash loses the results of this time. */
-export const heldMsMax = 1_000;
+const heldMsMax = 1_000;
 /** So many results are written without further delay: applying them takes a few milliseconds. */
 export const heldResultsMax = 512;
 

@@ -1,6 +1,6 @@
 /**
- * Disk usage of check results, in batches of the size that results from the number of servers
- * within 50 ms. These are the figures in docs/performance.md.
+ * Disk usage of check results, by the size of their batches: a steady node writes the results of a second
+ * together. These are the figures in docs/performance.md.
  */
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
