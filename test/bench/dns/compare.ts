@@ -26,7 +26,8 @@ const bareServer = fileURLToPath(new URL('./bare-server.ts', import.meta.url));
 /** Many short rounds, because other programs affect results that are not measured at nearly the same time. */
 const seconds = Number(process.env.BENCH_SECONDS ?? 1);
 const rounds = Number(process.env.BENCH_ROUNDS ?? 7);
-const warmMs = 250 * seconds;
+/** The first warm-up is longer, because V8 compiles the query path in it. */
+const warmMsIn = (round: number) => (round === 1 ? 1_000 : 250) * seconds;
 const changes = Math.max(20, Math.min(200, 14 * rounds));
 
 const say = (text: string) => console.log(text);
@@ -80,7 +81,7 @@ async function measureAll(folder: string, stage: Stage, ids: readonly string[]):
         const server = stage.serverOf(name, one.world);
         if (server === undefined) continue;
         const namesFile = stage.namesFileOf(one.world);
-        const measured = await measure(server, one, { programs, namesFile, ms: 1_000 * seconds, warmMs, seed: round });
+        const measured = await measure(server, one, { programs, namesFile, ms: 1_000 * seconds, warmMs: warmMsIn(round), seed: round });
         results.add(one, name, measured);
         const lost = measured.lost > 0.001 ? ` (${(100 * measured.lost).toFixed(1)} % lost)` : '';
         const { elsewhere = 0 } = measured;
