@@ -32,6 +32,7 @@ import { describeError } from '../errors/program-error.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import { openStoredKeys } from '../gossip/host/gossip-keys.ts';
 import { detectedAddress } from '../gossip/host/start-gossip.ts';
+import { capacityProblems } from '../health/capacity.ts';
 import { agentPaths, overwatchPaths } from '../identity/node-identity.ts';
 import { checkIdentity } from '../identity/own-certificate.ts';
 import { LogError } from '../log/log.ts';
@@ -43,7 +44,6 @@ import { peerSettings } from '../projections/peers.ts';
 import { checkControlPath, controlPath } from './agent/control-socket.ts';
 import { openDrains } from './agent/drains.ts';
 import { existingStateFolder, openPins } from './agent/state-folder.ts';
-import { capacityProblems } from './check-capacity.ts';
 
 export function hostProblems(configuration: Configuration): readonly ConfigurationProblem[] {
   return [

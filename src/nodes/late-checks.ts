@@ -3,12 +3,12 @@ import { z } from 'zod';
 import { noQuery, routeSchema, viewerAccess } from '../api/http/shapes.ts';
 import type { Listener } from '../engine/engine.ts';
 import { durationText } from '../events/values/duration.ts';
+import { fileLimitRemedy, logCapacityProblems } from '../health/capacity.ts';
 import { type Delay, lateMsMin, reportedMs } from '../health/lateness.ts';
 import { timestamp } from '../history/answer-shapes.ts';
 import { delayCauses, delayMetric } from '../metrics/check-delays.ts';
 import type { Clock } from '../platform/clock.ts';
 import { openFilesLimit } from '../platform/file-limit.ts';
-import { fileLimitRemedy, logCapacityProblems } from './check-capacity.ts';
 import type { Node } from './node.ts';
 
 const delaySchema = z.strictObject({

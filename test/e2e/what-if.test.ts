@@ -112,7 +112,7 @@ test('a recording predicts what clients see under another policy', async (t) => 
     ] as const) {
       const name = `${what === 'wrongMs' ? 'wrong answers' : 'back after'} with ${JSON.stringify(other.policy)}`;
       t.diagnostic(`${name}: predicted ${predicted[what]} ms, clients saw ${other[what]} ms (recorded policy: ${recorded[what]} ms)`);
-      // Clients also see the time before the first check. Intervals vary by 10 % in both runs.
+      // Clients also see the time before the first check. Timers are late on a busy machine, in both runs.
       const jitterMs = 0.2 * intervalMs * (threshold - 1);
       const [least, most] = [predicted[what] - jitterMs - delayMs, predicted[what] + 1.1 * intervalMs + jitterMs + delayMs];
       assert.ok(other[what] >= least && other[what] <= most, `${name}: ${other[what]} ms is not from ${least} to ${most} ms`);

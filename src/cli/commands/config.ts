@@ -58,7 +58,7 @@ function contentsOf({ mode, domains, agent, monitor }: Configuration): string {
 }
 
 async function readWithoutHost(path: string): Promise<ReadConfiguration | ConfigurationError> {
-  const { capacityProblems } = await import('../../nodes/check-capacity.ts');
+  const { capacityProblems } = await import('../../health/capacity.ts');
   return read(path, (configuration) => capacityProblems(configuration, Number.POSITIVE_INFINITY));
 }
 

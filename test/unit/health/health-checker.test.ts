@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { configuration } from '../../../src/events/settings/configuration.ts';
+import { capacityProblems } from '../../../src/health/capacity.ts';
 import type { CheckResult, CheckTarget, Measured } from '../../../src/health/check.ts';
 import { reasonOf } from '../../../src/health/failure-reasons.ts';
 import {
@@ -9,7 +10,6 @@ import {
   type ScheduledCheck,
   type ServerCheckResult,
 } from '../../../src/health/health-checker.ts';
-import { capacityProblems } from '../../../src/nodes/check-capacity.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
 import { everyCheck } from '../../support/every-check.ts';
 

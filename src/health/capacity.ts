@@ -6,12 +6,12 @@ import { type ConfigurationProblem, warning } from '../commands/configuration/pr
 import type { Configuration } from '../events/settings/configuration.ts';
 import { concurrentChecksMax } from '../events/settings/fields.ts';
 import { durationMs } from '../events/values/duration.ts';
-import { otherShare } from '../health/concurrency.ts';
-import { checksOfPhase } from '../health/phase.ts';
 import { openFilesFor } from '../platform/file-limit.ts';
 import type { Logger } from '../platform/logger.ts';
 import { type CheckTimes, checkTimesOf } from '../projections/checks.ts';
 import { intervalMsOf } from '../projections/schedule.ts';
+import { otherShare } from './concurrency.ts';
+import { checksOfPhase } from './phase.ts';
 
 /** Phases are not spread perfectly: allow for a tenth more, and for some groups of checks. */
 const unevenness = { factor: 1.1, checks: 4 * checksOfPhase } as const;

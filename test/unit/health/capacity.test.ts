@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { configuration } from '../../../src/events/settings/configuration.ts';
-import { capacityProblems } from '../../../src/nodes/check-capacity.ts';
+import { capacityProblems } from '../../../src/health/capacity.ts';
 
 const many = <T>(count: number, make: (index: number) => T) => Array.from({ length: count }, (_, index) => make(index));
 const server = (index: number) => ({ service: 'app.example.com', address: '192.0.2.1', port: index + 1 });
