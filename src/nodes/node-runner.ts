@@ -179,9 +179,12 @@ async function openNode(options: NodeOptions, { folder, nodeId, firstNeeded }: D
     async serve(sharing) {
       const metricsListener = metrics && (await listenMetrics(metrics, configuration.metrics.address));
       node.onStop(() => metricsListener?.close());
-      // Loaded only now, so that DNS does not wait for the HTTP framework.
-      const api = configuration.api.enabled ? await import('./serve-api.ts') : undefined;
-      const apiPort = (await api?.serveApi(node, { routes, reload, readiness, compatibility, sharing })) ?? null;
+      let apiPort: number | null = null;
+      if (configuration.api.enabled) {
+        // Loaded only now, so that DNS does not wait for the HTTP framework.
+        const { serveApi } = await import('./serve-api.ts');
+        apiPort = await serveApi(node, { routes, reload, readiness, compatibility, sharing });
+      }
       for (const [start, stop] of starters) {
         if (stop !== undefined) node.onStop(stop);
         await start();
