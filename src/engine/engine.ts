@@ -50,7 +50,7 @@ const batchMax = 4_096;
  * Checks in a batch whose results may change answers, which take a quarter of a millisecond each to compile and sign. The limit grows with
  * the duration of the previous write, so that a busy event loop or a slow disk does not hold them back.
  */
-export const changesInBatch = { min: 32, perMs: 4 } as const;
+export const changesInBatch = { min: 16, perMs: 1 } as const;
 /** Maximum number of queued commands; further ones are rejected (I9). */
 const queuedCommandsMax = 1_024;
 

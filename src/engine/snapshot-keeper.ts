@@ -44,8 +44,6 @@ export function createSnapshotKeeper({ folder, log, from, warn, every }: Snapsho
     const { end } = log;
     if (state.position !== end.position || state.position === newest) return undefined;
     newest = state.position;
-    const checkedServers = [...state.health.values()].reduce((sum, servers) => sum + servers.size, 0);
-    dueAfter = every ?? Math.max(snapshotEvery, eventsPerCheckedServer * checkedServers);
     return folder
       .write(state, log.node, end)
       .catch((error: unknown) => warn({ reason: (error as Error).message }, 'cannot write snapshot'));
@@ -54,6 +52,9 @@ export function createSnapshotKeeper({ folder, log, from, warn, every }: Snapsho
   return {
     listener: ({ cause }, state) => {
       if (isDue || writing !== undefined || !('event' in cause) || state.position - newest < dueAfter) return;
+      const checkedServers = [...state.health.values()].reduce((sum, servers) => sum + servers.size, 0);
+      dueAfter = every ?? Math.max(snapshotEvery, eventsPerCheckedServer * checkedServers);
+      if (state.position - newest < dueAfter) return;
       isDue = true;
       // Runs after the complete batch is applied.
       queueMicrotask(() => {
