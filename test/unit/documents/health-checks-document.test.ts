@@ -15,6 +15,12 @@ const agent = {
   gossip: { encryption_key: Buffer.alloc(32, 1).toString('base64'), overwatch_nodes: ['127.0.0.1:7946'] },
 };
 
+/** The same for an example of settings of the overwatch. */
+const services = {
+  regions: [{ name: 'eu', servers: [{ service: 'app.example.com', address: '192.0.2.1' }] }],
+  domains: [{ name: 'app.example.com', regions: ['eu'] }],
+};
+
 test('explains every type', () => {
   const explained = [...text.matchAll(/^\| `([a-z]+)` \|/gm)].map(([, type]) => type);
   assert.deepEqual(explained.sort(), [...healthCheckTypes, 'warp'].sort());
@@ -22,9 +28,10 @@ test('explains every type', () => {
 
 test('shows valid configurations', () => {
   const examples = [...text.matchAll(/^```yaml\n(.*?)^```$/gms)].map(([, yaml = '']) => yaml);
-  assert.equal(examples.length, 3);
+  assert.equal(examples.length, 4);
   for (const example of examples) {
-    const configuration = parse(example);
+    const shown = parse(example);
+    const configuration = 'overwatch' in shown && !('domains' in shown) ? { ...services, ...shown } : shown;
     const complete = 'agent' in configuration ? { mode: 'agent', agent: { ...agent, ...configuration.agent } } : configuration;
     assert.deepEqual(configurationProblems(configurationOf(complete)), []);
   }

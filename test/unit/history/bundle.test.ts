@@ -56,7 +56,9 @@ test('rejects files that are empty, damaged, incomplete or no events', async () 
     [textOf(lines.slice(0, -1)), /^incident:4: the bundle is incomplete: it breaks off after position/],
     [textOf(lines.toSpliced(3, 1)), /^incident:4: the bundle is incomplete: it ends with position/],
     [compressed.subarray(0, compressed.length / 2), /^incident is incomplete or damaged/],
-    [compressed.fill(7, 500, 600), /^incident is incomplete or damaged/],
+    [Buffer.from(compressed).fill(7, compressed.length - 8, compressed.length - 4), /^incident is incomplete or damaged/],
+    // Damaged data can expand to text, which is read before the checksum at the end.
+    [Buffer.from(compressed).fill(7, 500, 600), /^incident( is incomplete or damaged|:\d: the line is not JSON)/],
   ];
   for (const [content, message] of rows) {
     const reading = async () => stateAt(await openBundle(new Blob([content]), 'incident'), { at: 9_000 });

@@ -68,6 +68,11 @@ agent_heartbeat_age_seconds{agent_id="web-1"} 2
 app_info{version="1.2.3",node="ow-1"} 1
 backend_latency_samples{service="other.example.com",address="192.0.2.3:80"} 1
 backend_smoothed_latency_ms{service="other.example.com",address="192.0.2.3:80"} 0.9
+check_delay_seconds{cause="busy"} 2.5
+check_delay_seconds{cause="endpoint"} 0
+check_delay_seconds{cause="log"} 0
+check_delay_seconds{cause="resources"} 0
+check_delay_seconds{cause="slots"} 0
 config_load_timestamp_seconds 1
 config_reload_timestamp_seconds 0
 config_reloads_total{result="failure"} 0
@@ -191,11 +196,6 @@ overwatch_validation_checks_total{service="app.example.com",result="success"} 2
 overwatch_validation_checks_total{service="other.example.com",result="failure"} 0
 overwatch_validation_checks_total{service="other.example.com",result="success"} 1
 overwatch_validation_discarded_total 7
-check_delay_seconds{cause="slots"} 0
-check_delay_seconds{cause="endpoint"} 0
-check_delay_seconds{cause="busy"} 2.5
-check_delay_seconds{cause="resources"} 0
-check_delay_seconds{cause="log"} 0
 overwatch_validation_latency_seconds_count{service="app.example.com"} 5
 overwatch_validation_latency_seconds_count{service="other.example.com"} 1
 overwatch_validation_latency_seconds_sum{service="app.example.com"} 0.0055
