@@ -20,7 +20,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { type CommandEnvelope, isRejection, type Rejection } from '../commands/command.ts';
 import { decide, decideInSteps, isObservation } from '../commands/decide.ts';
 import { areAboutClients, shiftIn } from '../commands/guard.ts';
-import type { Event, NewEvent } from '../events/event.ts';
+import type { Event, NewEvent, NewEventOf } from '../events/event.ts';
 import { type EventSource, LogError } from '../log/log.ts';
 import { runInSlices } from '../platform/run-in-slices.ts';
 import { earliestDeadline } from '../projections/deadlines.ts';
@@ -29,6 +29,7 @@ import type { Shift } from '../projections/query-mix.ts';
 import { changesNothing } from '../projections/repetition.ts';
 import { isPreviewed } from '../projections/server-order.ts';
 import { initialState, type State } from '../projections/state.ts';
+import { createBatchLimit } from './batch-limit.ts';
 import { type Outcome, repeatOf, stopping, tooMany, unavailable } from './command-outcomes.ts';
 import { createDiskFailure } from './disk-failure.ts';
 import { createHeldResults } from './held-results.ts';
@@ -46,11 +47,6 @@ export const syncWithinMs = 50;
 const observationsMax = 65_536;
 /** The largest batch of observations. */
 const batchMax = 4_096;
-/**
- * Checks in a batch whose results may change answers, which take a quarter of a millisecond each to compile and sign. The limit grows with
- * the duration of the previous write, so that a busy event loop or a slow disk does not hold them back.
- */
-export const changesInBatch = { min: 16, perMs: 1 } as const;
 /** Maximum number of queued commands; further ones are rejected (I9). */
 const queuedCommandsMax = 1_024;
 
@@ -88,7 +84,7 @@ export interface Engine {
    */
   observe(event: NewEvent, ...others: readonly NewEvent[]): void;
   /** The same for the results of one check. If they change nothing, they are held for up to `holdMs`, at most a second. */
-  observeResults(results: readonly NewEvent[], holdMs: number): void;
+  observeResults(results: readonly NewEventOf<'validation.recorded'>[], holdMs: number): void;
   /** Queues the held results. */
   flush(): void;
   /**
@@ -136,8 +132,7 @@ export function createEngine(
   let appended = 0;
   /** When so many are appended, the state includes every observation that may change it. */
   let changingUpTo = 0;
-  /** The value of `appended` after each queued check whose results may change answers. */
-  const changeEnds: number[] = [];
+  const batchLimit = createBatchLimit(observationsMax);
   let writeMs = 0;
   let batchWasLast = false;
   const held = createHeldResults(clock, () => {
@@ -195,12 +190,6 @@ export function createEngine(
     turn();
   }
 
-  function nextBatch(): readonly NewEvent[] {
-    changeEnds.splice(0, changeEnds.findLastIndex((end) => end <= appended) + 1);
-    const end = changeEnds[changesInBatch.min + changesInBatch.perMs * writeMs - 1] ?? Infinity;
-    return observations.slice(0, Math.min(batchMax, end - appended));
-  }
-
   function askForSync(): void {
     syncIsDue = true;
     turn();
@@ -250,7 +239,7 @@ export function createEngine(
     // Batches and commands alternate, so that neither can starve the other.
     const commandIsNext = next !== undefined && next.after <= appended && batchWasLast;
     if (observations.length > 0 && !commandIsNext) {
-      const batch = nextBatch();
+      const batch = observations.slice(0, Math.min(batchMax, batchLimit.endAfter(appended, writeMs) - appended));
       await append(batch, syncIsDue);
       observations.splice(0, batch.length);
       appended += batch.length;
@@ -356,7 +345,7 @@ export function createEngine(
       const isRepeated = results.every((result) => changesNothing(state, result));
       if (isRepeated && running && appended >= changingUpTo && queuedCommands.length === 0) return held.add(results, holdMs);
       observe(results);
-      if (!isRepeated && disk.error === undefined && changeEnds.length < observationsMax) changeEnds.push(changingUpTo);
+      if (!isRepeated && disk.error === undefined) batchLimit.add(changingUpTo, results[0]?.data.service ?? '');
     },
     flush,
     execute(envelope, { mayBuffer = false } = {}) {

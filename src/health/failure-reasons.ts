@@ -2,6 +2,7 @@
  * Converts errors of a check to short sentences. Errors are matched by code, and the sentences contain no data from the server, so that
  * no such data reaches the logs.
  */
+import { isIPv4 } from 'node:net';
 import { connectionRejected, noAnswer, withoutRoute } from '../events/health.ts';
 import { connectionErrorCode } from '../platform/error-code.ts';
 import { truncateText } from '../platform/truncate-text.ts';
@@ -16,9 +17,13 @@ const withoutResources = {
   OPENGSLB_ICMP_NOT_PERMITTED: 'this machine does not permit ICMP: add the group of this process to the sysctl net.ipv4.ping_group_range',
 } as const;
 
-/** `reason`: as returned by `reasonOf`. */
-export function isWithoutResources(reason: string | null): boolean {
-  return Object.values<string | null>(withoutResources).includes(reason);
+/**
+ * `reason`: as returned by `reasonOf`. For an IPv4 `address`, Linux returns EADDRNOTAVAIL only if all local ports are in use; for IPv6 it
+ * usually means that this machine has no such address, which is a missing route.
+ */
+export function isWithoutResources(reason: string | null, address = ''): boolean {
+  if (reason === null) return false;
+  return Object.values<string>(withoutResources).includes(reason) || (reason === withoutRoute.EADDRNOTAVAIL && isIPv4(address));
 }
 
 const sentences: Readonly<Record<string, string>> = {

@@ -173,7 +173,7 @@ export function createHealthChecker({ clock, checks, maxConcurrent, record, stat
       return;
     }
     if (result.ok || !isStalled) check.discarded = 0;
-    const isDiscarded = isWithoutResources(result.error);
+    const isDiscarded = isWithoutResources(result.error, check.target.address);
     if (isDiscarded) lateness.lost(check, 'resources', check.intervalMs);
     else check.lane = result.ok ? 'passing' : 'other';
     const validations = own.map(({ target: { service, address, port } }) => ({ service, address, port, ...result }));

@@ -6,7 +6,7 @@
  *
  *     result  status after it      retry
  *     ok      healthy              no
- *     ok      unhealthy            yes
+ *     ok      unhealthy            yes, unless this recovery has failed before: the server may limit the rate of requests
  *     failed  healthy or unknown   yes
  *     failed  unhealthy            no
  *
@@ -35,6 +35,8 @@ import { applyThresholds, type SteadyStatus, type Thresholds } from '../projecti
 export interface CheckHistory extends SteadyStatus {
   /** Whether the last result was a success. */
   ok: boolean;
+  /** Whether a success was followed by a failure since the status became unhealthy. */
+  hasRelapsed: boolean;
   failedAt: number;
   recheckedAt: number;
 }
@@ -43,16 +45,27 @@ const quietIntervals = 10;
 
 /** `status`: that of the server before the first result, such as before a restart. */
 export function newHistory(status: SteadyStatus['status'] = 'unknown'): CheckHistory {
-  return { status, since: 0, decidedBy: [], against: [], run: 0, ok: false, failedAt: -Infinity, recheckedAt: -Infinity };
+  return {
+    status,
+    since: 0,
+    decidedBy: [],
+    against: [],
+    run: 0,
+    ok: false,
+    hasRelapsed: false,
+    failedAt: -Infinity,
+    recheckedAt: -Infinity,
+  };
 }
 
 /** Adds a result to the history, and returns whether a retry follows: the first table above. */
 export function addResult(history: CheckHistory, ok: boolean, now: number, thresholds: Thresholds): boolean {
+  history.hasRelapsed = history.status === 'unhealthy' && (history.hasRelapsed || (history.ok && !ok));
   history.run = history.ok === ok ? history.run + 1 : 1;
   history.ok = ok;
   if (!ok) history.failedAt = now;
   applyThresholds(history, ok, now, 0, thresholds);
-  return history.status !== (ok ? 'healthy' : 'unhealthy');
+  return history.status !== (ok ? 'healthy' : 'unhealthy') && !history.hasRelapsed;
 }
 
 /** By name; only regions with failed addresses or a recent recheck. */

@@ -1,6 +1,7 @@
 /** Reports late checks of an overwatch or a monitor node: beforehand in the log, and while they are late in the API and the metrics. */
 import { z } from 'zod';
 import { noQuery, routeSchema, viewerAccess } from '../api/http/shapes.ts';
+import type { Routes } from '../api/routes/route-context.ts';
 import type { Listener } from '../engine/engine.ts';
 import { durationText } from '../events/values/duration.ts';
 import { fileLimitRemedy, logCapacityProblems } from '../health/capacity.ts';
@@ -40,14 +41,15 @@ export function reportLateChecks(node: Node, options: LateChecksOptions): void {
   const delays = () => [...options.delays(), ...dropped.delays()];
   node.onChange(dropped.listener);
   node.metrics((exposition) => delayMetric(exposition, delays));
-  node.routes((api, { generatedAt }) => {
+  node.routes(delayRoutes(() => delays().map((delay) => encodeDelay(delay, options))));
+}
+
+export function delayRoutes(delays: () => z.output<typeof delaySchema>[]): Routes {
+  return (api, { generatedAt }) => {
     const answer = z.strictObject({ delays: z.array(delaySchema), generated_at: timestamp });
     const schema = routeSchema('List why checks were late in the last minute', noQuery, answer);
-    api.get('/health/delays', { config: viewerAccess, schema }, () => ({
-      delays: delays().map((delay) => encodeDelay(delay, options)),
-      generated_at: generatedAt(),
-    }));
-  });
+    api.get('/health/delays', { config: viewerAccess, schema }, () => ({ delays: delays(), generated_at: generatedAt() }));
+  };
 }
 
 /** Results that the engine dropped, as `log.gap` records them. */
@@ -75,7 +77,10 @@ function encodeDelay({ cause, delayMs, subject }: Delay, options: LateChecksOpti
         : [`the limit of open files allows only ${maxConcurrent} at a time`, `${fileLimitRemedy}, and restart the node`],
     endpoint: [`${subject} responds too slowly for its checks`, 'give its servers the same check settings, or a longer interval'],
     busy: ['the process is too busy, or was stalled', 'give the host more CPU, or use longer intervals'],
-    resources: ['this machine has too few file descriptors or too little memory', `${fileLimitRemedy}, or add memory`],
+    resources: [
+      'this machine lacks file descriptors, memory or local ports',
+      `${fileLimitRemedy}, add memory, or widen net.ipv4.ip_local_port_range`,
+    ],
     log: ['results were dropped before they reached the log', 'use a faster disk, free space on it, or use longer intervals'],
   };
   const [reason, remedy] = texts[cause];

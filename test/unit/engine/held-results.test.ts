@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as settled } from 'node:timers/promises';
-import { changesInBatch, createEngine, type EngineOptions } from '../../../src/engine/engine.ts';
+import { changesInBatch } from '../../../src/engine/batch-limit.ts';
+import { createEngine, type EngineOptions } from '../../../src/engine/engine.ts';
 import { heldResultsMax } from '../../../src/engine/held-results.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
 import { openMemoryLog } from '../../../src/log/memory-log.ts';
@@ -177,10 +178,23 @@ describe('many results that may change answers', () => {
   for (const writeMs of [0, 10]) {
     it(`are written in batches that grow with a write of ${writeMs} ms`, async () => {
       const { clock, engine, batches } = await running();
-      for (const each of times(101, failed)) engine.observeResults([each, each], 1_000);
+      for (const [index, { type, data }] of times(101, failed).entries()) {
+        const each = { type, data: { ...data, service: `s${index}.example.com` } };
+        engine.observeResults([each, each], 1_000);
+      }
       await clock.moveTo(start + writeMs);
       const [first, second] = (await batches()).map((batch) => batch.length - 1);
       assert.deepEqual([first, second], [2, 2 * (changesInBatch.min + writeMs * changesInBatch.perMs)]);
     });
   }
+
+  it('are written in one batch if they concern one service, whose answer is then compiled once', async () => {
+    const { clock, engine, batches } = await running();
+    for (const each of times(101, failed)) engine.observeResults([each], 1_000);
+    await clock.moveTo(start);
+    assert.deepEqual(
+      (await batches()).map((batch) => batch.length - 1),
+      [1, 100],
+    );
+  });
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { printable, quoted, reasonOf } from '../../../src/health/failure-reasons.ts';
+import { isWithoutResources, printable, quoted, reasonOf } from '../../../src/health/failure-reasons.ts';
 
 const withCode = (code: string) => Object.assign(new Error('connect ECONNREFUSED 127.0.0.1:80 at /srv/x.js'), { code });
 
@@ -36,4 +36,9 @@ test('returns one printable line of at most 200 characters for any text', () => 
 test('truncates a long expected text between characters', () => {
   assert.equal(quoted('ok'), '"ok"');
   assert.equal(quoted('😀'.repeat(61)), `"${'😀'.repeat(60)}…"`);
+});
+
+test('a lack of local ports is a lack of resources for IPv4, and a missing route for IPv6', () => {
+  const reason = reasonOf(Object.assign(new Error('connect'), { code: 'EADDRNOTAVAIL' }));
+  assert.deepEqual([isWithoutResources(reason, '192.0.2.1'), isWithoutResources(reason, '2001:db8::1')], [true, false]);
 });

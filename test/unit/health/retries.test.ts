@@ -83,6 +83,7 @@ describe('retries', () => {
     ['end with a result that confirms the status', '+-+', [0, 5, 6, 10, 15]],
     ['follow the first failures of a new server', '-', [0, 1, 2, 5, 10, 15]],
     ['follow successes of an unhealthy server until it is healthy', '---+', [0, 1, 2, 5, 6, 10, 15]],
+    ['none for a server that failed the retry of its recovery, as with a rate limit', '---+-+', [0, 1, 2, 5, 6, 10, 15]],
   ] as const;
   for (const [name, results, seconds] of cases) it(name, async () => assert.deepEqual(await secondsOf(results), seconds));
 

@@ -239,9 +239,13 @@ export function createRunner({ clock, checks, maxConcurrent, record, started = (
 }
 
 /** Why a result has no information about the monitored server; undefined: it has. */
-function missedReason(signal: AbortSignal, isStalled: boolean, { ok, error }: Pick<FullResult, 'ok' | 'error'>): string | undefined {
+function missedReason(
+  signal: AbortSignal,
+  isStalled: boolean,
+  { ok, error, address }: Pick<FullResult, 'ok' | 'error' | 'address'>,
+): string | undefined {
   if (signal.aborted) return String(signal.reason);
   if (ok) return undefined;
   if (isStalled) return reasons.stalled;
-  return error !== null && isWithoutResources(error) ? error : undefined;
+  return error !== null && isWithoutResources(error, address ?? undefined) ? error : undefined;
 }
