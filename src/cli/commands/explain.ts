@@ -18,7 +18,7 @@ import {
 } from '../client/node-api.ts';
 import { dnsNameLines, inactiveRegionsLines } from '../terminal/answer-text.ts';
 import { serviceName } from '../terminal/change.ts';
-import { sentenceOf } from '../terminal/event-text.ts';
+import { causeText } from '../terminal/event-text.ts';
 import { CommandFailure, exitCodes } from '../terminal/failure.ts';
 import { momentText, nodeMoment } from '../terminal/moment-flag.ts';
 import { commandWith, printJson } from '../terminal/node-flags.ts';
@@ -31,7 +31,7 @@ import {
   recordedEvents,
   withPastFlags,
 } from '../terminal/past.ts';
-import { filledColumns, moment, momentOf, plain, style } from '../terminal/table.ts';
+import { filledColumns, momentOf, plain, style } from '../terminal/table.ts';
 import { explainAll } from './explain-all.ts';
 
 /** Limit of events shown per effective status; the newest are kept. */
@@ -141,7 +141,7 @@ function explanation(origin: string, answers: ServiceAnswers, events: ReadonlyMa
       ? 'no servers'
       : filledColumns(['address', 'DNS name', 'region', behind === undefined ? 'answered' : 'for proxies', 'tier', 'reason'], rows),
   ];
-  for (const candidate of candidates) parts.push('', ...serverDetails(candidate, events));
+  for (const candidate of candidates) parts.push('', ...serverDetails(name, candidate, events));
   return `${parts.join('\n')}\n`;
 }
 
@@ -174,7 +174,7 @@ function selectionOf(text: string): number {
   throw new InvalidArgumentError('Expected a whole number, as in the query log.');
 }
 
-function serverDetails({ servers }: AnswersCandidate, events: ReadonlyMap<number, ShownEvent>): readonly string[] {
+function serverDetails(service: string, { servers }: AnswersCandidate, events: ReadonlyMap<number, ShownEvent>): readonly string[] {
   return servers.flatMap(({ address, port, health: { status, decided_by: decidedBy, since, causes, votes } }) => {
     const title = `${style.strong(plain(endpointText(address, port)))}: ${plain(status)} since ${momentOf(since)}, decided by ${plain(decidedBy)}`;
     const hidden = causes.length - eventsShownMax;
@@ -182,7 +182,7 @@ function serverDetails({ servers }: AnswersCandidate, events: ReadonlyMap<number
     return [
       title,
       ...votes.map(voteText),
-      ...causes.slice(-eventsShownMax).map((position) => `  ${causeText(position, events.get(position))}`),
+      ...causes.slice(-eventsShownMax).map((position) => `  ${causeText(position, events.get(position), { service, address, port })}`),
       ...earlier,
     ];
   });
@@ -191,9 +191,4 @@ function serverDetails({ servers }: AnswersCandidate, events: ReadonlyMap<number
 function voteText({ site, ok, error }: AnswersCandidate['servers'][number]['health']['votes'][number]): string {
   const found = ok === null ? 'no vote' : ok ? 'healthy' : 'unhealthy';
   return `  vantage point ${plain(site)}: ${found}${error === null ? '' : ` (${plain(error)})`}`;
-}
-
-function causeText(position: number, event: ShownEvent | undefined): string {
-  if (event === undefined) return `#${position} is older than the first available event`;
-  return `${style.dim(`#${position}`)} ${moment(event.at)} ${sentenceOf(event)}`;
 }
