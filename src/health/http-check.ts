@@ -58,7 +58,7 @@ function sendRequest(exchange: Exchange, socket: Socket): void {
     path: target.path,
     headers: { Host: hostHeader(target), 'User-Agent': options.userAgent, Accept: '*/*', ...headers, ...length },
     maxHeaderSize: checkLimits.headerBytesMax,
-    // Accepts what browsers and curl accept, such as control characters in a cookie. Nothing is forwarded, so leniency cannot split requests.
+    // Accepts common malformed headers, such as control characters in a cookie. Nothing is forwarded, so leniency cannot split requests.
     insecureHTTPParser: true,
   });
   // Before the parser reads it.

@@ -113,7 +113,7 @@ test('the status is compared with the expected ones, and redirects are not follo
   }
 });
 
-test('accepts the malformed headers that browsers and curl accept', async (context) => {
+test('accepts common malformed headers', async (context) => {
   const answers = [
     'HTTP/1.1 200 OK\nContent-Length: 2\n\nok',
     'HTTP/1.1 200 OK\r\nX-Backend: a\nContent-Length: 2\r\n\r\nok',
@@ -128,6 +128,13 @@ test('accepts the malformed headers that browsers and curl accept', async (conte
   for (const answer of answers) {
     const result = await check(context, answer, { expectedBody: 'ok' });
     assert.deepEqual([result.status, result.error], [200, null], answer.slice(0, 80));
+  }
+});
+
+test('rejects a header that is not a name and a colon, and lengths that differ', async (context) => {
+  for (const header of ['Bad Name: x', 'A : x', 'N\xe4me: x', 'no colon', ': x', 'Content-Length: 3']) {
+    const result = await check(context, `HTTP/1.1 200 OK\r\nContent-Length: 2\r\n${header}\r\n\r\nok`);
+    assert.match(result.error ?? 'accepted', /^the answer is not HTTP/, header);
   }
 });
 
