@@ -7,8 +7,8 @@ import { commonSections, driftOf, driftWarnings, sectionDifferences, sectionsOf 
 import { emptiedServices } from '../client/emptied-services.ts';
 import { type NodeOutcome, noneReachable } from '../client/many-nodes.ts';
 import type { NodeError } from '../client/node-error.ts';
-import { answerTextsOf, statusOf } from '../client/node-status.ts';
-import { counted } from '../client/problems.ts';
+import { answerTextsOf, type NodeStatus, statusOf } from '../client/node-status.ts';
+import { counted, delayProblems } from '../client/problems.ts';
 import { findingExitCode } from '../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../terminal/failure.ts';
 import { type NodeFlags, printJson } from '../terminal/node-flags.ts';
@@ -59,7 +59,8 @@ export async function statusOfAll(flags: NodeFlags): Promise<void> {
     const others = ofStatus.filter(({ kind }) => kind !== 'settings' || described.length < answered.length || ofSections.length === 0);
     const critical = emptied.slice(0, notesShown).map(({ service, text }) => style.bad(plain(`critical  ${service}: ${text}`)));
     const criticalLines = [...critical, ...moreLine(emptied.length - notesShown, 'more critical problem')].join('\n');
-    const parts = [nodeRows(outcomes), criticalLines, differenceRows([...ofSections, ...others]), noteLines(notes)];
+    const late = lateLines(answered.map(({ status }) => status));
+    const parts = [nodeRows(outcomes), criticalLines, late, differenceRows([...ofSections, ...others]), noteLines(notes)];
     const except =
       overridden.size === 0
         ? ''
@@ -113,9 +114,9 @@ export function remedyOf(differences: readonly Difference[], hasSuspended: boole
 function nodeRows(outcomes: readonly NodeOutcome<ReadNode>[]): string {
   const rows = outcomes.map((outcome) => {
     if (!outcome.ok) return [plain(outcome.endpoint), style.bad(outcome.error.kind), '', '', '', '', '', '', plain(outcome.error.message)];
-    const { endpoint, node, version, ready, missing, unsigned, position, services, overrides, agents } = outcome.value.status;
-    const notes = [missing, unsigned].filter((note) => note !== null);
-    const readiness = !ready ? style.bad('not ready') : missing === null ? style.good('ready') : style.odd('ready');
+    const { endpoint, node, version, ready, missing, unsigned, position, services, overrides, agents, delays } = outcome.value.status;
+    const notes = [missing, delays.length > 0 ? 'checks are late' : null, unsigned].filter((note) => note !== null);
+    const readiness = !ready ? style.bad('not ready') : missing === null && delays.length === 0 ? style.good('ready') : style.odd('ready');
     return [
       endpoint,
       readiness,
@@ -129,6 +130,13 @@ function nodeRows(outcomes: readonly NodeOutcome<ReadNode>[]): string {
     ];
   });
   return columns(['endpoint', 'status', 'node', 'version', 'position', 'services', 'overrides', 'healthy agents', 'details'], rows);
+}
+
+export function lateLines(nodes: readonly Pick<NodeStatus, 'endpoint' | 'delays'>[]): string {
+  return nodes
+    .flatMap(({ endpoint, delays }) => delayProblems(endpoint, delays))
+    .map(({ severity, subject, text }) => `${style.odd(severity.padEnd(8))}  ${plain(`${subject}: ${text}`)}`)
+    .join('\n');
 }
 
 function differenceRows(differences: readonly Difference[]): string {
