@@ -75,17 +75,35 @@ export async function statusOfAll(flags: NodeFlags): Promise<void> {
   if (failed.length === outcomes.length) throw noneReachable(failed);
   const ofPeer = failed.find(({ reason }) => reason === 'peer-unreachable');
   const exitCode = failed.length > 0 ? exitCodes.unreachable : findingExitCode(exitCodes.unreachable);
-  failIfUnavailable(failed.length + answered.filter(({ status }) => !status.ready).length, outcomes.length, exitCode, ofPeer?.remedy);
+  const statuses = answered.map(({ status }) => status);
+  const remedy = unavailableRemedy(statuses, failed.length, ofPeer?.remedy);
+  failIfUnavailable(failed.length + statuses.filter(({ ready }) => !ready).length, outcomes.length, exitCode, remedy);
   if (worst !== undefined) throw new CommandFailure(`${worst.service}: ${worst.text}`, findingExitCode(exitCodes.failed), worst.remedy);
 }
 
+const startRemedy = 'start them, wait until they are ready, or remove them from the context';
+
+/** A node with late checks runs already, and waiting may never make it ready. */
+export function unavailableRemedy(
+  nodes: readonly Pick<NodeStatus, 'endpoint' | 'ready' | 'delays'>[],
+  unreachable: number,
+  ofOthers: string = startRemedy,
+): string {
+  const unready = nodes.filter(({ ready }) => !ready);
+  const late = unready.flatMap(({ endpoint, delays }) =>
+    delays.length === 0 ? [] : `${endpoint} runs, but its checks are late: ${delays.map(({ remedy }) => remedy).join('; ')}`,
+  );
+  if (late.length === 0) return ofOthers;
+  return [...late, ...(unreachable + unready.length > late.length ? [`other nodes: ${ofOthers}`] : [])].join('\n    ');
+}
+
 /** A node that serves nothing is a failure of the command, so that scripts can rely on its exit code. */
-export function failIfUnavailable(unavailable: number, all: number, exitCode: number, remedy?: string): void {
+export function failIfUnavailable(unavailable: number, all: number, exitCode: number, remedy: string = startRemedy): void {
   if (unavailable === 0) return;
   throw new CommandFailure(
     all === 1 ? 'the node is not ready' : `${unavailable} of ${all} nodes are unreachable or not ready`,
     exitCode,
-    remedy ?? 'start them, wait until they are ready, or remove them from the context',
+    remedy,
   );
 }
 

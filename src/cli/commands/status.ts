@@ -27,7 +27,7 @@ import { nodesOf } from '../terminal/node-selection.ts';
 import { overrideRows } from '../terminal/override-rows.ts';
 import { filledColumns, plain, style } from '../terminal/table.ts';
 import { monitorRows } from './monitors.ts';
-import { failIfUnavailable, statusOfAll } from './status-all.ts';
+import { failIfUnavailable, statusOfAll, unavailableRemedy } from './status-all.ts';
 
 interface StatusFlags extends NodeFlags {
   readonly all?: true;
@@ -66,7 +66,8 @@ async function statusOfNodes(clients: readonly NodeClient[], { json }: StatusFla
     const shown = nodes.map(({ status: { endpoint, node, ready, version, position } }) => ({ endpoint, node, ready, version, position }));
     printJson({ ...first.status, unavailable, problems, problem_counts: countProblems(problems, nodes), nodes: shown });
   } else process.stdout.write(statusText(nodes, problems, clients.length - unavailable.length, clients.length));
-  failIfUnavailable(unavailable.length, clients.length, findingExitCode(exitCodes.unreachable));
+  const statuses = nodes.map(({ status }) => status);
+  failIfUnavailable(unavailable.length, clients.length, findingExitCode(exitCodes.unreachable), unavailableRemedy(statuses, errors.length));
   const { critical } = countProblems(problems, nodes);
   if (critical === 0) return;
   throw new CommandFailure(
