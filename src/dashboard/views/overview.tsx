@@ -2,7 +2,8 @@
 import type { Overview } from '../../history/overview.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, ServiceLink } from '../parts/elements.tsx';
-import { useLoaded } from '../parts/loaded.ts';
+import { headline } from '../parts/headline.ts';
+import { useCurrent, useLoaded } from '../parts/loaded.ts';
 import { StatusMark } from '../parts/marks.tsx';
 import { NotRunning } from '../parts/not-running.tsx';
 import { Recomputed } from '../parts/recomputed.tsx';
@@ -12,6 +13,11 @@ import { SiteDiagram } from './site-diagram.tsx';
 
 /** Services whose problems are listed on the page; the table has all. */
 const problemsMax = 8;
+
+/** As `GET /api/v1/health/delays` returns them. */
+interface Delays {
+  readonly delays: readonly { readonly cause: string; readonly message: string; readonly remedy: string }[];
+}
 
 export function OverviewPage() {
   const { source, address, revision } = useDashboard();
@@ -36,12 +42,25 @@ export function OverviewPage() {
 function Problems({ overview: { totals, services, not_running: notRunning } }: { readonly overview: Overview }) {
   const wrong = services.filter(({ problems: [worst] }) => worst !== undefined && worst.severity !== 'notice');
   const notices = services.filter(({ problems: [worst] }) => worst?.severity === 'notice');
+  const delays = useCurrent<Delays>('/health/delays')?.delays ?? [];
   const count = totals.critical + totals.warning;
   return (
     <section class="problems">
-      <h1>{notRunning === undefined ? headline(totals.services, totals.critical, count) : 'The overwatch was not running'}</h1>
-      {[...wrong, ...notices].length > 0 && (
+      <h1>
+        {notRunning === undefined ? headline(totals.services, totals.critical, count, delays.length > 0) : 'The overwatch was not running'}
+      </h1>
+      {[...delays, ...wrong, ...notices].length > 0 && (
         <ul>
+          {delays.map(({ cause, message, remedy }) => (
+            <li key={`late ${cause}`}>
+              <StatusMark of="warning" label="warning" />
+              <b>Health checks</b>
+              <span>
+                <p>{message}</p>
+                <p>{remedy}</p>
+              </span>
+            </li>
+          ))}
           {[...wrong, ...notices].slice(0, problemsMax).map(({ name, problems }) => (
             <li key={name}>
               <StatusMark of={problems[0]?.severity ?? 'notice'} label={problems[0]?.severity ?? ''} />
@@ -59,13 +78,4 @@ function Problems({ overview: { totals, services, not_running: notRunning } }: {
       {count > problemsMax && <p class="more">{countText(count - problemsMax, 'more service')} with problems below</p>}
     </section>
   );
-}
-
-function headline(services: number, critical: number, count: number): string {
-  if (services === 0) return 'No services are configured';
-  if (critical > 0) return `${countText(critical, 'service')} without a healthy server`;
-  if (count > 0) return `${countText(count, 'service')} with a failed server`;
-  return services === 1
-    ? 'The service answers with healthy servers'
-    : `All ${services.toLocaleString('en')} services answer with healthy servers`;
 }
