@@ -1,14 +1,16 @@
 /**
  * Warns if `max_concurrent` or the limit of open files would delay checks while all servers of a configuration hang. Each check then
- * holds a slot for its timeout, once in each interval. Servers of agents and of the API, and monitors of a database, are not counted.
+ * holds a slot for its timeout, once in each interval and once for each retry. A recheck starts all at once.
+ * Servers of agents and of the API, and monitors of a database, are not counted.
  */
 import { type ConfigurationProblem, warning } from '../commands/configuration/problem.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import { concurrentChecksMax } from '../events/settings/fields.ts';
+import type { HealthCheck } from '../events/settings/health-check.ts';
 import { durationMs } from '../events/values/duration.ts';
 import { openFilesFor } from '../platform/file-limit.ts';
 import type { Logger } from '../platform/logger.ts';
-import { type CheckTimes, checkTimesOf } from '../projections/checks.ts';
+import { type CheckTimes, checkDefaults, checkTimesOf, type RetrySettings } from '../projections/checks.ts';
 import { intervalMsOf } from '../projections/schedule.ts';
 import { otherShare } from './concurrency.ts';
 import { checksOfPhase } from './phase.ts';
@@ -58,6 +60,15 @@ interface Load {
 /** Of a check that may run at the same time as all others. */
 const always: CheckTimes = { timeoutMs: 1, intervalMs: 1 };
 
+type Retries = Pick<RetrySettings, 'intervalMs' | 'regionFailures'> & { readonly thresholds: { readonly failure: number } };
+
+/** The time for which a server that begins to hang holds a slot. */
+function withRetries({ timeoutMs, intervalMs }: CheckTimes, retries: Retries | undefined): CheckTimes {
+  if (retries?.regionFailures !== undefined) return always;
+  const isRetried = (retries?.intervalMs ?? intervalMs) < intervalMs;
+  return { timeoutMs: timeoutMs * (isRetried ? (retries?.thresholds.failure ?? 1) : 1), intervalMs };
+}
+
 const loadOf: Readonly<Record<Configuration['mode'], (configuration: Configuration) => Load>> = {
   overwatch: (configuration) => ({
     count: configuration.overwatch.validation.enabled ? configuration.regions.reduce((sum, { servers }) => sum + servers.length, 0) : 0,
@@ -76,11 +87,19 @@ const loadOf: Readonly<Record<Configuration['mode'], (configuration: Configurati
 
 /** Servers of a region with the same endpoint and settings share one check. */
 function checksOfServers({ overwatch: { validation }, regions }: Configuration): readonly CheckTimes[] {
+  const timesOf = (check: HealthCheck) => {
+    const retryInterval = check.retry_interval ?? validation.retry_interval;
+    return withRetries(checkTimesOf(validation, check), {
+      intervalMs: retryInterval === undefined ? undefined : durationMs(retryInterval),
+      thresholds: { failure: check.failure_threshold ?? validation.failure_threshold ?? checkDefaults.failure },
+      regionFailures: validation.recheck_region_after,
+    });
+  };
   return regions.flatMap(({ servers, health_check: ofRegion = {} }) => {
-    const regional = checkTimesOf(validation, ofRegion);
+    const regional = timesOf(ofRegion);
     const checks = new Map<string, CheckTimes>();
     for (const { address, dns_name: name, port, host, health_check: own } of servers) {
-      const times = own === undefined ? regional : checkTimesOf(validation, { ...ofRegion, ...own });
+      const times = own === undefined ? regional : timesOf({ ...ofRegion, ...own });
       checks.set(`${address ?? name} ${port} ${host} ${JSON.stringify(own)}`, times);
     }
     return [...checks.values()];

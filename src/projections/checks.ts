@@ -47,7 +47,7 @@ export interface CheckSettings extends ConnectionSettings {
   readonly verifyTls: boolean;
 }
 
-const defaults = { type: 'http', path: '/health', method: 'GET', failure: 3, success: 2 } as const;
+export const checkDefaults = { type: 'http', path: '/health', method: 'GET', failure: 3, success: 2 } as const;
 
 /** The timeout where none is configured, unless the interval is shorter. */
 const defaultTimeoutMs = 5_000;
@@ -67,8 +67,8 @@ export function thresholdsOf(active: ActiveConfiguration | undefined, server: Pi
   const region = active?.regions.get(server.region)?.health_check;
   const all = active?.configuration.overwatch.validation;
   return {
-    failure: own?.failure_threshold ?? region?.failure_threshold ?? all?.failure_threshold ?? defaults.failure,
-    success: own?.success_threshold ?? region?.success_threshold ?? all?.success_threshold ?? defaults.success,
+    failure: own?.failure_threshold ?? region?.failure_threshold ?? all?.failure_threshold ?? checkDefaults.failure,
+    success: own?.success_threshold ?? region?.success_threshold ?? all?.success_threshold ?? checkDefaults.success,
   };
 }
 
@@ -116,11 +116,11 @@ export function checkSettingsOf(active: ActiveConfiguration, server: CheckedServ
   const host = server.healthCheck?.host ?? server.host ?? region.host ?? server.dnsName;
   const { intervalMs, timeoutMs } = checkTimesOf(validation, check);
   return {
-    type: check.type ?? defaults.type,
+    type: check.type ?? checkDefaults.type,
     intervalMs,
     timeoutMs,
-    path: check.path ?? defaults.path,
-    method: check.method ?? defaults.method,
+    path: check.path ?? checkDefaults.path,
+    method: check.method ?? checkDefaults.method,
     headers: check.headers ?? {},
     expectedStatus: (check.expected_status ?? ['200-299']).map(statusRange),
     verifyTls: check.verify_tls ?? true,
@@ -152,7 +152,7 @@ function getsSecrets({ configuration }: ActiveConfiguration, { source }: Checked
 
 /** Whether the addresses of DNS names receive the secrets of this check: a certificate proves that the address belongs to the host. */
 export function mayNamesGetSecrets({ overwatch }: Pick<Configuration, 'overwatch'>, { type, verify_tls: verifyTls = true }: HealthCheck) {
-  return overwatch.validation.send_secrets_to === 'all' || (verifyTls && checkTypes[type ?? defaults.type].usesTls);
+  return overwatch.validation.send_secrets_to === 'all' || (verifyTls && checkTypes[type ?? checkDefaults.type].usesTls);
 }
 
 /** All other headers may contain secrets. */

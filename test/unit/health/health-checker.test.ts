@@ -567,6 +567,23 @@ test('no check is late with the max_concurrent that a configuration is advised t
   assert.deepEqual(validator.delays(), []);
 });
 
+for (const [name, more, regionFailures] of [
+  ['retries', {}, undefined],
+  ['retries and rechecks', { recheck_region_after: 3 }, 3],
+] as const) {
+  test(`no check is late with the advised max_concurrent and ${name}`, async () => {
+    const retries = { intervalMs: 1_000, thresholds: { failure: 3, success: 2 }, region: 'r', regionFailures };
+    const fleet = targets(1_000, 10_000).map((each, index) => ({ ...each, address: `10.0.${index >> 8}.${index & 255}`, retries }));
+    const servers = fleet.map(({ service, address, port }) => ({ service, address, port }));
+    const validation = { check_interval: '10s', check_timeout: '1s', retry_interval: '1s', max_concurrent: 16, ...more };
+    const [problem] = capacityProblems(configuration.parse({ overwatch: { validation }, regions: [{ name: 'r', servers }] }), 65_536);
+    const { clock, validator } = world(Number(problem?.remedy?.split(' ').at(-1)), (_, at) => (at < 30_000 ? live : dead));
+    validator.setChecks(fleet);
+    await clock.moveTo(60_000);
+    assert.deepEqual(validator.delays(), []);
+  });
+}
+
 test('stop cancels running checks and waits for their end', async () => {
   const { clock, validator, running, recorded, cancelled, started } = world(4, () => dead);
   validator.setChecks(targets(5));
