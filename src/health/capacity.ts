@@ -1,18 +1,19 @@
 /**
- * Warns if `max_concurrent` or the limit of open files would delay checks while all servers of a configuration hang. Each check then
+ * Warns if `max_concurrent` or the limit of open files would delay checks while all servers hang. Each check then
  * holds a slot for its timeout, once in each interval and once for each retry. A recheck starts all at once.
- * Servers of agents and of the API, and monitors of a database, are not counted.
  */
 import { type ConfigurationProblem, warning } from '../commands/configuration/problem.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import { concurrentChecksMax } from '../events/settings/fields.ts';
 import type { HealthCheck } from '../events/settings/health-check.ts';
+import type { MonitorSettings } from '../events/settings/monitor.ts';
 import { durationMs } from '../events/values/duration.ts';
 import { openFilesFor } from '../platform/file-limit.ts';
 import type { Logger } from '../platform/logger.ts';
 import { type CheckTimes, checkDefaults, checkTimesOf, type RetrySettings } from '../projections/checks.ts';
 import { intervalMsOf } from '../projections/schedule.ts';
 import { otherShare } from './concurrency.ts';
+import type { ScheduledCheck } from './health-checker.ts';
 import { checksOfPhase } from './phase.ts';
 
 /** Phases are not spread perfectly: allow for a tenth more, and for some groups of checks. */
@@ -20,15 +21,30 @@ const unevenness = { factor: 1.1, checks: 4 * checksOfPhase } as const;
 
 export const fileLimitRemedy = 'raise ulimit -n, or LimitNOFILE= of the service';
 
+/** `configured`: the value of `max_concurrent`; 0: none. */
+interface Limits {
+  readonly mode: Configuration['mode'];
+  readonly configured: number;
+  readonly openFilesMax: number;
+}
+
+function limitsOf({ mode, monitor, overwatch }: Configuration, openFilesMax: number): Limits {
+  return { mode, configured: (mode === 'monitor' ? monitor : overwatch.validation)?.max_concurrent ?? 0, openFilesMax };
+}
+
+/** Servers of agents and of the API, and monitors of a database, are not counted. */
 export function capacityProblems(configuration: Configuration, openFilesMax: number): readonly ConfigurationProblem[] {
-  const { mode, monitor, overwatch } = configuration;
+  return assess(limitsOf(configuration, openFilesMax), loadOf[configuration.mode](configuration)).problems;
+}
+
+function assess(limits: Limits, { count, checks }: Load): { readonly needed: number; readonly problems: readonly ConfigurationProblem[] } {
+  const { mode, openFilesMax } = limits;
   const isMonitor = mode === 'monitor';
   const path = isMonitor ? ['monitor', 'max_concurrent'] : ['overwatch', 'validation', 'max_concurrent'];
-  const configured = (isMonitor ? monitor : overwatch.validation)?.max_concurrent || Number.POSITIVE_INFINITY;
+  const configured = limits.configured || Number.POSITIVE_INFINITY;
   const share = isMonitor ? otherShare.monitors : otherShare.servers;
-  const { count, checks } = loadOf[mode](configuration);
-  // Enough for all at once: a large configuration need not be examined.
-  if (count / share <= configured && openFilesFor(count / share) <= openFilesMax) return [];
+  // Enough for all at once: a large fleet need not be examined.
+  if (count / share <= configured && openFilesFor(count / share) <= openFilesMax) return { needed: count / share, problems: [] };
 
   const all = checks();
   const mean = all.reduce((sum, { timeoutMs, intervalMs }) => sum + Math.min(1, timeoutMs / intervalMs), 0);
@@ -43,15 +59,38 @@ export function capacityProblems(configuration: Configuration, openFilesMax: num
     const remedy = `${fileLimitRemedy}, to at least ${openFilesFor(needed)}`;
     problems.push(warning(path.slice(0, -1), message(`the limit of ${openFilesMax} open files`), remedy));
   }
-  return problems;
+  return { needed, problems };
 }
 
-export function logCapacityProblems(configuration: Configuration, openFilesMax: number, logger: Pick<Logger, 'warn'>): void {
-  for (const { message, remedy } of capacityProblems(configuration, openFilesMax))
-    logger.warn({ reason: message, remedy }, 'too few concurrent checks allowed');
+/** The part by which the need must change before the warning is repeated. */
+const changeMin = 1 / 4;
+
+/** Returns a function to call whenever the checks of a node change. The limits are those of its start. */
+export function createCapacityWarning(atStart: Configuration, openFilesMax: number, logger: Pick<Logger, 'warn'>): (load: Load) => void {
+  const limits = limitsOf(atStart, openFilesMax);
+  let warnedOf = 0;
+  return (load) => {
+    const { needed, problems } = assess(limits, load);
+    if (Math.abs(needed - warnedOf) <= warnedOf * changeMin) return;
+    warnedOf = problems.length > 0 ? needed : 0;
+    for (const { message, remedy } of problems) logger.warn({ reason: message, remedy }, 'too few concurrent checks allowed');
+  };
 }
 
-interface Load {
+/** Servers with the same endpoint and settings share one check. */
+export function loadOfScheduled(scheduled: readonly ScheduledCheck[]): Load {
+  const entryOf = ({ intervalMs, retries, check }: ScheduledCheck) =>
+    [JSON.stringify([intervalMs, retries?.intervalMs, check]), withRetries({ timeoutMs: check.timeoutMs, intervalMs }, retries)] as const;
+  return { count: scheduled.length, checks: () => [...new Map(scheduled.map(entryOf)).values()] };
+}
+
+export function loadOfMonitors(monitors: readonly MonitorSettings[]): Load {
+  const timesOf = (each: MonitorSettings) =>
+    each.cron === undefined ? { timeoutMs: durationMs(each.timeout), intervalMs: intervalMsOf(each) } : always;
+  return { count: monitors.length, checks: () => monitors.map(timesOf) };
+}
+
+export interface Load {
   /** Not less than the number of checks. */
   readonly count: number;
   readonly checks: () => readonly CheckTimes[];
@@ -69,20 +108,14 @@ function withRetries({ timeoutMs, intervalMs }: CheckTimes, retries: Retries | u
   return { timeoutMs: timeoutMs * (isRetried ? (retries?.thresholds.failure ?? 1) : 1), intervalMs };
 }
 
-const loadOf: Readonly<Record<Configuration['mode'], (configuration: Configuration) => Load>> = {
+export const loadOf: Readonly<Record<Configuration['mode'], (configuration: Configuration) => Load>> = {
   overwatch: (configuration) => ({
     count: configuration.overwatch.validation.enabled ? configuration.regions.reduce((sum, { servers }) => sum + servers.length, 0) : 0,
     checks: () => checksOfServers(configuration),
   }),
   // An agent has few backends, and those start together.
   agent: ({ agent }) => ({ count: agent?.backends.length ?? 0, checks: () => agent?.backends.map(() => always) ?? [] }),
-  monitor: ({ monitor }) => ({
-    count: monitor?.monitors.length ?? 0,
-    checks: () =>
-      monitor?.monitors.map((each) =>
-        each.cron === undefined ? { timeoutMs: durationMs(each.timeout), intervalMs: intervalMsOf(each) } : always,
-      ) ?? [],
-  }),
+  monitor: ({ monitor }) => loadOfMonitors(monitor?.monitors ?? []),
 };
 
 /** Servers of a region with the same endpoint and settings share one check. */

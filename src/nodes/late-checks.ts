@@ -1,15 +1,14 @@
-/** Reports late checks of an overwatch or a monitor node: beforehand in the log, and while they are late in the API and the metrics. */
+/** Reports late checks of an overwatch or a monitor node in the API and the metrics. */
 import { z } from 'zod';
 import { noQuery, routeSchema, viewerAccess } from '../api/http/shapes.ts';
 import type { Routes } from '../api/routes/route-context.ts';
 import type { Listener } from '../engine/engine.ts';
 import { durationText } from '../events/values/duration.ts';
-import { fileLimitRemedy, logCapacityProblems } from '../health/capacity.ts';
+import { fileLimitRemedy } from '../health/capacity.ts';
 import { type Delay, lateMsMin, reportedMs } from '../health/lateness.ts';
 import { timestamp } from '../history/answer-shapes.ts';
 import { delayCauses, delayMetric } from '../metrics/check-delays.ts';
 import type { Clock } from '../platform/clock.ts';
-import { openFilesLimit } from '../platform/file-limit.ts';
 import type { Node } from './node.ts';
 
 const delaySchema = z.strictObject({
@@ -29,14 +28,6 @@ export interface LateChecksOptions {
 }
 
 export function reportLateChecks(node: Node, options: LateChecksOptions): void {
-  const logCapacity = () => {
-    const active = node.engine.state.configuration;
-    if (active !== undefined) logCapacityProblems(active.configuration, openFilesLimit(), node.logger);
-  };
-  node.onStart(logCapacity);
-  node.onReload((applied) => {
-    if (applied) logCapacity();
-  });
   const dropped = followDroppedResults(node.world.clock);
   const delays = () => [...options.delays(), ...dropped.delays()];
   node.onChange(dropped.listener);

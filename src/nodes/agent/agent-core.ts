@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { durationMs } from '../../events/values/duration.ts';
 import type { Gossip } from '../../gossip/host/gossip.ts';
-import { logCapacityProblems } from '../../health/capacity.ts';
+import { createCapacityWarning, loadOf } from '../../health/capacity.ts';
 import { type Checks, createChecks } from '../../health/check-kinds.ts';
 import { countDiscardedResults } from '../../health/discarded-results.ts';
 import { createTlsContexts } from '../../health/tls-contexts.ts';
@@ -120,7 +120,7 @@ export function createAgentCore(options: AgentCoreOptions): AgentCore {
   const containers = openAgentContainers({ settings, hostAddress: overwatches.hostAddress, clock, logger, changed: containersChanged });
   closers.push(() => containers.stop());
   const reportFor = (active: Configuration) => {
-    logCapacityProblems(active, openFilesLimit(), logger);
+    createCapacityWarning(active, openFilesLimit(), logger)(loadOf.agent(active));
     return createAgentReport({
       configuration: active,
       clock,

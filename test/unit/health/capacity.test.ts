@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { configuration } from '../../../src/events/settings/configuration.ts';
-import { capacityProblems } from '../../../src/health/capacity.ts';
+import { capacityProblems, createCapacityWarning, loadOfScheduled } from '../../../src/health/capacity.ts';
+import type { ScheduledCheck } from '../../../src/health/health-checker.ts';
 
 const many = <T>(count: number, make: (index: number) => T) => Array.from({ length: count }, (_, index) => make(index));
 const server = (index: number) => ({ service: 'app.example.com', address: '192.0.2.1', port: index + 1 });
@@ -73,3 +74,24 @@ for (const [name, written, openFilesMax, expected] of [
     );
   });
 }
+
+test('warns of scheduled checks that are not in the file, and again only when the need changes much', () => {
+  const remedies: string[] = [];
+  const logger = { warn: ({ remedy }: { readonly remedy: string }) => remedies.push(remedy) } as unknown as Parameters<
+    typeof createCapacityWarning
+  >[2];
+  const warn = createCapacityWarning(configuration.parse(overwatch([], limited)), 65_536, logger);
+  const assign = (count: number, endpoints = count) =>
+    warn(
+      loadOfScheduled(
+        many(count, (index) => ({ intervalMs: 5_000, check: { port: index % endpoints, timeoutMs: 2_500 } }) as ScheduledCheck),
+      ),
+    );
+  assign(1_000, 10);
+  assert.equal(remedies.length, 0);
+  for (const count of [1_000, 1_000, 1_100, 2_000, 100, 2_000]) assign(count);
+  assert.deepEqual(
+    remedies.map((remedy) => Number(remedy.split(' ').at(-1))),
+    [1_164, 2_264, 2_264],
+  );
+});

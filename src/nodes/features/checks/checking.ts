@@ -36,6 +36,8 @@ export interface CheckingParts {
   readonly maxConcurrent: number;
   readonly secrets: ActiveSecrets;
   readonly logger: Logger;
+  /** Called with each list of scheduled checks. */
+  readonly assigned?: (scheduled: readonly ScheduledCheck[]) => void;
   /** Default: those that connect to the servers. */
   readonly checks?: Checks;
 }
@@ -76,6 +78,7 @@ export function prepareChecks(
     assign() {
       const scheduled = targets();
       if (scheduled.length >= serversForThread && parts.checks === undefined) thread.enable();
+      parts.assigned?.(scheduled);
       checker.setChecks(scheduled);
     },
     stop: () => checker.stop().then(thread.close),

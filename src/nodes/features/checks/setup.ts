@@ -1,5 +1,6 @@
 /** Health checks of the servers, from this node and from vantage points, and the statuses that result. */
-import { concurrentChecksWithinFileLimit } from '../../../platform/file-limit.ts';
+import { createCapacityWarning, loadOfScheduled } from '../../../health/capacity.ts';
+import { concurrentChecksWithinFileLimit, openFilesLimit } from '../../../platform/file-limit.ts';
 import { reportLateChecks } from '../../late-checks.ts';
 import type { Node } from '../../node.ts';
 import { backendRoutes } from './backend-routes.ts';
@@ -18,10 +19,12 @@ export function setupChecks(node: Node): ServerChecks {
   const { engine, world, logger, secrets } = node;
   const configured = node.configuration.overwatch.validation.max_concurrent;
   const maxConcurrent = concurrentChecksWithinFileLimit(configured, logger);
+  const warnOfCapacity = createCapacityWarning(node.configuration, openFilesLimit(), logger);
   const { checker, vantagePoints, targets, assign, stop, reloadFiles, discardedResults } = prepareChecks(node, {
     maxConcurrent,
     secrets,
     logger,
+    assigned: (scheduled) => warnOfCapacity(loadOfScheduled(scheduled)),
   });
   const isReady = createHealthReadiness({ engine, clock: world.clock, targets });
   node.onChange(afterServersChanged(assign));

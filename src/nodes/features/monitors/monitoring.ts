@@ -1,6 +1,9 @@
 /** Runs the checks of the monitors in the state, and updates their list when monitors change. */
+
 import type { Listener } from '../../../engine/engine.ts';
+import { createCapacityWarning, loadOfMonitors } from '../../../health/capacity.ts';
 import { createChecks } from '../../../health/check-kinds.ts';
+import { openFilesLimit } from '../../../platform/file-limit.ts';
 import type { Node } from '../../node.ts';
 import type { MonitorAccess } from './routes.ts';
 import { createRunner, type Runner } from './runner.ts';
@@ -20,12 +23,17 @@ export interface MonitoringOptions {
 }
 
 /** Runs nothing before the runner has a term. */
-export function prepareMonitoring({ engine, world, onChange }: Node, options: MonitoringOptions): Monitoring {
+export function prepareMonitoring({ engine, world, onChange, configuration, logger }: Node, options: MonitoringOptions): Monitoring {
   const { maxConcurrent, secrets, checkStarted: started } = options;
   const checks = createChecks();
   const runner = createRunner({ clock: world.clock, checks, maxConcurrent, started, record: (event) => engine.observe(event) });
   const monitors = scheduledMonitors(engine.state.monitors, secrets);
-  const assign = () => runner.setMonitors(monitors());
+  const warnOfCapacity = createCapacityWarning(configuration, openFilesLimit(), logger);
+  const assign = () => {
+    const scheduled = monitors();
+    warnOfCapacity(loadOfMonitors(scheduled.map(({ settings }) => settings)));
+    runner.setMonitors(scheduled);
+  };
   onChange(afterMonitorsChanged(assign));
   return {
     runner,
