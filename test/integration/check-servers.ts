@@ -1,8 +1,9 @@
 /** Test servers with different behaviour on loopback, and check targets for them. Each server closes with its test. */
 import { readFileSync } from 'node:fs';
-import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import type { TestContext } from 'node:test';
 import { createServer as createTlsServer, type TLSSocket, type TlsOptions } from 'node:tls';
+import { Worker } from 'node:worker_threads';
 import type { CheckTarget } from '../../src/health/check.ts';
 
 const tlsFixture = (file: string) => readFileSync(new URL(`../fixtures/tls/${file}`, import.meta.url), 'utf8');
@@ -95,5 +96,28 @@ export async function closedPort(): Promise<number> {
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as AddressInfo;
   await new Promise((resolve) => server.close(resolve));
+  return port;
+}
+
+/** Listens and never accepts: when its queue is full, the kernel does not respond to connections. */
+const neverAccepts = `
+  const { createServer } = require('node:net');
+  const { parentPort } = require('node:worker_threads');
+  const server = createServer().listen({ port: 0, host: '127.0.0.1', backlog: 1 }, () => {
+    parentPort.postMessage(server.address().port);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+  });`;
+
+/** A port on which connections get no response. */
+export async function silentPort(context: TestContext): Promise<number> {
+  const worker = new Worker(neverAccepts, { eval: true });
+  context.after(() => worker.terminate());
+  const port = await new Promise<number>((resolve) => worker.once('message', resolve));
+  for (let queued = 0; queued < 2; queued++) {
+    const socket = connect(port, '127.0.0.1');
+    socket.on('error', () => {});
+    context.after(() => socket.destroy());
+    await new Promise((resolve) => socket.once('connect', resolve));
+  }
   return port;
 }

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
-import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { test } from 'node:test';
-import { Worker } from 'node:worker_threads';
-import { closedPort, target, tcpServer } from './check-servers.ts';
+import { closedPort, silentPort, target, tcpServer } from './check-servers.ts';
 import { run } from './run-check.ts';
 
 test('an accepting port is healthy, measured, and closed without sending data', async (context) => {
@@ -72,25 +71,8 @@ test('a closed port is unhealthy', async () => {
   assert.ok(result.connectUs !== null);
 });
 
-/** Listens and never accepts: when its queue is full, the kernel does not respond to connections. */
-const neverAccepts = `
-  const { createServer } = require('node:net');
-  const { parentPort } = require('node:worker_threads');
-  const server = createServer().listen({ port: 0, host: '127.0.0.1', backlog: 1 }, () => {
-    parentPort.postMessage(server.address().port);
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
-  });`;
-
 test('a server that never accepts fails with a timeout while connecting', async (context) => {
-  const worker = new Worker(neverAccepts, { eval: true });
-  context.after(() => worker.terminate());
-  const port = await new Promise<number>((resolve) => worker.once('message', resolve));
-  for (let queued = 0; queued < 2; queued++) {
-    const socket = connect(port, '127.0.0.1');
-    socket.on('error', () => {});
-    context.after(() => socket.destroy());
-    await new Promise((resolve) => socket.once('connect', resolve));
-  }
+  const port = await silentPort(context);
   const result = await run(target({ type: 'tcp', port, timeoutMs: 100 }));
   assert.equal(result.error, 'no answer within 100ms (connecting)');
   assert.ok(result.totalUs >= 99_000, `${result.totalUs}`);

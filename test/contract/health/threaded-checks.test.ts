@@ -1,14 +1,13 @@
 /** The checks in the thread send the same bytes and give the same results as those with Node's sockets, against the same servers. */
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
-import { connect, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { after, type TestContext, test } from 'node:test';
-import { Worker } from 'node:worker_threads';
 import fc from 'fast-check';
 import type { Check, CheckTarget, FullResult } from '../../../src/health/check.ts';
 import { createChecks } from '../../../src/health/check-kinds.ts';
 import { createThreadedChecks } from '../../../src/health/threaded-checks.ts';
-import { answerWith, closedPort, ok, target, tcpServer } from '../../integration/check-servers.ts';
+import { answerWith, closedPort, ok, silentPort, target, tcpServer } from '../../integration/check-servers.ts';
 
 const reference = createChecks();
 let handedOver = 0;
@@ -92,22 +91,8 @@ test('judges plain responses by itself, and closes without a reset', async (cont
   }
 });
 
-/** Listens and never accepts: when its queue is full, the kernel does not respond to connections. */
-const neverAccepts = `
-  const server = require('node:net').createServer().listen({ port: 0, host: '127.0.0.1', backlog: 1 }, () => {
-    require('node:worker_threads').parentPort.postMessage(server.address().port);
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
-  });`;
-
 test('reports connections that are refused or not answered', async (context) => {
-  const worker = new Worker(neverAccepts, { eval: true });
-  context.after(() => worker.terminate());
-  const port = await new Promise<number>((resolve) => worker.once('message', resolve));
-  for (let queued = 0; queued < 2; queued++) {
-    const socket = connect(port, '127.0.0.1').on('error', () => {});
-    context.after(() => socket.destroy());
-    await new Promise((resolve) => socket.once('connect', resolve));
-  }
+  const port = await silentPort(context);
   for (const type of ['tcp', 'http'] as const) {
     const refused = await assertSame(target({ type, port: await closedPort() }));
     const silent = await assertSame(target({ type, port, timeoutMs: 100 }));

@@ -54,6 +54,7 @@ const accesses: Readonly<Record<string, 'open' | Role>> = {
   'POST /regions/{name}/reset': 'operator',
   'GET /health/servers': 'viewer',
   'GET /health/regions': 'viewer',
+  'GET /health/delays': 'viewer',
   'GET /health/vantage-points': 'viewer',
   'GET /leases': 'viewer',
   'GET /traffic': 'viewer',
