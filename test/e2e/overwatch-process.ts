@@ -2,6 +2,7 @@
  * A real overwatch in its own process, from the built program, in a temporary folder; real web servers for its health checks;
  * and a DNS client. For tests of the behaviour that users and clients see.
  */
+
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createSocket } from 'node:dgram';
@@ -13,6 +14,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { decode, encode, type RecordType } from 'dns-packet';
 import { freePort as freePortOn } from '../../src/demo/ports.ts';
+import { deadlineSignal } from '../../src/platform/deadline-signal.ts';
 import { until } from '../support/until.ts';
 
 export const program = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
@@ -189,7 +191,7 @@ export async function makeFolder(options: {
 /** The addresses in the DNS answer, sorted; or the response code without any. Rejects after five seconds, or at the signal. */
 export async function resolve(dnsPort: number, name = 'app.demo.local', type: RecordType = 'A', signal?: AbortSignal): Promise<string> {
   const socket = createSocket('udp4');
-  const ended = AbortSignal.any([AbortSignal.timeout(5_000), ...(signal === undefined ? [] : [signal])]);
+  const ended = deadlineSignal(5_000, signal);
   try {
     socket.send(encode({ type: 'query', id: 7, questions: [{ type, name }] }), dnsPort, '127.0.0.1');
     const [message] = (await once(socket, 'message', { signal: ended })) as [Buffer];

@@ -83,7 +83,9 @@ describe('vantage points', () => {
     const { port } = await runApi(test, { configuration, tokens });
     const { repeat, votes, recorded } = open(test, [pointAt('va', port)]);
     repeat(checkOf(healthy, { path: '/up', method: 'POST', host: 'app.internal', expectedBody: 'well' }));
+    await votes(1);
     repeat(checkOf(healthy, { expectedBody: 'ill' }));
+    await votes(2);
     repeat(checkOf(failing));
     await votes(3);
     assert.deepEqual(

@@ -249,8 +249,8 @@ export function ask<B = unknown>(
         });
         response.on('error', reject).on('end', () => {
           const status = response.statusCode ?? 0;
-          // Bundles are compressed files.
-          const isJson = received !== '' && response.headers['content-type'] !== 'application/gzip';
+          // Bundles and exports are files.
+          const isJson = received !== '' && !/gzip|csv|ndjson/.test(response.headers['content-type'] ?? '');
           resolve({ status, headers: response.headers, body: (isJson ? JSON.parse(received) : undefined) as B });
         });
       },

@@ -1,7 +1,9 @@
 /** Requests to a nameserver over TCP, signed with TSIG. Each has a connection of its own. */
+
 import { randomInt } from 'node:crypto';
 import { connect } from 'node:net';
 import type { Clock } from '../../platform/clock.ts';
+import { deadlineSignal } from '../../platform/deadline-signal.ts';
 import { endpointText } from '../../projections/endpoint.ts';
 import { DnsUpdateError, invalidResponse } from './dns-update-error.ts';
 import { encodeRequest, parseResponse, type Request, type Response, rcodes } from './message.ts';
@@ -51,7 +53,7 @@ export function createNameserver({ address, port, key, clock }: NameserverOption
     const request = { ...fields, id: randomInt(65_536) };
     const { bytes, mac } = signRequest(encodeRequest(request), key, nowSeconds());
     const verify = responseVerifier(key, mac);
-    const deadline = AbortSignal.any([signal, AbortSignal.timeout(Math.ceil(timeoutMs))]);
+    const deadline = deadlineSignal(Math.ceil(timeoutMs), signal);
     for await (const message of messagesOverTcp(address, port, bytes, deadline)) {
       if (message instanceof Error) {
         signal.throwIfAborted();

@@ -2,10 +2,12 @@
  * Queries one server of the parent for the DS records of a zone (RFC 4035 section 3.1.4.1), over UDP and, if truncated,
  * over TCP. Only authoritative answers to the query count; every failure is returned as a message, never thrown.
  */
+
 import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { connect, isIPv6 } from 'node:net';
 import { type DecodedPacket, decode, encode } from 'dns-packet';
+import { deadlineSignal } from '../../../platform/deadline-signal.ts';
 import { endpointText } from '../../../projections/endpoint.ts';
 import { dnsLimits } from '../../protocol/limits.ts';
 import { keyLimits } from './limits.ts';
@@ -38,7 +40,7 @@ export async function queryDs(
   zone: string,
   { signal, answerMs = keyLimits.answerMs }: DsQueryOptions = {},
 ): Promise<DsAnswer> {
-  const deadline = () => AbortSignal.any([AbortSignal.timeout(answerMs), ...(signal === undefined ? [] : [signal])]);
+  const deadline = () => deadlineSignal(answerMs, signal);
   const where = endpointText(server.address, server.port);
   for (let attempt = 1; ; attempt += 1) {
     const query = queryFor(zone);

@@ -1,0 +1,12 @@
+/**
+ * A signal that aborts after a time, or with another signal. On Node 20, `AbortSignal.any` refers to a signal of `AbortSignal.timeout` only
+ * weakly, so a garbage collection can remove the timeout, and the operation then waits for ever.
+ */
+
+export function deadlineSignal(timeoutMs: number, signal?: AbortSignal): AbortSignal {
+  const timeout = new AbortController();
+  const deadline = AbortSignal.any(signal === undefined ? [timeout.signal] : [signal, timeout.signal]);
+  const expire = (_kept: AbortSignal) => timeout.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError'));
+  setTimeout(expire, timeoutMs, deadline).unref();
+  return deadline;
+}
