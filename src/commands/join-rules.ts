@@ -1,4 +1,4 @@
-/** Who may invite, which overwatch may join, and in which region an agent does. Each rule throws a `ProgramError` for the joining host. */
+/** The rules for invitations, for joining overwatches and for the region of a joining agent. Each rule throws a `ProgramError` for the joining host. */
 import { ProgramError } from '../errors/program-error.ts';
 import { isRemoved, type Member } from '../projections/peers.ts';
 import type { Configured } from './intent-values.ts';

@@ -22,7 +22,7 @@ function isJson(value: unknown, depth: number): boolean {
   return isPlain && depth < depthMax && Object.values(value).every((inner) => isJson(inner, depth + 1));
 }
 
-/** `z.json()` is recursive, and zod then records every object of the enclosing event to find cycles, which doubles the cost of parsing. */
+/** `z.json()` is recursive, and zod then records every object of the enclosing event to find cycles, which slows a large merge. */
 const json = z.unknown().refine((value) => isJson(value, 0), `expected JSON with at most ${depthMax} levels`) as z.ZodType<Json, Json>;
 
 /** `time`: timestamps in the log, and milliseconds from now between peers, because their clocks differ. */
