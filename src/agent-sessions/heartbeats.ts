@@ -31,6 +31,7 @@ import type { Clock } from '../platform/clock.ts';
 import { staleSinceOf } from '../projections/agent-status.ts';
 import { servicesOfAgent } from '../projections/claims.ts';
 import { ttlSecondsOf } from '../projections/configuration.ts';
+import { contestedNamesOf } from '../projections/contested-names.ts';
 import { serverOf } from '../projections/registry.ts';
 import type { State } from '../projections/state.ts';
 import { hasProven } from '../projections/wildcards.ts';
@@ -140,7 +141,9 @@ export function createHeartbeatReceiver(options: HeartbeatOptions): HeartbeatRec
       if (outcome.events.length === 0) return;
       counts.acknowledged += 1;
       const rejected = rejectedBackend(state, agent, outcome.events);
-      const ack = { type: 'ack', overwatch, boot, sequence, ttlSeconds: longestTtl(state, agent), rejected } as const;
+      const names = contestedNamesOf(state.labels, agent);
+      const contested = names.length === 0 ? undefined : names;
+      const ack = { type: 'ack', overwatch, boot, sequence, ttlSeconds: longestTtl(state, agent), rejected, contested } as const;
       messenger.answer(agent, from, 'ack', encodeAuthenticated(ack, key));
     });
   }
@@ -174,7 +177,8 @@ export function createHeartbeatReceiver(options: HeartbeatOptions): HeartbeatRec
       hintAtNewTokens(session, agent, from);
       options.authenticated?.(message, from, session);
       const heartbeat = heartbeatOf(message);
-      if (heartbeatNeedsCommand(state, heartbeat))
+      // Only a command is acknowledged, and the acknowledgement has the contested names.
+      if (heartbeatNeedsCommand(state, heartbeat) || contestedNamesOf(state.labels, agent).length > 0)
         return submitChange({ kind: 'receiveClaims', heartbeat, labelled: labelledIn(message) }, from, session);
       received(agent, from);
       budget.spend(agent, 1, heartbeatBytes);
@@ -196,8 +200,8 @@ function heartbeatOf({ agent, boot, sequence, intervalMs, signals, claims }: Mes
 }
 
 function labelledIn({ claims }: MessageOf<'heartbeat'>): readonly LabelledBackend[] {
-  return (claims?.backends ?? []).flatMap(({ service, address, port, labels = [] }) =>
-    labels.length === 0 ? [] : [{ service, address, port, labels: [...labels] }],
+  return (claims?.backends ?? []).flatMap(({ service, address, port, labels = [], derived }) =>
+    labels.length === 0 && derived === undefined ? [] : [{ service, address, port, labels: [...labels], ...(derived && { derived }) }],
   );
 }
 
@@ -210,7 +214,7 @@ function claimsOf({
   return {
     missedThreshold,
     ...(predictive !== null && { predictive }),
-    backends: backends.map(({ labels: _, ...backend }) => backend),
+    backends: backends.map(({ labels: _, derived: __, ...backend }) => backend),
     ...(host !== null && { host: hostOf(host) }),
   };
 }

@@ -4,6 +4,9 @@ import type { Heartbeat, LabelledBackend } from '../events/heartbeats.ts';
 import { backendKey } from '../projections/claims.ts';
 import type { State } from '../projections/state.ts';
 
+const textOf = ({ labels, derived }: LabelledBackend) => JSON.stringify([labels, derived?.name, derived?.project]);
+const isSame = (known: LabelledBackend | undefined, reported: LabelledBackend) => known !== undefined && textOf(known) === textOf(reported);
+
 /** `before` and `after` the events about servers, so that a server is never registered without its labels. */
 export function labelChanges(
   { labels: recorded }: Pick<State, 'labels'>,
@@ -16,7 +19,9 @@ export function labelChanges(
     backends.length === 0 ? [] : [{ type: 'labels.changed', data: { agent, backends } }];
   const current = new Set(reported.map(backendKey));
   return {
-    before: event(reported.filter((backend) => JSON.stringify(known.get(backendKey(backend))?.labels) !== JSON.stringify(backend.labels))),
-    after: event([...known].flatMap(([key, backend]) => (current.has(key) ? [] : [{ ...backend, labels: [] }]))),
+    before: event(reported.filter((backend) => !isSame(known.get(backendKey(backend)), backend))),
+    after: event(
+      [...known].flatMap(([key, { service, address, port }]) => (current.has(key) ? [] : [{ service, address, port, labels: [] }])),
+    ),
   };
 }

@@ -133,15 +133,17 @@ export const labelledBackend = z.strictObject({
   service: serviceName,
   address,
   port,
-  /** As `name=value`. Empty: it has none any more. */
+  /** As `name=value`. Empty: it has none. */
   labels: z.array(z.string().min(1).max(containerLabelsMax.bytes)).max(containerLabelsMax.count),
+  /** Set if no label has the name of the service: its name without a project, and its Compose project. */
+  derived: z.strictObject({ name: serviceName, project: z.string().min(1).max(255).nullable() }).optional(),
 });
 export type LabelledBackend = z.output<typeof labelledBackend>;
 
 export const labelsChanged = defineEvent({
   type: 'labels.changed',
   code: 120,
-  meaning: 'The containers behind these backends of an agent have other labels for Traefik.',
+  meaning: 'The containers behind these backends of an agent have other labels for Traefik, or another Compose project.',
   data: z.strictObject({ agent: agentName, backends: z.array(labelledBackend).min(1).max(claimedBackendsMax) }),
 });
 

@@ -72,8 +72,11 @@ const backend = recordOf(
     /** Reason of the drain; null: not draining. */
     draining: nullable(text(1, reasonBytesMax)),
   },
-  /** For Traefik, as `name=value`. Only for an overwatch that `readsLabels`. */
-  { labels: optional(listOf(text(1, containerLabelsMax.bytes), containerLabelsMax.count)) },
+  /** Only for an overwatch that `readsLabels`. See `labelledBackend` in `events/heartbeats.ts`. */
+  {
+    labels: optional(listOf(text(1, containerLabelsMax.bytes), containerLabelsMax.count)),
+    derived: optional(recordOf({ name: service, project: nullable(text(1, 255)) })),
+  },
 );
 
 const restart = recordOf({
@@ -172,8 +175,12 @@ const layouts = {
 const added = {
   /** Only for an agent after 0.1: earlier ones reject the message. */
   accept: { readsLabels: optional(boolean) },
-  /** The first backend whose claim has no effect, and why. */
-  ack: { rejected: nullable(recordOf({ reason: oneOf(agentRejectionReasons), service, address })) },
+  ack: {
+    /** The first backend whose claim has no effect, and why. */
+    rejected: nullable(recordOf({ reason: oneOf(agentRejectionReasons), service, address })),
+    /** Derived names of the agent that another application has too. */
+    contested: optional(listOf(service, backendsMax)),
+  },
 } as const;
 
 type Layouts = typeof layouts;

@@ -1,4 +1,4 @@
-/** The labels for Traefik of the backends of each agent, as they were written. `labels/label-routers.ts` gives them their meaning. */
+/** The labels for Traefik of the backends of each agent, as they were written, and where derived names come from. */
 import type { DataOf } from '../events/event.ts';
 import type { LabelledBackend } from '../events/heartbeats.ts';
 import { backendKey } from './claims.ts';
@@ -12,7 +12,7 @@ export type ContainerLabels = Map<string, Map<string, LabelledBackend>>;
 export function evolveLabels(labels: ContainerLabels, { agent, backends }: DataOf<'labels.changed'>): readonly string[] {
   const own = getOrCreate(labels, agent, () => new Map());
   for (const backend of backends) {
-    if (backend.labels.length > 0) own.set(backendKey(backend), backend);
+    if (backend.labels.length > 0 || backend.derived !== undefined) own.set(backendKey(backend), backend);
     else own.delete(backendKey(backend));
   }
   if (own.size === 0) labels.delete(agent);
@@ -20,6 +20,12 @@ export function evolveLabels(labels: ContainerLabels, { agent, backends }: DataO
 }
 
 /** Those of the agent that is assigned to the server; undefined: it has none. */
+export function labelledOn(labels: ContainerLabels, server: Server): LabelledBackend | undefined {
+  return server.agent === undefined ? undefined : labels.get(server.agent)?.get(backendKey(server));
+}
+
+/** Its labels for Traefik, to which `labels/label-routers.ts` gives their meaning; undefined: it has none. */
 export function labelsOn(labels: ContainerLabels, server: Server): readonly string[] | undefined {
-  return server.agent === undefined ? undefined : labels.get(server.agent)?.get(backendKey(server))?.labels;
+  const own = labelledOn(labels, server)?.labels;
+  return own?.length === 0 ? undefined : own;
 }

@@ -8,6 +8,7 @@
  *     3     region-drain    its region is drained completely; also against `up`   draining
  *     3     cordon          its agent claims it, and is cordoned                  draining
  *     4     agent-drain     its agent drains it                                   draining
+ *     5     registration    another application has the same derived name         unhealthy: `contested-names.ts`
  *     5     agent-claim     its agent's check has a command, and fails            unhealthy
  *     5     liveness        an unconfirmed container that is not unhealthy        stale: `container-servers.ts`
  *     5     validation      any status, and its agent is not stale, or it has none  healthy / unhealthy
@@ -32,6 +33,7 @@ import type { Liveness } from './agent-status.ts';
 import { isValidationEnabled, waitsForFirstCheck } from './checks.ts';
 import { type ActiveClaim, claimOn } from './claims.ts';
 import { isUnconfirmed } from './container-servers.ts';
+import { nameConflictOf } from './contested-names.ts';
 import { cordonText } from './cordons.ts';
 import { getOrCreate } from './endpoint.ts';
 import { type BackendHealth, healthOf } from './health.ts';
@@ -156,6 +158,9 @@ function originOf(state: State, entry: Entry | undefined): Pick<EffectiveStatus,
 /** Ranks 5 to 8: the status without overrides, cordons and drains. */
 export function observedStatusOf(state: State, server: Server): EffectiveStatus {
   const { service, address, port } = server;
+  const conflict = nameConflictOf(state, server);
+  if (conflict !== undefined)
+    return { status: 'unhealthy', decidedBy: 'registration', since: server.registeredAt, reason: conflict, causes: [server.position] };
   const health = isValidationEnabled(state.configuration) ? healthOf(state.health, service, address, port) : undefined;
   const drain = server.agent === undefined ? undefined : agentDrainOn(state.agentDrains, service, address, port);
   if (drain?.reason === commandCheckFails && drain.agent === server.agent) {

@@ -141,8 +141,8 @@ function copyOfServices(state: State, services: readonly string[], agents: Reado
     geoDatabase: state.geoDatabase,
     // Latencies select among the answers, and do not change them.
     latencies: new Map(),
-    // Monitors and labels do not affect answers.
-    labels: new Map(),
+    labels: ofAgents(state.labels, (labels) => new Map(labels)),
+    // Monitors do not affect answers.
     monitors: new Map(),
     leases: new Map(),
     serverLatencies: only(state.serverLatencies, (latencies) => new Map(latencies)),

@@ -487,10 +487,19 @@ const facts: { readonly [T in EventType]: fc.Arbitrary<NewEventOf<T>['data']> } 
   'container.restarted': record({ agent: agentName, container: label, reason: sentence(100), at: moment }),
   'labels.changed': record({
     agent: agentName,
-    backends: fc.array(record({ service: domainName, address, port, labels: fc.array(sentence(100), { maxLength: 2 }) }), {
-      minLength: 1,
-      maxLength: 2,
-    }),
+    backends: fc.array(
+      record({
+        service: domainName,
+        address,
+        port,
+        labels: fc.array(sentence(100), { maxLength: 2 }),
+        derived: record({ name: domainName, project: fc.option(label) }),
+      }),
+      {
+        minLength: 1,
+        maxLength: 2,
+      },
+    ),
   }),
   'drain.started': drained,
   'drain.ended': drained,

@@ -2,12 +2,14 @@
  * Names for containers whose labels have none. The base is the Compose service, else the service of `opengslb deploy`, else the container.
  *
  *     container                                                    name
- *     of a project, and one outside it has the same base           BASE-PROJECT, as in Traefik, with the reason
+ *     of a project, and one outside it has or had the same base    BASE-PROJECT, as in Traefik, with the reason
  *     any other                                                    BASE
  *     its name was changed, and is that of another application     problem
  *
- * Characters that a host name cannot have become hyphens.
+ * Characters that a host name cannot have become hyphens. Overwatches compare the containers of different hosts: `projections/contested-names.ts`.
  */
+import type { LabelledBackend } from '../../events/heartbeats.ts';
+import { serviceName } from '../../events/values/scalars.ts';
 import type { LabelProblem } from '../../labels/label-table.ts';
 import type { Container } from './container.ts';
 
@@ -17,6 +19,8 @@ export const deployedServiceLabel = 'opengslb-deployment-service';
 export interface DerivedName {
   /** Undefined: it has none. */
   readonly name: string | undefined;
+  /** What overwatches compare. */
+  readonly source?: LabelledBackend['derived'];
   /** Why it has not the name of its base. */
   readonly problem?: LabelProblem;
 }
@@ -24,7 +28,7 @@ export interface DerivedName {
 type Named = Pick<Container, 'name' | 'labels'>;
 
 const baseOf = ({ name, labels }: Named) => (labels['com.docker.compose.service'] ?? labels[deployedServiceLabel] ?? name).toLowerCase();
-const projectOf = ({ labels }: Named) => labels['com.docker.compose.project'];
+const projectOf = ({ labels }: Named) => labels['com.docker.compose.project'] || undefined;
 const isSameApplication = (one: Named, other: Named) => baseOf(one) === baseOf(other) && projectOf(one) === projectOf(other);
 const hostName = (text: string) =>
   text
@@ -32,34 +36,42 @@ const hostName = (text: string) =>
     .replaceAll(/[^a-z0-9.-]/g, '-')
     .replaceAll(/(?<=^|\.)-+|(?<!-)-+(?=\.|$)/g, '');
 
+/** Names that several applications had at once. When one of them stops, the other must not take the name. */
+export interface ContestedNames {
+  has(name: string): boolean;
+  add(name: string): void;
+}
+
 export interface Naming {
   readonly domain: string;
   /** Whether the configuration has this name, which then stays as it is. */
   readonly isListed: (name: string) => boolean;
-  /** Bases that several applications had at once; it is added to. When one of them stops, the other must not take the name. */
-  readonly contested: Set<string>;
+  readonly contested: ContestedNames;
 }
 
 /** `all`: the containers that need a name. */
 export function derivedNames<C extends Named>(all: readonly C[], { domain, isListed, contested }: Naming): ReadonlyMap<C, DerivedName> {
   const named = all.map((container) => {
     const [base, project] = [baseOf(container), projectOf(container)];
-    if (all.some((other) => baseOf(other) === base && projectOf(other) !== project)) contested.add(base);
-    const hasProject = project !== undefined && contested.has(base);
     const written = `${base}.${domain}`;
-    const name = !hasProject && isListed(written) ? written : `${hostName(hasProject ? `${base}-${project}` : base)}.${domain}`;
-    return { container, hasProject, written, name };
+    const plain = isListed(written) ? written : `${hostName(base)}.${domain}`;
+    if (all.some((other) => baseOf(other) === base && projectOf(other) !== project)) contested.add(plain);
+    const hasProject = project !== undefined && contested.has(plain);
+    const name = hasProject ? `${hostName(`${base}-${project}`)}.${domain}` : plain;
+    const { data = name } = serviceName.safeParse(plain);
+    const source = { name: data, project: project === undefined ? null : project.replaceAll(/[^\w.-]/g, '-').slice(0, 255) };
+    return { container, hasProject, written, name, source };
   });
   const remedy = 'give it a name with a rule of Traefik, or with the label opengslb.service';
   return new Map(
-    named.map(({ container, hasProject, written, name }): [C, DerivedName] => {
+    named.map(({ container, hasProject, written, name, source }): [C, DerivedName] => {
       const owner =
         name === written ? undefined : named.find((other) => other.name === name && !isSameApplication(other.container, container));
       if (owner !== undefined)
         return [container, { name: undefined, problem: { reason: `its name ${name} is also that of ${owner.container.name}`, remedy } }];
-      if (!hasProject) return [container, { name }];
-      const reason = `it is ${name} instead of ${written}, because that is also the name of a container outside its Compose project`;
-      return [container, { name, problem: { reason, remedy } }];
+      if (!hasProject) return [container, { name, source }];
+      const reason = `it is ${name} instead of ${written}, because a container outside its Compose project has or had that name, on this or another host`;
+      return [container, { name, source, problem: { reason, remedy } }];
     }),
   );
 }

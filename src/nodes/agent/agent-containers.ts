@@ -5,6 +5,7 @@
 import type { Container } from '../../discovery/docker/container.ts';
 import { type ContainerProblem, isSelected } from '../../discovery/docker/container-backends.ts';
 import { type ContainerWatch, watchContainers } from '../../discovery/docker/container-watch.ts';
+import type { ContestedNames } from '../../discovery/docker/derived-names.ts';
 import { createEngineClient } from '../../discovery/docker/engine-client.ts';
 import { createRestarter, mayRestart, type Restarter } from '../../discovery/docker/restart-unhealthy.ts';
 import type { ContainerRestart } from '../../events/heartbeats.ts';
@@ -25,6 +26,8 @@ export interface AgentContainers {
   restartsTotal(): number;
   /** Records which services of containers this overwatch does not have, and whether it cannot receive labels. */
   setUnknown(overwatch: string, services: readonly string[], ignoresLabels?: boolean): void;
+  /** Adds their projects to these derived names. */
+  contest(names: readonly string[]): void;
   /** Undefined: `agent.docker` is not set. */
   status(): AgentStatus['docker'];
   /** Applies changed settings, without a call of `changed`. Resolves when the containers are known. */
@@ -36,6 +39,8 @@ export interface AgentContainers {
 
 export interface AgentContainersOptions {
   readonly settings: AgentSettings;
+  /** Default: they are not stored. */
+  readonly contested?: ContestedNames;
   /** The Tailscale address of this host; undefined: none, or not known yet. `apply` uses a changed one. */
   readonly hostAddress: () => string | undefined;
   readonly clock: Clock;
@@ -50,7 +55,8 @@ interface Connection {
   readonly restarter: Restarter;
 }
 
-export function openAgentContainers({ settings: initial, hostAddress, clock, logger, changed }: AgentContainersOptions): AgentContainers {
+export function openAgentContainers(options: AgentContainersOptions): AgentContainers {
+  const { settings: initial, contested = new Set<string>(), hostAddress, clock, logger, changed } = options;
   let settings = initial;
   let connection: Connection | undefined;
   /** Also one that a reload opens. */
@@ -59,7 +65,6 @@ export function openAgentContainers({ settings: initial, hostAddress, clock, log
   let found: readonly DiscoveredContainer[] = [];
   const unknown = new Map<string, readonly string[]>();
   const outdated = new Set<string>();
-  const contested = new Set<string>();
   const logProblems = createProblemLog(logger, clock);
 
   function connect({ docker }: AgentSettings): Connection | undefined {
@@ -119,6 +124,11 @@ export function openAgentContainers({ settings: initial, hostAddress, clock, log
       else outdated.delete(overwatch);
       unknown.set(overwatch, services);
       logProblems(connection, found, problemsOf);
+    },
+    contest(names) {
+      for (const name of names) contested.add(name);
+      discover();
+      changed();
     },
     status: () => (connection === undefined ? undefined : statusOf(connection, found, problemsOf)),
     async apply(next) {

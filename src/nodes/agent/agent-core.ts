@@ -22,6 +22,7 @@ import { gossipTransport } from './agent-gossip.ts';
 import { type AgentMetrics, createAgentMetrics } from './agent-metrics.ts';
 import { type AgentReport, agentStatusOf, createAgentReport } from './agent-report.ts';
 import type { AgentSettings } from './agent-settings.ts';
+import { openContestedNames } from './contested-names.ts';
 import { type AgentStatus, isAccepted, notAccepted } from './control-messages.ts';
 import { type Drains, openDrains } from './drains.ts';
 import { openKnownOverwatches } from './known-overwatches.ts';
@@ -117,7 +118,15 @@ export function createAgentCore(options: AgentCoreOptions): AgentCore {
   );
   const tlsContexts = createTlsContexts();
   const checks = options.checks ?? createChecks(tlsContexts);
-  const containers = openAgentContainers({ settings, hostAddress: overwatches.hostAddress, clock, logger, changed: containersChanged });
+  const contested = openContestedNames(folder, logger);
+  const containers = openAgentContainers({
+    settings,
+    contested,
+    hostAddress: overwatches.hostAddress,
+    clock,
+    logger,
+    changed: containersChanged,
+  });
   closers.push(() => containers.stop());
   const reportFor = (active: Configuration) => {
     createCapacityWarning(active, openFilesLimit(), logger)(loadOf.agent(active));
@@ -156,6 +165,7 @@ export function createAgentCore(options: AgentCoreOptions): AgentCore {
     },
     isConfigured: (service) => isConfigured(report.settings, service),
     isOfContainer: ({ service, address }) => !report.settings.backends.some((own) => own.service === service && own.address === address),
+    contest: containers.contest,
     signals: () => report.signals(),
     reconnect: createReconnect({ addresses: known.addresses() }),
     nonce: () => new Uint8Array(randomBytes(16)),

@@ -31,6 +31,7 @@ export interface ReportedBackend extends WatchedBackend {
   readonly isContainer?: boolean;
   /** Those of its container for Traefik. */
   readonly labels?: readonly string[];
+  readonly derived?: Claims['backends'][number]['derived'];
 }
 
 export interface AgentReport extends Pick<WatchedBackends, 'delays'> {
@@ -116,7 +117,14 @@ export function createAgentReport(options: AgentReportOptions): AgentReport {
         isEngineReachable: containers.isEngineReachable(),
       };
       const { healthy, draining } = claimOf(found.container, own);
-      return { ...backend, healthy, isContainer: true, labels: found.labels, draining: draining === null ? null : reasonText(draining) };
+      return {
+        ...backend,
+        healthy,
+        isContainer: true,
+        labels: found.labels,
+        derived: found.derived,
+        draining: draining === null ? null : reasonText(draining),
+      };
     });
   const claims = () => claimsOf(settings, reported(), drains, containers.restarts(), hostAddress?.());
   const stopMeasuring = predictive.enabled
@@ -165,9 +173,18 @@ export function claimsOf(
   return {
     missedThreshold: settings.heartbeat.missed_threshold,
     predictive: settings.predictive.enabled ? policyOf(settings) : null,
-    backends: backends.map(({ service, address, port, weight, healthy, draining = null, failsCommand, labels = [] }) => {
+    backends: backends.map(({ service, address, port, weight, healthy, draining = null, failsCommand, labels = [], derived }) => {
       const reason = drains.reasonOf(service) ?? (failsCommand ? commandCheckFails : draining);
-      return { service, address, port, weight, healthy: healthy === true, draining: reason, ...(labels.length > 0 && { labels }) };
+      return {
+        service,
+        address,
+        port,
+        weight,
+        healthy: healthy === true,
+        draining: reason,
+        ...(labels.length > 0 && { labels }),
+        ...(derived && { derived }),
+      };
     }),
     host: hostDescriptionOf(settings, restarts, tailscaleAddress, backends.filter(({ isContainer }) => isContainer).length),
   };

@@ -12,7 +12,7 @@
 import type { Container } from '../../discovery/docker/container.ts';
 import { backendsOf, type ContainerBackend, type ContainerProblem } from '../../discovery/docker/container-backends.ts';
 import { needsDerivedName } from '../../discovery/docker/container-routes.ts';
-import { derivedNames } from '../../discovery/docker/derived-names.ts';
+import { type ContestedNames, type DerivedName, derivedNames } from '../../discovery/docker/derived-names.ts';
 import { identityLimits } from '../../identity/limits.ts';
 import { bytesOfLabels } from '../../labels/label-routers.ts';
 import { endpointText } from '../../projections/endpoint.ts';
@@ -23,6 +23,8 @@ import { type BackendSettings, keyOf } from './watched-backends.ts';
 
 export interface DiscoveredBackend extends BackendSettings, Pick<ContainerBackend, 'labels'> {
   readonly container: Container;
+  /** Undefined: its name is from a label. */
+  readonly derived?: DerivedName['source'];
 }
 
 /** Of all backends: a quarter of the longest message. */
@@ -42,7 +44,7 @@ export function discoverBackends(
   containers: readonly Container[],
   settings: AgentSettings,
   tailscaleAddress?: string,
-  contested: Set<string> = new Set(),
+  contested: ContestedNames = new Set<string>(),
 ): readonly DiscoveredContainer[] {
   const { docker, backends: configured } = settings;
   const place = {
@@ -84,7 +86,8 @@ export function discoverBackends(
 
   return containers.map((container) => {
     if (container.state !== 'running') return { container, backends: [], problems: [] };
-    const found = backendsOf(container, place, derived?.get(container));
+    const named = derived?.get(container);
+    const found = backendsOf(container, place, named);
     const problems = [...found.problems];
     /** Names of which a router is missing: its requests would match another one. */
     const incomplete = new Set<string>();
@@ -98,7 +101,9 @@ export function discoverBackends(
       owners.set(keyOf(backend), container.name);
       room.backends -= 1;
       room.labelBytes -= bytesOfLabels(backend.labels);
-      return [{ ...settingsOf(backend), labels: backend.labels, container }];
+      return [
+        { ...settingsOf(backend), labels: backend.labels, container, ...(backend.service === named?.name && { derived: named.source }) },
+      ];
     });
     const backends = accepted.filter(({ service }) => !incomplete.has(service));
     return { container, backends, problems: problems.slice(0, problemsMax) };

@@ -49,6 +49,8 @@ export interface LinkOptions {
   readonly isConfigured?: (service: string) => boolean;
   /** Whether only a container supplies this backend. Default: none does. */
   readonly isOfContainer?: (backend: { readonly service: string; readonly address: string }) => boolean;
+  /** Receives the derived names that an application on another host has too. */
+  readonly contest?: (names: readonly string[]) => void;
   readonly intervalMs: number;
   /** The latest measurement; null: signals are not measured. */
   readonly signals: () => Signals | null;

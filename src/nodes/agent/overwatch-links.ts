@@ -244,12 +244,18 @@ function receive(
   }
 }
 
-function receiveAck(links: readonly Link[], decoded: Decoded, message: MessageOf<'ack'>, { clock, outbox, report }: LinkOptions): void {
+function receiveAck(
+  links: readonly Link[],
+  decoded: Decoded,
+  message: MessageOf<'ack'>,
+  { clock, outbox, report, contest }: LinkOptions,
+): void {
   if ('rejected' in decoded) return;
   for (const link of links) {
     if (link.session?.overwatch !== message.overwatch || !isAuthentic(decoded, link.session.key)) continue;
     if (!outbox.acknowledge(link.node, message.boot, message.sequence)) continue;
     Object.assign(link, { unacknowledgedSince: undefined, ttlSeconds: message.ttlSeconds, rejectedBackend: message.rejected });
+    if (message.contested !== undefined) contest?.(message.contested);
     const isCurrent = outbox.deliveries().some(({ overwatch, isCurrent: is }) => overwatch === link.node && is);
     // Earlier claims are acknowledged, but not the latest.
     if (!isCurrent) continue;
@@ -288,7 +294,7 @@ function sendHeartbeat(
 
 /** Without their labels, private containers would be public. */
 function withoutLabelled(claims: Claims): Claims {
-  return { ...claims, backends: claims.backends.filter(({ labels }) => labels === undefined) };
+  return { ...claims, backends: claims.backends.flatMap(({ derived: _, ...backend }) => (backend.labels === undefined ? [backend] : [])) };
 }
 
 /** Its other backends may be accepted. */

@@ -109,8 +109,15 @@ export function describeEvent(event: Event): string {
       if (reason === commandCheckFails) return `check with a command of ${endpointText(address, port)} no longer fails on agent ${agent}`;
       return `agent ${agent} ended the drain of ${endpointText(address, port)}`;
     }
-    case 'labels.changed':
-      return `agent ${event.data.agent} changed the labels of ${servicesText([...new Set(event.data.backends.map(({ service }) => service))])}`;
+    case 'labels.changed': {
+      const { agent, backends } = event.data;
+      const renamed = backends.find(({ service, derived }) => derived !== undefined && derived.name !== service);
+      const why =
+        renamed === undefined
+          ? ''
+          : `; ${renamed.service} has its project in the name, because several applications had ${renamed.derived?.name}`;
+      return `agent ${agent} changed the labels of ${servicesText([...new Set(backends.map(({ service }) => service))])}${why}`;
+    }
     case 'container.restarted': {
       const { agent, container, reason } = event.data;
       return `agent ${agent} restarted the container ${container}: ${reason}`;
