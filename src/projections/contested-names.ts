@@ -41,5 +41,11 @@ export function nameConflictOf({ labels, registry }: Pick<State, 'labels' | 'reg
   return undefined;
 }
 
+/** Why the name of the backend has its project in it; undefined: it has not. */
+export function renamingOf(backend: LabelledBackend | undefined): string | undefined {
+  if (backend?.derived === undefined || backend.derived.name === backend.service) return undefined;
+  return `${backend.service} has its project in the name, because several applications had ${backend.derived.name}`;
+}
+
 const sourceText = ({ project }: NonNullable<LabelledBackend['derived']>, { agent }: Server) =>
   `${project === null ? 'a container without a project' : `the Compose project ${project}`} on ${agent}`;

@@ -32,8 +32,9 @@ import { agentDrainOn } from './agent-drains.ts';
 import type { Liveness } from './agent-status.ts';
 import { isValidationEnabled, waitsForFirstCheck } from './checks.ts';
 import { type ActiveClaim, claimOn } from './claims.ts';
+import { labelledOn } from './container-labels.ts';
 import { isUnconfirmed } from './container-servers.ts';
-import { nameConflictOf } from './contested-names.ts';
+import { nameConflictOf, renamingOf } from './contested-names.ts';
 import { cordonText } from './cordons.ts';
 import { getOrCreate } from './endpoint.ts';
 import { type BackendHealth, healthOf } from './health.ts';
@@ -175,7 +176,9 @@ export function observedStatusOf(state: State, server: Server): EffectiveStatus 
     return { status: 'stale', decidedBy: 'liveness', since, reason, causes: [liveness.position] };
   }
   if (liveness !== undefined && liveness.staleSince !== null) return statusOfStale(server, health, liveness, liveness.staleSince);
-  return health === undefined ? withoutChecks(state, server, claim) : byValidation(health);
+  const status = health === undefined ? withoutChecks(state, server, claim) : byValidation(health);
+  const renaming = renamingOf(labelledOn(state.labels, server));
+  return renaming === undefined ? status : { ...status, reason: `${status.reason}; ${renaming}` };
 }
 
 /**

@@ -6,6 +6,7 @@ import { commandCheckFails, type Heartbeat } from '../../events/heartbeats.ts';
 import type { IntentChange } from '../../events/intent.ts';
 import { durationText } from '../../events/values/duration.ts';
 import { assertNever } from '../assert-never.ts';
+import { renamingOf } from '../contested-names.ts';
 import type { Deadline } from '../deadlines.ts';
 import { endpointText, targetText } from '../endpoint.ts';
 import { isRequested } from '../intent.ts';
@@ -111,11 +112,8 @@ export function describeEvent(event: Event): string {
     }
     case 'labels.changed': {
       const { agent, backends } = event.data;
-      const renamed = backends.find(({ service, derived }) => derived !== undefined && derived.name !== service);
-      const why =
-        renamed === undefined
-          ? ''
-          : `; ${renamed.service} has its project in the name, because several applications had ${renamed.derived?.name}`;
+      const renaming = backends.map(renamingOf).find(Boolean);
+      const why = renaming === undefined ? '' : `; ${renaming}`;
       return `agent ${agent} changed the labels of ${servicesText([...new Set(backends.map(({ service }) => service))])}${why}`;
     }
     case 'container.restarted': {

@@ -71,6 +71,12 @@ for (const [name, one, other, served, told] of table) {
   });
 }
 
+test('the status of a renamed container has the reason', () => {
+  const state = stateAfter([[a, 'blog', 'app-blog.example.com']]);
+  const { reason } = effectiveStatusOf(state, serverOf(state.registry, 'app-blog.example.com', a, 80)!);
+  assert.match(reason, /because several applications had app.example.com$/);
+});
+
 test('the status names both projects, and a label ends the conflict', () => {
   const both: readonly Claim[] = [
     [a, 'blog'],
