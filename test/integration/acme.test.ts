@@ -79,6 +79,7 @@ function write(index: number, keys: readonly string[]) {
     regions: [{ name: 'eu', servers: ['127.0.0.2', '127.0.0.3'].map((address) => ({ address, port: 80, service: '*.example.com' })) }],
     domains: [{ name: '*.example.com', regions: ['eu'], answers: 'all' }],
     api: { enabled: true, address: '127.0.0.1:0' },
+    metrics: { enabled: true, address: '127.0.0.1:0' },
   };
   writeFileSync(path, JSON.stringify(settings), { mode: 0o600 });
   return { path, configuration: readConfiguration({ path, environment: {} }).configuration };
@@ -184,6 +185,9 @@ describe('ACME challenges', { skip: !isAlone && 'needs a network namespace' }, (
       assert.equal(await nsupdate(0, key, line, { zone }), `update failed: ${rcode}\nexit 2`, line);
     }
     assert.ok(!(await dig(0, challenge, 'TXT')).includes('"no"'));
+    const metrics = await (await fetch(`http://127.0.0.1:${nodes[0]!.metricsPort}/metrics`)).text();
+    for (const [result, count] of Object.entries({ REFUSED: 4, NOTAUTH: 4, NOTZONE: 1, NOTIMP: 1 }))
+      assert.match(metrics, new RegExp(`^opengslb_dns_updates_total{result="${result}"} ${count}$`, 'm'));
   });
 
   it('gives a repeated update no second effect, also on the peer, and rejects an old one', async (t) => {

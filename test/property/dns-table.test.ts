@@ -6,6 +6,7 @@ import type { ZoneSigningSource } from '../../src/dns/authority/records-at.ts';
 import { createAnswerTable } from '../../src/dns/compiled/answer-table.ts';
 import { types } from '../../src/dns/protocol/codes.ts';
 import { textOf } from '../../src/dns/protocol/names.ts';
+import { withChallenges } from '../../src/dns/zones/challenge-records.ts';
 import type { ZoneSet } from '../../src/dns/zones/zone.ts';
 import { zoneSet } from '../../src/dns/zones/zones.ts';
 import type { Family } from '../../src/projections/address-family.ts';
@@ -242,6 +243,31 @@ describe('answer table of any zones and answers', () => {
         },
       ),
       tries(50, 120_000),
+    );
+  });
+});
+
+describe('answer table with challenges', () => {
+  it('returns the same bytes as the reference when names are copied', () => {
+    const challenged = fc.array(fc.tuple(fc.constantFrom('', 'a.', 'zz.x.'), fc.constantFrom(...allNames)), { maxLength: 3 });
+    const round = fc.tuple(challenged, fc.nat({ max: 20 }), fc.array(serviceAnswer, { maxLength: 4 }));
+    const [answers, rounds] = [fc.array(serviceAnswer, { maxLength: 20 }), fc.array(round, { minLength: 2, maxLength: 3 })];
+    fc.assert(
+      fc.property(zones, answers, fc.subarray([...zoneNames]), rounds, (set, first, signed, all) => {
+        const source = createAnswerTable(set, signed.length === 0 ? undefined : signedZones(signed));
+        source.publish(first);
+        const slices = manualSteps();
+        const pair = pairOver(source, 1, slices);
+        for (const [names, steps, later] of all) {
+          const challenges = names.map(([label, name]) => ({ name: `_acme-challenge.${label}${name.replace('*.', '')}`, value: 'v' }));
+          void pair.writer.changeNamesInBackground(withChallenges(set, challenges).zones, 1_000_000);
+          slices.go(steps);
+          pair.writer.publish(later, 1_000_000);
+          slices.go(Number.POSITIVE_INFINITY);
+          for (const packet of everyName(source.zones)) pair.compare(packet, 'tcp');
+        }
+      }),
+      tries(20, 60_000),
     );
   });
 });

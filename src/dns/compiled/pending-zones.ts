@@ -22,6 +22,7 @@ export function preparePendingZones(
   source: AnswerSource,
   kept: Map<string, ServiceAnswer>,
   options: TableContentsOptions,
+  previous?: TableContents,
 ): PendingZones {
   const view: AnswerSource = {
     zones,
@@ -35,7 +36,7 @@ export function preparePendingZones(
   const contents = createTableContents(view, options);
   const gone: string[] = [];
   function* steps(): Steps<void> {
-    yield* contents.build();
+    yield* contents.build(previous);
     for (const { nodes } of source.zones.zones.values()) {
       for (const { service } of nodes.values()) {
         if (service !== undefined && loadBalancedName(zones, service) === undefined) gone.push(service);

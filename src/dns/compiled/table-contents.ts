@@ -7,7 +7,6 @@ import { type ClientMap, restrictedRangesOf } from '../../geography/client-map.t
 import { families } from '../../projections/address-family.ts';
 import type { ServiceAnswer } from '../../projections/answers.ts';
 import type { AnswerSource } from '../authority/records-at.ts';
-import type { NsecChain } from '../dnssec/nsec.ts';
 import { type Name, suffixesOf, wildcardBelow } from '../protocol/names.ts';
 import { closestZone, type Zone } from '../zones/zone.ts';
 import { type BlockBuilder, createBlockBuilder } from './block-buffer.ts';
@@ -34,6 +33,7 @@ import {
   type TableMemory,
 } from './table-memory.ts';
 import type { TableBuffers } from './table-reader.ts';
+import { type BuiltTable, buildCopy, type Layout, unchangedBlocks } from './unchanged-blocks.ts';
 import type { VariantCounters } from './variant-counters.ts';
 
 export interface TableSize {
@@ -44,8 +44,13 @@ export interface TableSize {
 }
 
 export interface TableContents {
-  /** Builds everything, one name per step. Changed names can be rebuilt between steps. */
-  build(): Generator<undefined, void>;
+  /**
+   * Builds everything, one name per step. Changed names can be rebuilt between steps. `previous`: complete contents that are kept current,
+   * and whose zones differ by some names only. Plain load-balanced names are copied from there.
+   */
+  build(previous?: TableContents): Generator<undefined, void>;
+  /** For the build of a successor. */
+  readonly built: () => BuiltTable;
   /** Rebuilds these names and those that depend on them; returns all of them. */
   rebuild(names: Iterable<Name>): ReadonlySet<Name>;
   /** The same after the service of the name got another answer, with its NSEC records. `before`: the previous answer. */
@@ -65,14 +70,6 @@ export interface TableContents {
   /** Frees blocks that no reader can hold. */
   reclaim(): void;
   size(): TableSize;
-}
-
-/** The zones and their sorted names when the buffer was created. */
-interface Layout {
-  readonly zones: readonly Zone[];
-  readonly zoneNumbers: ReadonlyMap<Name, number>;
-  /** The names of each zone in canonical order; undefined: the zone is not signed. */
-  readonly chains: readonly (NsecChain | undefined)[];
 }
 
 export interface TableContentsOptions {
@@ -221,7 +218,25 @@ export function createTableContents(source: AnswerSource, options: TableContents
   };
   const wildcardIndex = (zone: Zone, name: Name): number => source.dnssec?.denialOf(zone)?.indexAtOrBefore(wildcardBelow(name)) ?? 0;
 
-  function* build(): Generator<undefined, void> {
+  /** Returns false if the name must be compiled. */
+  const copyName = (number: number, name: Name, from: BuiltTable): boolean => {
+    const zone = layout.zones[number] as Zone;
+    const index = layout.chains[number]?.indexOf(name);
+    const blocks = unchangedBlocks(from, { source, layout }, number, name, index);
+    if (blocks === undefined) return false;
+    buildCopy(builder, from.memory, blocks.name);
+    builder.setWord(nameBlock.wildcard, wildcardIndex(zone, name));
+    const block = storeBuilt(builder);
+    addName(memory, name, block);
+    names += 1;
+    if (index === undefined) return true;
+    buildCopy(builder, from.memory, blocks.denial);
+    const denial = storeBuilt(builder);
+    replaceBlock(memory, (memory.words[zoneAt(number) + zoneEntry.sortedAt] as number) + index, denial, epochOf(control));
+    return true;
+  };
+
+  function* build(previous?: TableContents): Generator<undefined, void> {
     rebuildClients();
     updateLatencies();
     yield;
@@ -230,7 +245,12 @@ export function createTableContents(source: AnswerSource, options: TableContents
       for (const name of zone.nodes.keys()) {
         let known: Proof | undefined;
         // A nested zone may contain the name instead.
-        if (closestZone(source.zones.zones, name) === zone) {
+        const isOwn = closestZone(source.zones.zones, name) === zone;
+        if (isOwn && previous !== undefined && copyName(number, name, previous.built())) {
+          yield;
+          continue;
+        }
+        if (isOwn) {
           const { block, proof } = buildName(zone, name, wildcardIndex(zone, name));
           // Only now: the buffer may have grown.
           addName(memory, name, block);
@@ -241,9 +261,16 @@ export function createTableContents(source: AnswerSource, options: TableContents
         yield;
       }
     }
+    // Compiling a name may have renewed signatures of a copied one, which the periodic renewal would then skip.
+    for (const name of previous === undefined ? [] : [...dependents.keys()]) {
+      rebuildName(name);
+      rebuildDenials(name);
+      yield;
+    }
   }
   return {
     build,
+    built: () => ({ source, layout, memory }),
     rebuild(changed) {
       const all = withDependents(changed, dependents);
       for (const name of all) rebuildName(name);

@@ -37,6 +37,8 @@ export interface TableWriter extends Omit<AnswerTable, 'publish' | 'replaceZones
     position?: number,
     first?: Steps<void>,
   ): Promise<'answered' | 'cancelled'>;
+  /** The same for zones that differ from `zones` by some added and removed nodes, and have the same objects for all others. Much faster. */
+  changeNamesInBackground(zones: AnswerTable['zones'], at: number, position?: number): Promise<'answered' | 'cancelled'>;
   /** Updates the latencies of these client networks, which changed in `clients`; undefined: of all. */
   updateLatencies(networks?: Iterable<string>): void;
   /** Recompiles these names and those that depend on them, because their signatures changed. */
@@ -157,10 +159,10 @@ export function createTableWriter(source: AnswerTable, options: TableWriterOptio
   };
 
   /** Starts a build of these zones and cancels a pending one. */
-  const begin = (zones: ZoneSet, at: number, position: number): PendingBuild => {
+  const begin = (zones: ZoneSet, at: number, position: number, previous?: TableContents): PendingBuild => {
     checkOrder(position);
     pending?.cancel();
-    pending = { ...preparePendingZones(zones, source, pending?.kept ?? new Map(), parts), at, position, cancel: () => {} };
+    pending = { ...preparePendingZones(zones, source, pending?.kept ?? new Map(), parts, previous), at, position, cancel: () => {} };
     return pending;
   };
   /** The build is complete: switches readers to it. */
@@ -179,6 +181,11 @@ export function createTableWriter(source: AnswerTable, options: TableWriterOptio
     for (const settle of waiting.splice(0)) settle('answered');
   };
 
+  const runBuild = (build: PendingBuild, first = inSequence()): Promise<'answered' | 'cancelled'> =>
+    new Promise((resolve) => {
+      waiting.push(resolve);
+      build.cancel = runInBackground(inSequence(first, build.steps), () => finish(build));
+    });
   const replaceAtOnce = (zones: ZoneSet, at: number, position: number): void => {
     const all = begin(zones, at, position);
     runSteps(all.steps);
@@ -229,13 +236,10 @@ export function createTableWriter(source: AnswerTable, options: TableWriterOptio
     replaceZones(zones, at, position = publication.position) {
       replaceAtOnce(zones, at, position);
     },
-    async replaceZonesInBackground(zones, at, position = publication.position, first = inSequence()) {
-      const all = begin(zones, at, position);
-      return new Promise((resolve) => {
-        waiting.push(resolve);
-        all.cancel = runInBackground(inSequence(first, all.steps), () => finish(all));
-      });
-    },
+    replaceZonesInBackground: async (zones, at, position = publication.position, first) => runBuild(begin(zones, at, position), first),
+    // A pending build has changes that the served contents lack, such as new keys.
+    changeNamesInBackground: async (zones, at, position = publication.position) =>
+      runBuild(begin(zones, at, position, pending === undefined ? contents : undefined)),
     refresh(names) {
       const changed = [...names];
       for (const each of allContents()) {

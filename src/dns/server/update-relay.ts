@@ -7,11 +7,13 @@ import type { UdpBatch } from '../../native/udp-batch.ts';
 import { parseListenAddress } from '../../platform/listen.ts';
 import { dnsLimits } from '../protocol/limits.ts';
 import { isUpdate } from '../protocol/wire.ts';
-import { authenticate, type UpdateService } from '../update/received-update.ts';
+import { authenticate, counted, createUpdateCounts, type UpdateService } from '../update/received-update.ts';
 import type { TsigKey } from '../update/tsig.ts';
 import { peerText } from './query-log.ts';
 
-type ToWorker = { readonly keys: readonly TsigKey[] } | { readonly id: number; readonly response: Uint8Array };
+type ToWorker =
+  | { readonly keys: readonly TsigKey[]; readonly counts: Uint32Array }
+  | { readonly id: number; readonly response: Uint8Array };
 interface ToMain {
   readonly id: number;
   readonly packet: Uint8Array;
@@ -24,7 +26,7 @@ export function relayPorts(service: UpdateService): () => MessagePort {
   const ports = new Set<MessagePort>();
   const send = (port: MessagePort, message: ToWorker) => port.postMessage(message);
   service.onKeys(() => {
-    for (const port of ports) send(port, { keys: service.keys() });
+    for (const port of ports) send(port, { keys: service.keys(), counts: service.counts });
   });
   return () => {
     const { port1: port, port2 } = new MessageChannel();
@@ -34,7 +36,7 @@ export function relayPorts(service: UpdateService): () => MessagePort {
       send(port, { id, response: Uint8Array.from(await service.respond(packet, parseListenAddress(peer)?.host ?? peer)) });
     });
     port.unref();
-    send(port, { keys: service.keys() });
+    send(port, { keys: service.keys(), counts: service.counts });
     return port2;
   };
 }
@@ -50,11 +52,12 @@ export interface UpdateRelay {
 export function createUpdateRelay(port: MessagePort, batch: UdpBatch): UpdateRelay {
   const waiting = new Map<number, (response: Uint8Array) => void>();
   let keys: readonly TsigKey[] = [];
+  let counts = createUpdateCounts();
   let lastId = 0;
   const readPort = (): void => {
     for (let read = receiveMessageOnPort(port); read !== undefined; read = receiveMessageOnPort(port)) {
       const message = read.message as ToWorker;
-      if ('keys' in message) keys = message.keys;
+      if ('keys' in message) ({ keys, counts } = message);
       else {
         waiting.get(message.id)?.(message.response);
         waiting.delete(message.id);
@@ -69,7 +72,7 @@ export function createUpdateRelay(port: MessagePort, batch: UdpBatch): UpdateRel
       readPort();
       const result = authenticate(packet, keys);
       if (Buffer.isBuffer(result)) {
-        batch.bytes.set(result, start);
+        batch.bytes.set(counted(counts, result), start);
         batch.reply(slot, result.length);
       } else if (waiting.size < dnsLimits.updatesWaitingMax) {
         lastId += 1;

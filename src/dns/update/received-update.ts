@@ -28,8 +28,23 @@ export interface UpdateService {
   keys(): readonly TsigKey[];
   /** Registers a callback for changed keys. */
   onKeys(callback: () => void): void;
+  /** Responses by their code, in memory that all threads share. `respond` counts its own. */
+  readonly counts: Uint32Array;
   /** The response, at once if the update is not authenticated. Never rejects. */
   respond(packet: Uint8Array, address: string): Buffer | Promise<Buffer>;
+}
+
+export const createUpdateCounts = (): Uint32Array => new Uint32Array(new SharedArrayBuffer(16 * Uint32Array.BYTES_PER_ELEMENT));
+
+/** Returns the response. */
+export function counted(counts: Uint32Array, response: Buffer): Buffer {
+  Atomics.add(counts, response.readUInt8(3) & 0xf, 1);
+  return response;
+}
+
+export function countsByRcode(counts: Uint32Array): readonly (readonly [number, UpdateRcode])[] {
+  const sent = ['NOERROR', 'FORMERR', 'SERVFAIL', 'NOTIMP', 'REFUSED', 'NOTAUTH', 'NOTZONE'] as const;
+  return sent.map((rcode) => [Atomics.load(counts, rcodes[rcode]), rcode]);
 }
 
 export interface AuthenticatedUpdate {

@@ -23,7 +23,8 @@ const changed = z.strictObject({ repeated: z.boolean().describe('Whether the req
 /** With the longest owner, it fits the name of a subject. */
 const holderLengthMax = 140;
 
-export function challengeRoutes(api: Api, context: RouteContext): void {
+/** `served`: resolves when this node answers with the current challenges. */
+export function challengeRoutes(api: Api, context: RouteContext, served?: () => Promise<unknown>): void {
   const { engine, clock, sharing, generatedAt } = context;
   api.get('/acme/challenges', { config: viewerAccess, schema: routeSchema('List ACME challenges', noQuery, list) }, () => ({
     challenges: challengesIn(engine.state.intent, clock.now()).map(({ until, ...others }) => ({
@@ -44,6 +45,7 @@ export function challengeRoutes(api: Api, context: RouteContext): void {
     const envelope = commandEnvelope(identity, key, { kind: 'changeChallenges', holder, changes: [challenge] });
     const patient: Sharing | undefined = sharing && { ...sharing, confirm: (change) => awaitPropagation(sharing, change, clock, since) };
     const { repeated, change } = await executeChange({ engine, sharing: patient }, request, envelope);
+    await served?.();
     return { repeated, change };
   }
 

@@ -2,11 +2,12 @@
 import type { Sharing } from '../../../api/routes/route-context.ts';
 import { restoreSecrets } from '../../../configuration/secrets.ts';
 import { nameOf } from '../../../dns/protocol/names.ts';
-import type { UpdateService } from '../../../dns/update/received-update.ts';
+import { counted, createUpdateCounts, type UpdateService } from '../../../dns/update/received-update.ts';
 import { challengesIn } from '../../../projections/challenges.ts';
 import { changesSection } from '../../../projections/intent.ts';
 import type { Node } from '../../node.ts';
 import type { AnswerPublisher } from '../dns/published-answers.ts';
+import { updateMetrics } from './metrics.ts';
 import { challengeRoutes } from './routes.ts';
 import { type AcmeKey, updateResponder } from './updates.ts';
 
@@ -40,6 +41,17 @@ export function setupAcme(node: Node, sharing: Sharing, publisher: AnswerPublish
   node.onReload(() => void (current = readKeys()));
   const keys = () => current;
 
-  node.routes(challengeRoutes);
-  return { keys, onKeys: (callback) => node.onReload(callback), respond: updateResponder({ engine, clock, logger, sharing, keys }) };
+  node.routes((api, context) => challengeRoutes(api, context, publisher.challengesServed));
+  const counts = createUpdateCounts();
+  node.metrics((exposition) => updateMetrics(exposition, counts));
+  const respond = updateResponder({ engine, clock, logger, sharing, keys, served: publisher.challengesServed });
+  return {
+    keys,
+    onKeys: (callback) => node.onReload(callback),
+    counts,
+    respond(packet, address) {
+      const response = respond(packet, address);
+      return Buffer.isBuffer(response) ? counted(counts, response) : response.then((later) => counted(counts, later));
+    },
+  };
 }

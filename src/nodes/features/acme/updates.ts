@@ -36,6 +36,8 @@ interface UpdateParts {
   readonly logger: Pick<Logger, 'warn' | 'error'>;
   readonly sharing: Sharing;
   readonly keys: () => readonly AcmeKey[];
+  /** Resolves when this node answers with the current challenges; to false if it stops before. */
+  readonly served: () => Promise<boolean>;
 }
 
 interface Failure {
@@ -48,7 +50,7 @@ const classNone = 254;
 /** A captured update can be sent any number of times. */
 const logEveryMs = 1_000;
 
-export function updateResponder({ engine, clock, logger, sharing, keys }: UpdateParts): UpdateService['respond'] {
+export function updateResponder({ engine, clock, logger, sharing, keys, served }: UpdateParts): UpdateService['respond'] {
   const nowSeconds = () => Math.floor(clock.systemNow() / 1_000);
   /** By MAC. */
   const running = new Map<string, Promise<Failure | undefined>>();
@@ -72,8 +74,9 @@ export function updateResponder({ engine, clock, logger, sharing, keys }: Update
       return { rcode: isRefused ? 'REFUSED' : 'SERVFAIL', reason: `${outcome.error}; ${outcome.remedy}` };
     }
     const last = outcome.events.at(-1);
-    if (outcome.repeated || last?.type !== 'intent.changed') return undefined;
-    const confirmations = await awaitPropagation(sharing, last.data.change, clock, since);
+    const isNew = !outcome.repeated && last?.type === 'intent.changed';
+    const [isServed, confirmations] = await Promise.all([served(), isNew ? awaitPropagation(sharing, last.data.change, clock, since) : []]);
+    if (!isServed) return { rcode: 'SERVFAIL', reason: 'the overwatch stops' };
     const missing = confirmations.filter(({ status }) => status === 'missing').map(({ node }) => node);
     if (missing.length > 0) logger.warn({ key, overwatches: missing }, 'challenge not confirmed by all overwatches');
     return undefined;

@@ -42,6 +42,8 @@ export interface AnswerPublisher {
   replaceZones(): void;
   /** Serves these ACME challenges from now on. */
   setChallenges(challenges: readonly Challenge[]): void;
+  /** Resolves when DNS answers with the current challenges; to false if it stops before. */
+  challengesServed(): Promise<boolean>;
   /** Whether DNS answers with all changes so far. Many names take seconds. */
   isCurrent(): boolean;
   /** Stops publishing. */
@@ -74,6 +76,10 @@ export function answerPublisher(state: State, geography = createGeography(state)
   let baseZones: ZoneSet | undefined;
   let challenges: readonly Challenge[] = [];
   let challengesChanged = false;
+  let lastBuild: Promise<'answered' | 'cancelled'> = Promise.resolve('answered');
+  /** Called when the next build starts. */
+  const waitingForBuild: (() => void)[] = [];
+  let isStopped = false;
   let copies: ChallengedZones['copies'] = new Map();
   function* answersWithCopies(services: Iterable<string>): Generator<ServiceAnswer> {
     for (const answer of answersFor(services, state)) {
@@ -152,7 +158,11 @@ export function answerPublisher(state: State, geography = createGeography(state)
     challengesChanged = false;
     copies = built.copies;
     zoneBuilds += 1;
-    void Promise.resolve(to.replaceZonesInBackground(built.zones, state.at, state.position, publishNew())).finally(() => {
+    lastBuild = zonesChanged
+      ? to.replaceZonesInBackground(built.zones, state.at, state.position, publishNew())
+      : to.changeNamesInBackground(built.zones, state.at, state.position);
+    for (const started of waitingForBuild.splice(0)) started();
+    void Promise.resolve(lastBuild).finally(() => {
       zoneBuilds -= 1;
       if (challengesChanged) publish();
     });
@@ -212,6 +222,10 @@ export function answerPublisher(state: State, geography = createGeography(state)
       if (!isDue) queueMicrotask(publish);
       isDue = true;
     },
+    async challengesServed() {
+      if (challengesChanged && !isStopped) await new Promise<void>((resolve) => waitingForBuild.push(resolve));
+      return (await lastBuild) === 'answered' && !isStopped;
+    },
     isCurrent: () => !isDue && !challengesChanged && zoneBuilds + later.size + presigned.size === 0,
     replaceZones() {
       zonesChanged = true;
@@ -219,6 +233,8 @@ export function answerPublisher(state: State, geography = createGeography(state)
     },
     stop() {
       table = undefined;
+      isStopped = true;
+      for (const started of waitingForBuild.splice(0)) started();
       clearImmediate(nextSlice);
       presigner?.rest();
     },

@@ -6,6 +6,8 @@ import { type Control, controlOf, countsOf, enterEpoch, generationOf, publicatio
 import type { TableBuffers } from '../../../../src/dns/compiled/table-reader.ts';
 import { createTableWriter } from '../../../../src/dns/compiled/table-writer.ts';
 import { types } from '../../../../src/dns/protocol/codes.ts';
+import { textOf } from '../../../../src/dns/protocol/names.ts';
+import { withChallenges } from '../../../../src/dns/zones/challenge-records.ts';
 import { loadBalancedName } from '../../../../src/dns/zones/zone.ts';
 import { zoneSet } from '../../../../src/dns/zones/zones.ts';
 import { rotatedAnswerSet } from '../../../../src/projections/routing/answer-variants.ts';
@@ -158,6 +160,34 @@ describe('replaced blocks', () => {
     assert.equal(writer.size().retiredBlocks, 0);
     for (let change = 1; change < 1000; change += 1) writer.publish([one(`192.0.2.${change % 250}`)], at);
     assert.equal(writer.size().bufferBytes, bufferBytes, 'repeated changes need no more memory');
+  });
+});
+
+describe('changeNamesInBackground', () => {
+  it('compiles only the load-balanced name before a new one, and all names if a build is pending', () => {
+    const names = Array.from({ length: 20 }, (_, index) => `s${index}.demo.local`);
+    const zones = zoneSet(configure({ zones: ['demo.local'] }, names), '192.0.2.53:53');
+    const keys = signedZones(['demo.local']);
+    const compiled = new Set<string>();
+    const signaturesOver: typeof keys.signatures.signaturesOver = (zone, rrset) => {
+      if (rrset.type === types.A && names.includes(textOf(rrset.owner))) compiled.add(textOf(rrset.owner));
+      return keys.signatures.signaturesOver(zone, rrset);
+    };
+    const source = createAnswerTable(zones, { ...keys, signatures: { ...keys.signatures, signaturesOver } });
+    source.publish(names.map((name) => serviceAnswer(name, { A: ['192.0.2.1'] })));
+    const slices = manualSteps();
+    const pair = pairOver(source, 1, slices);
+    const compiledFor = (name: string) => {
+      compiled.clear();
+      void pair.writer.changeNamesInBackground(withChallenges(zones, [{ name, value: 'v' }]).zones, at);
+      slices.go(Number.POSITIVE_INFINITY);
+      return [...compiled];
+    };
+    assert.deepEqual(compiledFor('_acme-challenge.s5.demo.local'), ['s5.demo.local']);
+    for (const name of names.flatMap((each) => [each, `z.${each}`]))
+      for (const type of [types.A, types.NSEC]) pair.compare(query(name, { type, edns: { flags: 0x8000 } }), 'tcp');
+    void pair.writer.replaceZonesInBackground(zones, at);
+    assert.equal(compiledFor('_acme-challenge.s6.demo.local').length, names.length);
   });
 });
 

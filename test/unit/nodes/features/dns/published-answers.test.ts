@@ -49,6 +49,23 @@ async function serving(names: number, zones = signedZones([]), presigner?: Presi
   return { apply, answered, writer, publisher, state: engine.state, listeners, engine };
 }
 
+describe('challenges', () => {
+  const challenge = (name: string) => ({ name: `_acme-challenge.${name}`, value: 'v', holder: 'api', until: Infinity });
+
+  it('count as served when the table has them, also behind a running build, and not after a stop', async () => {
+    const { writer, publisher } = await serving(2_000);
+    const { names } = writer.size();
+    publisher.setChallenges([challenge(nameAt(1))]);
+    await nextTurn();
+    publisher.setChallenges([challenge(nameAt(1)), challenge(nameAt(2))]);
+    assert.deepEqual([await publisher.challengesServed(), writer.size().names], [true, names + 2]);
+    publisher.setChallenges([]);
+    const served = publisher.challengesServed();
+    publisher.stop();
+    assert.equal(await served, false);
+  });
+});
+
 describe('answers that a deadline changes', () => {
   for (const [names, isSliced] of [
     [100, false],
