@@ -25,6 +25,7 @@ const secretOf = (key: string) => Buffer.alloc(32, key).toString('base64');
 const challenge = '_acme-challenge.example.com';
 const nodes: Overwatch[] = [];
 const peerPorts: number[] = [];
+const metricsPorts: number[] = [];
 
 function run(command: string, words: readonly string[], { input = '', env = {} } = {}): Promise<string> {
   return new Promise((resolve) => {
@@ -79,7 +80,7 @@ function write(index: number, keys: readonly string[]) {
     regions: [{ name: 'eu', servers: ['127.0.0.2', '127.0.0.3'].map((address) => ({ address, port: 80, service: '*.example.com' })) }],
     domains: [{ name: '*.example.com', regions: ['eu'], answers: 'all' }],
     api: { enabled: true, address: '127.0.0.1:0' },
-    metrics: { enabled: true, address: '127.0.0.1:0' },
+    metrics: { enabled: true, address: `127.0.0.1:${metricsPorts[index]}` },
   };
   writeFileSync(path, JSON.stringify(settings), { mode: 0o600 });
   return { path, configuration: readConfiguration({ path, environment: {} }).configuration };
@@ -92,6 +93,7 @@ const opengslb = (node: number, ...words: readonly string[]) =>
 describe('ACME challenges', { skip: !isAlone && 'needs a network namespace' }, () => {
   before(async () => {
     peerPorts.push(await freePort(), await freePort());
+    metricsPorts.push(await freePort(), await freePort());
     await start(0);
     await start(1);
     await until('the second overwatch has the zone key', async () => (await dig(1, 'example.com', 'DNSKEY')).length > 0);
@@ -185,7 +187,7 @@ describe('ACME challenges', { skip: !isAlone && 'needs a network namespace' }, (
       assert.equal(await nsupdate(0, key, line, { zone }), `update failed: ${rcode}\nexit 2`, line);
     }
     assert.ok(!(await dig(0, challenge, 'TXT')).includes('"no"'));
-    const metrics = await (await fetch(`http://127.0.0.1:${nodes[0]!.metricsPort}/metrics`)).text();
+    const metrics = await (await fetch(`http://127.0.0.1:${metricsPorts[0]}/metrics`)).text();
     for (const [result, count] of Object.entries({ REFUSED: 4, NOTAUTH: 4, NOTZONE: 1, NOTIMP: 1 }))
       assert.match(metrics, new RegExp(`^opengslb_dns_updates_total{result="${result}"} ${count}$`, 'm'));
   });
