@@ -22,6 +22,8 @@ export interface AgentMessenger {
   answerPlain(agent: string, from: Sender, message: MessageOf<'challenge'> | MessageOf<'reject'>): void;
   /** Answers a heartbeat with the list of peers; if that is too long for a datagram, the gossip member receives it. */
   announce(agent: string, from: Sender, bytes: Uint8Array): void;
+  /** Sends the list of unserved backends. A stream has one answer, which others need, so the gossip member receives it then. */
+  reportUnserved(agent: string, from: Sender, bytes: Uint8Array): void;
   /** Sends a message to the gossip member with the agent's name, over TCP. */
   sendToMember(agent: string, message: MessageOf<'challenge'> | MessageOf<'reject'>): void;
   /** The gossip address of the member with this name; undefined: none is alive. Not authenticated. */
@@ -44,7 +46,7 @@ export interface AgentMessenger {
 }
 
 /** Messages handed to the gossip, by kind; the gossip counts network results. */
-export type SentKind = 'challenge' | 'accept' | 'reject' | 'ack' | 'latency-ack' | 'peers';
+export type SentKind = 'challenge' | 'accept' | 'reject' | 'ack' | 'latency-ack' | 'peers' | 'unserved';
 
 export function addressText({ address, port }: Address): string {
   return joinHostPort(address, port);
@@ -103,6 +105,8 @@ export function createAgentMessenger(gossip: () => Pick<Gossip, 'send' | 'answer
       count('peers');
       gossip()?.answer(from, bytes);
     },
+    reportUnserved: (agent, from, bytes) =>
+      from.stream === undefined ? answer(agent, from, 'unserved', bytes) : sendToMember(agent, 'unserved', bytes),
     sendToMember: (agent, message) => sendToMember(agent, message.type, encodePlain(message)),
     counts,
     addressOf(agent) {

@@ -25,8 +25,9 @@ import type { Outcome } from '../engine/engine.ts';
 import type { AgentRejectionReason } from '../events/agents.ts';
 import type { Actor, NewEvent, NewEventOf } from '../events/event.ts';
 import type { Heartbeat, LabelledBackend } from '../events/heartbeats.ts';
-import { checkReplay, encodeAuthenticated, isAuthentic, type MessageMac, type MessageOf } from '../identity/agent-messages.ts';
+import { checkReplay, encodeAuthenticated, isAuthentic, type MessageMac, type MessageOf, unservedMax } from '../identity/agent-messages.ts';
 import { noNonce } from '../identity/proofs.ts';
+import { unservedBackends } from '../labels/server-routes.ts';
 import type { Clock } from '../platform/clock.ts';
 import { staleSinceOf } from '../projections/agent-status.ts';
 import { servicesOfAgent } from '../projections/claims.ts';
@@ -145,7 +146,17 @@ export function createHeartbeatReceiver(options: HeartbeatOptions): HeartbeatRec
       const contested = names.length === 0 ? undefined : names;
       const ack = { type: 'ack', overwatch, boot, sequence, ttlSeconds: longestTtl(state, agent), rejected, contested } as const;
       messenger.answer(agent, from, 'ack', encodeAuthenticated(ack, key));
+      reportUnserved(command.heartbeat, from, key);
     });
+  }
+
+  /** Also after heartbeats without changes: a reload, or a container of another host, changes the result. */
+  function reportUnserved({ agent, boot, sequence }: Heartbeat, from: Sender, key: Session['key']): void {
+    if (!state.labels.has(agent)) return;
+    const backends = unservedBackends(state, agent)
+      .slice(0, unservedMax)
+      .map((backend) => ({ ...backend, reason: backend.reason.slice(0, 500) }));
+    messenger.reportUnserved(agent, from, encodeAuthenticated({ type: 'unserved', overwatch, boot, sequence, backends }, key));
   }
 
   function receiveLatencies({ agent, boot, sequence, networks: reported }: MessageOf<'latency'>, from: Sender, { key }: Session): void {
@@ -181,6 +192,7 @@ export function createHeartbeatReceiver(options: HeartbeatOptions): HeartbeatRec
       if (heartbeatNeedsCommand(state, heartbeat) || contestedNamesOf(state.labels, agent).length > 0)
         return submitChange({ kind: 'receiveClaims', heartbeat, labelled: labelledIn(message) }, from, session);
       received(agent, from);
+      reportUnserved(heartbeat, from, session.key);
       budget.spend(agent, 1, heartbeatBytes);
       batcher.add(heartbeat, { atOnce: staleSinceOf(state.liveness, agent) !== null });
       if (!state.claims.has(agent)) hint(agent, from, 'agent-unknown');

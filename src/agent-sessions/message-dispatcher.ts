@@ -91,6 +91,7 @@ export function createMessageDispatcher(options: MessageDispatcherOptions): Mess
       case 'reject':
       case 'ack':
       case 'latency-ack':
+      case 'unserved':
         return rejections.record(unknownAgent, 'malformed', addressText(from));
       default:
         return assertNever(message);

@@ -14,6 +14,7 @@
  *     latency    agent -> overwatch   latencies to client networks                           UDP, authenticated
  *     peers      overwatch -> agent   the other overwatches, and removed ones                UDP if it fits, authenticated
  *     peers-ack  agent -> overwatch   the list is stored; the gossip keys of the agent       UDP, authenticated
+ *     unserved   overwatch -> agent   backends whose labels cannot apply there               UDP or TCP, authenticated
  *
  *     0x4f 'O'   version 1   type   MessagePack array: the fields by position   [MAC, 16 bytes, over all before it]
  */
@@ -123,6 +124,8 @@ const peer = recordOf({
   overwatch: nullable(recordOf({ name: overwatch, address: text(3, 300), fingerprint: bytes(32) })),
 });
 
+export const unservedMax = 32;
+
 const layouts = {
   hello: { agent, agentNonce: nonce },
   challenge: { overwatch, certificate, rotation, agentNonce: nonce, overwatchNonce: nonce },
@@ -169,6 +172,13 @@ const layouts = {
   },
   /** `gossipKeys`: fingerprints, the primary key first. */
   'peers-ack': { agent, boot: count, sequence: count, digest: shortDigest, gossipKeys: nullable(listOf(shortDigest, 64)) },
+  /** The first backends that get no requests because of their labels. It answers each heartbeat of an agent that has sent labels. */
+  unserved: {
+    overwatch,
+    boot: count,
+    sequence: count,
+    backends: listOf(recordOf({ service, address, port: integer(1, 65_535), reason: text(1, 2_000), remedy: text(1, 2_000) }), unservedMax),
+  },
 } as const;
 
 /** Fields at the end that a sender may omit; null then. */
@@ -210,6 +220,7 @@ const codes: Readonly<Record<MessageType, number>> = {
   'latency-ack': 10,
   peers: 11,
   'peers-ack': 12,
+  unserved: 13,
 };
 
 /** Message types that end with a MAC. */
@@ -226,6 +237,7 @@ export const isAuthenticated: Readonly<Record<MessageType, boolean>> = {
   'latency-ack': true,
   peers: true,
   'peers-ack': true,
+  unserved: true,
 };
 
 const directions: Readonly<Record<MessageType, Direction>> = {
@@ -241,6 +253,7 @@ const directions: Readonly<Record<MessageType, Direction>> = {
   'latency-ack': 'from-overwatch',
   peers: 'from-overwatch',
   'peers-ack': 'from-agent',
+  unserved: 'from-overwatch',
 };
 
 const types = Object.keys(layouts) as MessageType[];

@@ -1,22 +1,25 @@
 /**
- * Reads the HTTP routers of one container from its labels, each with its service and middlewares. The agent uses it to decide which backends
+ * Reads the routers of one container from its labels, each with its service and middlewares. The agent uses it to decide which backends
  * a container has, and the overwatch again for its document: it trusts no agent to have checked them.
  *
  *     a router refers to                           result
  *     a service of this container, or to none      that service, else the only one
  *     any other service                            problem: it could be another application, or Traefik's API
- *     a middleware of this container               its definition; the members of a chain
- *     a middleware NAME@file or NAME@http          the reference: operators define these
- *     any other middleware                         problem
+ *     a middleware NAME, NAME@docker, @file, @http  the name: `label-middlewares.ts`
+ *     a middleware of any other provider           problem
  */
 import { containerLabelsMax } from '../events/heartbeats.ts';
-import { classifyLabel, type LabelProblem, type LabelValue, labelProblem, type OptionKind } from './label-table.ts';
-import { parseRule, type Rule } from './rule.ts';
+import { expandMiddlewares, local } from './label-middlewares.ts';
+import { classifyLabel, type LabelProblem, type LabelValue, labelProblem, type Options } from './label-table.ts';
+import { hostsOf, isBound, parseRule, type Rule } from './rule.ts';
 
-/** A section of Traefik's document. */
-export type Options = Readonly<Record<string, unknown>>;
+const protocols = ['http', 'tcp', 'udp'] as const;
+export type Protocol = (typeof protocols)[number];
 
 export interface LabelRouter {
+  readonly protocol: Protocol;
+  /** Whether no host name selects it, as for UDP and HostSNI(`*`). */
+  readonly takesEntryPoints: boolean;
   /** Empty: the labels have no router, so it is the default one. */
   readonly name: string;
   /** Undefined: all requests for the name of the container. */
@@ -29,19 +32,24 @@ export interface LabelRouter {
   readonly tls: Options | undefined;
   /** The names of each certificate that it asks for, the main one first. */
   readonly certificates: readonly (readonly string[])[];
-  /** References and definitions, in their order. */
-  readonly middlewares: readonly (string | Options)[];
+  readonly middlewares: readonly string[];
   /** In the container. */
   readonly port: number | undefined;
   readonly scheme: string | undefined;
+  /** For TCP: whether Traefik connects to the server with TLS. */
+  readonly serverTls: boolean | undefined;
   /** Without `server`. */
   readonly loadBalancer: Options;
 }
 
-export type LabelRouters = { readonly routers: readonly LabelRouter[] } | { readonly problems: readonly LabelProblem[] };
+export interface ReadLabels {
+  readonly routers: readonly LabelRouter[];
+  /** By kind, such as `http.middlewares`, and name. */
+  readonly sections: ReadonlyMap<string, ReadonlyMap<string, Options>>;
+}
+export type LabelRouters = ReadLabels | { readonly problems: readonly LabelProblem[] };
 
 const routersMax = 32;
-const middlewaresMax = 32;
 
 interface WrittenRouter extends Partial<Pick<LabelRouter, 'priority' | 'entryPoints'>> {
   readonly rule?: string;
@@ -50,15 +58,17 @@ interface WrittenRouter extends Partial<Pick<LabelRouter, 'priority' | 'entryPoi
   readonly tls?: Options;
 }
 interface WrittenService {
-  readonly loadBalancer?: Options & { readonly server?: { readonly port?: number; readonly scheme?: string } };
+  readonly loadBalancer?: Options & { readonly server?: { readonly port?: number; readonly scheme?: string; readonly tls?: boolean } };
 }
-type Sections = Readonly<Record<OptionKind, Map<string, Options>>>;
 
 export const bytesOfLabels = (labels: readonly string[]): number => labels.reduce((sum, label) => sum + Buffer.byteLength(label), 0);
 
+export const fitsLimits = (labels: readonly string[]): boolean =>
+  labels.length <= containerLabelsMax.count && bytesOfLabels(labels) <= containerLabelsMax.bytes;
+
 /** `labels`: those for Traefik, as `name=value`. */
 export function labelRoutersOf(labels: readonly string[]): LabelRouters {
-  const sections: Sections = { routers: new Map(), services: new Map(), middlewares: new Map() };
+  const sections = new Map<string, Map<string, Options>>();
   const problems: LabelProblem[] = [];
   // A section precedes its options, which turn it on again, as in Traefik.
   const pairs = labels.map((label) => [label.split('=', 1)[0] as string, label.slice(label.indexOf('=') + 1)] as const);
@@ -66,17 +76,25 @@ export function labelRoutersOf(labels: readonly string[]): LabelRouters {
     const option = classifyLabel(label, value);
     if (option === undefined) continue;
     if ('reason' in option) problems.push(option);
-    else sections[option.kind].set(option.name, withOption(sections[option.kind].get(option.name) ?? {}, option.path, option.value));
+    else {
+      const section = sections.get(option.kind) ?? new Map<string, Options>();
+      sections.set(option.kind, section.set(option.name, withOption(section.get(option.name) ?? {}, option.path, option.value)));
+    }
   }
-  if (labels.length > containerLabelsMax.count || bytesOfLabels(labels) > containerLabelsMax.bytes || sections.routers.size > routersMax) {
+  const written = protocols.flatMap((protocol) =>
+    [...(sections.get(`${protocol}.routers`) ?? [])].map(([name, router]) => ({ protocol, name, router })),
+  );
+  if (!fitsLimits(labels) || written.length > routersMax) {
     const remedy = `use at most ${routersMax} routers, ${containerLabelsMax.count} labels and ${containerLabelsMax.bytes} bytes`;
     return { problems: [{ reason: 'its labels traefik.* are too large', remedy }] };
   }
   if (problems.length > 0) return { problems };
-  const written = sections.routers.size > 0 ? [...sections.routers] : [['', {}] as const];
-  const routers = written.map(([name, router]) => routerOf(name, router, sections));
+  // As in Traefik, a container with nothing but TCP or UDP gets no default router.
+  const has = (kind: RegExp) => [...sections.keys()].some((known) => kind.test(known));
+  if (!has(/^http.routers/) && (has(/^http/) || !has(/routers|services/))) written.unshift({ protocol: 'http', name: '', router: {} });
+  const routers = written.map(({ protocol, name, router }) => routerOf(protocol, name, router, sections));
   const found = routers.filter((router) => 'reason' in router);
-  return found.length > 0 ? { problems: found } : { routers: routers as LabelRouter[] };
+  return found.length > 0 ? { problems: found } : { routers: routers as LabelRouter[], sections };
 }
 
 /** Empty lists and sections that are turned off are left out, with the sections above them: Traefik rejects most empty ones. */
@@ -86,25 +104,40 @@ function withOption(options: Options, [field = '', ...below]: readonly string[],
   return { ...options, [field]: below.length > 0 ? withOption((options[field] ?? {}) as Options, below, value) : leaf };
 }
 
-function routerOf(name: string, written: WrittenRouter, sections: Sections): LabelRouter | LabelProblem {
-  const label = (option: string) => `traefik.http.routers.${name || 'NAME'}.${option}`;
-  const rule = written.rule === undefined ? undefined : parseRule(written.rule);
-  if (typeof rule === 'string')
-    return labelProblem(label('rule'), rule, 'write a rule such as Host(`a.example.com`) && PathPrefix(`/api`)');
-  const [only = {}, ...others] = sections.services.values();
+const examples = { http: 'Host(`a.example.com`) && PathPrefix(`/api`)', tcp: 'HostSNI(`a.example.com`) or HostSNI(`*`)' } as const;
+
+function routerOf(protocol: Protocol, name: string, written: WrittenRouter, sections: ReadLabels['sections']): LabelRouter | LabelProblem {
+  const label = (option: string) => `traefik.${protocol}.routers.${name || 'NAME'}.${option}`;
+  const dialect = protocol === 'tcp' ? protocol : 'http';
+  const rule = written.rule === undefined ? (protocol === 'tcp' ? 'is missing' : undefined) : parseRule(written.rule, dialect);
+  if (typeof rule === 'string') return labelProblem(label('rule'), rule, `write a rule such as ${examples[dialect]}`);
+  const takesEntryPoints = protocol !== 'http' && (rule === undefined || !isBound(rule));
+  if (takesEntryPoints && rule !== undefined && hostsOf(rule).length > 0)
+    return labelProblem(label('rule'), 'has alternatives with and without a name', 'give each its own router');
+  if (takesEntryPoints && written.entryPoints === undefined)
+    return labelProblem(label('entrypoints'), 'is missing, so the router would take all', 'set it to an entry point of its own');
+  if (protocol === 'tcp' && !takesEntryPoints && written.tls === undefined)
+    return labelProblem(label('tls'), 'is missing, and only TLS has a server name', 'set it to true, or use HostSNI(`*`)');
+  const services = sections.get(`${protocol}.services`);
+  const [only = {}, ...others] = services?.values() ?? [];
   if (written.service === undefined && others.length > 0)
     return labelProblem(label('service'), 'is missing, and the container has several services', 'set it to one of them');
-  const service: WrittenService | undefined = written.service === undefined ? only : sections.services.get(local(written.service));
+  const service: WrittenService | undefined = written.service === undefined ? only : services?.get(local(written.service));
   if (service === undefined) {
-    const remedy = 'remove it, or set traefik.http.services.NAME.loadbalancer.server.port for that name';
+    const remedy = `remove it, or set traefik.${protocol}.services.NAME.loadbalancer.server.port for that name`;
     return labelProblem(label('service'), `names ${written.service}, which is no service of this container`, remedy);
   }
-  const middlewares = middlewaresOf(written.middlewares ?? [], sections, label('middlewares'));
-  if ('reason' in middlewares) return middlewares;
+  const { middlewares = [] } = written;
+  const expanded = expandMiddlewares(middlewares, (used) => sections.get(`${protocol}.middlewares`)?.get(used));
+  if ('reason' in expanded) return labelProblem(label('middlewares'), expanded.reason, expanded.remedy);
   const { server, ...loadBalancer } = service.loadBalancer ?? {};
+  if (protocol === 'udp' && server?.port === undefined)
+    return labelProblem(`traefik.udp.services.${name}.loadbalancer.server.port`, 'is missing', 'set it to the UDP port in the container');
   const tls = Object.entries(written.tls ?? {});
   const isCertificate = ([field]: readonly [string, unknown]) => field.startsWith('domains');
   return {
+    protocol,
+    takesEntryPoints,
     name,
     rule,
     ruleLength: written.rule?.length,
@@ -115,41 +148,17 @@ function routerOf(name: string, written: WrittenRouter, sections: Sections): Lab
     middlewares,
     port: server?.port,
     scheme: server?.scheme,
+    serverTls: server?.tls,
     loadBalancer,
   };
 }
 
-const local = (reference: string) => reference.replace(/@docker$/, '');
-
-function middlewaresOf(references: readonly string[], sections: Sections, label: string): LabelRouter['middlewares'] | LabelProblem {
-  const found: (string | Options)[] = [];
-  const open = [...references];
-  for (let steps = 0; open.length > 0; steps += 1) {
-    if (steps === middlewaresMax)
-      return labelProblem(label, `has over ${middlewaresMax} middlewares, or a chain that contains itself`, 'use fewer');
-    const reference = open.shift() as string;
-    const definition = sections.middlewares.get(local(reference));
-    if (/@(?:file|http)$/.test(reference)) found.push(reference);
-    else if (definition === undefined) {
-      const remedy =
-        "define it in the labels of this container, in Traefik's file provider (NAME@file) or in publishers.traefik.middlewares (NAME@http)";
-      return labelProblem(label, `names ${reference}, which this container does not define`, remedy);
-    } else if (Object.keys(definition).length !== 1)
-      return labelProblem(
-        `traefik.http.middlewares.${local(reference)}.*`,
-        'must define exactly one kind of middleware',
-        'give each kind its own name',
-      );
-    else if ('chain' in definition) open.unshift(...(definition.chain as { readonly middlewares: readonly string[] }).middlewares);
-    else found.push(definition);
-  }
-  return found;
-}
-
-/** Whether it has nothing but a rule and a port. */
-export function hasNoOptions({ priority, entryPoints, tls, middlewares, scheme, loadBalancer }: LabelRouter): boolean {
+/** Whether it is for HTTP, and has nothing but a rule and a port. */
+export function hasNoOptions({ protocol, priority, entryPoints, tls, middlewares, scheme, loadBalancer }: LabelRouter): boolean {
   const isUnset = [priority, entryPoints, tls].every((option) => option === undefined);
-  return isUnset && middlewares.length === 0 && (scheme ?? 'http') === 'http' && Object.keys(loadBalancer).length === 0;
+  return (
+    protocol === 'http' && isUnset && middlewares.length === 0 && (scheme ?? 'http') === 'http' && Object.keys(loadBalancer).length === 0
+  );
 }
 
 /** Whether a router for the host may ask for a certificate with this name: its own, that of its parent, or a wildcard of either. */

@@ -10,6 +10,9 @@ export interface LabelProblem {
   readonly remedy: string;
 }
 
+/** A section of Traefik's document. */
+export type Options = Readonly<Record<string, unknown>>;
+
 /** `section`: the label turns on a section that may be empty, as `tls=true` does. */
 export type LabelValue = string | number | boolean | readonly string[] | { readonly section: boolean };
 
@@ -56,20 +59,33 @@ const all = (type: ValueType, options: string) => Object.fromEntries(options.spl
 const ipStrategy = { ipStrategy: section, 'ipStrategy.depth': count, 'ipStrategy.excludedIPs': texts };
 const source = under('sourceCriterion', { ...ipStrategy, ipStrategy: off('false'), requestHeaderName: text, requestHost: flag });
 
-/** The options below `traefik.http.KIND.NAME`, spelled as in the document. `*` is the name of a header, `#` an index. */
+const router = { entryPoints: names, service: name };
+const withRule = {
+  ...router,
+  rule: text,
+  ruleSyntax: matching(/^v3$/, 'v3, with a rule of that syntax'),
+  middlewares: names,
+  priority: int32,
+  tls: section,
+  ...under('tls', { certResolver: name, options: ofFile, 'domains#.main': text, 'domains#.sans': texts }),
+};
+const port = between(1, 65_535);
+
+/** The options below `traefik.KIND.NAME`, spelled as in the document. `*` is the name of a header, `#` an index. */
 const carried = {
-  routers: {
-    rule: text,
-    ruleSyntax: matching(/^v3$/, 'v3, with a rule of that syntax'),
-    entryPoints: names,
-    middlewares: names,
-    service: name,
-    priority: int32,
-    tls: section,
-    ...under('tls', { certResolver: name, options: ofFile, 'domains#.main': text, 'domains#.sans': texts }),
-  },
-  services: under('loadBalancer', {
-    'server.port': between(1, 65_535),
+  'tcp.routers': { ...withRule, 'tls.passthrough': flag },
+  'tcp.services': under('loadBalancer', {
+    'server.port': port,
+    'server.tls': flag,
+    'proxyProtocol.version': between(1, 2),
+    serversTransport: ofFile,
+  }),
+  'tcp.middlewares': { 'inFlightConn.amount': count, ...all(texts, 'ipAllowList.sourceRange ipWhiteList.sourceRange') },
+  'udp.routers': router,
+  'udp.services': { 'loadBalancer.server.port': port },
+  'http.routers': withRule,
+  'http.services': under('loadBalancer', {
+    'server.port': port,
     'server.scheme': matching(/^(?:https?|h2c)$/, 'http, https or h2c'),
     passHostHeader: flag,
     serversTransport: ofFile,
@@ -88,7 +104,7 @@ const carried = {
       followRedirects: off('false, because a redirect can lead to any address'),
     }),
   }),
-  middlewares: {
+  'http.middlewares': {
     'addPrefix.prefix': text,
     ...under('basicAuth', { users: texts, ...all(text, 'realm headerField'), removeHeader: flag }),
     ...under('buffering', all(count, 'maxRequestBodyBytes memRequestBodyBytes maxResponseBodyBytes memResponseBodyBytes')),
@@ -102,6 +118,15 @@ const carried = {
     compress: section,
     ...under('compress', { ...all(texts, 'excludedContentTypes includedContentTypes'), minResponseBodyBytes: between(0, 2 ** 20) }),
     contentType: section,
+    ...under('forwardAuth', {
+      address: matching(
+        /^https?:\/\/(?:[\w-]+(?::\d{1,5})?|(?:[a-z\d-]+\.)+[a-z][a-z\d-]*)(?:\/\S*)?$/,
+        'a URL with the name and port of this container, or with the name of a service and no port',
+      ),
+      ...all(flag, 'trustForwardHeader tls.insecureSkipVerify'),
+      ...all(texts, 'authResponseHeaders authRequestHeaders addAuthCookiesToResponse'),
+      authResponseHeadersRegex: text,
+    }),
     'grpcWeb.allowOrigins': texts,
     ...under('headers', {
       ...all(text, 'customRequestHeaders.* customResponseHeaders.* sslProxyHeaders.* customFrameOptionsValue customBrowserXSSValue'),
@@ -126,7 +151,6 @@ const carried = {
     'stripPrefixRegex.regex': texts,
   },
 } as const satisfies Record<string, Readonly<Record<string, ValueType>>>;
-export type OptionKind = keyof typeof carried;
 
 /** Labels of the provider: they say how Traefik finds the container, which the agent does instead. */
 const ofProvider: Readonly<Record<string, ValueType>> = {
@@ -141,14 +165,9 @@ const remove = 'remove the label';
 
 /** Labels that are not carried: the first row that matches applies. */
 const refused: readonly (readonly [label: RegExp, reason: string, remedy: string])[] = [
-  [
-    /^(?:tcp|udp)\./,
-    'is not carried: only HTTP is',
-    'remove the label, and set opengslb.service and its protocol in publishers.traefik.services',
-  ],
   [/^tls\./, 'would change the certificates of all services', "move it to Traefik's file provider"],
-  [/^http\.middlewares\.[^.]+\.(?:forwardauth|errors|ratelimit\.redis)\b/, 'would make each Traefik connect to another address', inFile],
-  [/^http\.middlewares\.[^.]+\.(?:plugin\.|\w+\.usersfile$)/, 'needs files on each host', inFile],
+  [/^http\.middlewares\.[^.]+\.(?:errors|ratelimit\.redis)\b/, 'would make each Traefik connect to another address', inFile],
+  [/^http\.middlewares\.[^.]+\.(?:plugin\.|forwardauth\.tls\.|\w+\.usersfile$)/, 'needs files on each host', inFile],
   [/^http\.middlewares\.[^.]+\.digestauth\./, 'has secrets that would be in the log', inFile],
   [
     /^http\.middlewares\.[^.]+\.headers\.(?:ssl(?:redirect|temporaryredirect|host|forcehost)|featurepolicy)$/,
@@ -161,7 +180,8 @@ const refused: readonly (readonly [label: RegExp, reason: string, remedy: string
 ];
 
 export interface LabelOption {
-  readonly kind: OptionKind;
+  /** Such as `http.routers`. */
+  readonly kind: string;
   /** Of the router, service or middleware. */
   readonly name: string;
   /** In the document; an index follows its field, as in `domains[0]`. */
@@ -190,7 +210,7 @@ export function classifyLabel(label: string, written: string): LabelOption | Lab
     labelProblem(label, 'is invalid', printable.test(written) ? `set it to ${expected}` : 'remove line ends and symbols from its value');
   const general = ofProvider[lower];
   if (general !== undefined) return valueBy(general) === undefined ? invalid(general) : undefined;
-  const [, writtenKind = '', name = '', rest = ''] = /^traefik\.http\.(\w+)\.([\w-]{1,100})\.([\w.[\]-]{1,200})$/i.exec(label) ?? [];
+  const [, writtenKind = '', name = '', rest = ''] = /^traefik\.(\w+\.\w+)\.([\w-]{1,100})\.([\w.[\]-]{1,200})$/i.exec(label) ?? [];
   const kind = writtenKind.toLowerCase();
   const option = rest.toLowerCase().replace(/\[\d\]/, '#');
   const known = spellings.get(`${kind}.${option}`) ?? spellings.get(`${kind}.${option.replace(/\.[a-z][\w-]*$/, '.*')}`);
@@ -198,15 +218,15 @@ export function classifyLabel(label: string, written: string): LabelOption | Lab
     const value = valueBy(known.type);
     const parts = rest.split('.');
     const path = known.option.split('.').map((part, at) => (part === '*' ? `${parts[at]}` : part.replace('#', `${parts[at]?.slice(-3)}`)));
-    return value === undefined ? invalid(known.type) : { kind: kind as OptionKind, name, path, value };
+    return value === undefined ? invalid(known.type) : { kind, name, path, value };
   }
   const [, reason, remedy] = refused.find(([pattern]) => pattern.test(lower.slice('traefik.'.length))) ?? [];
   if (reason !== undefined && remedy !== undefined) return labelProblem(label, reason, remedy);
-  const meant = closestMatch(`${kind}.${option}`, [...spellings.keys()])?.replace('.', `.${name}.`);
-  const other = kind === 'middlewares' ? inFile : remove;
+  const meant = closestMatch(`${kind}.${option}`, [...spellings.keys()])?.replace(/^\w+\.\w+/, `$&.${name}`);
+  const other = kind.endsWith('.middlewares') ? inFile : remove;
   return labelProblem(
     label,
     'is unknown, or not carried',
-    meant === undefined ? other : `use traefik.http.${meant} if you meant that, or ${other}`,
+    meant === undefined ? other : `use traefik.${meant} if you meant that, or ${other}`,
   );
 }

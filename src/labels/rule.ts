@@ -1,5 +1,5 @@
 /**
- * Rules of Traefik's HTTP routers. A rule is never published as it was written: it is parsed, and evaluated for one host name. What remains
+ * Rules of Traefik's HTTP and TCP routers. A rule is never published as it was written: it is parsed, and evaluated for one host name. What remains
  * follows `Host(name) &&`, so no rule can match the requests for another name.
  *
  *     rule                                    for a                for b
@@ -15,9 +15,12 @@ export type Rule =
   | { readonly kind: 'not'; readonly rule: Rule }
   | { readonly kind: '&&' | '||'; readonly rules: readonly Rule[] };
 
-/** The matchers besides `Host`, with their possible numbers of arguments. */
-const matchers: Readonly<Record<string, readonly number[]>> = {
+type Matchers = Readonly<Record<string, readonly number[]>>;
+
+/** The matchers besides `Host`, with their possible numbers of arguments. A regular expression binds to no name: it only restricts. */
+const ofHttp: Matchers = {
   ClientIP: [1],
+  HostRegexp: [1],
   Header: [2],
   HeaderRegexp: [2],
   Method: [1],
@@ -27,10 +30,14 @@ const matchers: Readonly<Record<string, readonly number[]>> = {
   Query: [1, 2],
   QueryRegexp: [1, 2],
 };
+const dialects = {
+  http: { host: 'Host', matchers: ofHttp },
+  tcp: { host: 'HostSNI', matchers: { ALPN: [1], ClientIP: [1], HostSNIRegexp: [1] } as Matchers },
+} as const;
 const depthMax = 16;
 
 /** Text: why it is no rule, as the end of a sentence. */
-export function parseRule(text: string): Rule | string {
+export function parseRule(text: string, protocol: keyof typeof dialects = 'http'): Rule | string {
   const tokens = text.match(/&&|\|\||`[^`]*`|"[^"\\`]*"|\w+|\S/g) ?? [];
   let at = 0;
   const take = (token: string) => tokens[at] === token && ++at > 0;
@@ -57,7 +64,7 @@ export function parseRule(text: string): Rule | string {
     const values: string[] = [];
     do values.push(/^[`"]../.test(tokens[at] ?? '') ? (tokens[at++] as string).slice(1, -1) : fail());
     while (take(','));
-    return take(')') ? matcherOf(name, values) : fail();
+    return take(')') ? matcherOf(name, values, protocol) : fail();
   }
 
   try {
@@ -69,11 +76,15 @@ export function parseRule(text: string): Rule | string {
   }
 }
 
-function matcherOf(written: string, values: readonly string[]): Rule {
-  if (written.toLowerCase() === 'host') return { kind: 'host', names: values.map((name) => name.trim().toLowerCase().replace(/\.$/, '')) };
+function matcherOf(written: string, values: readonly string[], protocol: keyof typeof dialects): Rule {
+  const { host, matchers } = dialects[protocol];
+  const isHost = written.toLowerCase() === host.toLowerCase();
+  // No condition at all.
+  if (isHost && protocol === 'tcp' && values.join() === '*') return { kind: '&&', rules: [] };
+  if (isHost) return { kind: 'host', names: values.map((name) => name.trim().toLowerCase().replace(/\.$/, '')) };
   const name = Object.keys(matchers).find((known) => known.toLowerCase() === written.toLowerCase());
   if (name === undefined)
-    throw new SyntaxError(`has ${written.slice(0, 40)}, which is not one of Host, ${Object.keys(matchers).join(', ')}`);
+    throw new SyntaxError(`has ${written.slice(0, 40)}, which is not one of ${host}, ${Object.keys(matchers).join(', ')}`);
   if (!matchers[name]?.includes(values.length)) throw new SyntaxError(`has ${name} with ${values.length} values`);
   return { kind: 'matcher', text: `${name}(${values.map((value) => `\`${value}\``).join(', ')})` };
 }

@@ -28,7 +28,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
   publishers: ['labels', 'dns', 'engine', 'leases', 'commands', 'projections', 'events', 'platform'],
   notifications: ['peers', 'health', 'projections', 'events', 'platform'],
   dns: ['peers', 'engine', 'geography', 'identity', 'log', 'commands', 'projections', 'events', 'native', 'platform'],
-  'agent-sessions': ['engine', 'gossip', 'identity', 'commands', 'projections', 'events', 'platform'],
+  'agent-sessions': ['labels', 'engine', 'gossip', 'identity', 'commands', 'projections', 'events', 'platform'],
   metrics: [
     'compatibility',
     'agent-sessions',

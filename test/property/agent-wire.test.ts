@@ -84,6 +84,13 @@ const models: Models = {
   reject: fc.record({ type: kind('reject'), overwatch, agentNonce: bytes(16), reason }),
   latency: fc.record({ type: kind('latency'), ...who, networks: fc.array(networkLatency, { maxLength: 5 }) }),
   'latency-ack': fc.record({ type: kind('latency-ack'), overwatch, boot: who.boot, sequence: who.sequence }),
+  unserved: fc.record({
+    type: kind('unserved'),
+    overwatch,
+    boot: who.boot,
+    sequence: who.sequence,
+    backends: fc.subarray([{ service: 'a.example.com', address: '10.0.0.1', port: 22, reason: 'a reason', remedy: 'a remedy' }]),
+  }),
   peers: fc.record({
     type: kind('peers'),
     overwatch,

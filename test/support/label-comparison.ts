@@ -1,12 +1,15 @@
 /**
  * A program for a network namespace of its own. It puts the containers of `label-sets.ts` behind Traefik's Docker provider, and behind two agents,
- * an overwatch and a second Traefik, and prints the outcomes of the same requests. The containers are HTTP servers of this process, which also
+ * an overwatch and a second Traefik, and prints the outcomes of the same requests. The containers are servers of this process, which also
  * describes them in the API of the engine.
  */
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import http from 'node:http';
 import https from 'node:https';
+import net from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
@@ -28,15 +31,34 @@ const file = (name: string, content: object) => {
 
 const containers = Object.keys(labelSets).map((name, index) => ({ name, port: 9_000 + index }));
 const reached = new Set<string | undefined>();
-for (const { name, port } of containers)
-  http
-    .createServer(({ method, url, headers, socket }, response) => {
-      if (name === 'vault') reached.add(socket.localAddress);
-      const host = headers.host?.replace(/^100\.64\.0\.\d/, 'server');
-      response.setHeader('content-type', 'text/plain');
-      response.end([name, method, host, url, headers.authorization, headers['x-forwarded-proto'], headers['x-forwarded-prefix']].join(' '));
-    })
-    .listen(port, '0.0.0.0');
+const pem = execFileSync('openssl', 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=kube -keyout -'.split(' '), {
+  stdio: 'pipe',
+});
+for (const { name, port } of containers) {
+  const answer: http.RequestListener = ({ method, url, headers, socket }, response) => {
+    if (name === 'vault') reached.add(socket.localAddress);
+    if (url === '/verify?a=1') return void response.writeHead(headers.authorization ? 200 : 401, { 'remote-user': 'admin' }).end();
+    const host = headers.host?.replace(/^100\.64\.0\.\d/, 'server');
+    const added = ['authorization', 'x-forwarded-proto', 'x-forwarded-prefix', 'remote-user'].map((header) => headers[header]);
+    response.setHeader('content-type', 'text/plain');
+    response.end([name, method, host, url, ...added].join(' '));
+  };
+  /** It repeats the start of the header of the PROXY protocol. */
+  const mail = (socket: net.Socket) =>
+    socket.on('error', () => {}).once('data', (data) => socket.end(`HTTP/1.0 200 OK\r\n\r\nmail ${data.subarray(0, 10)}`));
+  const server =
+    name === 'kube'
+      ? https.createServer({ key: pem, cert: pem }, answer)
+      : name === 'mail'
+        ? net.createServer(mail)
+        : http.createServer(answer);
+  server.listen(port, '0.0.0.0');
+}
+/** The Docker provider uses the port in the container, and other hosts the published one. */
+const udpPort = containers.find(({ name }) => name === 'pihole')?.port as number;
+for (const [address, port] of [[native, udpPort], ...hosts.map((host) => [host, 20_000] as const)] as const) {
+  const server = createSocket('udp4', (data, from) => server.send(`200 pihole ${data}`, from.port, from.address)).bind(port, address);
+}
 
 const described = containers.map(({ name, port }) => ({
   Id: name,
@@ -44,7 +66,13 @@ const described = containers.map(({ name, port }) => ({
   State: { Status: 'running', Running: true },
   Config: { Labels: labelsOf(name, port) },
   HostConfig: { NetworkMode: 'proxy' },
-  NetworkSettings: { Ports: { [`${port}/tcp`]: [{ HostIp: '', HostPort: `${port}` }] }, Networks: { proxy: { IPAddress: hosts[0] } } },
+  NetworkSettings: {
+    Ports: {
+      [`${port}/tcp`]: [{ HostIp: '', HostPort: `${port}` }],
+      ...(port === udpPort && { [`${port}/udp`]: [{ HostIp: '', HostPort: '20000' }] }),
+    },
+    Networks: { proxy: { IPAddress: port === udpPort ? native : hosts[0] } },
+  },
 }));
 const socket = join(folder, 'engine.sock');
 http
@@ -69,7 +97,7 @@ const overwatch = file('overwatch.yaml', {
   dns: { zones: [{ name: 'example.com', nameservers: [{ name: 'ns1.example.com', address: hosts[0] }] }] },
   regions: [{ name: 'home', health_check: { type: 'tcp', interval: '2s', timeout: '1s' } }],
   domains: [{ name: '*.example.com', aliases: ['example.com'], regions: ['home'], discover: true }],
-  publishers: { traefik: {} },
+  publishers: { traefik: { reserved_entry_points: { ssh: 'gitea.example.com', smtp: 'mail.example.com', dns: 'pihole.example.com' } } },
   logging,
 });
 start(...cli, 'overwatch', '--config', overwatch);
@@ -79,6 +107,7 @@ const agents = hosts.map((address, index) => {
   const agent = {
     identity: { ...identity, cert_path: join(own, 'agent.crt'), key_path: join(own, 'agent.key') },
     state_dir: own,
+    heartbeat: { interval: '1s', missed_threshold: 30 },
     host: { private_address: address },
     docker: { domain: 'example.com', socket },
     gossip: { bind_address: `${address}:7947`, encryption_key: key, overwatch_nodes: [`${hosts[0]}:7946`] },
@@ -88,19 +117,31 @@ const agents = hosts.map((address, index) => {
 for (const agent of agents) start(...cli, 'agent', '--config', agent);
 
 const entryPoints = { web: 80, websecure: 443, internal: 8_000 };
+const others = { ssh: 2_222, smtp: 2_525, free: 2_223, dns: 5_353 };
 const shared = file('shared.yaml', { http: { middlewares: { shared: { addPrefix: { prefix: '/2' } } } } });
-const traefik = (address: string, ...options: readonly string[]) =>
-  start(
-    'traefik',
-    ...Object.entries(entryPoints).map(([name, port]) => `--entryPoints.${name}.address=${address}:${port}`),
-    ...['--global.checkNewVersion=false', '--providers.providersThrottleDuration=100ms', `--providers.file.filename=${shared}`],
-    ...options,
-  );
-traefik(native, `--providers.docker.endpoint=unix://${socket}`, '--providers.docker.defaultRule=Host(`{{ normalize .Name }}.example.com`)');
+const traefik = (address: string, ...options: readonly string[]) => [
+  'traefik',
+  ...Object.entries({ ...entryPoints, ...others }).map(
+    ([name, port]) => `--entryPoints.${name}.address=${address}:${port}${name === 'dns' ? '/udp' : ''}`,
+  ),
+  ...['--global.checkNewVersion=false', '--providers.providersThrottleDuration=100ms', `--providers.file.filename=${shared}`],
+  ...options,
+];
+// Only the Traefik beside the containers resolves their names.
+writeFileSync(join(folder, 'hosts'), `${hosts[0]} authelia\n`);
+const withNames = ['unshare', '--mount', 'sh', '-c', 'mount --bind "$0" /etc/hosts && exec "$@"', join(folder, 'hosts')];
+start(
+  ...withNames,
+  ...traefik(
+    native,
+    `--providers.docker.endpoint=unix://${socket}`,
+    '--providers.docker.defaultRule=Host(`{{ normalize .Name }}.example.com`)',
+  ),
+);
 // After failed requests, Traefik waits longer and longer.
 const endpoint = 'http://127.0.0.1:8081/api/providers/http';
 for (let attempt = 0; attempt < 150 && !(await fetch(endpoint).catch(() => undefined))?.ok; attempt += 1) await setTimeout(200);
-traefik(ours, `--providers.http.endpoint=${endpoint}`, '--providers.http.pollInterval=500ms');
+start(...traefik(ours, `--providers.http.endpoint=${endpoint}`, '--providers.http.pollInterval=500ms'));
 
 interface Asked {
   readonly port: number;
@@ -109,10 +150,27 @@ interface Asked {
   readonly auth?: string;
 }
 
+async function datagram(address: string, port: number): Promise<string> {
+  const client = createSocket('udp4');
+  client.send('a query', port, address);
+  const [data] = await once(client, 'message', { signal: AbortSignal.timeout(2_000) }).catch(() => ['no answer']);
+  client.close();
+  return String(data);
+}
+
 /** Status, headers and body, without what depends on the time or on the address of the server. */
 function outcome(address: string, name: string, asked: Asked): Promise<string> {
+  if (asked.port === others.dns) return datagram(address, asked.port);
   const headers = { host: name, 'accept-encoding': 'gzip', origin: 'https://example.org' };
-  const options = { ...asked, host: address, headers, servername: name, rejectUnauthorized: false, timeout: 5_000 };
+  const options = {
+    ...asked,
+    host: address,
+    headers,
+    servername: name,
+    rejectUnauthorized: false,
+    ...(asked.port > 443 && { agent: false }),
+    timeout: 5_000,
+  };
   return new Promise((resolve) => {
     const request = (asked.port === 443 ? https : http).request(options, async (response) => {
       const { date: _, 'content-length': __, ...rest } = response.headers;
@@ -121,7 +179,13 @@ function outcome(address: string, name: string, asked: Asked): Promise<string> {
       resolve(`${response.statusCode} ${text} ${JSON.stringify(rest).replace(/server=\w+/, 'server=')}`);
     });
     request.on('timeout', () => request.destroy());
-    request.on('error', (error) => resolve(error.message)).end(asked.method === 'POST' ? 'a body' : undefined);
+    request
+      .on('error', (error) =>
+        resolve(
+          `--- ${error.message.replace(/^(?:read ECONNRESET|write EPIPE|socket hang up|Client network socket disconnected.*)/, 'closed')}`,
+        ),
+      )
+      .end(asked.method === 'POST' ? 'a body' : undefined);
   });
 }
 
@@ -137,7 +201,8 @@ const requests: readonly Asked[] = Object.values(entryPoints).flatMap((port) => 
 ]);
 const outcomes: Record<string, { readonly native: readonly string[]; readonly ours: readonly string[] }> = {};
 for (const name of ['', ...Object.keys(labelSets)]) {
-  const all = (address: string) => Promise.all(requests.map((asked) => outcome(address, `${name}${name && '.'}example.com`, asked)));
+  const own = [...requests, ...(labelSets[name]?.also ?? []).map((entryPoint) => ({ port: others[entryPoint], path: '/' }))];
+  const all = (address: string) => Promise.all(own.map((asked) => outcome(address, `${name}${name && '.'}example.com`, asked)));
   outcomes[name] = { native: await all(native), ours: await all(ours) };
 }
 const status = spawnSync(cli[0], [cli[1], 'agent', 'status', '--config', agents[0] as string], { encoding: 'utf8' }).stdout;

@@ -1,11 +1,13 @@
 /**
  * Containers as self-hosters label them, written from Traefik's reference. `r.`, `s.` and `m.` stand for the router, the load balancer and the
- * middlewares of the container, `HOST` for the rule of its name and `PORT` for its port.
+ * middlewares of the container, `t.` and `ts.` for its TCP router and load balancer, `SNI` and `HOST` for the rule of its name and `PORT` for its port.
  */
 export interface LabelSet {
   readonly labels: readonly string[];
   /** Another container, whose name it shares. */
   readonly beside?: string;
+  /** Entry points that are requested besides those for HTTP. */
+  readonly also?: readonly ('ssh' | 'smtp' | 'free' | 'dns')[];
   /** Part of the reason why the agent does not serve it. */
   readonly refused?: string;
 }
@@ -91,12 +93,49 @@ export const labelSets: Readonly<Record<string, LabelSet>> = {
   router: { labels: [host, 's.passhostheader=false', 's.responseforwarding.flushinterval=1ms'] },
   console: { labels: [host, 's.server.scheme=https'] },
   dashboard: refusing('api@internal', 'r.service=api@internal'),
+  authelia: {
+    labels: [
+      host,
+      'm.authelia.forwardauth.address=http://authelia:PORT/verify?a=1',
+      'm.authelia.forwardauth.trustForwardHeader=true',
+      'm.authelia.forwardauth.authResponseHeaders=Remote-User,Remote-Groups',
+      'm.guarded.chain.middlewares=prefix,authelia',
+    ],
+  },
+  paperless: { labels: [host, 'r.middlewares=authelia@docker'] },
+  grafana: { labels: [host, 'r.middlewares=guarded'] },
+  borrowed: { labels: [host, 'r.middlewares=login'] },
+  tenants: { labels: ['r.rule=HostRegexp(`^tenants\\.`) && PathPrefix(`/api`)', 'opengslb.service=tenants.example.com'] },
+  mqtt: { labels: ['t.rule=SNI', 't.entrypoints=websecure', 't.tls=true', 'ts.server.port=PORT'] },
+  kube: { labels: ['t.rule=SNI && !ALPN(`h2`)', 't.tls.passthrough=true'] },
+  'kube-old': { beside: 'kube', labels: ['t.rule=SNI && ClientIP(`127.0.0.0/8`)', 't.tls=true', 't.priority=1'] },
+  redis: { labels: ['t.rule=SNI', 't.tls=true', 't.middlewares=lan', 'traefik.tcp.middlewares.lan.ipallowlist.sourcerange=10.0.0.0/8'] },
+  gitea: { labels: [host, 't.rule=HostSNI(`*`)', 't.entrypoints=ssh'], also: ['ssh'] },
+  mail: {
+    labels: [
+      't.rule=HostSNI(`*`)',
+      't.entrypoints=smtp',
+      'ts.proxyprotocol.version=1',
+      't.middlewares=few',
+      'traefik.tcp.middlewares.few.inflightconn.amount=10',
+    ],
+    also: ['smtp'],
+  },
+  pihole: {
+    labels: [host, 'traefik.udp.routers.dns.entrypoints=dns', 'traefik.udp.services.dns.loadbalancer.server.port=PORT'],
+    also: ['dns'],
+  },
+  greedy: {
+    labels: ['t.rule=HostSNI(`*`)', 't.entrypoints=free'],
+    also: ['free'],
+    refused: 'reserved_entry_points: { free: greedy.example.com }',
+  },
+  orphan: refusing('names absent, which no container defines', 'r.middlewares=absent@docker'),
+  elsewhere: refusing('leads to no backend', 'r.middlewares=other', 'm.other.forwardauth.address=http://authelia:9/verify'),
   sso: refusing('forwardauth.address', 'r.middlewares=sso', 'm.sso.forwardauth.address=http://127.0.0.1:9/verify'),
   files: refusing('usersfile', 'r.middlewares=users', 'm.users.basicauth.usersfile=/users'),
-  borrowed: refusing('names login', 'r.middlewares=login'),
-  ssh: refusing('traefik.tcp.routers.ssh.rule', 'traefik.tcp.routers.ssh.rule=HostSNI(`ssh.example.com`)'),
   typo: refusing('entrypoint is unknown', 'r.entrypoint=internal'),
-  pages: { labels: ['r.rule=HostRegexp(`^.+\\.pages\\.example\\.com$`)'], refused: 'HostRegexp' },
+  pages: { labels: ['r.rule=HostRegexp(`^.+\\.pages\\.example\\.com$`)'], refused: 'pages.rule matches requests for any name' },
 };
 
 export function labelsOf(name: string, port: number): Record<string, string> {
@@ -105,6 +144,9 @@ export function labelsOf(name: string, port: number): Record<string, string> {
     const written = label
       .replace(/^r\./, `traefik.http.routers.${name}.`)
       .replace(/^s\./, `traefik.http.services.${name}.loadbalancer.`)
+      .replace(/^t\./, `traefik.tcp.routers.${name}.`)
+      .replace(/^ts\./, `traefik.tcp.services.${name}.loadbalancer.`)
+      .replace(/=SNI/, `=HostSNI(\`${beside}.example.com\`)`)
       .replace(/^m\./, 'traefik.http.middlewares.')
       .replaceAll('HOST', `Host(\`${beside}.example.com\`)`)
       .replace('PORT', String(port));

@@ -5,6 +5,7 @@
  *     uses a middleware that is not defined                 error: Traefik disables its router
  *     has no name to select it by, and no entry points      error: it would receive everything
  *     shares such an entry point with another service       error: one of them receives nothing
+ *     uses an entry point that is reserved for another      error: it receives nothing
  *     has a setting that its protocol does not use          warning
  *     has no domain, and no agent may add it                warning
  *     has servers that are proxies for others               warning: it is not published
@@ -21,6 +22,7 @@ export function* traefikProblems({ publishers: { traefik }, domains }: Configura
   if (traefik === undefined) return;
   yield* missingMiddlewares(traefik);
   yield* sharedEntryPoints(traefik);
+  yield* reservedEntryPoints(traefik);
   const proxies = proxyDomains(domains);
   const names = new Set(domains.map(({ name }) => name));
   const isDiscoverable = (name: string) => domains.some((domain) => domain.discover && isBelow(name, domain.name));
@@ -77,6 +79,22 @@ function* sharedEntryPoints({ services, entry_points: common = [] }: TraefikSett
       if (sharing === undefined && !isCommon) continue;
       yield error(path, `${entryPoint} is also used by ${sharing ?? 'all other services'}`, 'add an entry point of its own');
     }
+  }
+}
+
+function* reservedEntryPoints({
+  services,
+  entry_points: common = [],
+  reserved_entry_points: reserved = {},
+}: TraefikSettings): Iterable<ConfigurationProblem> {
+  for (const [entryPoint, owner] of Object.entries(reserved)) {
+    const other = Object.entries(services).find(([name, service]) => name !== owner && service.entry_points?.includes(entryPoint))?.[0];
+    if (other === undefined && !common.includes(entryPoint)) continue;
+    yield error(
+      [...section, 'reserved_entry_points', entryPoint],
+      `${entryPoint} is also used by ${other ?? 'all other services'}`,
+      'add an entry point of its own',
+    );
   }
 }
 

@@ -3,7 +3,7 @@
  * considered. What cannot be decided is a problem with a remedy, and never an assumption. `container-routes.ts` decides the names.
  *
  *     port of the container
- *     opengslb.port, else that of the Traefik service of the router, else its only exposed TCP port; any other case: problem
+ *     that of the route, else opengslb.port, else its only exposed TCP port; any other case: problem
  *
  *     address                                                             backend
  *     agent.docker.network, and the container is in it                    its address there, port of the container
@@ -22,10 +22,12 @@ import { closestMatch } from '../../events/closest-match.ts';
 import type { DockerSettings } from '../../events/settings/discovery.ts';
 import { healthCheck, onlyOnAgents } from '../../events/settings/health-check.ts';
 import { address as addressSchema, port as portSchema, serviceName } from '../../events/values/scalars.ts';
-import type { LabelProblem } from '../../labels/label-table.ts';
+import { containerIn, definitionsWithout, isRefused, middlewareOf } from '../../labels/label-middlewares.ts';
+import { fitsLimits } from '../../labels/label-routers.ts';
+import { type LabelProblem, labelProblem } from '../../labels/label-table.ts';
 import type { Container } from './container.ts';
 import { type ContainerRoute, routesOf, traefikLabelsOf } from './container-routes.ts';
-import type { DerivedName } from './derived-names.ts';
+import { baseOf, type DerivedName } from './derived-names.ts';
 
 /** End of the name of a container of `opengslb deploy` once its successor is healthy. */
 export const replacedSuffix = '.previous';
@@ -86,14 +88,25 @@ export function backendsOf(container: Container, place: BackendPlace, derived?: 
   if (misspelled.length > 0) return { backends: [], problems: misspelled };
   const { routes, problems: ofRoutes } = routesOf(container, derived);
   const problems = [...ofRoutes];
-  const located = (route: ContainerRoute) => ({ ...route, at: endpointOf(container, place, route) });
+  const located = (route: ContainerRoute) => locate(container, place, route);
+  const definitions = definitionsWithout(traefikLabelsOf(labels).filter(middlewareOf), isRefused);
+  const ofProxy = { isHttp: true, labels: fitsLimits(definitions) ? definitions : [] };
   const proxies = (labels['opengslb.service'] ?? '')
     .split(',')
     .flatMap((name) => nameOf(name.trim()) ?? [])
     .filter((service) => service.startsWith('*.'))
-    .map((service) => located({ service, port: routes.find((route) => route.service === service)?.port, labels: [] }))
+    .map((service) => located({ service, port: routes.find((route) => route.service === service)?.port, ...ofProxy }))
     .filter(({ at }) => 'port' in at && [80, 443].includes(at.port));
-  const found = [...proxies, ...routes.filter((route) => !proxies.some(({ service }) => service === route.service)).map(located)];
+  const others = routes.filter((route) => !proxies.some(({ service }) => service === route.service)).map(located);
+  const stray = definitions.find((label) => [...proxies, ...others].every(({ port }) => asksElsewhere(label, container, port)));
+  if (stray !== undefined && routes.length + proxies.length > 0) {
+    const remedy =
+      'define the middleware on the container that it names, with the port of one of its routers, or use a URL such as https://auth.example.com/';
+    problems.push(
+      labelProblem(stray.split('=', 1)[0] as string, 'leads to no backend of this container, and other hosts cannot resolve it', remedy),
+    );
+  }
+  const found = [...proxies, ...(stray === undefined ? others : [])];
   for (const { at } of found) if ('reason' in at && !problems.some(({ reason }) => reason === at.reason)) problems.push(at);
   const weight = labelValue(labels['opengslb.weight'], weightOf, defaultWeight);
   if (weight === undefined) problems.push(invalidLabel('opengslb.weight', `a whole number from 0 to ${weightMax}`));
@@ -105,10 +118,18 @@ export function backendsOf(container: Container, place: BackendPlace, derived?: 
     service.startsWith('*.') && address === place.hostAddress && place.publicAddresses.length > 0 ? place.publicAddresses : [address];
   // Without one of its routers, the requests of that one would match another, and bypass its middlewares.
   const isComplete = (service: string) => found.every((route) => route.service !== service || !('reason' in route.at));
-  const backends = found.flatMap(({ service, at, labels }) =>
+  const hasHttp = found.some(({ isHttp }) => isHttp);
+  const backends = found.flatMap(({ service, at, labels, isHttp }) =>
     'reason' in at || !isComplete(service)
       ? []
-      : addressesOf(service, at.address).map((address) => ({ service, address, port: at.port, weight, healthPath, labels })),
+      : addressesOf(service, at.address).map((address) => ({
+          service,
+          address,
+          port: at.port,
+          weight,
+          healthPath: isHttp || !hasHttp ? healthPath : null,
+          labels,
+        })),
   );
   return { backends, problems };
 }
@@ -138,9 +159,42 @@ function weightOf(text: string): number | undefined {
 
 type Endpoint = Pick<ContainerBackend, 'address' | 'port'>;
 
-function endpointOf(container: Container, { network, hostAddress }: BackendPlace, route: ContainerRoute): Endpoint | ContainerProblem {
+interface LocatedRoute extends ContainerRoute {
+  readonly at: Endpoint | ContainerProblem;
+}
+
+/** Whether the label makes `forwardauth` ask a container, and not this one at this port. */
+function asksElsewhere(label: string, container: Container, port: number | undefined): boolean {
+  const asked = containerIn(/^[^=]+\.forwardauth\.address=(.*)/i.exec(label)?.[1]?.trim() ?? '');
+  return (
+    asked !== undefined && !(asked.port === port && [container.name.toLowerCase(), baseOf(container)].includes(asked.name.toLowerCase()))
+  );
+}
+
+/** With the labels as other hosts need them: UDP ports are the published ones, and a container in `forwardauth` is this backend. */
+function locate(container: Container, place: BackendPlace, route: ContainerRoute): LocatedRoute {
   const port = containerPortOf(container, route);
-  if (typeof port !== 'number') return port;
+  if (typeof port !== 'number') return { ...route, at: port };
+  let at = endpointOf(container, place, port, 'tcp');
+  const labels = definitionsWithout(route.labels, (label) => asksElsewhere(label, container, port)).map((label) => {
+    const [, name, value] = /^(traefik\.udp\.services\.[^=]+)=(.*)/i.exec(label) ?? [];
+    if (name === undefined || 'reason' in at) return label;
+    const udp = endpointOf(container, place, Number(value), 'udp');
+    if ('reason' in udp) at = udp;
+    else if (udp.address !== at.address)
+      at = labelProblem(name, `is a port at ${udp.address}`, `publish it at ${at.address}, like the TCP port`);
+    else return `${name}=${udp.port}`;
+    return label;
+  });
+  return { ...route, port, at, labels };
+}
+
+function endpointOf(
+  container: Container,
+  { network, hostAddress }: BackendPlace,
+  port: number,
+  transport: 'tcp' | 'udp',
+): Endpoint | ContainerProblem {
   if (network !== undefined) {
     const address = parsedBy(addressSchema)((container.networkOwner ?? container).networks[network]);
     if (address !== undefined) return { address, port };
@@ -149,8 +203,8 @@ function endpointOf(container: Container, { network, hostAddress }: BackendPlace
       remedy: `connect it with "docker network connect ${network} ${(container.networkOwner ?? container).name}"`,
     };
   }
-  const { ports, isOnHostNetwork } = container.networkOwner ?? container;
-  const published = ports.find((known) => known.port === port)?.published ?? [];
+  const { ports, udpPorts = [], isOnHostNetwork } = container.networkOwner ?? container;
+  const published = (transport === 'udp' ? udpPorts : ports).find((known) => known.port === port)?.published ?? [];
   const isHere = ({ address }: { readonly address: string }) => isUnspecified(address) || address === hostAddress;
   // Docker may select another port for IPv6 than for IPv4.
   const isSameFamily = ({ address }: { readonly address: string }) => address.includes(':') === hostAddress?.includes(':');
@@ -163,18 +217,20 @@ function endpointOf(container: Container, { network, hostAddress }: BackendPlace
   if (onHost !== undefined)
     return { reason: 'the address of this host is unknown', remedy: 'set agent.host.private_address, or agent.docker.network' };
   const ofOwner = container.networkOwner === undefined ? '' : ` of ${container.networkOwner.name}, whose network it uses`;
-  const remedy = `publish it, for example with "ports: ['${port}']"${ofOwner} in Compose, or set agent.docker.network`;
-  return { reason: `port ${port} is ${published.length === 0 ? 'not published' : 'published on loopback only'}`, remedy };
+  const written = transport === 'udp' ? `${port}/udp` : port;
+  const remedy = `publish it, for example with "ports: ['${written}']"${ofOwner} in Compose, or set agent.docker.network`;
+  return { reason: `port ${written} is ${published.length === 0 ? 'not published' : 'published on loopback only'}`, remedy };
 }
 
 const isUnspecified = (address: string) => address === '0.0.0.0' || address === '::';
 const isLoopback = (address: string) => address.startsWith('127.') || address === '::1';
 
 function containerPortOf({ labels, ports }: Container, route: ContainerRoute): number | ContainerProblem {
-  const remedy = 'set the label opengslb.port to the port of the application in the container';
+  if (route.port !== undefined) return route.port;
+  const purpose = route.labels.some((label) => /^traefik\.udp\./i.test(label)) ? 'a TCP port that shows the health' : 'the port';
+  const remedy = `set the label opengslb.port to ${purpose} of the application in the container`;
   const own = labels['opengslb.port'];
   if (own !== undefined) return portOf(own.trim()) ?? invalidLabel('opengslb.port', 'a port from 1 to 65535');
-  if (route.port !== undefined) return route.port;
   const [only, ...others] = ports;
   if (only !== undefined && others.length === 0) return only.port;
   const reason =

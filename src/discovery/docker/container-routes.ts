@@ -5,14 +5,16 @@
  *     a label traefik.* that is not carried               none: problem
  *     traefik.*, but no traefik.enable, and no own name   none: problem
  *     opengslb.service                                    these; another name in a rule is a problem, and is not served
- *     a rule that is not bound to host names              none: problem
+ *     an HTTP rule that is not bound to host names        none: problem
  *     more than names and ports, for a wildcard           none: problem
  *     rules                                               their host names
+ *     a router that takes entry points                    the first name of the other routers, else the derived name
  *     no router, or one without a rule                    the derived name
  *
  * With `traefik.enable=false` the other labels for Traefik do not apply, as in Traefik.
  */
 import { serviceName } from '../../events/values/scalars.ts';
+import { middlewareOf, onlyDefine } from '../../labels/label-middlewares.ts';
 import { hasNoOptions, type LabelRouter, labelRoutersOf, mayCertify } from '../../labels/label-routers.ts';
 import { booleanOf, type LabelProblem, labelProblem } from '../../labels/label-table.ts';
 import { conditionFor, hostsOf, isBound } from '../../labels/rule.ts';
@@ -25,7 +27,9 @@ export interface ContainerRoute {
   readonly service: string;
   /** In the container; undefined: the labels for Traefik name none. */
   readonly port: number | undefined;
-  /** The labels of its routers, as `name=value`. Empty: it gets all requests for the name, with no option. */
+  /** Whether the port gets HTTP requests. */
+  readonly isHttp: boolean;
+  /** The labels of its routers and middlewares, as `name=value`. Without routers it gets all requests for the name, with no option. */
   readonly labels: readonly string[];
 }
 
@@ -44,14 +48,16 @@ export function traefikLabelsOf(labels: Labels): readonly string[] {
     .sort();
 }
 
+const hasDefaultRule = ({ protocol, rule }: LabelRouter) => protocol === 'http' && rule === undefined;
+
 export function needsDerivedName({ labels }: Pick<Container, 'labels'>): boolean {
   if (labels['opengslb.service'] !== undefined) return false;
   const read = labelRoutersOf(traefikLabelsOf(labels));
-  return 'routers' in read && read.routers.some(({ rule }) => rule === undefined);
+  return 'routers' in read && (read.routers.some(hasDefaultRule) || read.routers.every(({ takesEntryPoints }) => takesEntryPoints));
 }
 
 const refuse = (...problems: readonly LabelProblem[]): ContainerRoutes => ({ routes: [], problems });
-const ruleLabel = ({ name }: LabelRouter) => `traefik.http.routers.${name}.rule`;
+const ruleLabel = ({ protocol, name }: LabelRouter) => `traefik.${protocol}.routers.${name}.rule`;
 const noName = { reason: 'it has no DNS name', remedy: 'set the label opengslb.service, or agent.docker.domain for all containers' };
 
 export function routesOf({ labels }: Pick<Container, 'labels'>, derived: DerivedName | undefined): ContainerRoutes {
@@ -73,13 +79,17 @@ export function routesOf({ labels }: Pick<Container, 'labels'>, derived: Derived
     });
   const ownNames = own && valid(own, 'opengslb.service');
   for (const name of ownNames ?? []) byName.set(name, []);
-  for (const router of read.routers) {
-    const { rule } = router;
-    if (ownNames === undefined && rule !== undefined && !isBound(rule))
-      return refuse(labelProblem(ruleLabel(router), 'matches requests for any name', 'add Host(`NAME`) && to each of its alternatives'));
-    if (ownNames === undefined && rule === undefined && derived?.name === undefined) return refuse(derived?.problem ?? noName);
+  for (const router of read.routers.toSorted((one, other) => Number(one.takesEntryPoints) - Number(other.takesEntryPoints))) {
+    const { rule, takesEntryPoints } = router;
+    if (ownNames === undefined && rule !== undefined && !takesEntryPoints && !isBound(rule)) {
+      const remedy = 'add Host(`NAME`) && to each of its alternatives, or list the names in opengslb.service';
+      return refuse(labelProblem(ruleLabel(router), 'matches requests for any name', remedy));
+    }
     const hosts = rule === undefined ? [] : valid(hostsOf(rule), ruleLabel(router));
-    const names = ownNames ?? (rule === undefined ? valid([derived?.name ?? ''], 'name of the container') : hosts);
+    const known = takesEntryPoints && byName.size > 0 ? [...byName.keys()].slice(0, 1) : ownNames;
+    const isDerived = known === undefined && (rule === undefined || takesEntryPoints);
+    if (isDerived && derived?.name === undefined) return refuse(derived?.problem ?? noName);
+    const names = known ?? (isDerived ? valid([derived?.name ?? ''], 'name of the container') : hosts);
     for (const host of hosts.filter((name) => !names.includes(name)))
       problems.push(
         labelProblem(ruleLabel(router), `has ${host}, which is not served`, 'add it to opengslb.service, or remove that label'),
@@ -88,7 +98,7 @@ export function routesOf({ labels }: Pick<Container, 'labels'>, derived: Derived
     if (foreign !== undefined)
       return refuse(
         labelProblem(
-          `traefik.http.routers.${router.name}.tls.domains`,
+          `traefik.${router.protocol}.routers.${router.name}.tls.domains`,
           `has ${foreign.slice(0, 253)}`,
           'use only names of the rule, their parents, and wildcards of these',
         ),
@@ -98,18 +108,18 @@ export function routesOf({ labels }: Pick<Container, 'labels'>, derived: Derived
   }
   if (derived?.problem !== undefined) problems.push(derived.problem);
   const routes = [...byName].flatMap(([service, routers]): readonly ContainerRoute[] => {
-    if (routers.length > 0)
-      return routesFor(service, ownPort === undefined ? routers : routers.map((router) => ({ ...router, port: undefined })), written);
+    if (routers.length > 0) return routesFor(service, routers, written, ownPort !== undefined);
     // A name that no rule has: only rules that restrict nothing can apply to it.
     const isOpen = (router: LabelRouter) => router.rule !== undefined && hostsOf(router.rule).every((host) => isPlain(router, host));
     const ports = new Set(read.routers.map(({ port }) => port));
-    if ((ports.size === 1 || ownPort !== undefined) && read.routers.every(isOpen)) return [{ service, port: [...ports][0], labels: [] }];
+    if ((ports.size === 1 || ownPort !== undefined) && ports.size > 0 && read.routers.every(isOpen))
+      return [{ service, port: ownPort === undefined ? [...ports][0] : undefined, isHttp: true, labels: [] }];
     problems.push(labelProblem('opengslb.service', `has ${service}, which no router matches`, 'add the name to a rule'));
     return [];
   });
   if (routes.length === 0 && problems.length === 0)
     return refuse(labelProblem('traefik.http.routers.*.rule', 'matches no request', 'correct it'));
-  const wildcard = routes.find((route) => route.service.startsWith('*.') && route.labels.length > 0)?.service;
+  const wildcard = routes.find((route) => route.service.startsWith('*.') && !onlyDefine(route.labels))?.service;
   if (wildcard === undefined) return { routes, problems };
   return refuse({
     reason: `its labels traefik.* cannot apply to the wildcard ${wildcard}`,
@@ -120,14 +130,28 @@ export function routesOf({ labels }: Pick<Container, 'labels'>, derived: Derived
 const isPlain = (router: LabelRouter, name: string) =>
   hasNoOptions(router) && (router.rule === undefined || conditionFor(router.rule, name) === true);
 
-/** One route for each port, without the labels of the other routers. */
-function routesFor(service: string, routers: readonly LabelRouter[], written: readonly string[]): readonly ContainerRoute[] {
-  return [...new Set(routers.map(({ port }) => port))].map((port) => {
-    const own = routers.filter((router) => router.port === port);
-    const isOwn = (label: string) => !/^traefik\.http\.routers\./i.test(label) || own.some(({ name }) => name === label.split('.')[3]);
-    const labels = own.every((router) => isPlain(router, service))
-      ? []
-      : written.filter((label) => /^traefik\.http\./i.test(label) && isOwn(label));
-    return { service, port, labels };
+/**
+ * One route for each TCP port, without the labels of the other routers. `opengslb.port` replaces the ports for HTTP. No check can tell
+ * whether a UDP port works, so UDP routers join the first route, and share its health.
+ */
+function routesFor(
+  service: string,
+  routers: readonly LabelRouter[],
+  written: readonly string[],
+  hasOwnPort: boolean,
+): readonly ContainerRoute[] {
+  const portOf = (router: LabelRouter | undefined): number | undefined => {
+    if (router?.protocol === 'udp') return portOf(routers.find(({ protocol }) => protocol !== 'udp'));
+    return router?.protocol === 'http' && hasOwnPort ? undefined : router?.port;
+  };
+  return [...new Set(routers.map(portOf))].map((port) => {
+    const own = routers.filter((router) => portOf(router) === port);
+    const isOwn = (label: string) => {
+      const [, protocol, kind] = label.toLowerCase().split('.');
+      if (protocol === 'tcp' && kind === 'middlewares') return true;
+      return own.some((router) => router.protocol === protocol && (kind !== 'routers' || router.name === label.split('.')[3]));
+    };
+    const labels = written.filter(own.every((router) => isPlain(router, service)) ? middlewareOf : isOwn);
+    return { service, port, isHttp: own.some(({ protocol }) => protocol === 'http'), labels };
   });
 }

@@ -177,8 +177,11 @@ export function watchContainers({ engine, clock, isRelevant, changed }: Containe
   async function withNetworkOwner(container: Container): Promise<Container> {
     if (container.networkOwnerId === undefined) return container;
     const path = `/containers/${encodeURIComponent(container.networkOwnerId)}/json`;
-    const { name, ports, isOnHostNetwork, networks } = await engine.request({ path, signal: connection.signal }, inspectedContainer);
-    return { ...container, networkOwner: { name, ports, isOnHostNetwork, networks } };
+    const { name, ports, udpPorts, isOnHostNetwork, networks } = await engine.request(
+      { path, signal: connection.signal },
+      inspectedContainer,
+    );
+    return { ...container, networkOwner: { name, ports, ...(udpPorts && { udpPorts }), isOnHostNetwork, networks } };
   }
 
   function replace(next: ReadonlyMap<string, Container>, nextProblem = problem): void {

@@ -13,6 +13,8 @@ export interface Container {
   readonly lastCheck: { readonly exitCode: number; readonly output: string } | null;
   /** TCP ports, in ascending order, and where the engine publishes them on the host. */
   readonly ports: readonly ContainerPort[];
+  /** The same for UDP. Default: none. */
+  readonly udpPorts?: readonly ContainerPort[];
   /** Whether it uses the network of the host, so that its ports need not be published. */
   readonly isOnHostNetwork: boolean;
   /** Its address in each Docker network, by name; null: it has none there. */
@@ -23,7 +25,7 @@ export interface Container {
   readonly networkOwner?: NetworkOwner;
 }
 
-export type NetworkOwner = Pick<Container, 'name' | 'ports' | 'isOnHostNetwork' | 'networks'>;
+export type NetworkOwner = Pick<Container, 'name' | 'ports' | 'udpPorts' | 'isOnHostNetwork' | 'networks'>;
 
 export interface ContainerPort {
   readonly port: number;
@@ -60,6 +62,7 @@ export const inspectedContainer = z
     const last = State.Health?.Log?.at(-1);
     const networks = Object.entries(network.Networks ?? {});
     const [, networkOwnerId] = /^container:(.+)$/.exec(HostConfig?.NetworkMode ?? '') ?? [];
+    const udpPorts = portsOf(Config.ExposedPorts ?? {}, network.Ports ?? {}, /^\d+\/udp$/);
     return {
       id,
       name: Name.replace(/^\//, ''),
@@ -67,7 +70,8 @@ export const inspectedContainer = z
       state: State.Status,
       health: healthOf(State.Health, Config.Healthcheck?.Retries || retriesDefault),
       lastCheck: last === undefined ? null : { exitCode: last.ExitCode, output: last.Output },
-      ports: portsOf(Config.ExposedPorts ?? {}, network.Ports ?? {}),
+      ports: portsOf(Config.ExposedPorts ?? {}, network.Ports ?? {}, /^\d+(?:\/tcp)?$/),
+      ...(udpPorts.length > 0 && { udpPorts }),
       isOnHostNetwork: HostConfig?.NetworkMode === 'host',
       networks: Object.fromEntries(networks.map(([name, of]) => [name, of?.IPAddress || of?.GlobalIPv6Address || null])),
       ...(networkOwnerId !== undefined && { networkOwnerId }),
@@ -90,10 +94,10 @@ function healthOf(health: EngineHealth | null | undefined, retries: number): Con
 type Bindings = Readonly<Record<string, readonly z.output<typeof binding>[] | null>>;
 
 /** Ports are named like `80/tcp`. */
-function portsOf(exposed: object, bindings: Bindings): readonly ContainerPort[] {
+function portsOf(exposed: object, bindings: Bindings, pattern: RegExp): readonly ContainerPort[] {
   const names = new Set([...Object.keys(exposed), ...Object.keys(bindings)]);
   return [...names]
-    .filter((name) => /^\d+(?:\/tcp)?$/.test(name))
+    .filter((name) => pattern.test(name))
     .map((name) => {
       const published = (bindings[name] ?? []).map(({ HostIp: address, HostPort: port }) => ({ address: address || '0.0.0.0', port }));
       return { port: Number.parseInt(name, 10), published: published.filter(({ port }) => port !== 0) };

@@ -27,7 +27,8 @@ export interface DerivedName {
 
 type Named = Pick<Container, 'name' | 'labels'>;
 
-const baseOf = ({ name, labels }: Named) => (labels['com.docker.compose.service'] ?? labels[deployedServiceLabel] ?? name).toLowerCase();
+export const baseOf = ({ name, labels }: Named): string =>
+  (labels['com.docker.compose.service'] ?? labels[deployedServiceLabel] ?? name).toLowerCase();
 const projectOf = ({ labels }: Named) => labels['com.docker.compose.project'] || undefined;
 const isSameApplication = (one: Named, other: Named) => baseOf(one) === baseOf(other) && projectOf(one) === projectOf(other);
 const hostName = (text: string) =>

@@ -98,6 +98,11 @@ export const traefik = z.strictObject({
   allowed_networks: z.array(network).default(['127.0.0.0/8', '::1/128']),
   /** Entry points of the routers. Default: Traefik's default entry points. */
   entry_points: entryPoints.optional(),
+  /**
+   * Entry points that the labels of one service may take as a whole, with UDP routers or TCP routers for any server name: `{ ssh: git.example.com }`.
+   * Default: none.
+   */
+  reserved_entry_points: z.record(z.string().min(1).max(100), serviceName).optional(),
   /** Certificate resolver of the HTTP routers, which enables TLS. Default: the TLS settings of the entry point. */
   cert_resolver: z.string().min(1).max(100).optional(),
   /**

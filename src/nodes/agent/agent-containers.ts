@@ -10,11 +10,16 @@ import { createEngineClient } from '../../discovery/docker/engine-client.ts';
 import { createRestarter, mayRestart, type Restarter } from '../../discovery/docker/restart-unhealthy.ts';
 import type { ContainerRestart } from '../../events/heartbeats.ts';
 import { durationMs } from '../../events/values/duration.ts';
+import type { MessageOf } from '../../identity/agent-messages.ts';
+import { onlyDefine } from '../../labels/label-middlewares.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { AgentSettings } from './agent-settings.ts';
 import type { AgentStatus } from './control-messages.ts';
 import { type DiscoveredBackend, type DiscoveredContainer, discoverBackends } from './discovered-backends.ts';
+import { keyOf } from './watched-backends.ts';
+
+type Unserved = MessageOf<'unserved'>['backends'];
 
 export interface AgentContainers {
   backends(): readonly DiscoveredBackend[];
@@ -28,6 +33,8 @@ export interface AgentContainers {
   setUnknown(overwatch: string, services: readonly string[], ignoresLabels?: boolean): void;
   /** Adds their projects to these derived names. */
   contest(names: readonly string[]): void;
+  /** Records which backends this overwatch sends no requests to because of their labels. */
+  readonly setUnserved: (overwatch: string, backends: Unserved) => void;
   /** Undefined: `agent.docker` is not set. */
   status(): AgentStatus['docker'];
   /** Applies changed settings, without a call of `changed`. Resolves when the containers are known. */
@@ -65,6 +72,7 @@ export function openAgentContainers(options: AgentContainersOptions): AgentConta
   let found: readonly DiscoveredContainer[] = [];
   const unknown = new Map<string, readonly string[]>();
   const outdated = new Set<string>();
+  const unserved = new Map<string, Unserved>();
   const logProblems = createProblemLog(logger, clock);
 
   function connect({ docker }: AgentSettings): Connection | undefined {
@@ -103,9 +111,12 @@ export function openAgentContainers(options: AgentContainersOptions): AgentConta
       const remedy = 'add the domain and its agent token there, or a wildcard above it with "discover: true"';
       return [{ reason: `${overwatches.join(', ')} has no domain ${service}`, remedy }];
     });
-    const isWithheld = outdated.size > 0 && backends.some(({ labels }) => labels.length > 0);
+    const labelled = new Set(backends.filter(({ labels }) => !onlyDefine(labels)).map(keyOf));
+    const refused = [...unserved.values()].flat().filter((backend) => labelled.has(keyOf(backend)));
+    const distinct = new Map(refused.map((problem) => [problem.reason, problem]));
+    const isWithheld = outdated.size > 0 && labelled.size > 0;
     const reason = `it is not reported to ${[...outdated].join(', ')}, whose release would ignore its labels traefik.*`;
-    return [...problems, ...missing, ...(isWithheld ? [{ reason, remedy: 'upgrade that overwatch' }] : [])];
+    return [...problems, ...missing, ...distinct.values(), ...(isWithheld ? [{ reason, remedy: 'upgrade that overwatch' }] : [])];
   }
 
   async function close(closed: Connection): Promise<void> {
@@ -129,6 +140,10 @@ export function openAgentContainers(options: AgentContainersOptions): AgentConta
       for (const name of names) contested.add(name);
       discover();
       changed();
+    },
+    setUnserved(overwatch, backends) {
+      unserved.set(overwatch, backends);
+      if (backends.length > 0) logProblems(connection, found, problemsOf);
     },
     status: () => (connection === undefined ? undefined : statusOf(connection, found, problemsOf)),
     async apply(next) {

@@ -167,6 +167,7 @@ export function createAgentCore(options: AgentCoreOptions): AgentCore {
     isOfContainer: ({ service, address }) => !report.settings.backends.some((own) => own.service === service && own.address === address),
     contest: containers.contest,
     signals: () => report.signals(),
+    unserved: containers.setUnserved,
     reconnect: createReconnect({ addresses: known.addresses() }),
     nonce: () => new Uint8Array(randomBytes(16)),
     report(event) {

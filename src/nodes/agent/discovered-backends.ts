@@ -29,6 +29,10 @@ export interface DiscoveredBackend extends BackendSettings, Pick<ContainerBacken
 
 /** Of all backends: a quarter of the longest message. */
 const labelBytesMax = identityLimits.messageBytesMax / 4;
+const tooManyLabels = {
+  reason: `the labels traefik.* of this host exceed ${labelBytesMax} bytes`,
+  remedy: "move middlewares to Traefik's file provider",
+};
 
 /** Labels of one container can cause thousands, and each is logged. */
 const problemsMax = 10;
@@ -63,11 +67,7 @@ export function discoverBackends(
 
   const problemOf = (backend: ContainerBackend): ContainerProblem | undefined => {
     const { service, address, port } = backend;
-    if (bytesOfLabels(backend.labels) > room.labelBytes)
-      return {
-        reason: `the labels traefik.* of this host exceed ${labelBytesMax} bytes`,
-        remedy: "move middlewares to Traefik's file provider",
-      };
+    if (bytesOfLabels(backend.labels) > room.labelBytes) return tooManyLabels;
     const tokens = tokensOfDiscovered(settings, service);
     const remedy = 'add it, or a wildcard above it, to agent.identity.tokens, or set agent.identity.service_token';
     if (tokens.size === 0) return { reason: `there is no token for ${service}`, remedy };
@@ -91,7 +91,11 @@ export function discoverBackends(
     const problems = [...found.problems];
     /** Names of which a router is missing: its requests would match another one. */
     const incomplete = new Set<string>();
-    const accepted = found.backends.flatMap((backend) => {
+    const accepted = found.backends.flatMap((whole) => {
+      // All services depend on a proxy: it stays a backend, without the middlewares that it defines.
+      const isStripped = whole.service.startsWith('*.') && bytesOfLabels(whole.labels) > room.labelBytes;
+      if (isStripped) problems.push(tooManyLabels);
+      const backend = isStripped ? { ...whole, labels: [] } : whole;
       const problem = problemOf(backend);
       if (problem !== undefined) {
         problems.push(problem);

@@ -52,6 +52,8 @@ export interface LinkOptions {
   /** Receives the derived names that an application on another host has too. */
   readonly contest?: (names: readonly string[]) => void;
   readonly intervalMs: number;
+  /** Called with the backends that an overwatch sends no requests to because of their labels. */
+  readonly unserved?: (node: string, backends: MessageOf<'unserved'>['backends']) => void;
   /** The latest measurement; null: signals are not measured. */
   readonly signals: () => Signals | null;
   readonly pins: Pins;

@@ -6,6 +6,7 @@
  * when it acknowledges nothing for long. Messages continue meanwhile, also to a node that the gossip reports as failed, because
  * that report is not authenticated.
  */
+
 import {
   type Claims,
   type Decoded,
@@ -17,6 +18,7 @@ import {
   type MessageOf,
 } from '../../identity/agent-messages.ts';
 import { rejectionText } from '../../identity/rejections.ts';
+import { onlyDefine } from '../../labels/label-middlewares.ts';
 import { assertNever } from '../../projections/assert-never.ts';
 import { endpointText } from '../../projections/endpoint.ts';
 import type { AgentStatus } from './control-messages.ts';
@@ -224,6 +226,11 @@ function receive(
       return enroller.receiveReject(message);
     case 'ack':
       return receiveAck(links, decoded, message, options);
+    case 'unserved':
+      for (const { node, session } of links)
+        if (session?.overwatch === message.overwatch && message.boot === options.boot && isAuthentic(decoded, session.key))
+          options.unserved?.(node, message.backends);
+      return;
     case 'latency-ack':
       for (const { session, latencies } of links)
         if (session?.overwatch === message.overwatch && message.boot === options.boot && isAuthentic(decoded, session.key))
@@ -294,7 +301,10 @@ function sendHeartbeat(
 
 /** Without their labels, private containers would be public. */
 function withoutLabelled(claims: Claims): Claims {
-  return { ...claims, backends: claims.backends.flatMap(({ derived: _, ...backend }) => (backend.labels === undefined ? [backend] : [])) };
+  return {
+    ...claims,
+    backends: claims.backends.flatMap(({ labels = [], derived: _, ...backend }) => (onlyDefine(labels) ? [backend] : [])),
+  };
 }
 
 /** Its other backends may be accepted. */

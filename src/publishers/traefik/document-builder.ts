@@ -54,7 +54,7 @@ export function createDocumentBuilder(state: State, started: TraefikSettings): D
     const services: RoutedService[] = [];
     for (const domain of domains) {
       let known = computed.get(domain.name);
-      if (known?.domain !== domain) {
+      if (known?.domain !== domain || known.service.isShared) {
         known = { domain, service: routedService(state, domain, settings, proxies) };
         computed.set(domain.name, known);
         yield;

@@ -12,15 +12,15 @@ import type { Domain } from '../../events/settings/domains.ts';
 import type { TraefikSettings } from '../../events/settings/traefik.ts';
 import type { ActiveConfiguration } from '../../projections/configuration.ts';
 import { proxyDomains } from '../../projections/wildcards.ts';
-import type { LoadBalancer, RoutedService, Router } from './routed-service.ts';
+import type { LoadBalancer, RoutedSection, RoutedService, Router } from './routed-service.ts';
 
 export interface Section {
-  readonly middlewares?: RoutedService['middlewares'];
+  readonly middlewares?: RoutedSection['middlewares'];
   readonly routers?: Readonly<Record<string, Router>>;
   readonly services?: Readonly<Record<string, LoadBalancer>>;
 }
 
-export type TraefikDocument = Readonly<Partial<Record<RoutedService['protocol'], Section>>>;
+export type TraefikDocument = Readonly<Partial<Record<RoutedSection['protocol'], Section>>>;
 
 /** The domains in the document, by name in order. */
 export function routedDomains(
@@ -46,23 +46,29 @@ export function combine(
   const map = <T>(): Record<string, T> => Object.create(null);
   const empty = () => ({ routers: map<Router>(), services: map<LoadBalancer>() });
   const sections = { http: empty(), tcp: empty(), udp: empty() };
-  for (const { protocol, routers, services } of routed) {
+  const parts = routed.flatMap((service) => service.sections);
+  for (const { protocol, routers, services } of parts) {
     Object.assign(sections[protocol].routers, routers);
     Object.assign(sections[protocol].services, services);
   }
-  for (const { protocol, hosts } of routed) {
-    const section = sections[protocol];
+  for (const { hosts } of routed) {
+    const section = sections.http;
     for (const { name, key, router, service } of hosts) {
       if (domains.has(name) || aliases.has(name) || key in section.routers) continue;
       section.routers[key] = router;
       if (service !== undefined) section.services[key] = service;
     }
   }
-  const definitions = [middlewares, ...routed.map((service) => service.middlewares)].flatMap((map) => Object.entries(map));
-  const sortedMiddlewares = Object.fromEntries(definitions.sort(([one], [other]) => (one < other ? -1 : 1)));
+  const definedFor = (used: string, ofSettings = {}) => {
+    const maps = [
+      ofSettings,
+      ...parts.flatMap((part) => (part.protocol === used ? [part.middlewares] : [])),
+    ] as RoutedSection['middlewares'][];
+    return Object.fromEntries(maps.flatMap((one) => Object.entries(one)).sort(([one], [other]) => (one < other ? -1 : 1)));
+  };
   return withoutEmpty({
-    http: withoutEmpty({ middlewares: sortedMiddlewares, ...sections.http }),
-    tcp: withoutEmpty(sections.tcp),
+    http: withoutEmpty({ middlewares: definedFor('http', middlewares), ...sections.http }),
+    tcp: withoutEmpty({ middlewares: definedFor('tcp'), ...sections.tcp }),
     udp: withoutEmpty(sections.udp),
   });
 }

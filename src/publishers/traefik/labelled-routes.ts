@@ -14,79 +14,61 @@
  *     any other, and defaults    the label applies
  */
 import { createHash } from 'node:crypto';
-import type { TraefikService } from '../../events/settings/traefik.ts';
-import { type LabelRouter, type LabelRouters, labelRoutersOf, mayCertify, type Options } from '../../labels/label-routers.ts';
-import { conditionFor } from '../../labels/rule.ts';
+import type { TraefikSettings } from '../../events/settings/traefik.ts';
+import type { Options } from '../../labels/label-table.ts';
+import { type Route, serverRoutes } from '../../labels/server-routes.ts';
 import type { ServiceAnswer } from '../../projections/answers.ts';
-import { labelsOn } from '../../projections/container-labels.ts';
 import { endpointText, getOrCreate } from '../../projections/endpoint.ts';
 import type { Server } from '../../projections/registry.ts';
 import type { State } from '../../projections/state.ts';
 import type { PublisherProblem } from '../publisher-status.ts';
 
-/** What a router of labels means for one domain. */
-export interface Route extends Omit<LabelRouter, 'name' | 'rule' | 'port'> {
-  /** What requests must match besides the name; true: nothing. */
-  readonly condition: string | true;
-}
-
 export interface RouteGroup {
   /** Undefined: the router of the domain. */
   readonly route: Route | undefined;
-  readonly servers: Set<Server>;
+  /** With the port that Traefik connects to. */
+  readonly servers: Map<Server, number>;
 }
 
 export interface LabelledRoutes {
   readonly groups: readonly RouteGroup[];
   readonly problems: readonly PublisherProblem[];
+  /** Whether they can depend on servers of other services. */
+  readonly isShared: boolean;
 }
 
 /** Equal definitions have one name on every host, and no label chooses it. */
 export const nameOf = (definition: Options | Route): string =>
   `label~${createHash('sha256').update(JSON.stringify(definition)).digest('hex').slice(0, 24)}`;
 
-/** Labels are replaced, never changed. */
-const parsed = new WeakMap<readonly string[], LabelRouters>();
-
-/** Text: why the server is not used. */
-function routesOf(labels: readonly string[], service: string, own: TraefikService): readonly Route[] | string {
-  if (own.protocol !== 'http' || service.startsWith('*.')) return 'labels apply only to HTTP services with one name';
-  const read = parsed.get(labels) ?? labelRoutersOf(labels);
-  parsed.set(labels, read);
-  if ('problems' in read) return read.problems.map(({ reason }) => reason)[0] ?? '';
-  const routes = read.routers.flatMap(({ name: _, port: __, rule, ...router }): readonly Route[] => {
-    const condition = rule === undefined || conditionFor(rule, service);
-    if (condition === false) return [];
-    const entryPoints = router.entryPoints?.filter((name) => own.entry_points?.includes(name) ?? true).sort();
-    const certificates = router.certificates.map((names) => names.filter((name) => mayCertify(service, name)));
-    return [{ ...router, condition, entryPoints, certificates: certificates.filter((names) => names.length > 0) }];
-  });
-  if (routes.length === 0) return 'no rule in its labels matches the name';
-  return routes.some(({ entryPoints }) => entryPoints?.length === 0) ? 'a router has none of the entry_points of the service' : routes;
-}
-
-export function labelledRoutes(state: Pick<State, 'labels'>, answer: ServiceAnswer | undefined, own: TraefikService): LabelledRoutes {
+export function labelledRoutes(state: State, answer: ServiceAnswer | undefined, settings: TraefikSettings): LabelledRoutes {
   const evaluated = answer?.candidates.flatMap(({ servers }) => servers) ?? [];
-  if (answer === undefined || evaluated.every(({ server }) => labelsOn(state.labels, server) === undefined))
-    return { groups: [{ route: undefined, servers: new Set(evaluated.map(({ server }) => server)) }], problems: [] };
+  if (answer === undefined || evaluated.length === 0)
+    return { groups: [{ route: undefined, servers: new Map() }], problems: [], isShared: false };
   const problems: PublisherProblem[] = [];
   const byName = new Map<string, RouteGroup>();
+  let isShared = false;
   for (const { server } of evaluated) {
-    const labels = labelsOn(state.labels, server);
-    const routes = labels === undefined ? [undefined] : routesOf(labels, answer.service, own);
-    if (typeof routes === 'string') {
-      const message = `${answer.service}: ${endpointText(server.address, server.port)} is not used: ${routes}`;
-      problems.push({ message, remedy: `change the labels on ${server.agent}, or the service in publishers.traefik.services` });
-    } else
-      for (const route of routes)
-        getOrCreate(byName, route ? nameOf(route) : 'unlabelled', () => ({ route, servers: new Set() })).servers.add(server);
+    const { routes, problem, ...found } = serverRoutes(state, server, settings);
+    isShared ||= found.isShared === true;
+    if (problem !== undefined) {
+      const message = `${answer.service}: ${endpointText(server.address, server.port)} is not used: ${problem.reason}`;
+      problems.push({ message, remedy: `for the container on ${server.agent}: ${problem.remedy}` });
+    }
+    for (const { route, port } of routes) {
+      const group = getOrCreate(byName, route ? nameOf(route) : 'unlabelled', () => ({ route, servers: new Map() }));
+      if (problem === undefined) group.servers.set(server, port);
+    }
   }
+  if (byName.size === 1) return { groups: [...byName.values()], problems, isShared };
   const healthy = new Set(evaluated.flatMap(({ server, tier }) => (tier === 'healthy' ? [server] : [])));
-  const isHealthy = ({ servers }: RouteGroup) => Number([...servers].some((server) => healthy.has(server)));
+  const isHealthy = ({ servers }: RouteGroup) => Number([...servers.keys()].some((server) => healthy.has(server)));
   const sorted = [...byName].sort(([one], [other]) => (one < other ? -1 : 1)).map(([, group]) => group);
-  const byCondition = new Map<string | true, RouteGroup[]>();
-  for (const group of sorted) getOrCreate(byCondition, group.route?.condition ?? true, () => []).push(group);
-  const groups = [...byCondition].flatMap(([condition, rivals]) => {
+  const byCondition = new Map<string, RouteGroup[]>();
+  for (const group of sorted)
+    getOrCreate(byCondition, `${group.route?.protocol ?? 'http'} ${group.route?.condition ?? true}`, () => []).push(group);
+  const groups = [...byCondition.values()].flatMap((rivals) => {
+    const condition = rivals[0]?.route?.condition ?? true;
     const winners = new Map<string, RouteGroup>();
     for (const group of rivals.toSorted((one, other) => isHealthy(other) - isHealthy(one)))
       getOrCreate(winners, matchOf(group), () => group);
@@ -98,8 +80,9 @@ export function labelledRoutes(state: Pick<State, 'labels'>, answer: ServiceAnsw
     }
     return [...winners.values()];
   });
-  return { groups, problems };
+  return { groups, problems, isShared };
 }
 
-const hostsOf = ({ servers }: RouteGroup) => [...new Set([...servers].map(({ agent }) => agent ?? 'no agent'))];
-const matchOf = ({ route }: RouteGroup) => JSON.stringify([route?.entryPoints, route?.priority, route?.tls !== undefined]);
+const hostsOf = ({ servers }: RouteGroup) => [...new Set([...servers.keys()].map(({ agent }) => agent ?? 'no agent'))];
+const matchOf = ({ route }: RouteGroup) =>
+  JSON.stringify([route?.entryPoints, route?.priority, route?.tls !== undefined, route?.takesEntryPoints ?? false]);

@@ -11,16 +11,17 @@
  * A router of labels (`labelled-routes.ts`) has the rule of the name and its own condition, and a service with the same name as itself.
  */
 import type { Domain } from '../../events/settings/domains.ts';
-import { defaultTraefikService, type TraefikService, type TraefikSettings } from '../../events/settings/traefik.ts';
+import type { TraefikService, TraefikSettings } from '../../events/settings/traefik.ts';
 import { isDomainName } from '../../events/values/dns-name.ts';
-import type { Options } from '../../labels/label-routers.ts';
+import type { Options } from '../../labels/label-table.ts';
+import { type Route, serviceSettingsOf } from '../../labels/server-routes.ts';
 import { answerOf, type Candidate } from '../../projections/answers.ts';
 import { endpointText, getOrCreate } from '../../projections/endpoint.ts';
 import type { Server } from '../../projections/registry.ts';
 import type { State } from '../../projections/state.ts';
 import type { PublisherProblem } from '../publisher-status.ts';
 import { type BalancedServer, balancedServers } from './balanced-servers.ts';
-import { labelledRoutes, nameOf, type Route, type RouteGroup } from './labelled-routes.ts';
+import { labelledRoutes, nameOf, type RouteGroup } from './labelled-routes.ts';
 import type { Proxies } from './proxies.ts';
 
 export interface Router {
@@ -35,17 +36,24 @@ export interface Router {
 
 export interface LoadBalancer {
   readonly loadBalancer: {
-    readonly servers: readonly ({ readonly url: string; readonly weight?: number } | { readonly address: string })[];
+    readonly servers: readonly ({ readonly url: string; readonly weight?: number } | { readonly address: string; readonly tls?: true })[];
     readonly serversTransport?: string;
   };
 }
 
-export interface RoutedService {
+/** One router with its service. */
+export interface RoutedSection {
   readonly protocol: TraefikService['protocol'];
   readonly routers: Readonly<Record<string, Router>>;
   readonly services: Readonly<Record<string, LoadBalancer>>;
   /** Those that labels define. */
   readonly middlewares: Readonly<Record<string, Options>>;
+}
+
+export interface RoutedService {
+  readonly sections: readonly RoutedSection[];
+  /** Whether it can depend on servers of other services. */
+  readonly isShared: boolean;
   /** Names of single hosts. A domain with the same name precedes them. */
   readonly hosts: readonly HostRouter[];
   readonly problems: readonly PublisherProblem[];
@@ -61,30 +69,38 @@ export interface HostRouter {
 }
 
 export function routedService(state: State, domain: Domain, settings: TraefikSettings, proxies: Proxies): RoutedService {
-  const own = Object.hasOwn(settings.services, domain.name) ? (settings.services[domain.name] as TraefikService) : defaultTraefikService;
+  const own = serviceSettingsOf(settings, domain.name);
   const answer = answerOf(state, domain.name);
   const candidates = answer?.candidates ?? [];
-  const { groups, problems } = labelledRoutes(state, answer, own);
+  const { groups, problems, isShared } = labelledRoutes(state, answer, settings);
   const balanced = groups.map((group) => {
     const mayUse = (server: Server) => group.servers.has(server) && !proxies.has(server);
     return { group, mayUse, servers: answer === undefined ? [] : balancedServers(state, answer, mayUse) };
   });
   const keyOf = (name: string, { route }: RouteGroup) => (route === undefined ? name : `${nameOf(route)}~${name}`);
+  /** The router of a label that has a server name is that of a service with `tls_passthrough`, but for its TLS. */
+  const settingsOf = ({ route }: RouteGroup): TraefikService =>
+    route === undefined ? own : { ...own, protocol: route.protocol, tls_passthrough: !route.takesEntryPoints };
   const routerOf = (name: string, group: RouteGroup) => {
-    const plain = router(name, keyOf(domain.name, group), own, settings);
-    return group.route === undefined ? plain : withRoute(plain, group.route);
+    const plain = router(name, keyOf(domain.name, group), settingsOf(group), settings);
+    return group.route === undefined ? plain : withRoute(plain, group.route, settings);
   };
-  const names = selectsByName(own) ? [domain.name, ...(domain.aliases ?? [])] : [domain.name];
   const excluded = candidates.flatMap((candidate) => candidate.servers.filter(({ server }) => proxies.has(server)));
-  const definitions = groups.flatMap(({ route }) => route?.middlewares ?? []).filter((middleware) => typeof middleware !== 'string');
+  const sections = balanced.map(({ group, servers }): RoutedSection => {
+    const used = settingsOf(group);
+    const names = selectsByName(used) ? [domain.name, ...(domain.aliases ?? [])] : [domain.name];
+    const definitions = group.route?.middlewares.filter((middleware) => typeof middleware !== 'string') ?? [];
+    return {
+      protocol: used.protocol,
+      routers: Object.fromEntries(names.map((name) => [keyOf(name, group), routerOf(name, group)])),
+      services: { [keyOf(domain.name, group)]: loadBalancer(servers, used, group) },
+      middlewares: Object.fromEntries(definitions.map((definition) => [nameOf(definition), definition])),
+    };
+  });
   return {
-    protocol: own.protocol,
-    routers: Object.fromEntries(groups.flatMap((group) => names.map((name) => [keyOf(name, group), routerOf(name, group)]))),
-    services: Object.fromEntries(
-      balanced.map(({ group, servers }) => [keyOf(domain.name, group), loadBalancer(servers, own, group.route)]),
-    ),
-    middlewares: Object.fromEntries(definitions.map((definition) => [nameOf(definition), definition])),
-    hosts: settings.host_names && own.protocol === 'http' ? [...hostRouters()] : [],
+    sections,
+    isShared,
+    hosts: settings.host_names ? [...hostRouters()] : [],
     problems: [
       ...excluded.map(({ server: { address, port } }) => ({
         message: `${domain.name}: ${endpointText(address, port)} is not used, because it is a proxy`,
@@ -97,6 +113,7 @@ export function routedService(state: State, domain: Domain, settings: TraefikSet
   function* hostRouters(): Generator<HostRouter> {
     if (answer === undefined) return;
     for (const { group, mayUse, servers } of balanced) {
+      if (settingsOf(group).protocol !== 'http') continue;
       const byAgent = new Map<string, Set<Candidate>>();
       for (const candidate of candidates)
         for (const { server } of candidate.servers)
@@ -112,18 +129,19 @@ export function routedService(state: State, domain: Domain, settings: TraefikSet
         const isWhole = ofHost.length === servers.length && ofHost.every(({ server }, index) => isSame(server, servers[index]?.server));
         const key = keyOf(name, group);
         const router = { ...routerOf(name, group), ...(!isWhole && { service: key }) };
-        yield { name, key, router, service: isWhole ? undefined : loadBalancer(ofHost, own, group.route) };
+        yield { name, key, router, service: isWhole ? undefined : loadBalancer(ofHost, own, group) };
       }
     }
   }
 }
 
-/** `cert_resolver` turns TLS on for the entry points of the settings, and not for others that the labels name. */
-function withRoute({ tls: usual, ...plain }: Router, route: Route): Router {
+/** `cert_resolver` turns TLS on for HTTP at the entry points of the settings, and not for others that the labels name. */
+function withRoute({ tls: _, ...plain }: Router, route: Route, { cert_resolver: certResolver }: TraefikSettings): Router {
+  const usual = certResolver === undefined || route.tls?.passthrough === true ? undefined : { certResolver };
   const { condition, entryPoints, certificates, priority = route.ruleLength } = route;
   const references = route.middlewares.map((middleware) => (typeof middleware === 'string' ? middleware : nameOf(middleware)));
   const middlewares = [...(plain.middlewares ?? []), ...references];
-  const isUsual = entryPoints?.every((name) => plain.entryPoints?.includes(name)) ?? true;
+  const isUsual = route.protocol === 'http' && (entryPoints?.every((name) => plain.entryPoints?.includes(name)) ?? true);
   const domains = certificates.map(([main, ...sans]) => ({ main, ...(sans.length > 0 && { sans }) }));
   const tls = route.tls === undefined ? (isUsual ? usual : undefined) : { ...usual, ...route.tls, ...(domains.length > 0 && { domains }) };
   return {
@@ -178,11 +196,11 @@ function router(
 function loadBalancer(
   balanced: readonly BalancedServer[],
   { protocol, scheme, servers_transport: serversTransport }: TraefikService,
-  route: Route | undefined,
+  { route, servers: ports }: RouteGroup,
 ): LoadBalancer {
-  const servers = balanced.map(({ server: { address, port }, weight }) => {
-    const endpoint = endpointText(address, port);
-    if (protocol !== 'http') return { address: endpoint };
+  const servers = balanced.map(({ server, weight }) => {
+    const endpoint = endpointText(server.address, ports.get(server) ?? server.port);
+    if (protocol !== 'http') return { address: endpoint, ...(route?.serverTls === true && { tls: true as const }) };
     return { url: `${route?.scheme ?? scheme}://${endpoint}`, ...(weight !== undefined && { weight }) };
   });
   const transport = protocol === 'http' && serversTransport !== undefined && { serversTransport };

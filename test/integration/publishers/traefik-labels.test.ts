@@ -26,9 +26,24 @@ test('each request has the same outcome as with the Docker provider, or the agen
     for (const one of ours) statuses.add(one.slice(0, 3));
     if (refused === undefined) assert.deepEqual(ours, native, name);
     else {
-      assert.deepEqual([...new Set(ours.map((one) => one.slice(0, 3)))], ['404'], name);
+      assert.deepEqual(
+        ours.filter((one) => !/^(?:404|503)/.test(one)),
+        [],
+        name,
+      );
       assert.ok(status.replaceAll(/\s+/g, ' ').includes(refused), `${name}: ${status}`);
     }
   }
-  assert.deepEqual([...statuses].sort(), ['200', '301', '302', '307', '401', '403', '404', '413', '500']);
+  // Equal failures would prove nothing.
+  for (const [name, expected] of Object.entries({
+    paperless: /^200 paperless POST .* admin \{/m,
+    mqtt: /^200 mqtt /m,
+    kube: /^200 kube /m,
+    redis: /^--- closed/m,
+    gitea: /^200 gitea GET gitea.example.com \/ +\{/m,
+    mail: /^200 mail PROXY TCP4/m,
+    pihole: /^200 pihole a query/m,
+  }))
+    assert.match(outcomes[name].ours.join('\n'), expected);
+  assert.deepEqual([...statuses].sort(), ['---', '200', '301', '302', '307', '401', '403', '404', '413', '500', '503']);
 });

@@ -10,7 +10,7 @@ import { discoverBackends } from '../../../src/nodes/agent/discovered-backends.t
 import { configurationOf } from '../../support/given.ts';
 
 const text = readFileSync(new URL('../../../docs/containers.md', import.meta.url), 'utf8');
-const [agent, compose, routed, restarts, ...others] = [...text.matchAll(/^```yaml\n(.*?)^```$/gms)].map(([, yaml = '']) =>
+const [agent, compose, routed, shared, reserved, restarts, ...others] = [...text.matchAll(/^```yaml\n(.*?)^```$/gms)].map(([, yaml = '']) =>
   parse(yaml.replaceAll(/\$\{\w+_KEY\}/g, Buffer.alloc(32, 1).toString('base64')).replaceAll(/\$\{\w+\}/g, 'a token of enough length')),
 );
 
@@ -38,6 +38,12 @@ test('its labelled container is a backend', () => {
   const [found] = discoverBackends([container], configurationOf(agent).agent as AgentSettings);
   const [backend] = found?.backends ?? [];
   assert.deepEqual([backend?.service, backend?.address, backend?.port], ['shop.example.com', '100.64.0.1', published]);
+});
+
+test('its middleware for other containers and its reserved entry points are valid', () => {
+  const { services } = shared;
+  for (const one of [services.authelia, services.wiki]) assert.deepEqual(routesOf(one, { name: 'wiki.example.com' }).problems, []);
+  assert.equal(configurationOf(reserved).publishers.traefik?.reserved_entry_points?.ssh, 'git.example.com');
 });
 
 test('its labels for Traefik are carried', () => {

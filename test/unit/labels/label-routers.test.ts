@@ -9,6 +9,7 @@ test('a rule is evaluated for one name', () => {
     ['(Host(`b`) || ( host( "a" , `c` ) ))', true, 'b a c', true],
     ['Host(`b`) || Host(`a`) && !(Path(`/x`) || Query(`y`))', '!((Path(`/x`) || Query(`y`)))', 'b a', true],
     ['Host(`b`) || Path(`/x`)', 'Path(`/x`)', 'b', false],
+    ['HostRegexp(`.+`)', 'HostRegexp(`.+`)', '', false],
     ['!Host(`a`)', false, '', false],
     ['Host(`a`) && Host(`b`)', false, '', true],
   ] as const) {
@@ -19,15 +20,7 @@ test('a rule is evaluated for one name', () => {
 });
 
 test('text that could end the condition for a name is no rule', () => {
-  const texts = [
-    '',
-    'Host(`a',
-    'Path(`/`)) || (Path(`/`)',
-    'Path("`) || Path(`/")',
-    'HostRegexp(`.+`)',
-    'Path(`/`, `/`)',
-    '('.repeat(9_000),
-  ];
+  const texts = ['', 'Host(`a', 'Path(`/`)) || (Path(`/`)', 'Path("`) || Path(`/")', 'HostSNI(`*`)', 'Path(`/`, `/`)', '('.repeat(9_000)];
   for (const text of texts) assert.equal(typeof parseRule(text), 'string', text);
 });
 
@@ -35,7 +28,13 @@ const read = (...labels: readonly string[]) => labelRoutersOf(labels.map((label)
 
 test('a label that is not carried is named with the reason', () => {
   for (const [reason, ...labels] of [
-    [/only HTTP/, 'udp.routers.a.entrypoints=dns'],
+    [/server.port is missing/, 'udp.routers.a.entrypoints=dns'],
+    [/would take all/, 'tcp.routers.a.rule=HostSNI(`*`)'],
+    [/rule is missing/, 'tcp.routers.a.entrypoints=ssh'],
+    [/only TLS/, 'tcp.routers.a.rule=HostSNI(`a`)'],
+    [/with and without a name/, 'tcp.routers.a.rule=HostSNI(`a`) || ALPN(`h2`)'],
+    [/invalid/, 'http.middlewares.a.forwardauth.address=http://10.0.0.1/'],
+    [/invalid/, 'http.middlewares.a.forwardauth.address=http://a.example.com:8080/'],
     [/certificates of all/, 'tls.stores.default.defaultgeneratedcert.resolver=a'],
     [/another address/, 'http.middlewares.a.errors.service=b'],
     [/another address/, 'http.services.a.loadbalancer.server.url=http://10.0.0.1'],
@@ -48,7 +47,7 @@ test('a label that is not carried is named with the reason', () => {
     [/invalid/, 'http.services.a.loadbalancer.healthcheck.path=//10.0.0.1/'],
     [/invalid/, 'docker.allownonrunning=true'],
     [/no service of this container/, 'http.routers.a.service=other@file'],
-    [/does not define/, 'http.routers.a.middlewares=dashboard_redirect@internal'],
+    [/another provider/, 'http.routers.a.middlewares=dashboard_redirect@internal'],
     [/contains itself/, 'http.routers.a.middlewares=b', 'http.middlewares.b.chain.middlewares=b'],
     [/exactly one/, 'http.routers.a.middlewares=b', 'http.middlewares.b.compress=true', 'http.middlewares.b.retry.attempts=2'],
     [/exactly one/, 'http.routers.a.middlewares=b', 'http.middlewares.b.ipallowlist.sourcerange='],

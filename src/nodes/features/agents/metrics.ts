@@ -181,7 +181,7 @@ function messageCounters(exposition: Exposition, agents: Agents | undefined): vo
   labelled('overwatch_agent_messages_received_total', 'Decoded messages of agents.', 'type', ({ received }) => received());
   labelled(
     'overwatch_agent_messages_sent_total',
-    'Messages to agents: challenge, accept, reject, ack, latency-ack, peers.',
+    'Messages to agents: challenge, accept, reject, ack, latency-ack, peers, unserved.',
     'type',
     ({ sent }) => sent(),
   );

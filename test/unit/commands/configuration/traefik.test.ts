@@ -23,6 +23,11 @@ const cases: readonly (readonly [string, Settings, readonly RegExp[]])[] = [
     { entry_points: ['smtp'], services: { [app]: tcp } },
     [/^error: smtp is also used by all other services$/],
   ],
+  [
+    'a reserved entry point in use',
+    { reserved_entry_points: { smtp: other }, services: { [app]: tcp } },
+    [/^error: smtp is also used by app/],
+  ],
   ['a setting of another protocol', { services: { [app]: { ...tcp, scheme: 'https' } } }, [/^warning: ignored: its protocol is tcp$/]],
   ['an unknown domain', { services: { [app]: {}, [other]: {} } }, [/^warning: ignored: there is no domain named other\.example\.com$/]],
   ['no service at all', {}, [/^warning: no service is published for Traefik$/]],

@@ -80,6 +80,48 @@ test('a reverse proxy stays a backend although the router of its dashboard is re
   assert.deepEqual(at(8080), [problem]);
 });
 
+test('a reverse proxy reports the middlewares that it defines, each whole or not at all', () => {
+  const definitions = {
+    'zip.compress': 'true',
+    'auth.basicauth.realm': 'a',
+    'auth.basicauth.usersfile': '/users',
+    'sso.forwardauth.address': 'http://sso',
+  };
+  const labels = {
+    [service]: '*.example.com',
+    ...Object.fromEntries(Object.entries(definitions).map(([label, value]) => [`traefik.http.middlewares.${label}`, value])),
+  };
+  const { backends } = backendsOf(container({ labels, isOnHostNetwork: true }), place);
+  assert.deepEqual(
+    backends.map((backend) => backend.labels),
+    [['traefik.http.middlewares.zip.compress=true']],
+  );
+});
+
+test('TCP and UDP routers have the name of the others and their own ports', () => {
+  const published = (port: number) => ({ port, published: [{ address: '0.0.0.0', port: port + 8000 }] });
+  const labels = {
+    ...traefik('Host(`a.example.com`)'),
+    'opengslb.port': '80',
+    'opengslb.health.path': '/up',
+    'traefik.tcp.routers.ssh.rule': 'HostSNI(`*`)',
+    'traefik.tcp.routers.ssh.entrypoints': 'ssh',
+    'traefik.tcp.services.ssh.loadbalancer.server.port': '22',
+    'traefik.udp.routers.dns.entrypoints': 'dns',
+    'traefik.udp.services.dns.loadbalancer.server.port': '53',
+  };
+  const one = container({ labels, ports: [22, 80].map(published) });
+  assert.deepEqual(result(one), ['problem: port 53/udp is not published']);
+  const { backends } = backendsOf({ ...one, udpPorts: [published(53)] }, place);
+  assert.deepEqual(
+    backends.map((backend) => `${backend.service} ${backend.port} ${backend.healthPath} ${backend.labels.at(-1)}`),
+    [
+      'a.example.com 8080 /up traefik.udp.services.dns.loadbalancer.server.port=8053',
+      'a.example.com 8022 null traefik.tcp.services.ssh.loadbalancer.server.port=22',
+    ],
+  );
+});
+
 test('a reverse proxy has the public addresses of the host', () => {
   const publicAddresses = ['192.0.2.1', '2001:db8::1'];
   const proxy = (changes: Partial<Container>) =>

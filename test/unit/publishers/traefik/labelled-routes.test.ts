@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decide } from '../../../../src/commands/decide.ts';
 import type { NewEvent } from '../../../../src/events/event.ts';
+import { unservedBackends } from '../../../../src/labels/server-routes.ts';
 import { createDocumentBuilder } from '../../../../src/publishers/traefik/document-builder.ts';
 import {
   a,
@@ -22,20 +23,26 @@ import {
 } from '../../../support/given.ts';
 
 const wildcard = '*.example.com';
-const label = (text: string) => `traefik.http.routers.r.${text}`;
+const label = (text: string) => (/^(?:http|tcp|udp)\./.test(text) ? `traefik.${text}` : `traefik.http.routers.r.${text}`);
+const [third, guest, ofGuest] = ['192.0.2.8', '192.0.2.9', 'guest.example.com'];
 
 function overwatch(traefik: object = {}) {
   const configuration = configurationOf({
     ...unchecked,
-    overwatch: { ...unchecked.overwatch, agent_tokens: { [wildcard]: 'a token of all services' } },
+    overwatch: { ...unchecked.overwatch, agent_tokens: { [wildcard]: 'a token of all services', [ofGuest]: 'the token of one service' } },
     regions: [{ name: 'eu' }],
     domains: [{ name: wildcard, aliases: ['example.com'], regions: ['eu'], discover: true }],
     publishers: { traefik },
   });
-  const facts: NewEvent[] = [...configured(configuration), ...[a, b].map((agent) => pinned(agent, { services: [wildcard] }))];
+  const facts: NewEvent[] = [
+    ...configured(configuration),
+    ...[a, b, third].map((agent) => pinned(agent, { services: [wildcard] })),
+    pinned(guest, { services: [ofGuest] }),
+  ];
   const state = () => stateOf(at(1, ...facts));
   return {
     state,
+    document: async () => (await createDocumentBuilder(state(), configuration.publishers.traefik as never).current()).document,
     /** The agent has the name of its address. Returns the types of the events. */
     claim(address: string, labels: readonly string[], words: Parameters<typeof claimed>[1] = {}) {
       const backend = claimed(address, words);
@@ -108,4 +115,66 @@ test('a container serves the apex that is an alias of the wildcard', async () =>
   const { claim, published } = overwatch({ host_names: true });
   claim(a, [], { service: 'example.com' });
   assert.deepEqual(await published(), [`Host(\`example.com\`) ${a}`]);
+});
+
+test('a router without a server name gets only entry points that are reserved for its service', async () => {
+  const { claim, document, state } = overwatch({ reserved_entry_points: { ssh: app, dns: app }, cert_resolver: 'acme' });
+  const ssh = (entryPoint: string) => ['tcp.routers.r.rule=HostSNI(`*`)', `tcp.routers.r.entrypoints=${entryPoint}`];
+  const dns = (port: number) => ['udp.routers.r.entrypoints=dns', `udp.services.r.loadbalancer.server.port=${port}`];
+  const summary = async () =>
+    JSON.stringify(await document())
+      .match(/"(?:entryPoints|address|tls)":[^,}]+/g)
+      ?.join(' ')
+      .replaceAll('"', '');
+  claim(a, [...ssh('ssh'), ...dns(1)]);
+  claim(b, [...ssh('ssh'), ...dns(2)]);
+  assert.equal(await summary(), `entryPoints:[ssh] address:${a}:80 address:${b}:80 entryPoints:[dns] address:${a}:1 address:${b}:2`);
+  claim(b, [...ssh('ssh'), ...dns(2)], { healthy: false });
+  for (const [labels, reason] of [
+    [ssh('web'), /would take all of web/],
+    [ssh('ssh'), /reserved for/],
+    [['entrypoints=ssh'], /reserved for/],
+  ] as const) {
+    claim(guest, labels, { service: ofGuest });
+    assert.match(`${unservedBackends(state(), guest)[0]?.reason}`, reason);
+    assert.equal(await summary(), `entryPoints:[ssh] address:${a}:80 entryPoints:[dns] address:${a}:1`);
+  }
+});
+
+test('a TCP router cannot bypass the middlewares of the settings', async () => {
+  const { claim, document } = overwatch({ services: { [app]: { middlewares: ['auth@file'] } } });
+  claim(a, [`tcp.routers.r.rule=HostSNI(\`${app}\`)`, 'tcp.routers.r.tls=true']);
+  assert.deepEqual(await document(), {});
+});
+
+test('a middleware of another container applies, or the router has no servers', async () => {
+  const { claim, document, published, state } = overwatch();
+  const defining = (address: string) => [`http.middlewares.sso.forwardauth.address=${address}`];
+  const auth = { service: 'auth.example.com' };
+  const isClosed = async (reason: RegExp) => {
+    assert.equal((await published())[0], host);
+    assert.match(`${unservedBackends(state(), a)[0]?.reason}`, reason);
+  };
+  const asked = async () => [Object.values((await document()).http?.middlewares ?? {}), unservedBackends(state(), a)];
+  claim(a, ['middlewares=sso@docker']);
+  // It has no token for the name.
+  claim(guest, ['http.middlewares.sso.compress=true'], { service: ofGuest });
+  await isClosed(/no container defines/);
+  claim(b, defining('http://authelia:9091/verify'), auth);
+  assert.deepEqual(await asked(), [[{ forwardAuth: { address: `http://${b}:80/verify` } }], []]);
+  claim(b, defining('http://authelia:9091/verify'), { ...auth, healthy: false });
+  await isClosed(/authelia is not healthy/);
+  claim(b, defining('https://auth.example.com/verify'), auth);
+  assert.deepEqual(await asked(), [[{ forwardAuth: { address: 'https://auth.example.com/verify' } }], []]);
+  claim(b, defining('https://example.org/'), auth);
+  await isClosed(/no service of its token/);
+});
+
+test('a middleware of a reverse proxy applies while no container defines it differently', () => {
+  const { claim, state } = overwatch();
+  claim(a, ['http.middlewares.m.compress=true'], { service: wildcard });
+  claim(b, ['middlewares=m']);
+  assert.deepEqual([unservedBackends(state(), a), unservedBackends(state(), b)], [[], []]);
+  claim(third, ['http.middlewares.m.retry.attempts=2'], { service: 'other.example.com' });
+  assert.match(`${unservedBackends(state(), b)[0]?.reason}`, /define differently/);
 });
