@@ -6,18 +6,21 @@
  *     Host(`a`)                               true                 false
  *     Host(`a`) || Host(`b`) && Path(`/x`)    true                 Path(`/x`)
  *     Host(`a`) || Path(`/x`)                 true                 Path(`/x`): the rule is not bound to its hosts
+ *
+ * The name `.a` stands for all names below `a`, which a `HostRegexp` that ends with `\.a$` asks for. Its condition follows a bound for these.
  */
 import { assertNever } from '../projections/assert-never.ts';
 
 export type Rule =
   | { readonly kind: 'host'; readonly names: readonly string[] }
+  | { readonly kind: 'below'; readonly parent: string; readonly text: string }
   | { readonly kind: 'matcher'; readonly text: string }
   | { readonly kind: 'not'; readonly rule: Rule }
   | { readonly kind: '&&' | '||'; readonly rules: readonly Rule[] };
 
 type Matchers = Readonly<Record<string, readonly number[]>>;
 
-/** The matchers besides `Host`, with their possible numbers of arguments. A regular expression binds to no name: it only restricts. */
+/** The matchers besides `Host`, with their possible numbers of arguments. */
 const ofHttp: Matchers = {
   ClientIP: [1],
   HostRegexp: [1],
@@ -86,14 +89,27 @@ function matcherOf(written: string, values: readonly string[], protocol: keyof t
   if (name === undefined)
     throw new SyntaxError(`has ${written.slice(0, 40)}, which is not one of ${host}, ${Object.keys(matchers).join(', ')}`);
   if (!matchers[name]?.includes(values.length)) throw new SyntaxError(`has ${name} with ${values.length} values`);
-  return { kind: 'matcher', text: `${name}(${values.map((value) => `\`${value}\``).join(', ')})` };
+  const text = `${name}(${values.map((value) => `\`${value}\``).join(', ')})`;
+  const parent = name === 'HostRegexp' ? parentIn(values[0] as string) : undefined;
+  return parent === undefined ? { kind: 'matcher', text } : { kind: 'below', parent, text };
+}
+
+/** The name with which all matches end. The bound does not rely on it. */
+function parentIn(pattern: string): string | undefined {
+  if (pattern.length > 500 || pattern.replaceAll(/\([^()]*\)/g, '').includes('|')) return undefined;
+  return /\\\.((?:[a-z\d-]+\\\.)+[a-z\d-]+)\$$/.exec(pattern)?.[1]?.replaceAll('\\', '');
 }
 
 /** What a request for this name must match as well; true: nothing; false: no request matches. */
 export function conditionFor(rule: Rule, name: string): string | boolean {
   switch (rule.kind) {
-    case 'host':
-      return rule.names.includes(name);
+    case 'host': {
+      if (!name.startsWith('.')) return rule.names.includes(name);
+      const below = rule.names.filter((host) => host.endsWith(name));
+      return below.length > 0 && `(${below.map((host) => `Host(\`${host}\`)`).join(' || ')})`;
+    }
+    case 'below':
+      return (name.startsWith('.') || name.endsWith(`.${rule.parent}`)) && rule.text;
     case 'matcher':
       return rule.text;
     case 'not': {
@@ -116,15 +132,18 @@ export function conditionFor(rule: Rule, name: string): string | boolean {
 /** Whether only requests for the names in the rule can match it. */
 export const isBound = (rule: Rule): boolean => conditionFor(rule, ' ') === false;
 
+const leavesOf = (rule: Rule): readonly Rule[] =>
+  rule.kind === 'not' ? leavesOf(rule.rule) : 'rules' in rule ? rule.rules.flatMap(leavesOf) : [rule];
+
 /** The names in the rule whose requests can match it. */
 export function hostsOf(rule: Rule): readonly string[] {
-  const namesIn = (part: Rule): readonly string[] =>
-    part.kind === 'host'
-      ? part.names
-      : part.kind === 'matcher'
-        ? []
-        : part.kind === 'not'
-          ? namesIn(part.rule)
-          : part.rules.flatMap(namesIn);
-  return [...new Set(namesIn(rule))].filter((name) => conditionFor(rule, name) !== false);
+  const names = leavesOf(rule).flatMap((leaf) => (leaf.kind === 'host' ? leaf.names : []));
+  return [...new Set(names)].filter((name) => conditionFor(rule, name) !== false);
+}
+
+/** The names below which the rule matches others than its hosts. */
+export function parentsOf(rule: Rule | undefined): readonly string[] {
+  if (rule === undefined) return [];
+  const parents = leavesOf(rule).flatMap((leaf) => (leaf.kind === 'below' ? [leaf.parent] : []));
+  return [...new Set(parents)].filter((parent) => conditionFor(rule, ` .${parent}`) !== false);
 }

@@ -6,6 +6,7 @@
  *     takes entry points that are not reserved for the name             problem, and no route
  *     names an entry point that is reserved for another name            the same
  *     is not for HTTP, and the service has middlewares                  the same: it would bypass them
+ *     matches names below, and its agent lacks a token of one           the same
  *     names a middleware of its container                               that one
  *     names one of other containers, whose agents may claim the name    that one, if all of them agree
  *     names any other, or its `forwardauth` has no usable address       problem, and routes without servers: no other router gets the requests
@@ -23,12 +24,14 @@ import { hasProven } from '../projections/wildcards.ts';
 import { containerIn, expandMiddlewares, onlyDefine } from './label-middlewares.ts';
 import { type LabelRouter, type LabelRouters, labelRoutersOf, mayCertify } from './label-routers.ts';
 import { type LabelProblem, labelProblem, type Options } from './label-table.ts';
-import { conditionFor } from './rule.ts';
+import { conditionFor, parentsOf } from './rule.ts';
 
 /** What a router of labels means for one domain. */
 export interface Route extends Omit<LabelRouter, 'name' | 'rule' | 'port' | 'middlewares'> {
   /** What requests must match besides the name; true: nothing. */
   readonly condition: string | true;
+  /** Whether it is for the names below that of the domain. */
+  readonly isBelow: boolean;
   /** References and definitions, in their order. */
   readonly middlewares: readonly (string | Options)[];
 }
@@ -75,11 +78,19 @@ export function serverRoutes(state: State, server: Server, settings: TraefikSett
   const routes: ServerRoutes['routes'][number][] = [];
   let problem: LabelProblem | undefined;
   let isShared = false;
-  for (const { name, port, rule, ...router } of result.routers) {
-    const { protocol, takesEntryPoints } = router;
-    const condition = rule === undefined || conditionFor(rule, service);
+  const scoped = result.routers.flatMap((router) =>
+    [false, ...(parentsOf(router.rule).includes(service) ? [true] : [])].map((isBelow) => ({ ...router, isBelow })),
+  );
+  for (const { name, port, rule, ...router } of scoped) {
+    const { protocol, takesEntryPoints, isBelow } = router;
+    const condition = rule === undefined || conditionFor(rule, isBelow ? `.${service}` : service);
     if (condition === false) continue;
     const label = `traefik.${protocol}.routers.${name}`;
+    if (isBelow && !mayClaimBelow(state, server))
+      return {
+        routes: [],
+        problem: labelProblem(`${label}.rule`, `matches names below ${service}, and the agent lacks a token of these`, 'name each host'),
+      };
     const foreign = foreignEntryPoint(router, service, settings, label);
     if (foreign !== undefined) return { routes: [], problem: foreign };
     if (protocol !== 'http' && own.middlewares.length > 0) return refuse(`${label} would bypass the middlewares of the service`);
@@ -105,6 +116,12 @@ export function serverRoutes(state: State, server: Server, settings: TraefikSett
   if (routes.length === 0) return refuse('no rule in its labels matches the name');
   if (problem === undefined) return { routes, isShared };
   return { routes: routes.map(({ route, port }) => ({ route: route && { ...route, middlewares: [] }, port })), problem, isShared };
+}
+
+function mayClaimBelow({ configuration: active, trust }: State, { service, agent = '' }: Server): boolean {
+  const withToken = Object.keys(active?.configuration.overwatch.agent_tokens ?? {}).filter((name) => name.endsWith(`.${service}`));
+  // No domain has a space, so it stands for any other name.
+  return [` .${service}`, ...withToken].every((name) => hasProven(active, trusted(trust, agent) ?? { services: [] }, name));
 }
 
 function foreignEntryPoint(

@@ -200,7 +200,8 @@ const requests: readonly Asked[] = Object.values(entryPoints).flatMap((port) => 
   { port, path: '/admin', method: 'POST', auth: 'admin:secret' },
 ]);
 const outcomes: Record<string, { readonly native: readonly string[]; readonly ours: readonly string[] }> = {};
-for (const name of ['', ...Object.keys(labelSets)]) {
+const names = Object.entries(labelSets).flatMap(([name, { below = [] }]) => [name, ...below.map((label) => `${label}.${name}`)]);
+for (const name of ['', ...names]) {
   const own = [...requests, ...(labelSets[name]?.also ?? []).map((entryPoint) => ({ port: others[entryPoint], path: '/' }))];
   const all = (address: string) => Promise.all(own.map((asked) => outcome(address, `${name}${name && '.'}example.com`, asked)));
   outcomes[name] = { native: await all(native), ours: await all(ours) };

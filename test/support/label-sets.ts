@@ -6,6 +6,8 @@ export interface LabelSet {
   readonly labels: readonly string[];
   /** Another container, whose name it shares. */
   readonly beside?: string;
+  /** Names below its own that are requested too. */
+  readonly below?: readonly string[];
   /** Entry points that are requested besides those for HTTP. */
   readonly also?: readonly ('ssh' | 'smtp' | 'free' | 'dns')[];
   /** Part of the reason why the agent does not serve it. */
@@ -135,7 +137,14 @@ export const labelSets: Readonly<Record<string, LabelSet>> = {
   sso: refusing('forwardauth.address', 'r.middlewares=sso', 'm.sso.forwardauth.address=http://127.0.0.1:9/verify'),
   files: refusing('usersfile', 'r.middlewares=users', 'm.users.basicauth.usersfile=/users'),
   typo: refusing('entrypoint is unknown', 'r.entrypoint=internal'),
-  pages: { labels: ['r.rule=HostRegexp(`^.+\\.pages\\.example\\.com$`)'], refused: 'pages.rule matches requests for any name' },
+  pages: {
+    labels: ['r.rule=(HOST || HostRegexp(`^[a-z]+\\.pages\\.example\\.com$`)) && !Host(`b.pages.example.com`)'],
+    below: ['a', 'b', '1'],
+  },
+  'pages-admin': {
+    labels: ['r.rule=HostRegexp(`^.+\\.pages\\.example\\.com$`) && PathPrefix(`/admin`)', 'r.priority=500', 'r.middlewares=login'],
+  },
+  any: { labels: ['r.rule=HostRegexp(`^any\\.`)'], refused: 'any.rule matches requests for any name' },
 };
 
 export function labelsOf(name: string, port: number): Record<string, string> {

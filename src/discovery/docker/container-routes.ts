@@ -7,7 +7,7 @@
  *     opengslb.service                                    these; another name in a rule is a problem, and is not served
  *     an HTTP rule that is not bound to host names        none: problem
  *     more than names and ports, for a wildcard           none: problem
- *     rules                                               their host names
+ *     rules                                               their host names, and the name with which a HostRegexp ends
  *     a router that takes entry points                    the first name of the other routers, else the derived name
  *     no router, or one without a rule                    the derived name
  *
@@ -17,7 +17,7 @@ import { serviceName } from '../../events/values/scalars.ts';
 import { middlewareOf, onlyDefine } from '../../labels/label-middlewares.ts';
 import { hasNoOptions, type LabelRouter, labelRoutersOf, mayCertify } from '../../labels/label-routers.ts';
 import { booleanOf, type LabelProblem, labelProblem } from '../../labels/label-table.ts';
-import { conditionFor, hostsOf, isBound } from '../../labels/rule.ts';
+import { conditionFor, hostsOf, isBound, parentsOf } from '../../labels/rule.ts';
 import type { Container } from './container.ts';
 import type { DerivedName } from './derived-names.ts';
 
@@ -82,10 +82,10 @@ export function routesOf({ labels }: Pick<Container, 'labels'>, derived: Derived
   for (const router of read.routers.toSorted((one, other) => Number(one.takesEntryPoints) - Number(other.takesEntryPoints))) {
     const { rule, takesEntryPoints } = router;
     if (ownNames === undefined && rule !== undefined && !takesEntryPoints && !isBound(rule)) {
-      const remedy = 'add Host(`NAME`) && to each of its alternatives, or list the names in opengslb.service';
+      const remedy = 'add Host(`NAME`) && to each alternative, end a HostRegexp with \\.NAME$, or list the names in opengslb.service';
       return refuse(labelProblem(ruleLabel(router), 'matches requests for any name', remedy));
     }
-    const hosts = rule === undefined ? [] : valid(hostsOf(rule), ruleLabel(router));
+    const hosts = rule === undefined ? [] : valid([...new Set([...hostsOf(rule), ...parentsOf(rule)])], ruleLabel(router));
     const known = takesEntryPoints && byName.size > 0 ? [...byName.keys()].slice(0, 1) : ownNames;
     const isDerived = known === undefined && (rule === undefined || takesEntryPoints);
     if (isDerived && derived?.name === undefined) return refuse(derived?.problem ?? noName);
@@ -104,13 +104,18 @@ export function routesOf({ labels }: Pick<Container, 'labels'>, derived: Derived
         ),
       );
     for (const name of names)
-      if (rule === undefined || conditionFor(rule, name) !== false) byName.set(name, [...(byName.get(name) ?? []), router]);
+      if (rule === undefined || conditionFor(rule, name) !== false || parentsOf(rule).includes(name))
+        byName.set(name, [...(byName.get(name) ?? []), router]);
   }
   if (derived?.problem !== undefined) problems.push(derived.problem);
-  const routes = [...byName].flatMap(([service, routers]): readonly ContainerRoute[] => {
+  const routes = [...byName].flatMap(([service, named]): readonly ContainerRoute[] => {
+    // The routers of an exact name precede a HostRegexp, whose middlewares they would bypass.
+    const matches = ({ rule }: LabelRouter) => rule !== undefined && parentsOf(rule).length > 0 && conditionFor(rule, service) !== false;
+    const routers = [...new Set([...named, ...read.routers.filter(matches)])];
     if (routers.length > 0) return routesFor(service, routers, written, ownPort !== undefined);
     // A name that no rule has: only rules that restrict nothing can apply to it.
-    const isOpen = (router: LabelRouter) => router.rule !== undefined && hostsOf(router.rule).every((host) => isPlain(router, host));
+    const isOpen = (router: LabelRouter) =>
+      router.rule !== undefined && parentsOf(router.rule).length === 0 && hostsOf(router.rule).every((host) => isPlain(router, host));
     const ports = new Set(read.routers.map(({ port }) => port));
     if ((ports.size === 1 || ownPort !== undefined) && ports.size > 0 && read.routers.every(isOpen))
       return [{ service, port: ownPort === undefined ? [...ports][0] : undefined, isHttp: true, labels: [] }];
@@ -128,7 +133,7 @@ export function routesOf({ labels }: Pick<Container, 'labels'>, derived: Derived
 }
 
 const isPlain = (router: LabelRouter, name: string) =>
-  hasNoOptions(router) && (router.rule === undefined || conditionFor(router.rule, name) === true);
+  hasNoOptions(router) && parentsOf(router.rule).length === 0 && (router.rule === undefined || conditionFor(router.rule, name) === true);
 
 /**
  * One route for each TCP port, without the labels of the other routers. `opengslb.port` replaces the ports for HTTP. No check can tell

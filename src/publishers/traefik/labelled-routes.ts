@@ -85,4 +85,10 @@ export function labelledRoutes(state: State, answer: ServiceAnswer | undefined, 
 
 const hostsOf = ({ servers }: RouteGroup) => [...new Set([...servers.keys()].map(({ agent }) => agent ?? 'no agent'))];
 const matchOf = ({ route }: RouteGroup) =>
-  JSON.stringify([route?.entryPoints, route?.priority, route?.tls !== undefined, route?.takesEntryPoints ?? false]);
+  JSON.stringify([
+    route?.entryPoints,
+    route?.priority,
+    route?.tls !== undefined,
+    route?.takesEntryPoints ?? false,
+    route?.isBelow ?? false,
+  ]);

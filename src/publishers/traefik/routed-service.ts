@@ -82,13 +82,13 @@ export function routedService(state: State, domain: Domain, settings: TraefikSet
   const settingsOf = ({ route }: RouteGroup): TraefikService =>
     route === undefined ? own : { ...own, protocol: route.protocol, tls_passthrough: !route.takesEntryPoints };
   const routerOf = (name: string, group: RouteGroup) => {
-    const plain = router(name, keyOf(domain.name, group), settingsOf(group), settings);
+    const plain = router(group.route?.isBelow ? `*.${name}` : name, keyOf(domain.name, group), settingsOf(group), settings);
     return group.route === undefined ? plain : withRoute(plain, group.route, settings);
   };
   const excluded = candidates.flatMap((candidate) => candidate.servers.filter(({ server }) => proxies.has(server)));
   const sections = balanced.map(({ group, servers }): RoutedSection => {
     const used = settingsOf(group);
-    const names = selectsByName(used) ? [domain.name, ...(domain.aliases ?? [])] : [domain.name];
+    const names = selectsByName(used) && !group.route?.isBelow ? [domain.name, ...(domain.aliases ?? [])] : [domain.name];
     const definitions = group.route?.middlewares.filter((middleware) => typeof middleware !== 'string') ?? [];
     return {
       protocol: used.protocol,
@@ -113,7 +113,7 @@ export function routedService(state: State, domain: Domain, settings: TraefikSet
   function* hostRouters(): Generator<HostRouter> {
     if (answer === undefined) return;
     for (const { group, mayUse, servers } of balanced) {
-      if (settingsOf(group).protocol !== 'http') continue;
+      if (settingsOf(group).protocol !== 'http' || group.route?.isBelow) continue;
       const byAgent = new Map<string, Set<Candidate>>();
       for (const candidate of candidates)
         for (const { server } of candidate.servers)
@@ -138,7 +138,9 @@ export function routedService(state: State, domain: Domain, settings: TraefikSet
 /** `cert_resolver` turns TLS on for HTTP at the entry points of the settings, and not for others that the labels name. */
 function withRoute({ tls: _, ...plain }: Router, route: Route, { cert_resolver: certResolver }: TraefikSettings): Router {
   const usual = certResolver === undefined || route.tls?.passthrough === true ? undefined : { certResolver };
-  const { condition, entryPoints, certificates, priority = route.ruleLength } = route;
+  const { condition, entryPoints, certificates, priority: written = route.ruleLength } = route;
+  // Routers for the names below keep their order, after all others. Traefik may have 32 bits.
+  const priority = route.isBelow ? Math.min(Math.max(written ?? 0, -1e8), 1e9) - 2e9 : written;
   const references = route.middlewares.map((middleware) => (typeof middleware === 'string' ? middleware : nameOf(middleware)));
   const middlewares = [...(plain.middlewares ?? []), ...references];
   const isUsual = route.protocol === 'http' && (entryPoints?.every((name) => plain.entryPoints?.includes(name)) ?? true);

@@ -37,6 +37,7 @@ test('each request has the same outcome as with the Docker provider, or the agen
   // Equal failures would prove nothing.
   for (const [name, expected] of Object.entries({
     paperless: /^200 paperless POST .* admin \{/m,
+    'a.pages': /^200 pages GET.*^401 .*^200 pages-admin POST/ms,
     mqtt: /^200 mqtt /m,
     kube: /^200 kube /m,
     redis: /^--- closed/m,

@@ -46,6 +46,11 @@ test('a container has the services of its labels, or its derived name', () => {
     [traefik('Host(`a.example.com`) || Host(`b.example.com`)'), 'a.example.com', 'b.example.com'],
     [traefik('Host(`a.example.com`) || Host(`b.example.com`) && Path(`/b`)'), 'a.example.com', 'b.example.com labelled'],
     [traefik('Host(`a.example.com`) || Path(`/b`)'), `${rule} matches requests for any name`],
+    [
+      { ...traefik('Host(`a.b.example.com`)'), 'traefik.http.routers.all.rule': 'HostRegexp(`\\.b\\.example\\.com$`)' },
+      'b.example.com labelled',
+      'a.b.example.com labelled',
+    ],
     [{ ...traefik('Path(`/b`)'), [service]: 'a.example.com' }, 'a.example.com labelled'],
     [{ ...traefik('Host(`a.example.com`)'), ...guard, [service]: 'a.example.com' }, 'a.example.com labelled'],
     [

@@ -178,3 +178,14 @@ test('a middleware of a reverse proxy applies while no container defines it diff
   claim(third, ['http.middlewares.m.retry.attempts=2'], { service: 'other.example.com' });
   assert.match(`${unservedBackends(state(), b)[0]?.reason}`, /define differently/);
 });
+
+test('HostRegexp is bound to the names below its service, follows other routers, and needs their tokens', async () => {
+  const { claim, document, state } = overwatch();
+  const rule = (name: string) => `HostRegexp(\`^.+\\.${name.replaceAll('.', '\\.')}$\`)`;
+  claim(a, [`rule=${rule(app)} || HostRegexp(\`.\`) && Host(\`a.example.org\`)`, 'priority=2000000000']);
+  claim(b, [`rule=${rule('example.com')}`], { service: 'example.com' });
+  claim(guest, [`rule=${rule(ofGuest)}`], { service: ofGuest });
+  const routers = Object.values((await document()).http?.routers ?? {}).map((router) => [router.rule, router.priority]);
+  assert.deepEqual(routers, [[`${rule(app)} && ${rule(app)}`, -1e9]]);
+  for (const agent of [b, guest]) assert.match(`${unservedBackends(state(), agent)[0]?.reason}`, /lacks a token/);
+});
