@@ -30,6 +30,8 @@ export const connectionRejected = {
 
 /** Prefix of `error` after a timeout. Must never change. */
 export const noAnswer = 'no answer';
+/** Of the agent's check of a container. */
+export const closedAtOnce = 'connection closed at once';
 
 /** The stages of a check in order, with their names in `error`. */
 export const stageWords = {

@@ -28,6 +28,8 @@ export interface CheckTarget extends ConnectionSettings {
   readonly name?: string;
   /** For type `command` only: the program and its arguments. */
   readonly command?: readonly string[];
+  /** For type `tcp` only: the server must keep the connection open for this time, or send a byte. */
+  readonly holdMs?: number;
   /** Present for type `warp` only. */
   readonly warp?: WarpTarget;
   /** Present for monitors only. Without it, no name is resolved, no redirect followed, and the body read only if `expectedBody` requires it. */

@@ -26,6 +26,8 @@ const challenge = '_acme-challenge.example.com';
 const nodes: Overwatch[] = [];
 const peerPorts: number[] = [];
 const metricsPorts: number[] = [];
+const warnings: string[] = [];
+const logger = pino({ level: 'warn' }, { write: (line) => void warnings.push(line) });
 
 function run(command: string, words: readonly string[], { input = '', env = {} } = {}): Promise<string> {
   return new Promise((resolve) => {
@@ -53,7 +55,7 @@ function nsupdate(
 const identityOf = (index: number) => openIdentity(overwatchPaths(join(folder, `n${index}`, 'secrets'), `n${index}`), Date.now());
 
 async function start(index: number, keys = ['one', 'two']): Promise<void> {
-  nodes[index] = await startOverwatch({ ...write(index, keys), version: '0.0.0', logger: pino({ level: 'silent' }), environment: {} });
+  nodes[index] = await startOverwatch({ ...write(index, keys), version: '0.0.0', logger, environment: {} });
 }
 
 function write(index: number, keys: readonly string[]) {
@@ -190,6 +192,15 @@ describe('ACME challenges', { skip: !isAlone && 'needs a network namespace' }, (
     const metrics = await (await fetch(`http://127.0.0.1:${metricsPorts[0]}/metrics`)).text();
     for (const [result, count] of Object.entries({ REFUSED: 4, NOTAUTH: 4, NOTZONE: 1, NOTIMP: 1 }))
       assert.match(metrics, new RegExp(`^opengslb_dns_updates_total{result="${result}"} ${count}$`, 'm'));
+  });
+
+  it('logs the required form for the target of a CNAME that is no challenge', async () => {
+    // The log has one rejection a second.
+    for (let tries = 0; tries < 10 && !warnings.some((line) => line.includes('in.acme')); tries += 1) {
+      await new Promise((resolve) => setTimeout(resolve, 300));
+      assert.match(await nsupdate(0, 'one', 'update add in.acme.example.com 60 TXT no'), /REFUSED/);
+    }
+    assert.match(warnings.join(), /in.acme.example.com does not have the form _acme-challenge.NAME/);
   });
 
   it('gives a repeated update no second effect, also on the peer, and rejects an old one', async (t) => {

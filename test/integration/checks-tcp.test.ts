@@ -18,6 +18,21 @@ test('an accepting port is healthy, measured, and closed without sending data', 
   assert.equal(heard, 0);
 });
 
+test('a held connection fails if it is closed or reset without a byte', async (context) => {
+  const rows: readonly (readonly [talk: (socket: Socket) => void, holdMs: number, error: string | null])[] = [
+    [(socket) => socket.end(), 60_000, 'connection closed at once'],
+    [(socket) => socket.resetAndDestroy(), 60_000, 'connection closed at once'],
+    [(socket) => setTimeout(() => socket.resetAndDestroy(), 20), 60_000, 'connection closed at once'],
+    [(socket) => socket.end('220 ready\r\n'), 60_000, null],
+    [() => {}, 20, null],
+  ];
+  for (const [talk, holdMs, error] of rows) {
+    const server = await tcpServer(context, talk);
+    assert.equal((await run(target({ type: 'tcp', port: server.port, holdMs }))).error, error);
+    await server.allClosed();
+  }
+});
+
 test('closes in order, also where the server has sent a greeting or a body that the check does not need', async (context) => {
   const body = Buffer.alloc(300_000, 'a');
   const answer = (waitMs: number, status: number) => (socket: Socket) => {

@@ -1,31 +1,23 @@
 /**
  * Decides which backends a container has, from its labels, ports and networks. Only containers with a label `opengslb.*` or `traefik.*` are
- * considered. What cannot be decided is a problem with a remedy, and never an assumption. `container-routes.ts` decides the names.
+ * considered. What cannot be decided is a problem with a remedy, and never an assumption. `container-routes.ts` decides the names,
+ * `container-endpoints.ts` the addresses.
  *
  *     port of the container
  *     that of the route, else opengslb.port, else its only exposed TCP port; any other case: problem
  *
- *     address                                                             backend
- *     agent.docker.network, and the container is in it                    its address there, port of the container
- *     agent.docker.network, and it is not                                 problem
- *     the container uses the network of another one                       as below, with the addresses and published ports of that one
- *     the container uses the network of the host                          address of the host, port of the container
- *     port published on all addresses, or on that of the host             address of the host, published port
- *     port published on another address, which is not loopback            that address, published port
- *     port not published, or on loopback only                             problem
- *
- * A container with the name of a wildcard is a reverse proxy. DNS answers with its address, so in place of the address of the host it has
- * each public address. At port 80 or 443 it stays a backend whatever its labels for Traefik are: all services depend on it.
+ * A container with the name of a wildcard is a reverse proxy. At port 80 or 443 it stays a backend whatever its labels for Traefik are: all
+ * services depend on it.
  */
 import type { z } from 'zod';
 import { closestMatch } from '../../events/closest-match.ts';
-import type { DockerSettings } from '../../events/settings/discovery.ts';
 import { healthCheck, onlyOnAgents } from '../../events/settings/health-check.ts';
-import { address as addressSchema, port as portSchema, serviceName } from '../../events/values/scalars.ts';
+import { port as portSchema, serviceName } from '../../events/values/scalars.ts';
 import { containerIn, definitionsWithout, isRefused, middlewareOf } from '../../labels/label-middlewares.ts';
 import { fitsLimits } from '../../labels/label-routers.ts';
 import { type LabelProblem, labelProblem } from '../../labels/label-table.ts';
-import type { Container } from './container.ts';
+import { type Container, isOneOff } from './container.ts';
+import { type BackendPlace, type Endpoints, endpointsOf } from './container-endpoints.ts';
 import { type ContainerRoute, routesOf, traefikLabelsOf } from './container-routes.ts';
 import { baseOf, type DerivedName } from './derived-names.ts';
 
@@ -47,13 +39,6 @@ export type ContainerProblem = LabelProblem;
 export interface ContainerResult {
   readonly backends: readonly ContainerBackend[];
   readonly problems: readonly ContainerProblem[];
-}
-
-export interface BackendPlace extends Pick<DockerSettings, 'network'> {
-  /** Address at which other hosts reach published ports; undefined: not configured. */
-  readonly hostAddress: string | undefined;
-  /** Addresses at which clients reach this host. */
-  readonly publicAddresses: readonly string[];
 }
 
 /** Whether the labels ask for a backend. */
@@ -78,11 +63,17 @@ function unknownLabels(labels: Container['labels']): readonly ContainerProblem[]
     });
 }
 
+const oneOff = {
+  reason: 'it is a one-off container of "docker compose run", which gets no requests',
+  remedy: 'start containers that serve with "docker compose up"',
+};
+
 const defaultWeight = 100;
 const weightMax = 2 ** 31 - 1;
 
 /** `derived`: its name if the labels have none. */
 export function backendsOf(container: Container, place: BackendPlace, derived?: DerivedName): ContainerResult {
+  if (isOneOff(container)) return { backends: [], problems: [oneOff] };
   const { labels } = container;
   const misspelled = unknownLabels(labels);
   if (misspelled.length > 0) return { backends: [], problems: misspelled };
@@ -96,7 +87,7 @@ export function backendsOf(container: Container, place: BackendPlace, derived?: 
     .flatMap((name) => nameOf(name.trim()) ?? [])
     .filter((service) => service.startsWith('*.'))
     .map((service) => located({ service, port: routes.find((route) => route.service === service)?.port, ...ofProxy }))
-    .filter(({ at }) => 'port' in at && [80, 443].includes(at.port));
+    .filter(({ at }) => 'endpoints' in at && at.endpoints.some(({ port }) => [80, 443].includes(port)));
   const others = routes.filter((route) => !proxies.some(({ service }) => service === route.service)).map(located);
   const stray = definitions.find((label) => [...proxies, ...others].every(({ port }) => asksElsewhere(label, container, port)));
   if (stray !== undefined && routes.length + proxies.length > 0) {
@@ -107,25 +98,25 @@ export function backendsOf(container: Container, place: BackendPlace, derived?: 
     );
   }
   const found = [...proxies, ...(stray === undefined ? others : [])];
-  for (const { at } of found) if ('reason' in at && !problems.some(({ reason }) => reason === at.reason)) problems.push(at);
+  for (const { at } of found) {
+    const problem = 'reason' in at ? at : at.omitted;
+    if (problem !== undefined && !problems.some(({ reason }) => reason === problem.reason)) problems.push(problem);
+  }
   const weight = labelValue(labels['opengslb.weight'], weightOf, defaultWeight);
   if (weight === undefined) problems.push(invalidLabel('opengslb.weight', `a whole number from 0 to ${weightMax}`));
   const healthPath = labelValue(labels['opengslb.health.path'], pathOf, null);
   if (healthPath === undefined) problems.push(invalidLabel('opengslb.health.path', 'a path such as /healthz'));
   if (weight === undefined || healthPath === undefined) return { backends: [], problems };
-  // Clients connect to a proxy: it has the public addresses of the host.
-  const addressesOf = (service: string, address: string) =>
-    service.startsWith('*.') && address === place.hostAddress && place.publicAddresses.length > 0 ? place.publicAddresses : [address];
   // Without one of its routers, the requests of that one would match another, and bypass its middlewares.
   const isComplete = (service: string) => found.every((route) => route.service !== service || !('reason' in route.at));
   const hasHttp = found.some(({ isHttp }) => isHttp);
   const backends = found.flatMap(({ service, at, labels, isHttp }) =>
     'reason' in at || !isComplete(service)
       ? []
-      : addressesOf(service, at.address).map((address) => ({
+      : at.endpoints.map(({ address, port }) => ({
           service,
           address,
-          port: at.port,
+          port,
           weight,
           healthPath: isHttp || !hasHttp ? healthPath : null,
           labels,
@@ -157,10 +148,8 @@ function weightOf(text: string): number | undefined {
   return weight !== undefined && weight <= weightMax ? weight : undefined;
 }
 
-type Endpoint = Pick<ContainerBackend, 'address' | 'port'>;
-
 interface LocatedRoute extends ContainerRoute {
-  readonly at: Endpoint | ContainerProblem;
+  readonly at: Endpoints | ContainerProblem;
 }
 
 /** Whether the label makes `forwardauth` ask a container, and not this one at this port. */
@@ -175,55 +164,21 @@ function asksElsewhere(label: string, container: Container, port: number | undef
 function locate(container: Container, place: BackendPlace, route: ContainerRoute): LocatedRoute {
   const port = containerPortOf(container, route);
   if (typeof port !== 'number') return { ...route, at: port };
-  let at = endpointOf(container, place, port, 'tcp');
+  const isProxy = route.service.startsWith('*.');
+  let at = endpointsOf(container, place, { port, transport: 'tcp', isProxy });
   const labels = definitionsWithout(route.labels, (label) => asksElsewhere(label, container, port)).map((label) => {
     const [, name, value] = /^(traefik\.udp\.services\.[^=]+)=(.*)/i.exec(label) ?? [];
     if (name === undefined || 'reason' in at) return label;
-    const udp = endpointOf(container, place, Number(value), 'udp');
+    const udp = endpointsOf(container, place, { port: Number(value), transport: 'udp', isProxy });
+    const [{ address }] = at.endpoints;
     if ('reason' in udp) at = udp;
-    else if (udp.address !== at.address)
-      at = labelProblem(name, `is a port at ${udp.address}`, `publish it at ${at.address}, like the TCP port`);
-    else return `${name}=${udp.port}`;
+    else if (udp.endpoints[0].address !== address)
+      at = labelProblem(name, `is a port at ${udp.endpoints[0].address}`, `publish it at ${address}, like the TCP port`);
+    else return `${name}=${udp.endpoints[0].port}`;
     return label;
   });
   return { ...route, port, at, labels };
 }
-
-function endpointOf(
-  container: Container,
-  { network, hostAddress }: BackendPlace,
-  port: number,
-  transport: 'tcp' | 'udp',
-): Endpoint | ContainerProblem {
-  if (network !== undefined) {
-    const address = parsedBy(addressSchema)((container.networkOwner ?? container).networks[network]);
-    if (address !== undefined) return { address, port };
-    return {
-      reason: `it has no address in the Docker network ${network}`,
-      remedy: `connect it with "docker network connect ${network} ${(container.networkOwner ?? container).name}"`,
-    };
-  }
-  const { ports, udpPorts = [], isOnHostNetwork } = container.networkOwner ?? container;
-  const published = (transport === 'udp' ? udpPorts : ports).find((known) => known.port === port)?.published ?? [];
-  const isHere = ({ address }: { readonly address: string }) => isUnspecified(address) || address === hostAddress;
-  // Docker may select another port for IPv6 than for IPv4.
-  const isSameFamily = ({ address }: { readonly address: string }) => address.includes(':') === hostAddress?.includes(':');
-  const here = published.filter(isHere);
-  const onHost = isOnHostNetwork ? { port } : (here.find(isSameFamily) ?? here[0]);
-  if (onHost !== undefined && hostAddress !== undefined) return { address: hostAddress, port: onHost.port };
-  const elsewhere = published.find(({ address }) => !isUnspecified(address) && !isLoopback(address));
-  const address = parsedBy(addressSchema)(elsewhere?.address);
-  if (elsewhere !== undefined && address !== undefined) return { address, port: elsewhere.port };
-  if (onHost !== undefined)
-    return { reason: 'the address of this host is unknown', remedy: 'set agent.host.private_address, or agent.docker.network' };
-  const ofOwner = container.networkOwner === undefined ? '' : ` of ${container.networkOwner.name}, whose network it uses`;
-  const written = transport === 'udp' ? `${port}/udp` : port;
-  const remedy = `publish it, for example with "ports: ['${written}']"${ofOwner} in Compose, or set agent.docker.network`;
-  return { reason: `port ${written} is ${published.length === 0 ? 'not published' : 'published on loopback only'}`, remedy };
-}
-
-const isUnspecified = (address: string) => address === '0.0.0.0' || address === '::';
-const isLoopback = (address: string) => address.startsWith('127.') || address === '::1';
 
 function containerPortOf({ labels, ports }: Container, route: ContainerRoute): number | ContainerProblem {
   if (route.port !== undefined) return route.port;

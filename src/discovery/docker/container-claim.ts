@@ -7,11 +7,13 @@
  *     starting          any          any                   draining: it starts
  *     unhealthy         any          any                   draining, with the output of the health check
  *     healthy, none     any          HTTP failed           draining, with its error: overwatches may only connect
- *     healthy           reachable    TCP, any result       healthy
+ *     healthy, none     any          TCP, closed at once   draining: overwatches connect to the proxy of the engine
+ *     healthy           reachable    TCP, other result     healthy
  *     healthy, none     any other                          as the own check
  *
  * A container that `opengslb deploy` has replaced drains too, but stays healthy: it gets requests until an overwatch uses its successor.
  */
+import { closedAtOnce } from '../../events/health.ts';
 import { truncateText } from '../../platform/truncate-text.ts';
 import type { Container } from './container.ts';
 import { replacedSuffix } from './container-backends.ts';
@@ -41,6 +43,7 @@ export function claimOf(
   if (container.health === 'starting') return { healthy: false, draining: 'the container is starting' };
   if (container.health === 'unhealthy') return { healthy: false, draining: unhealthyReason(container) };
   if (isHttp && healthy === false) return { healthy, draining: `request to the container failed: ${error ?? 'no valid response'}` };
+  if (healthy === false && error === closedAtOnce) return { healthy, draining: `the container does not listen: ${error}` };
   const isReplaced = container.name.endsWith(replacedSuffix) && deployedServiceLabel in container.labels;
   const draining = isReplaced ? 'a deployment replaced the container' : null;
   return { healthy: container.health === 'healthy' && !isHttp && isEngineReachable ? true : healthy, draining };

@@ -18,7 +18,7 @@ import { middlewareOf, onlyDefine } from '../../labels/label-middlewares.ts';
 import { hasNoOptions, type LabelRouter, labelRoutersOf, mayCertify } from '../../labels/label-routers.ts';
 import { booleanOf, type LabelProblem, labelProblem } from '../../labels/label-table.ts';
 import { conditionFor, hostsOf, isBound, parentsOf } from '../../labels/rule.ts';
-import type { Container } from './container.ts';
+import { type Container, isOneOff } from './container.ts';
 import type { DerivedName } from './derived-names.ts';
 
 type Labels = Container['labels'];
@@ -51,7 +51,7 @@ export function traefikLabelsOf(labels: Labels): readonly string[] {
 const hasDefaultRule = ({ protocol, rule }: LabelRouter) => protocol === 'http' && rule === undefined;
 
 export function needsDerivedName({ labels }: Pick<Container, 'labels'>): boolean {
-  if (labels['opengslb.service'] !== undefined) return false;
+  if (labels['opengslb.service'] !== undefined || isOneOff({ labels })) return false;
   const read = labelRoutersOf(traefikLabelsOf(labels));
   return 'routers' in read && (read.routers.some(hasDefaultRule) || read.routers.every(({ takesEntryPoints }) => takesEntryPoints));
 }

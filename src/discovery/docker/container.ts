@@ -32,6 +32,9 @@ export interface ContainerPort {
   readonly published: readonly { readonly address: string; readonly port: number }[];
 }
 
+/** Whether `docker compose run` started it. It has all labels of its service. */
+export const isOneOff = ({ labels }: Pick<Container, 'labels'>): boolean => labels['com.docker.compose.oneoff']?.toLowerCase() === 'true';
+
 const binding = z.object({ HostIp: z.string().nullish(), HostPort: z.coerce.number().int().min(0).max(65_535) });
 const healthLog = z.object({ ExitCode: z.int().catch(1), Output: z.string().catch('') });
 const healthStatus = z.enum(['healthy', 'unhealthy', 'starting']).nullish().catch(null);
@@ -93,13 +96,15 @@ function healthOf(health: EngineHealth | null | undefined, retries: number): Con
 
 type Bindings = Readonly<Record<string, readonly z.output<typeof binding>[] | null>>;
 
-/** Ports are named like `80/tcp`. */
+/** Ports are named like `80/tcp`. A binding without an address, as Podman has them, names no family. */
 function portsOf(exposed: object, bindings: Bindings, pattern: RegExp): readonly ContainerPort[] {
   const names = new Set([...Object.keys(exposed), ...Object.keys(bindings)]);
   return [...names]
     .filter((name) => pattern.test(name))
     .map((name) => {
-      const published = (bindings[name] ?? []).map(({ HostIp: address, HostPort: port }) => ({ address: address || '0.0.0.0', port }));
+      const published = (bindings[name] ?? []).flatMap(({ HostIp, HostPort: port }) =>
+        (HostIp ? [HostIp] : ['0.0.0.0', '::']).map((address) => ({ address, port })),
+      );
       return { port: Number.parseInt(name, 10), published: published.filter(({ port }) => port !== 0) };
     })
     .sort((one, other) => one.port - other.port);

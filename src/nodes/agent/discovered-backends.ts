@@ -115,9 +115,11 @@ export function discoverBackends(
 }
 
 const checkInterval = '5s';
+/** Behind the proxy of the engine, neither overwatches nor the retries of Traefik notice a closed port. */
+const connectCheck = { type: 'tcp', interval: '1s', retry_interval: '100ms' } as const;
 
 function settingsOf({ healthPath, labels: _, ...backend }: ContainerBackend): BackendSettings {
-  if (healthPath === null) return { ...backend, health_check: { type: 'tcp', interval: checkInterval } };
+  if (healthPath === null) return { ...backend, health_check: connectCheck };
   const host = backend.service.startsWith('*.') ? {} : { host: backend.service };
   return { ...backend, health_check: { type: 'http', interval: checkInterval, path: healthPath, ...host } };
 }

@@ -90,7 +90,7 @@ export function watchBackends(options: WatchedBackendsOptions): WatchedBackends 
     backends = [...agent.backends, ...discovered];
     thresholds = new Map(backends.map((backend) => [keyOf(backend), thresholdsOf(undefined, asServer(backend))]));
     for (const backend of before) if (!thresholds.has(keyOf(backend))) forgetHealth(health, backend.service, backend.address, backend.port);
-    checker.setChecks(backends.map((backend) => scheduledCheckOf(settings, backend)));
+    checker.setChecks(backends.map((backend, index) => scheduledCheckOf(settings, backend, index >= agent.backends.length)));
   };
   setDiscovered([]);
   return {
@@ -102,6 +102,8 @@ export function watchBackends(options: WatchedBackendsOptions): WatchedBackends 
 }
 
 const defaultTimeout = '2s';
+/** Time for the proxy of the engine to find that nothing listens in a container. */
+const holdMs = 100;
 const defaultTraceUrl = 'https://www.cloudflare.com/cdn-cgi/trace';
 
 /** A server with the same check settings. */
@@ -138,10 +140,11 @@ function watched(backend: BackendSettings, health: Health): WatchedBackend {
   };
 }
 
-function scheduledCheckOf(settings: ActiveConfiguration, backend: BackendSettings): ScheduledCheck {
+function scheduledCheckOf(settings: ActiveConfiguration, backend: BackendSettings, isContainer: boolean): ScheduledCheck {
   const { intervalMs, ...request } = checkSettingsOf(settings, asServer(backend));
   const { service, address, port } = backend;
   const check = targetOf(request, backend, ({ warpContainer: container = 'warp-nat-gateway', traceUrl = defaultTraceUrl, ...target }) => {
+    if (target.type === 'tcp' && isContainer) return { ...target, holdMs };
     if (target.type !== 'warp') return target;
     const socket = settings.configuration.agent?.docker?.socket ?? defaultEngineAddress(process.env);
     return { ...target, warp: { container, traceUrl, socket } };

@@ -23,7 +23,7 @@ import { classAny, type TsigKey, tsigErrors } from '../../../dns/update/tsig.ts'
 import type { Engine } from '../../../engine/engine.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import type { Logger } from '../../../platform/logger.ts';
-import { permitsChallenge } from '../../../projections/challenges.ts';
+import { isChallengeName, permitsChallenge } from '../../../projections/challenges.ts';
 import { awaitPropagation } from './propagation.ts';
 
 export interface AcmeKey extends TsigKey {
@@ -112,6 +112,9 @@ export function updateResponder({ engine, clock, logger, sharing, keys, served }
   };
 }
 
+const notAChallenge =
+  'does not have the form _acme-challenge.NAME. If the client followed a CNAME, give its target that form, or set LEGO_DISABLE_CNAME_SUPPORT=true if it is that of a wildcard';
+
 function changesIn(
   update: AuthenticatedUpdate,
   names: readonly string[],
@@ -130,6 +133,7 @@ function changesIn(
     if (!isWellFormed(record)) return { rcode: 'FORMERR', reason: `the record of ${shown} is malformed` };
     if (record.type !== types.TXT && record.type !== types.ANY)
       return { rcode: 'REFUSED', reason: `${shown} ${typeText(record.type)}: keys set only TXT records of challenges` };
+    if (!isChallengeName(name)) return { rcode: 'REFUSED', reason: `${shown} ${notAChallenge}` };
     // A label may contain a dot.
     if (nameOf(name) !== record.name || !permitsChallenge(names, name))
       return { rcode: 'REFUSED', reason: `${shown} is not the challenge of a name in dns.acme_keys[].names` };

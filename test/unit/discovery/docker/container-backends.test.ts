@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Container } from '../../../../src/discovery/docker/container.ts';
-import { type BackendPlace, backendsOf, isSelected } from '../../../../src/discovery/docker/container-backends.ts';
+import { backendsOf, isSelected } from '../../../../src/discovery/docker/container-backends.ts';
+import type { BackendPlace } from '../../../../src/discovery/docker/container-endpoints.ts';
+import { needsDerivedName } from '../../../../src/discovery/docker/container-routes.ts';
 
 const service = 'opengslb.service';
 const container = (changes: Partial<Container> = {}): Container => ({
@@ -27,6 +29,8 @@ function result(one: Container, changes: Partial<BackendPlace> = {}): readonly s
     ...problems.map(({ reason }) => `problem: ${reason}`),
   ];
 }
+
+const boundTo = (...addresses: string[]) => ({ ports: [{ port: 80, published: addresses.map((address) => ({ address, port: 8080 })) }] });
 
 const traefik = (rule: string) => ({ 'traefik.enable': 'true', 'traefik.http.routers.web.rule': rule });
 
@@ -131,7 +135,7 @@ test('a reverse proxy has the public addresses of the host', () => {
   const publicAddresses = ['192.0.2.1', '2001:db8::1'];
   const proxy = (changes: Partial<Container>) =>
     result(container({ labels: { [service]: '*.example.com' }, ...changes }), { publicAddresses }).map((text) => text.split(' ')[1]);
-  assert.deepEqual(proxy({}), publicAddresses);
+  assert.deepEqual(proxy(boundTo('0.0.0.0', '::')), publicAddresses);
   assert.deepEqual(proxy({ isOnHostNetwork: true }), publicAddresses);
   assert.deepEqual(proxy({ ports: [{ port: 80, published: [{ address: '192.0.2.9', port: 80 }] }] }), ['192.0.2.9']);
   assert.deepEqual(result(container(), { publicAddresses }), ['app.example.com 10.0.0.1 8080']);
@@ -195,13 +199,14 @@ test('the address is that in a Docker network, or the one at which the port is p
   const networks = { mesh: '10.9.0.2', other: null };
   const at = (changes: Partial<Container>, where?: Partial<BackendPlace>) =>
     result(container({ networks, ...changes }), where).map((text) => text.replace('app.example.com ', ''));
-  const published = (...addresses: string[]) => ({
-    ports: [{ port: 80, published: addresses.map((address) => ({ address, port: 8080 })) }],
-  });
   assert.deepEqual(at({}, { network: 'mesh' }), ['10.9.0.2 80']);
-  assert.deepEqual(at({}, { network: 'other' }), ['problem: it has no address in the Docker network other']);
+  assert.deepEqual(at({}, { network: 'other' }), ['10.0.0.1 8080']);
+  assert.deepEqual(at({ isOnHostNetwork: true }, { network: 'other' }), ['10.0.0.1 80']);
+  assert.deepEqual(at(boundTo(), { network: 'other' }), [
+    'problem: port 80 is not published, and it has no address in the Docker network other',
+  ]);
   assert.deepEqual(at({ isOnHostNetwork: true, ports: [{ port: 80, published: [] }] }), ['10.0.0.1 80']);
-  assert.deepEqual(at(published('0.0.0.0', '::')), ['10.0.0.1 8080']);
+  assert.deepEqual(at(boundTo('0.0.0.0', '::')), ['10.0.0.1 8080']);
   const different = {
     ports: [
       {
@@ -215,16 +220,54 @@ test('the address is that in a Docker network, or the one at which the port is p
   };
   assert.deepEqual(at(different), ['10.0.0.1 8080']);
   assert.deepEqual(at(different, { hostAddress: '2001:db8::1' }), ['2001:db8::1 8081']);
-  assert.deepEqual(at(published('127.0.0.1', '10.0.0.1')), ['10.0.0.1 8080']);
-  assert.deepEqual(at(published('192.0.2.9', '10.0.0.1')), ['10.0.0.1 8080']);
-  assert.deepEqual(at(published('127.0.0.1', '192.0.2.9')), ['192.0.2.9 8080']);
-  assert.deepEqual(at(published('127.0.0.1')), ['problem: port 80 is published on loopback only']);
-  assert.deepEqual(at(published()), ['problem: port 80 is not published']);
-  const networkOwner = { name: 'vpn', isOnHostNetwork: false, networks: { mesh: '10.9.0.3' }, ...published('0.0.0.0') };
-  assert.deepEqual(at({ networkOwner, ...published() }), ['10.0.0.1 8080']);
-  assert.deepEqual(at({ networkOwner, ...published() }, { network: 'mesh' }), ['10.9.0.3 80']);
+  assert.deepEqual(at(boundTo('127.0.0.1', '10.0.0.1')), ['10.0.0.1 8080']);
+  assert.deepEqual(at(boundTo('192.0.2.9', '10.0.0.1')), ['10.0.0.1 8080']);
+  assert.deepEqual(at(boundTo('127.0.0.1', '192.0.2.9')), ['192.0.2.9 8080']);
+  assert.deepEqual(at(boundTo('127.0.0.1')), ['problem: port 80 is published on loopback only']);
+  assert.deepEqual(at(boundTo()), ['problem: port 80 is not published']);
+  const networkOwner = { name: 'vpn', isOnHostNetwork: false, networks: { mesh: '10.9.0.3' }, ...boundTo('0.0.0.0') };
+  assert.deepEqual(at({ networkOwner, ...boundTo() }), ['10.0.0.1 8080']);
+  assert.deepEqual(at({ networkOwner, ...boundTo() }, { network: 'mesh' }), ['10.9.0.3 80']);
   assert.match(backendsOf(container({ networkOwner: { ...networkOwner, ports: [] } }), place).problems[0]?.remedy ?? '', / of vpn, /);
   assert.deepEqual(at({}, { hostAddress: undefined }), ['problem: the address of this host is unknown']);
+});
+
+test('a published port is reported only at an address of its family', () => {
+  const publicAddresses = ['192.0.2.1', '2001:db8::1'];
+  const mismatch = (family: string, address: string) => `problem: port 80 is not published for ${family}, so not at ${address}`;
+  const cases: readonly (readonly [name: string, bound: string, hostAddress: string, ...expected: string[]])[] = [
+    ['app', '::', '10.0.0.1', mismatch('IPv4', '10.0.0.1')],
+    ['app', '0.0.0.0', 'fd00::1', mismatch('IPv6', 'fd00::1')],
+    ['app', '::', '192.0.2.1', 'app.example.com 2001:db8::1 8080'],
+    ['*', '::', '10.0.0.1', '*.example.com 2001:db8::1 8080', mismatch('IPv4', '192.0.2.1')],
+    ['*', '0.0.0.0', 'fd00::1', '*.example.com 192.0.2.1 8080', mismatch('IPv6', '2001:db8::1')],
+    ['*', '10.0.0.1', '10.0.0.1', '*.example.com 192.0.2.1 8080', mismatch('IPv6', '2001:db8::1')],
+  ];
+  for (const [name, bound, hostAddress, ...expected] of cases) {
+    const one = container({ labels: { [service]: `${name}.example.com` }, ...boundTo(bound) });
+    assert.deepEqual(result(one, { hostAddress, publicAddresses }), expected);
+  }
+});
+
+test('a label with the port of the host gets the port of the container as the remedy', () => {
+  for (const label of ['opengslb.port', 'traefik.http.services.web.loadbalancer.server.port']) {
+    const { problems } = backendsOf(container({ labels: { ...traefik('Host(`a.example.com`)'), [label]: '8080' } }), place);
+    assert.deepEqual(problems, [
+      {
+        reason: 'port 8080 is the port of the host, not that of the container',
+        remedy: 'use 80 in the label, and create the container again',
+      },
+    ]);
+  }
+});
+
+test('a one-off container of Compose is no backend, and contests no name', () => {
+  const of = (oneOff: string) => container({ labels: { 'traefik.enable': 'true', 'com.docker.compose.oneoff': oneOff } });
+  const { backends, problems } = backendsOf(of('True'), place, { name: 'app.example.com' });
+  assert.deepEqual(backends, []);
+  assert.match(problems[0]?.reason ?? '', /one-off container/);
+  assert.equal(backendsOf(of('False'), place, { name: 'app.example.com' }).backends.length, 1);
+  assert.deepEqual([of('True'), of('False')].map(needsDerivedName), [false, true]);
 });
 
 test('a weight and a path for HTTP checks are optional, and rejected if they are invalid', () => {

@@ -33,6 +33,15 @@ test('claims what the health check in the container finds, or the agent without 
   }
 });
 
+test('drains a container whose connections are closed at once, because the checks of overwatches pass', () => {
+  const own = { healthy: false, isHttp: false, error: 'connection closed at once', isEngineReachable: true };
+  for (const health of [null, 'healthy'] as const) {
+    const container = { health, lastCheck: null, name: 'web', labels: {} };
+    assert.deepEqual(claimOf(container, own), { healthy: false, draining: 'the container does not listen: connection closed at once' });
+    assert.deepEqual(claimOf(container, { ...own, healthy: true }), { healthy: true, draining: null });
+  }
+});
+
 test('drains a container that a deployment replaced, and still claims it healthy', () => {
   const own = { healthy: true, isHttp: false, error: null, isEngineReachable: true };
   const container = { health: null, lastCheck: null, name: 'web.previous', labels: { 'opengslb-deployment-service': 'web' } };

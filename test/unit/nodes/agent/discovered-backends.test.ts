@@ -41,7 +41,7 @@ const results = (containers: readonly Container[], active = settings()) =>
 test('a backend in a container is checked by TCP, or by HTTP with the name of its service', () => {
   const labels = { 'opengslb.service': 'api.example.com', 'opengslb.health.path': '/ready' };
   const [one, other] = discoverBackends([container('a', 'api.example.com', 81), container('b', '', 82, { labels })], settings());
-  assert.deepEqual(one?.backends[0]?.health_check, { type: 'tcp', interval: '5s' });
+  assert.deepEqual(one?.backends[0]?.health_check, { type: 'tcp', interval: '1s', retry_interval: '100ms' });
   assert.deepEqual(other?.backends[0]?.health_check, { type: 'http', interval: '5s', path: '/ready', host: 'api.example.com' });
   const ofWildcard = { ...labels, 'opengslb.service': '*.example.com' };
   const [wildcard] = discoverBackends([container('c', '', 83, { labels: ofWildcard })], settings());
