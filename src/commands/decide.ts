@@ -135,7 +135,8 @@ type Rule<C> = (command: C, state: Configured) => Decision | Steps<Decision>;
  *
  *     from                                               guard          peers receive it                  a token with `actions`
  *     operator                                           unless forced  yes: `intent-entries.ts`          needs its `action`
- *     administrator, or the node itself                  unless forced  if `intent-entries.ts` has them   is rejected
+ *     administrator                                      unless forced  if `intent-entries.ts` has them   is rejected
+ *     the node itself, as at its start                   never          the same                          is rejected
  *     observer of agents, files, databases or resolvers  never          no                                is rejected
  *     peer                                               never          they have it                      is rejected
  *
@@ -216,7 +217,7 @@ export function tokenActionOf(command: Command): TokenAction | undefined {
 }
 
 function isForced(command: Command): boolean {
-  return kinds[command.kind].from === 'peer' || isObservation(command) || ('force' in command && command.force);
+  return ['node', 'observer', 'peer'].includes(kinds[command.kind].from) || ('force' in command && command.force);
 }
 
 /** Excludes randomly generated values, because they differ in a repetition with the same key. */

@@ -1,6 +1,7 @@
 /** When the address of a container gets requests: one test for each row of the table of `container-servers.ts`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { decide } from '../../../src/commands/decide.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
 import type { ClaimedBackend } from '../../../src/events/heartbeats.ts';
 import { answerOf } from '../../../src/projections/answers.ts';
@@ -76,4 +77,13 @@ test('a fixed backend of the same agent returns by checks alone', () => {
 test('the only container gets no requests while it is starting or unhealthy, but while it only drains', () => {
   assert.deepEqual(served([draining(a)], [claimed(a, { healthy: false, draining: 'the container is starting' })]), []);
   assert.deepEqual(served([draining(a)], [claimed(a, { draining: 'deploy' })]), [a]);
+});
+
+test('a node starts although that takes the last container from a guarded name', () => {
+  const state = initialState();
+  const configuration = oneDomain([], {}, { guards: { min_healthy_servers: 1 } });
+  for (const event of events(at(1_000, ...configured(configuration), ...joinedWithContainer(claimed(a))), at(2_000, ok, ok)))
+    evolve(state, event);
+  const decision = decide({ actor: { kind: 'system', name: 'overwatch' }, command: { kind: 'startNode', version: '1.0.0' } }, state);
+  assert.match(JSON.stringify(decision), /"node\.started"/);
 });
