@@ -1,4 +1,5 @@
-# One of three hosts with containers behind Traefik. docs/constellation.md describes the variables in .env.
+# For three hosts that were set up with secrets in .env; the files in config/ list the variables. It serves HTTP, and its overwatches are not
+# peers. New installations use docker-compose.containers.yml. docs/upgrading.md describes the change.
 
 x-opengslb: &opengslb
   image: opengslb

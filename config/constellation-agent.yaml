@@ -1,5 +1,5 @@
 # The agent beside config/constellation-overwatch.yaml. It reports Traefik and the containers of its host to the overwatches of all hosts.
-# Required variables, see docs/constellation.md: DOMAIN, HOST, PUBLIC_ADDRESS, HOST1, HOST2, HOST3, OPENGSLB_SERVICE_TOKEN and
+# For docker-compose.constellation.yml. Required variables: DOMAIN, HOST, PUBLIC_ADDRESS, HOST1, HOST2, HOST3, OPENGSLB_SERVICE_TOKEN and
 # OPENGSLB_GOSSIP_KEY.
 
 mode: agent

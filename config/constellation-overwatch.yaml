@@ -1,5 +1,5 @@
 # One of three hosts that run containers behind Traefik: each has an agent, this overwatch and Traefik. DNS answers for every name below
-# DOMAIN with the hosts whose Traefik works. docs/constellation.md describes the variables, which are the same on all hosts except HOST:
+# DOMAIN with the hosts whose Traefik works. For docker-compose.constellation.yml. The variables are the same on all hosts except HOST:
 # DOMAIN, HOST, HOST1, HOST2, HOST3, OPENGSLB_SERVICE_TOKEN and OPENGSLB_GOSSIP_KEY.
 
 mode: overwatch

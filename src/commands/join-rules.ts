@@ -1,5 +1,6 @@
 /** The rules for invitations, for joining overwatches and for the region of a joining agent. Each rule throws a `ProgramError` for the joining host. */
 import { ProgramError } from '../errors/program-error.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
 import { isRemoved, type Member } from '../projections/peers.ts';
 import type { Configured } from './intent-values.ts';
 import { ownUrl, type Self } from './member-entries.ts';
@@ -52,4 +53,15 @@ export function newMember(state: Configured, members: readonly Member[], name: s
   }
   if (members.length >= membersMax) throw new ProgramError(`there are already ${membersMax} overwatches`, 'remove one');
   return { name, url, fingerprint };
+}
+
+/** The file without the publisher that a host of containers writes itself. Throws unless its agent can add containers. */
+export function forContainerHost(file: Configuration): Configuration {
+  if (file.overwatch.gossip === undefined || !file.domains.some(({ name, discover }) => discover && file.overwatch.agent_tokens[name]))
+    throw new ProgramError(
+      'the file of the inviter has no wildcard with discover and an agent token',
+      'leave out --containers, or set up the first host with "opengslb init --containers"',
+    );
+  const { traefik: _own, ...publishers } = file.publishers;
+  return { ...file, publishers };
 }

@@ -4,7 +4,7 @@
  */
 import { domainSettings, regionSettings } from '../events/runtime-changes.ts';
 import { type Configuration, configuration as configurationSchema } from '../events/settings/configuration.ts';
-import { isSame } from '../projections/configuration.ts';
+import { isSame, withoutLocalKeys } from '../projections/configuration.ts';
 import { getOrCreate } from '../projections/endpoint.ts';
 
 type Settings = Record<string, unknown>;
@@ -107,7 +107,7 @@ export function sharedSettings(file: Configuration, plaintextOf: (digest: string
     return Object.fromEntries(entries);
   }
 
-  const settings = copy(file, '', configurationSchema.parse({})) as Settings;
+  const settings = copy(withoutLocalKeys(file), '', configurationSchema.parse({})) as Settings;
   const notes = [
     ...(omitted.length === 0
       ? []

@@ -33,7 +33,13 @@ export function parseJoinToken(text: string): JoinToken | undefined {
 
 const secret = z.string().length(43);
 const request = z.discriminatedUnion('role', [
-  z.object({ role: z.literal('overwatch'), secret, name: z.string().min(1).max(253), url: peerUrl }),
+  z.object({
+    role: z.literal('overwatch'),
+    secret,
+    name: z.string().min(1).max(253),
+    url: peerUrl,
+    containers: z.literal(true).optional(),
+  }),
   z.object({ role: z.literal('agent'), secret, region: z.string().max(100).optional() }),
 ]);
 export type JoinRequest = z.output<typeof request>;

@@ -360,3 +360,10 @@ export function sorted(value: unknown): unknown {
   }
   return copy;
 }
+
+/** Without the ACME keys that only this overwatch has. */
+export function withoutLocalKeys(configuration: Configuration): Configuration {
+  const { acme_keys: keys = [], ...dns } = configuration.dns;
+  const shared = keys.filter(({ local }) => !local);
+  return { ...configuration, dns: shared.length === 0 ? dns : { ...dns, acme_keys: shared } };
+}

@@ -1,17 +1,20 @@
 /**
  * Runs in its own network (see `network-namespaces.ts`), started by `constellation.test.ts`: follows docs/constellation.md on three hosts with a
- * Docker Engine each. The files and commands are those of the page and of the repository; only the images and Cloudflare are not the real ones.
+ * Docker Engine each. The files and commands are those of the page and of the repository; only the images, Cloudflare and the
+ * certificate authority are not the real ones.
  */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { stringify } from 'yaml';
+import type { Machine } from '../../src/demo/agents/machines.ts';
 import { editToken, startCloudflareApi } from '../support/cloudflare-api.ts';
 import { until } from '../support/until.ts';
+import { followDns, startPebble } from './constellation-outside.ts';
 import { type DockerHost, makeImages, startDockerHost } from './docker-hosts.ts';
 import { buildNetwork, machine } from './network-namespaces.ts';
 
@@ -44,9 +47,12 @@ interface Host extends DockerHost {
 /** The programs of the images are those of this machine. */
 const usr = '/usr:/usr:ro';
 const opengslb = { volumes: [usr, `${dirname(process.execPath)}:/node:ro`, `${root}:/opt/opengslb:ro`] };
-const mounts = {
-  services: { overwatch: opengslb, agent: opengslb, traefik: { volumes: [usr, `${traefik}:/traefik:ro`] }, etcd: { volumes: [usr] } },
+const authority = join(folder, 'pebble.crt');
+const ofTraefik = {
+  volumes: [usr, `${traefik}:/traefik:ro`, `${authority}:/pebble.crt:ro`],
+  environment: { LEGO_CA_CERTIFICATES: '/pebble.crt' },
 };
+const mounts = { services: { setup: opengslb, overwatch: opengslb, agent: opengslb, traefik: ofTraefik, etcd: { volumes: [usr] } } };
 const images = () =>
   makeImages(folder, [
     {
@@ -62,40 +68,44 @@ const images = () =>
     {
       name: 'traefik/whoami',
       program: 'whoami',
-      script: 'mkdir /www && hostname > /www/index.html && exec httpd -f -p 80 -h /www',
+      script: 'mkdir /www && hostname > /www/index.html; trap exit TERM; httpd -f -p 80 -h /www & wait',
       settings: ['EXPOSE 80', 'ENTRYPOINT ["whoami"]'],
       hasShell: true,
     },
   ]);
 
-/** Three hosts, each with its copy of the repository and the files that the page describes. */
-async function prepareHosts(apiUrl: string): Promise<readonly Host[]> {
-  const [common = '', own = '', ofCloudflare = ''] = blocksOf('ini');
-  const [publishers = ''] = blocksOf('yaml');
-  const secrets = ['echo "OPENGSLB_SERVICE', 'echo "OPENGSLB_GOSSIP'].map(command).join('\n').replaceAll('>> .env', '');
-  const { stdout } = await run('sh', ['-ec', secrets]);
+const machines = [1, 2, 3].map((number) => machine(`host${number}`, `192.0.2.${number}`));
+const [common = '', ofHttps = '', ofCloudflare = ''] = blocksOf('ini');
+const fileOf = ({ name }: Pick<Host, 'name'>, path: string) => join(folder, name, path);
+
+async function boot(one: Machine): Promise<Host> {
+  await run('nsenter', [`--net=/run/netns/${one.name}`, 'ip', 'link', 'set', 'eth0', 'up']);
+  const environment = { DOCKER_CONFIG: plugins, COMPOSE_FILE: 'docker-compose.containers.yml:mounts.yml' };
+  return { ...(await startDockerHost(one, fileOf(one, '.'), environment)), address: one.address };
+}
+
+async function cutPower(host: Host): Promise<void> {
+  await run('nsenter', [`--net=/run/netns/${host.name}`, 'ip', 'link', 'set', 'eth0', 'down']);
+  await host.kill();
+}
+
+/** Three hosts, each with its copy of the repository. */
+async function prepareHosts(): Promise<Host[]> {
   const imports = await images();
+  assert.match(common, /^COMPOSE_FILE=docker-compose.containers.yml$/m);
   return Promise.all(
     machines.map(async (one, index) => {
-      const place = join(folder, one.name);
-      mkdirSync(place);
-      for (const name of ['config', 'docker-compose.constellation.yml']) cpSync(join(root, name), join(place, name), { recursive: true });
-      const ofHost = own.replaceAll(/(?<=host|\.)1$/gm, `${index + 1}`);
-      const token = ofCloudflare.replace(/(?<=^CLOUDFLARE_TOKEN=).*/m, editToken);
-      writeFileSync(join(place, '.env'), common + stdout + ofHost + token);
-      writeFileSync(join(place, 'mounts.yml'), stringify(mounts));
-      const file = join(place, 'config/constellation-overwatch.yaml');
-      const text = readFileSync(file, 'utf8').replace(/^publishers:\n(?: .*\n)+/m, publishers);
-      writeFileSync(file, text.replace(/^( +)token: \$\{CLOUDFLARE_TOKEN\}$/m, `$&\n$1api_url: ${apiUrl}`));
-      const environment = { DOCKER_CONFIG: plugins, COMPOSE_FILE: 'docker-compose.constellation.yml:mounts.yml' };
-      const host = await startDockerHost(one, place, environment);
+      await run(one.within[0]!, [...one.within.slice(1), 'ip', 'address', 'add', `100.64.0.${index + 1}/24`, 'dev', 'eth0']);
+      mkdirSync(fileOf(one, '.'));
+      cpSync(join(root, 'docker-compose.containers.yml'), fileOf(one, 'docker-compose.containers.yml'));
+      writeFileSync(fileOf(one, '.env'), common);
+      writeFileSync(fileOf(one, 'mounts.yml'), stringify(mounts));
+      const host = await boot(one);
       await host.type(imports);
-      return { ...host, address: one.address };
+      return host;
     }),
   );
 }
-
-const machines = [1, 2, 3].map((number) => machine(`host${number}`, `192.0.2.${number}`));
 
 /** Cloudflare's API at the address of this client, which the hosts reach. */
 async function cloudflare() {
@@ -111,83 +121,152 @@ async function cloudflare() {
   return { api, url: `http://192.0.2.100:443${pathname}` };
 }
 
-const client = async (line: string) => (await run('sh', ['-ec', line], { timeout: 10_000 })).stdout.trim();
+const roots = join(folder, 'roots.pem');
+const client = async (line: string) =>
+  (await run('sh', ['-ec', line], { timeout: 10_000, env: { ...process.env, CURL_CA_BUNDLE: roots } })).stdout.trim();
 const at = ({ address }: Host, line: string) => line.replaceAll('192.0.2.2', address);
 const sorted = (text: string) => text.split('\n').sort().join(' ');
 
 /** Waits until DNS of each host answers with exactly these hosts, and until their Traefik returns the page of a container. */
-async function reaches(hosts: readonly Host[], answered: readonly Host[] = hosts): Promise<void> {
+async function reaches(hosts: readonly Host[], answered = hosts, curl = 'curl --fail --location'): Promise<void> {
   const wanted = answered.map(({ address }) => address).join(' ');
   for (const host of hosts) {
     const line = at(host, command('dig @'));
     await until(`${line} returns ${wanted}`, async () => sorted(await client(line).catch(String)) === wanted, { withinMs: limitMs });
   }
   for (const host of answered) {
-    const line = at(host, command('curl --fail --resolve'));
+    const line = at(host, command(curl));
     const page = await until(`${line} succeeds`, () => client(line).catch(() => undefined), { withinMs: limitMs });
     assert.match(page, /^[0-9a-f]{12}$/);
   }
 }
 
-async function main(): Promise<void> {
-  await buildNetwork('192.0.2.100', machines);
-  for (const [index, { within }] of machines.entries())
-    await run(within[0]!, [...within.slice(1), 'ip', 'address', 'add', `100.64.0.${index + 1}/24`, 'dev', 'eth0']);
+const overwatch = (words: string) => command(`docker compose exec overwatch opengslb ${words}`);
+const up = (host: Host) => host.type(command('docker compose up'), limitMs);
+
+async function install([first, ...others]: readonly Host[]): Promise<void> {
+  await first!.type(command('docker compose run --rm setup init'));
+  await up(first!);
+  const tokens = await until('the first host invites', () => first!.type(overwatch('invite')).catch(() => undefined), {
+    withinMs: limitMs,
+  });
+  await Promise.all(
+    others.map(async (host, index) => {
+      const line = command('docker compose run --rm setup join').replaceAll(/\.2\b(?!\.)/g, `.${index + 2}`);
+      await host.type(line.replace('TOKEN', tokens.split('\n')[index]!));
+      await up(host);
+    }),
+  );
+}
+
+/** The commands that show the state, and a record that one command adds on all hosts. */
+async function inspect([first, second, third]: readonly Host[]): Promise<void> {
+  assert.match(await first!.type(overwatch('status')), /3 agents, all healthy/);
+  assert.equal((await second!.type(overwatch('agents list'))).match(/^host\d +healthy/gm)?.length, 3);
+  assert.match(await first!.type(command('docker compose exec agent opengslb agent status')), /accepted by 3 of 3 overwatches/);
+  assert.match(await first!.type(overwatch('explain')), /^app\.example\.com: 192\.0\.2\.\d /m);
+  assert.match(await first!.type(overwatch('publishers')), /^traefik +active/m);
+  await second!.type(overwatch('records set'));
+  assert.equal(await client(`dig @${third!.address} example.com MX +short`), '10 mail.example.net.');
+  await third!.type(`${overwatch('status')} --all`);
+}
+
+const services = (version: number) => {
+  const shop = { image: 'traefik/whoami:latest', ports: [{ container: 80 }], environment: { VERSION: version } };
+  const labels = { 'traefik.enable': true, 'traefik.http.routers.shop.rule': 'Host(`shop.example.com`)' };
+  return `export default ${JSON.stringify({ name: 'shop', services: { shop: { ...shop, labels } } })};`;
+};
+
+/** Fails unless a client that follows DNS gets a page of the application for each request during `work`, and for 3 s after it. */
+async function withoutFailures(what: string, name: string, work: () => Promise<unknown>): Promise<void> {
+  const stop = followDns(name, machines, readFileSync(roots));
+  await work();
+  const outcomes = await stop();
+  const wrong = outcomes.filter(({ text }) => !/^[0-9a-f]{12}$/.test(text));
+  assert.deepEqual(wrong, [], `${what}: ${wrong.length} of ${outcomes.length} requests`);
+  assert(outcomes.length >= 10, `${what}: only ${outcomes.length} requests`);
+  report(`${what}: 0 of ${outcomes.length} requests failed`);
+}
+
+async function writeAtCloudflare(hosts: readonly Host[]): Promise<void> {
   const { api, url } = await cloudflare();
   const recordsAre = (answered: readonly Host[]) => {
     const wanted = answered.map(({ address }) => `*.example.com A ${address}`).join();
     const records = () => api.recordsOf('example.com').filter((record) => record.startsWith('*.example.com A '));
     return until(`Cloudflare has ${wanted}`, () => records().join() === wanted, { withinMs: limitMs });
   };
-  const hosts = await prepareHosts(url);
-  report('three hosts have Docker');
-
-  await Promise.all(hosts.map((host) => host.type(command('docker compose up'), limitMs)));
-  await hosts[0]!.type(command('docker run'));
-  await reaches(hosts);
-  report('one container is reachable through each host');
-
-  await Promise.all(hosts.slice(1).map((host) => host.type(command('docker run'))));
-  await recordsAre(hosts);
-  const [first] = hosts as [Host];
-  const [status, agents, agent, explanation, publishers] = await Promise.all(
-    [
-      'overwatch opengslb status',
-      'overwatch opengslb agents list',
-      'agent opengslb',
-      'overwatch opengslb explain',
-      'overwatch opengslb pub',
-    ].map((start) => first.type(command(`docker compose exec ${start}`))),
+  const publishers = blocksOf('yaml')[0]!.replace(/^( +)token: .*$/m, `$&\n$1api_url: ${url}`);
+  await Promise.all(
+    hosts.map(async (host, index) => {
+      const own = ofCloudflare.replaceAll(/(?<=host|\.)1$/gm, `${index + 1}`).replace(/(?<=^CLOUDFLARE_TOKEN=).*/m, editToken);
+      // Without ACME_EMAIL: no nameserver answers with the records of this Cloudflare.
+      writeFileSync(fileOf(host, '.env'), common + own);
+      const file = fileOf(host, 'etc/config.yaml');
+      writeFileSync(file, readFileSync(file, 'utf8').replace(/^publishers:\n(?: .*\n)+/m, publishers));
+      await up(host);
+    }),
   );
-  assert.match(status!, /3 agents, all healthy/);
-  for (const { name } of hosts) assert.match(agents!, new RegExp(`^${name} +healthy`, 'm'));
-  assert.match(agent!, /accepted by 3 of 3 overwatches/);
-  assert.match(explanation!, /^app\.example\.com: 192\.0\.2\.\d /m);
-  assert.match(publishers!, /^traefik +active +2 routers/m);
-  const writer = hosts.find(({ name }) => status!.includes(`dns-writer: ${name}`));
-  assert(writer !== undefined, status);
-  report(`${writer.name} writes the records`);
+  await recordsAre(hosts);
+  const named = async () => /dns-writer: (host\d)/.exec(await hosts[0]!.type(`${overwatch('status')} || true`))?.[1];
+  const writer = await until('status names the writer', named, { withinMs: limitMs });
+  await cutPower(hosts.find(({ name }) => name === writer)!);
+  await recordsAre(hosts.filter(({ name }) => name !== writer));
+  report(`${writer} wrote the records at Cloudflare, and another host took over`);
+}
 
-  const others = hosts.filter((host) => host !== writer);
-  await run('nsenter', [`--net=/run/netns/${writer.name}`, 'ip', 'link', 'set', 'eth0', 'down']);
-  await writer.kill();
-  await reaches(others);
-  report('its host failed, and the container is reachable through the others');
-  await recordsAre(others);
-  report('another host writes the records');
+const hosts: Host[] = [];
 
-  const [cordoned, last] = others as [Host, Host];
-  const onOthers = (start: string) => {
-    const line = command(`docker compose exec overwatch opengslb agents ${start}`).replace('host2', cordoned.name);
-    return Promise.all(others.map((host) => host.type(line)));
-  };
-  await onOthers('cordon');
-  await reaches(others, [last]);
-  report(`${cordoned.name} is cordoned`);
-  await onOthers('uncordon');
-  await reaches(others);
-  report(`${cordoned.name} is used again`);
-  await Promise.all(others.map((host) => host.kill()));
+async function main(): Promise<void> {
+  await buildNetwork('192.0.2.100', machines);
+  const pebble = await startPebble(folder, '192.0.2.100', machines[0]!.address);
+  writeFileSync(roots, pebble.root);
+  hosts.push(...(await prepareHosts()));
+  const [first, second, third] = hosts as [Host, Host, Host];
+  await install(hosts);
+  await first.type(command('docker run'));
+  await reaches(hosts, hosts, 'curl --fail --resolve');
+  report('one container is reachable through each host');
+  await inspect(hosts);
+
+  const option = `TRAEFIK_OPTIONS=--certificatesResolvers.letsencrypt.acme.caServer=${pebble.url}\n`;
+  for (const host of hosts) appendFileSync(fileOf(host, '.env'), ofHttps + option);
+  await Promise.all(hosts.map(up));
+  writeFileSync(fileOf(first, 'etc/services.mjs'), services(1));
+  const deploy = () => first.type(command('docker compose exec agent opengslb deploy'));
+  const payroll = `${command('docker run')}`.replace('--name app', '--name payroll --hostname payroll');
+  await Promise.all([second.type(command('docker run')), third.type(`${payroll}\n${command('docker run')}`), deploy()]);
+  for (const { address } of hosts)
+    await until(`${address} has a certificate`, () => pebble.serialAt(address).catch(() => undefined), { withinMs: limitMs });
+  await reaches(hosts);
+  report('each host redirects to HTTPS, with a verified certificate');
+
+  await withoutFailures('docker stop', 'app.example.com', () => first.type('docker stop app'));
+  writeFileSync(fileOf(first, 'etc/services.mjs'), services(2));
+  await withoutFailures('deploy', 'shop.example.com', deploy);
+  await withoutFailures('cordon', 'app.example.com', async () => {
+    await first.type(overwatch('agents cordon'));
+    await reaches(hosts, [first, third]);
+    await third.type(overwatch('agents uncordon'));
+    await reaches(hosts);
+  });
+
+  await cutPower(third);
+  await reaches([first, second]);
+  const before = await pebble.serialAt(second.address);
+  // Traefik renews at its start and once a day.
+  await second.type('docker compose restart traefik');
+  await until('the certificate is renewed', async () => (await pebble.serialAt(second.address).catch(() => before)) !== before, {
+    withinMs: limitMs,
+  });
+  await reaches([first, second]);
+  report('host2 has renewed its certificate while host3 is down');
+
+  await withoutFailures('boot', 'app.example.com', async () => {
+    hosts[2] = await boot(machines[2]!);
+    await reaches(hosts);
+  });
+  await writeAtCloudflare(hosts);
+  await Promise.all(hosts.map((host) => host.kill()));
 
   command('git clone');
   assert.deepEqual(
@@ -197,5 +276,9 @@ async function main(): Promise<void> {
   );
 }
 
-await main();
+await main().catch(async (error) => {
+  const state = 'docker ps --all; docker compose logs --tail 12; docker compose exec agent opengslb agent status';
+  for (const host of hosts) console.log(host.name, await host.type(`(set +e; ${state}) 2>&1 || true`).catch(() => 'is down'));
+  throw error;
+});
 process.exit(0);

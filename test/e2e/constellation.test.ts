@@ -1,6 +1,6 @@
 /**
- * docs/constellation.md works as written: three hosts in network namespaces, each with a real Docker Engine, Compose, Traefik and etcd. A container stays
- * reachable while the host of the DNS writer fails, and while another host is cordoned.
+ * docs/constellation.md works as written: three hosts in network namespaces, each with a real Docker Engine, Compose, Traefik and etcd, and Pebble
+ * as the certificate authority.
  */
 import assert from 'node:assert/strict';
 import { execFile, spawnSync } from 'node:child_process';
@@ -23,10 +23,14 @@ const find = (program: string) => spawnSync('which', [program], { encoding: 'utf
 const compose = find('docker-compose');
 const isCompose2 = compose !== '' && !spawnSync(compose, ['version', '--short'], { encoding: 'utf8' }).stdout.startsWith('1.');
 const composeMissing = !isCompose2 && 'docker-compose 2 is neither on PATH nor in the folder of OPENGSLB_TRAEFIK (conda-forge has it)';
-const toolMissing = ['dig', 'curl', 'openssl'].filter((program) => find(program) === '').map((program) => `${program} is not installed`)[0];
+const toolMissing = ['dig', 'curl', 'openssl', 'pebble']
+  .filter((program) => find(program) === '')
+  .map((program) => `${program} is not installed`)[0];
 const missing = engineMissing || etcdMissing || traefikMissing || composeMissing || toolMissing || whyNoNamespaces() || false;
 
-test('a container stays reachable on three hosts while one fails and another is cordoned', { skip: missing }, async (context) => {
+test('three hosts serve HTTPS without a failed request during a stop, a deployment, a cordon and a boot', {
+  skip: missing,
+}, async (context) => {
   await promisify(execFile)(process.execPath, [join(root, 'scripts/ready.mjs'), '--build'], { cwd: root });
   const folder = mkdtempSync(join(tmpdir(), 'opengslb-constellation-'));
   context.after(() => {
@@ -38,7 +42,7 @@ test('a container stays reachable on three hosts while one fails and another is 
   const words = ['--import', import.meta.resolve('tsx'), join(root, 'test/e2e/constellation-in-namespaces.ts')];
   const { code, stdout, stderr } = await inOwnNetwork(
     [...words, folder, join(folder, 'docker'), dirname(realpathSync(find('traefik')))],
-    330_000,
+    480_000,
   );
   assert.equal(code, 0, `${stdout}\n${stderr}`);
   context.diagnostic(stdout);

@@ -37,14 +37,7 @@ export async function startDockerHost(
 ): Promise<DockerHost> {
   mkdirSync(folder, { recursive: true });
   const data = `${folder}-docker`;
-  const options = [
-    '--data-root',
-    data,
-    '--iptables=false',
-    '--ip6tables=false',
-    '--log-level=error',
-    `--cgroup-parent=${groupPrefix}${name}`,
-  ];
+  const options = ['--data-root', data, '--ip6tables=false', '--log-level=error', `--cgroup-parent=${groupPrefix}${name}`];
   const namespaces = ['unshare', '--mount', '--uts', '--pid', '--fork', '--mount-proc', '--kill-child'];
   const [command = '', ...words] = [...within, ...namespaces, 'sh', '-c', boot, name, ...options];
   let output = '';

@@ -13,7 +13,7 @@ import { makeCertificate } from '../../src/identity/certificate.ts';
 import { overwatchPaths } from '../../src/identity/node-identity.ts';
 import { openIdentity, rotateIdentity } from '../../src/identity/own-certificate.ts';
 import { type NewNode, writeFiles } from '../../src/nodes/install/new-node.ts';
-import { firstOverwatchFiles, type OverwatchFiles, overwatchFiles } from '../../src/nodes/install/overwatch-files.ts';
+import { firstOverwatch, type OverwatchFiles, overwatchFiles } from '../../src/nodes/install/overwatch-files.ts';
 import { parseJoinToken, redeemToken } from '../../src/nodes/install/redeem-token.ts';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { connectPeer } from '../../src/peers/client.ts';
@@ -77,13 +77,13 @@ type Installed = Awaited<ReturnType<typeof install>>;
 
 async function joined(inviter: Installed, name: string): Promise<Installed> {
   const node = await host(name);
-  const { admission, certificate } = await redeemToken(await inviter.invite(), node, undefined);
+  const { admission, certificate } = await redeemToken(await inviter.invite(), node, {});
   assert(admission.role === 'overwatch');
   return install(node, overwatchFiles(node, admission, certificate));
 }
 
 const firstHost = await host('first');
-const initial = firstOverwatchFiles(firstHost, 'example.com', ['127.0.0.0/8']);
+const initial = overwatchFiles(firstHost, firstOverwatch('example.com', ['127.0.0.0/8']));
 const secret = 'Bearer a-secret-of-the-health-check';
 writeFileSync(join(folder, 'header'), secret);
 const domains = `
@@ -98,31 +98,31 @@ const agentHost = await host('agent');
 
 test('sends a token only to the certificate that it pins', async () => {
   const token = await first.invite(forAgent);
-  await assert.rejects(redeemToken({ ...token, fingerprint: 'ab'.repeat(32) }, agentHost, 'eu'), /is not the inviter/);
-  await redeemToken(token, agentHost, 'eu');
+  await assert.rejects(redeemToken({ ...token, fingerprint: 'ab'.repeat(32) }, agentHost, { region: 'eu' }), /is not the inviter/);
+  await redeemToken(token, agentHost, { region: 'eu' });
 });
 
 test('redeems a token once, under concurrent attempts and across restarts', async () => {
   const token = await first.invite(forAgent);
   await first.restart();
-  const attempts = await Promise.allSettled(Array.from({ length: 5 }, () => redeemToken(token, agentHost, 'eu')));
+  const attempts = await Promise.allSettled(Array.from({ length: 5 }, () => redeemToken(token, agentHost, { region: 'eu' })));
   assert.equal(attempts.filter(({ status }) => status === 'fulfilled').length, 1);
   await first.restart();
-  await assert.rejects(redeemToken(token, agentHost, 'eu'), /the token is not valid/);
+  await assert.rejects(redeemToken(token, agentHost, { region: 'eu' }), /the token is not valid/);
 });
 
 test('rejects a cancelled token', async () => {
   const token = await first.invite();
   assert.deepEqual(await first.send({ method: 'DELETE', path: '/invitations' }), { cancelled: 1 });
-  await assert.rejects(redeemToken(token, agentHost, undefined), /the token is not valid/);
+  await assert.rejects(redeemToken(token, agentHost, {}), /the token is not valid/);
 });
 
 test('makes no peer with the token of an agent, and returns the tokens of its services only', async () => {
   const token = await first.invite(forAgent);
-  await assert.rejects(redeemToken({ ...token, role: 'overwatch' }, agentHost, undefined), /the token is for an agent/);
-  await assert.rejects(redeemToken(token, agentHost, undefined), /the region of this host is missing/);
-  await assert.rejects(redeemToken(token, agentHost, 'mars'), /mars is not a region/);
-  const { admission, certificate } = await redeemToken(token, agentHost, 'us');
+  await assert.rejects(redeemToken({ ...token, role: 'overwatch' }, agentHost, {}), /the token is for an agent/);
+  await assert.rejects(redeemToken(token, agentHost, {}), /the region of this host is missing/);
+  await assert.rejects(redeemToken(token, agentHost, { region: 'mars' }), /mars is not a region/);
+  const { admission, certificate } = await redeemToken(token, agentHost, { region: 'us' });
   assert(admission.role === 'agent');
   assert.deepEqual(
     admission.tokens.map(([service]) => service),
@@ -136,7 +136,11 @@ test('makes no peer with the token of an agent, and returns the tokens of its se
 
 test('rejects an invitation for an unknown service, and a joiner with the name of a member', async () => {
   await assert.rejects(first.invite({ role: 'agent', backends: [{ service: 'no.example.com' }] }), /there is no domain named/);
-  await assert.rejects(redeemToken(await first.invite(), { ...agentHost, name: 'first' }, undefined), /already an overwatch named first/);
+  await assert.rejects(
+    redeemToken(await first.invite(), { ...agentHost, name: 'other' }, { containers: true }),
+    /has no wildcard with discover/,
+  );
+  await assert.rejects(redeemToken(await first.invite(), { ...agentHost, name: 'first' }, {}), /already an overwatch named first/);
 });
 
 test('shows the differences of a file that a guard rejects, and then the rejection', async () => {
@@ -209,15 +213,15 @@ test('keeps a member through two renewals, and a removed one out after a third',
 
   // The glue of ns1 may still have the address of the removed node.
   await second.restart();
-  const { admission } = await redeemToken(await second.invite(), await host('third'), undefined);
+  const { admission } = await redeemToken(await second.invite(), await host('third'), {});
   assert.equal(admission.role === 'overwatch' && admission.nameserver, 'ns3');
 });
 
 test('shows the copy of a running overwatch in status and in the list of peers', async () => {
   const [node, copyHost] = [await host('original'), { ...(await host('copy')), name: 'original' }];
   const inviterHost = await host('inviter');
-  const inviter = await install(inviterHost, firstOverwatchFiles(inviterHost, 'example.com', undefined));
-  const { admission, certificate } = await redeemToken(await inviter.invite(), node, undefined);
+  const inviter = await install(inviterHost, overwatchFiles(inviterHost, firstOverwatch('example.com', undefined)));
+  const { admission, certificate } = await redeemToken(await inviter.invite(), node, {});
   assert(admission.role === 'overwatch');
   const both = [
     await install(node, overwatchFiles(node, admission, certificate)),

@@ -9,7 +9,7 @@ import { z } from 'zod';
 import { type ApiRequest, createClient } from '../../src/cli/client/client.ts';
 import { readConfiguration } from '../../src/configuration/read.ts';
 import { type NewNode, writeFiles } from '../../src/nodes/install/new-node.ts';
-import { firstOverwatchFiles, type OverwatchFiles, overwatchFiles } from '../../src/nodes/install/overwatch-files.ts';
+import { firstOverwatch, type OverwatchFiles, overwatchFiles } from '../../src/nodes/install/overwatch-files.ts';
 import { parseJoinToken, redeemToken } from '../../src/nodes/install/redeem-token.ts';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import type { JoinToken } from '../../src/peers/join-protocol.ts';
@@ -68,10 +68,10 @@ const region = (name: string, address: string) => `
 const domains = `\nregions:${region('eu', eu)}${region('us', us)}\ndomains: [{ name: ${app}, regions: [eu, us], answers: all }]\n`;
 
 const [firstHost, secondHost] = [await host('first'), await host('second')];
-const initial = firstOverwatchFiles(firstHost, 'example.com', ['127.0.0.0/8']);
+const initial = overwatchFiles(firstHost, firstOverwatch('example.com', ['127.0.0.0/8']));
 const first = await install(firstHost, { ...initial, configuration: initial.configuration + domains });
 const { tokens } = await first.send({ method: 'POST', path: '/invitations', body: { role: 'overwatch' } });
-const { admission, certificate } = await redeemToken(parseJoinToken(tokens[0]) as JoinToken, secondHost, undefined);
+const { admission, certificate } = await redeemToken(parseJoinToken(tokens[0]) as JoinToken, secondHost, {});
 assert(admission.role === 'overwatch');
 const second = await install(secondHost, overwatchFiles(secondHost, admission, certificate));
 

@@ -2,9 +2,10 @@
 import type { Command } from 'commander';
 import { cidr } from '../../events/settings/fields.ts';
 import { domainName } from '../../events/values/scalars.ts';
-import { firstOverwatchFiles } from '../../nodes/install/overwatch-files.ts';
+import { withWildcard } from '../../nodes/install/container-host.ts';
+import { firstOverwatch } from '../../nodes/install/overwatch-files.ts';
 import { commandWith } from '../terminal/node-flags.ts';
-import { asked, completeSetup, newNodeOf, parsedBy, type SetupFlags, withSetupFlags } from '../terminal/node-setup.ts';
+import { asked, completeSetup, newNodeOf, overwatchFilesFor, parsedBy, type SetupFlags, withSetupFlags } from '../terminal/node-setup.ts';
 import { runInForeground } from './run-node.ts';
 
 interface InitFlags extends SetupFlags {
@@ -29,7 +30,9 @@ export function initCommand(): Command {
   return withSetupFlags(command).action(async (flags: InitFlags) => {
     const zone = flags.zone ?? (await asked('--zone', 'zone to serve, such as gslb.example.com', zoneName));
     const node = await newNodeOf('overwatch', flags);
-    completeSetup({ mode: 'overwatch', node, files: firstOverwatchFiles(node, zone, flags.serverNetwork), nameserver: 'ns1' }, flags);
+    const first = firstOverwatch(zone, flags.serverNetwork);
+    const files = overwatchFilesFor(node, flags.containers ? withWildcard(first, zone) : first, flags);
+    completeSetup({ mode: 'overwatch', node, files, nameserver: 'ns1' }, flags);
     if (flags.foreground) await runInForeground({ config: node.config, mode: 'overwatch' });
   });
 }

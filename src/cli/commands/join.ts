@@ -2,11 +2,10 @@
 import { readFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { agentFiles } from '../../nodes/install/agent-files.ts';
-import { overwatchFiles } from '../../nodes/install/overwatch-files.ts';
 import { InviterUnreachable, parseJoinToken, redeemToken } from '../../nodes/install/redeem-token.ts';
 import { CommandFailure, exitCodes } from '../terminal/failure.ts';
 import { commandWith } from '../terminal/node-flags.ts';
-import { completeSetup, newNodeOf, type SetupFlags, withSetupFlags } from '../terminal/node-setup.ts';
+import { completeSetup, newNodeOf, overwatchFilesFor, type SetupFlags, withSetupFlags } from '../terminal/node-setup.ts';
 import { runInForeground } from './run-node.ts';
 
 interface JoinFlags extends SetupFlags {
@@ -23,21 +22,23 @@ export function joinCommand(): Command {
     if (token === undefined)
       throw new CommandFailure('this is not a join token', exitCodes.usage, 'copy one whole line from "opengslb invite"');
     const { role: mode } = token;
-    const { region, dnsPort, apiPort, peerPort } = flags;
+    const { region, dnsPort, apiPort, peerPort, containers } = flags;
     const ofOtherRole =
-      mode === 'agent' ? { '--dns-port': dnsPort, '--api-port': apiPort, '--peer-port': peerPort } : { '--region': region };
+      mode === 'agent'
+        ? { '--dns-port': dnsPort, '--api-port': apiPort, '--peer-port': peerPort, '--containers': containers }
+        : { '--region': region };
     const [unused] = Object.entries(ofOtherRole).find(([, value]) => value !== undefined) ?? [];
     if (unused !== undefined)
       throw new CommandFailure(`the token is for an ${mode}, which has no ${unused}`, exitCodes.usage, 'leave it out');
 
     const node = await newNodeOf(mode, flags);
-    const { admission, certificate } = await redeemToken(token, node, region).catch((error) => {
+    const { admission, certificate } = await redeemToken(token, node, { region, containers }).catch((error) => {
       throw error instanceof InviterUnreachable ? new CommandFailure(error.message, exitCodes.unreachable, error.remedy) : error;
     });
     if (admission.role === 'agent') completeSetup({ mode, node, files: agentFiles(node, admission) }, flags);
     else {
       const { nameserver, notes } = admission;
-      completeSetup({ mode, node, files: overwatchFiles(node, admission, certificate), nameserver, notes }, flags);
+      completeSetup({ mode, node, files: overwatchFilesFor(node, admission, flags, certificate), nameserver, notes }, flags);
     }
     if (flags.foreground) await runInForeground({ config: node.config, mode });
   });

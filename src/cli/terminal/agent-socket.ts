@@ -32,7 +32,8 @@ export interface AgentFlags {
   readonly json?: true;
 }
 
-const defaultConfiguration = hostPath('/etc/opengslb/config.yaml');
+/** `join` writes the first; beside it, the second is that of an overwatch. */
+const defaultConfigurations = ['/etc/opengslb/agent.yaml', '/etc/opengslb/config.yaml'].map((path) => hostPath(path));
 
 export function withAgentFlags(command: Command): Command {
   return command
@@ -73,8 +74,8 @@ export async function sendAndShow(
 
 /** Without a setting, the default socket path of the packages is used. */
 function socketOf(config: string | undefined): string {
-  if (config === undefined && !existsSync(defaultConfiguration)) return controlPath({ state_dir: defaultStateFolder });
-  return controlPathIn(config ?? defaultConfiguration, process.env);
+  const file = config ?? defaultConfigurations.find((path) => existsSync(path));
+  return file === undefined ? controlPath({ state_dir: defaultStateFolder }) : controlPathIn(file, process.env);
 }
 
 /** The agent's gossip keys after the request. */

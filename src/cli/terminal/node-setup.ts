@@ -7,8 +7,10 @@ import type { z } from 'zod';
 import { readConfiguration } from '../../configuration/read.ts';
 import { describeError } from '../../errors/program-error.ts';
 import { address, agentName, port } from '../../events/values/scalars.ts';
+import type { OwnCertificate } from '../../identity/certificate.ts';
+import { checkContainerHost, containerHostFiles } from '../../nodes/install/container-host.ts';
 import { checkHost, type NewNode, type NodeFiles, writeFiles } from '../../nodes/install/new-node.ts';
-import type { OverwatchFiles } from '../../nodes/install/overwatch-files.ts';
+import { type OverwatchFiles, type OverwatchSetup, overwatchFiles } from '../../nodes/install/overwatch-files.ts';
 import { canUseSystemd, startUnit } from '../../nodes/install/systemd-unit.ts';
 import { hostPath } from '../../platform/host-path.ts';
 import { readSettingsFile } from '../client/settings-file.ts';
@@ -30,6 +32,8 @@ export interface SetupFlags {
   readonly apiPort?: number;
   readonly peerPort?: number;
   readonly gossipPort?: number;
+  readonly containers?: true;
+  readonly privateAddress?: string;
   readonly foreground?: true;
   readonly start: boolean;
   readonly json?: true;
@@ -69,7 +73,9 @@ export function withSetupFlags(command: Command): Command {
     .option('--api-port <port>', 'API port of an overwatch (default: 8080)', portNumber)
     .option('--peer-port <port>', 'port of an overwatch for peers and joins (default: 8443)', portNumber)
     .option('--gossip-port <port>', 'gossip port (default: 7946)', portNumber)
-    .addOption(new Option('--foreground', 'run the node in this process instead of a systemd unit').conflicts('start'))
+    .option('--containers', 'overwatch, agent and keys for docker-compose.containers.yml')
+    .option('--private-address <ip>', 'address of the containers for other hosts (default: --address)', reachable)
+    .addOption(new Option('--foreground', 'run the node in this process instead of a systemd unit').conflicts(['start', 'containers']))
     .option('--no-start', 'only write the files')
     .option('--json', 'output as JSON');
 }
@@ -106,6 +112,8 @@ export async function newNodeOf(mode: Mode, flags: SetupFlags): Promise<NewNode>
   const { dnsPort: dns = 53, apiPort: api = 8080, peerPort: peer = 8443, gossipPort: gossip = 7946 } = flags;
   if (mode === 'overwatch' && new Set([dns, api, peer, gossip]).size < 4)
     throw new CommandFailure('two listeners have the same port', exitCodes.usage, 'select a different port for each');
+  if (flags.privateAddress !== undefined && !flags.containers)
+    throw new CommandFailure('--private-address is the address of containers', exitCodes.usage, 'add --containers, or leave it out');
   const ownAddress = flags.address ?? (await asked('--address', 'IP address at which clients reach this host', reachable));
   const node = {
     name: flags.name ?? hostname(),
@@ -117,7 +125,12 @@ export async function newNodeOf(mode: Mode, flags: SetupFlags): Promise<NewNode>
   };
   if (mode === 'overwatch') readSettingsFile(settingsPath(process.env), process.env);
   await checkHost(node, mode === 'agent' ? ['gossip'] : ['dns', 'api', 'peer', 'gossip']);
+  if (flags.containers) await checkContainerHost(node);
   return node;
+}
+
+export function overwatchFilesFor(node: NewNode, setup: OverwatchSetup, flags: SetupFlags, identity?: OwnCertificate): OverwatchFiles {
+  return flags.containers ? containerHostFiles(node, setup, flags.privateAddress, identity) : overwatchFiles(node, setup, identity);
 }
 
 export interface Setup {
@@ -135,7 +148,7 @@ export function completeSetup({ mode, node, files, nameserver, notes = [] }: Set
   writeFiles(node, files);
   for (const note of notes) warn(note);
   const context = 'context' in files ? addContext(settingsPath(process.env), name, files.context, process.env) : undefined;
-  const startCommand = `opengslb ${mode} --config ${config}`;
+  const startCommand = flags.containers ? 'docker compose up --detach' : `opengslb ${mode} --config ${config}`;
   const { zones } = readWritten(config, mode, startCommand).dns;
   const delegation = zones.flatMap(({ name: zone, nameservers }) =>
     nameserver === undefined || nameservers.length > 0
@@ -145,12 +158,12 @@ export function completeSetup({ mode, node, files, nameserver, notes = [] }: Set
           `${nameserver}.${zone}. 3600 IN ${ownAddress.includes(':') ? 'AAAA' : 'A'} ${ownAddress}`,
         ],
   );
-  const fitsUnit = config === defaultsOf(mode).config && dataDir === defaultsOf(mode).dataDir;
+  const fitsUnit = !flags.containers && config === defaultsOf(mode).config && dataDir === defaultsOf(mode).dataDir;
   const unit = flags.start && !flags.foreground && fitsUnit && canUseSystemd() ? startUnit(mode) : null;
 
   const selection = context?.isDefault === false ? ` --context ${context.name}` : '';
   const lines = [
-    `Wrote ${config}, and secrets in ${dataDir}.`,
+    `Wrote ${config}${files.agent ? ` and ${files.agent.path}` : ''}, and secrets in ${dataDir}.`,
     ...(context === undefined
       ? []
       : [`Added the context ${context.name} to ${settingsPath(process.env)}. Try: opengslb status${selection}`]),

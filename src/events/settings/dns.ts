@@ -16,6 +16,8 @@ const acmeKey = z.strictObject({
   secret: z.string().min(1),
   /** Names whose `_acme-challenge` record the key may set. `*.NAME` permits NAME and all names below it. */
   names: z.array(serviceName).min(1),
+  /** The client of this key uses only this overwatch: `join` does not copy the key, and `status --all` does not compare it. Default `false`. */
+  local: z.boolean().optional(),
 });
 
 export const dns = z.strictObject({

@@ -10,7 +10,9 @@ const comments = {
   'agent.gossip.overwatch_nodes': 'The first contact. The agent learns of the other overwatches from it.',
 };
 
-export function agentFiles(node: NewNode, { region, backends, tokens, healthPath: path, gossip }: AgentAdmission): NodeFiles {
+/** `more`: further settings below `agent`. */
+export function agentFiles(node: NewNode, admission: Omit<AgentAdmission, 'role'>, more: object = {}): NodeFiles {
+  const { region, backends, tokens, healthPath: path, gossip } = admission;
   const { name, address, dataDir } = node;
   const secrets = new Map<string, string>();
   const stored = (file: string, secret: string) => {
@@ -32,6 +34,7 @@ export function agentFiles(node: NewNode, { region, backends, tokens, healthPath
       const check = port === 443 ? { type: 'https', host: service.replace(/^\*\./, '') } : {};
       return { service, address, port, health_check: { ...check, path, retry_interval: '1s' } };
     }),
+    ...more,
     gossip: {
       ...gossipAddresses(node),
       encryption_key: stored('gossip.key', gossip.key),

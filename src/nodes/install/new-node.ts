@@ -29,11 +29,16 @@ export interface NodeFiles {
   readonly configuration: string;
   /** By absolute path. */
   readonly secrets: ReadonlyMap<string, string>;
+  /** Of an agent beside an overwatch. */
+  readonly agent?: { readonly path: string; readonly configuration: string };
 }
 
 export const credentialsOf = ({ dataDir }: NewNode): string => join(dataDir, 'credentials');
 
 export const listenAddress = ({ listen, ports }: NewNode, port: PortName): string => joinHostPort(listen, ports[port]);
+
+/** Where programs of this host reach the node. */
+export const localAddress = ({ listen }: NewNode): string => (['0.0.0.0', '::'].includes(listen) ? '127.0.0.1' : listen);
 
 export function gossipAddresses(node: NewNode): { readonly bind_address: string; readonly advertise_address?: string } {
   const advertised = node.listen === node.address ? {} : { advertise_address: joinHostPort(node.address, node.ports.gossip) };
@@ -45,11 +50,15 @@ export async function checkHost(node: NewNode, ports: readonly PortName[]): Prom
   const { config, dataDir } = node;
   if (lstatSync(config, { throwIfNoEntry: false }) !== undefined)
     throw new ProgramError(`${config} already exists`, 'start that node, or select another file with --config');
-  if (existsSync(dataDir) && readdirSync(dataDir).some((name) => name !== 'lost+found'))
-    throw new ProgramError(`${dataDir} is not empty`, 'move it away, or select another folder with --data-dir');
+  checkEmpty(dataDir);
   if (/[${}]/.test(dataDir)) throw new ProgramError(`${dataDir} contains $ or a brace`, 'select another folder with --data-dir');
   for (const folder of [dirname(config), dataDir]) checkWritable(nearestExisting(folder));
   for (const port of ports) await checkPort(node, port);
+}
+
+export function checkEmpty(folder: string): void {
+  if (existsSync(folder) && readdirSync(folder).some((name) => name !== 'lost+found'))
+    throw new ProgramError(`${folder} is not empty`, 'move it away, or select another folder with --data-dir');
 }
 
 const nearestExisting = (path: string): string => (existsSync(path) ? path : nearestExisting(dirname(path)));
@@ -89,7 +98,7 @@ async function checkPort(node: NewNode, name: PortName): Promise<void> {
 }
 
 /** Writes all files, or none. The configuration comes last. */
-export function writeFiles({ config }: NewNode, { configuration, secrets }: NodeFiles): void {
+export function writeFiles({ config }: NewNode, { configuration, secrets, agent }: NodeFiles): void {
   const written: string[] = [];
   const write = (path: string, content: string, mode: number) => {
     writeFileSync(path, '', { flag: 'wx', mode });
@@ -104,6 +113,7 @@ export function writeFiles({ config }: NewNode, { configuration, secrets }: Node
       write(path, content, 0o600);
     }
     if (mkdirSync(dirname(config), { recursive: true }) !== undefined) chmodSync(dirname(config), 0o755);
+    if (agent !== undefined) write(agent.path, agent.configuration, 0o644);
     write(config, configuration, 0o644);
   } catch (error) {
     for (const path of written) rmSync(path, { force: true });

@@ -9,12 +9,14 @@ import { makeCertificate, type OwnCertificate } from '../../identity/certificate
 import { overwatchPaths } from '../../identity/node-identity.ts';
 import { keyPem, pemOf } from '../../identity/own-certificate.ts';
 import type { OverwatchAdmission } from '../../peers/join-protocol.ts';
-import { credentialsOf, gossipAddresses, listenAddress, type NewNode, type NodeFiles } from './new-node.ts';
+import { credentialsOf, gossipAddresses, listenAddress, localAddress, type NewNode, type NodeFiles } from './new-node.ts';
 
 export interface OverwatchFiles extends NodeFiles {
   /** For `cli.yaml`. */
   readonly context: { readonly endpoints: readonly string[]; readonly token_file: string; readonly ca_file: string };
 }
+
+export type OverwatchSetup = Pick<OverwatchAdmission, 'settings' | 'secrets' | 'peers' | 'nameserver'>;
 
 const comments = {
   '': 'An overwatch. All settings: docs/configuration.md. After a change: opengslb config reload.\n"opengslb apply FILE" sets domains, regions and records on all overwatches.',
@@ -33,7 +35,7 @@ const comments = {
 /** Overwatches that join copy these, with all other settings that decide answers. */
 export const initialValidation = { retry_interval: '2s', recheck_region_after: 3 } as const;
 
-export function firstOverwatchFiles(node: NewNode, zone: string, serverNetworks: readonly string[] | undefined): OverwatchFiles {
+export function firstOverwatch(zone: string, serverNetworks: readonly string[] | undefined): OverwatchSetup {
   const overwatch = {
     server_networks: serverNetworks,
     validation: initialValidation,
@@ -41,18 +43,18 @@ export function firstOverwatchFiles(node: NewNode, zone: string, serverNetworks:
     dnssec: { bootstrap: true },
   };
   const settings = { dns: { zones: [zone] }, overwatch };
-  return overwatchFiles(node, { settings, secrets: { 'gossip.key': generateGossipKey() }, peers: [], nameserver: 'ns1' });
+  return { settings, secrets: { 'gossip.key': generateGossipKey() }, peers: [], nameserver: 'ns1' };
 }
 
 /** `identity`: the certificate that the peers have pinned. Omitted: the first start creates one. */
 export function overwatchFiles(
   node: NewNode,
-  { settings, secrets, peers, nameserver }: Pick<OverwatchAdmission, 'settings' | 'secrets' | 'peers' | 'nameserver'>,
+  { settings, secrets, peers, nameserver }: OverwatchSetup,
   identity?: OwnCertificate,
 ): OverwatchFiles {
-  const { name, address, listen, dataDir } = node;
+  const { name, address, dataDir } = node;
   const folder = credentialsOf(node);
-  const local = ['0.0.0.0', '::'].includes(listen) ? '127.0.0.1' : listen;
+  const local = localAddress(node);
   const api = makeCertificate({ role: 'overwatch', id: name, now: Date.now(), serverAddresses: [...new Set([address, local])] });
   const own = { 'admin.token': randomBytes(24).toString('hex'), 'api.crt': pemOf(api), 'api.key': keyPem(api.privateKey) };
   const files = new Map(Object.entries({ ...secrets, ...own }).map(([file, content]) => [join(folder, file), content]));

@@ -18,7 +18,7 @@ const timeoutMs = 60_000;
 export async function redeemToken(
   { role, url, fingerprint, secret }: JoinToken,
   node: NewNode,
-  region: string | undefined,
+  { region, containers }: { readonly region?: string | undefined; readonly containers?: true | undefined },
 ): Promise<{ readonly admission: OverwatchAdmission | AgentAdmission; readonly certificate: OwnCertificate }> {
   const certificate = makeCertificate({ role, id: node.name, now: Date.now() });
   const inviter = connectPeer({ url, fingerprint }, { certificate, rotation: null }, () => {});
@@ -26,7 +26,7 @@ export async function redeemToken(
   try {
     const admission = await inviter.request(
       redeem,
-      role === 'agent' ? { role, secret, region } : { role, secret, name: node.name, url: ownUrl },
+      role === 'agent' ? { role, secret, region } : { role, secret, name: node.name, url: ownUrl, containers },
       timeoutMs,
     );
     if ('error' in admission) throw new ProgramError(admission.error, admission.remedy);

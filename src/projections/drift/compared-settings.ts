@@ -6,7 +6,7 @@ import type { Configuration } from '../../events/settings/configuration.ts';
 import type { AgentToken } from '../../events/settings/overwatch.ts';
 import { durationMs, durationPattern, durationText } from '../../events/values/duration.ts';
 import { agentTermsOf, defaultTerms } from '../agent-terms.ts';
-import { sorted } from '../configuration.ts';
+import { sorted, withoutLocalKeys } from '../configuration.ts';
 
 /**
  * `elsewhere`: compared in another form. `of-node`: the addresses, files, secrets, capacity and network paths of one node. `no-answers`:
@@ -102,7 +102,7 @@ const treatments: Treatments<Configuration> = {
 export type SettingTexts = Record<string, string>;
 
 export function comparedSettings(configuration: Configuration): SettingTexts {
-  return { ...settingTexts(comparedOf(configuration, treatments)), ...agentLimits(configuration) };
+  return { ...settingTexts(comparedOf(withoutLocalKeys(configuration), treatments)), ...agentLimits(configuration) };
 }
 
 function comparedOf(settings: unknown, table: object): object {

@@ -7,7 +7,7 @@ import { createRateLimiter } from '../../../api/http/rate-limit.ts';
 import type { Sharing } from '../../../api/routes/route-context.ts';
 import { isRejection } from '../../../commands/command.ts';
 import type { Configured } from '../../../commands/intent-values.ts';
-import { agentRegion, inviterUrl, newMember } from '../../../commands/join-rules.ts';
+import { agentRegion, forContainerHost, inviterUrl, newMember } from '../../../commands/join-rules.ts';
 import { isSelf, joinEntries, type Self } from '../../../commands/member-entries.ts';
 import { sharedSettings } from '../../../configuration/shared-settings.ts';
 import { ProgramError } from '../../../errors/program-error.ts';
@@ -43,14 +43,19 @@ export function serveAdmission(node: Node, { channel, invitations, self, origin,
   /** The key may have been rotated since the file was written. */
   const gossipKey = () => openOverwatchKeys(node).texts()[0];
 
-  async function admitOverwatch({ by }: Invitation, name: string, url: string, { fingerprint }: Caller): Promise<OverwatchAdmission> {
+  async function admitOverwatch(
+    { by }: Invitation,
+    request: Extract<JoinRequest, { role: 'overwatch' }>,
+    { fingerprint }: Caller,
+  ): Promise<OverwatchAdmission> {
+    const { name, url, containers } = request;
     const own = self();
     const inviter = { url: inviterUrl(state, own), fingerprint: own.fingerprints[0] as string, name: own.name };
     const members = [inviter, ...membersOf(state).filter((member) => !isSelf(member, own))];
     const joiner = newMember(state, members, name, url, fingerprint);
 
     const { configuration: file } = state.configuration.file;
-    const shared = sharedSettings(file, (digest) =>
+    const shared = sharedSettings(containers ? forContainerHost(file) : file, (digest) =>
       digest === file.overwatch.gossip?.encryption_key && gossip ? gossipKey() : (node.secrets.current.get(digest) ?? digest),
     );
     const { entries, nameserver } = joinEntries(state, own, inviter.url, joiner);
@@ -89,9 +94,7 @@ export function serveAdmission(node: Node, { channel, invitations, self, origin,
   function admit(request: JoinRequest, caller: Caller, invitation: Invitation): Promise<JoinResponse> {
     const admitted = turn.then((): Promise<JoinResponse> => {
       if (request.role !== invitation.role) throw new ProgramError(`the token is for an ${invitation.role}`, 'use it unchanged');
-      return request.role === 'agent'
-        ? admitAgent(invitation, request.region)
-        : admitOverwatch(invitation, request.name, request.url, caller);
+      return request.role === 'agent' ? admitAgent(invitation, request.region) : admitOverwatch(invitation, request, caller);
     });
     turn = admitted.catch(() => {});
     return admitted;

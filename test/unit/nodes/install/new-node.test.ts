@@ -9,9 +9,11 @@ import { readConfiguration } from '../../../../src/configuration/read.ts';
 import { redactSecrets } from '../../../../src/configuration/secrets.ts';
 import { sharedSettings } from '../../../../src/configuration/shared-settings.ts';
 import { agentFiles } from '../../../../src/nodes/install/agent-files.ts';
+import { containerHostFiles, withWildcard } from '../../../../src/nodes/install/container-host.ts';
 import { checkHost, type NewNode, writeFiles } from '../../../../src/nodes/install/new-node.ts';
-import { firstOverwatchFiles, overwatchFiles } from '../../../../src/nodes/install/overwatch-files.ts';
+import { firstOverwatch, overwatchFiles } from '../../../../src/nodes/install/overwatch-files.ts';
 import { startUnit } from '../../../../src/nodes/install/systemd-unit.ts';
+import { comparedSettings } from '../../../../src/projections/drift/compared-settings.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'opengslb-install-'));
 after(() => rmSync(folder, { recursive: true }));
@@ -23,7 +25,7 @@ function nodeNamed(name: string, address = '192.0.2.53', listen = address): NewN
 
 test('writes a configuration without warnings for IPv4, IPv6 and a host behind NAT', () => {
   for (const node of [nodeNamed('v4'), nodeNamed('v6', '2001:db8::53'), nodeNamed('nat', '192.0.2.53', '10.0.0.5')]) {
-    writeFiles(node, firstOverwatchFiles(node, 'example.com', undefined));
+    writeFiles(node, overwatchFiles(node, firstOverwatch('example.com', undefined)));
     const { configuration, warnings } = readConfiguration({ path: node.config, environment: {} });
     assert.deepEqual([warnings, configuration.overwatch.nameserver_address], [[], node.address]);
     const { retry_interval: retry, recheck_region_after: failures } = configuration.overwatch.validation;
@@ -49,7 +51,7 @@ test('overwrites nothing, and leaves no part behind', async () => {
   const node = nodeNamed('twice');
   writeFiles(node, { configuration: 'mine', secrets: new Map() });
   await assert.rejects(checkHost(node, []), /config\.yaml already exists/);
-  assert.throws(() => writeFiles(node, firstOverwatchFiles(node, 'example.com', undefined)), /EEXIST/);
+  assert.throws(() => writeFiles(node, overwatchFiles(node, firstOverwatch('example.com', undefined))), /EEXIST/);
   assert.deepEqual([readFileSync(node.config, 'utf8'), existsSync(join(node.dataDir, 'credentials', 'api.key'))], ['mine', false]);
   await assert.rejects(checkHost({ ...node, config: join(folder, 'other.yaml'), dataDir: folder }, []), /is not empty/);
 });
@@ -110,4 +112,23 @@ test('copies a unit and has systemctl start it, or names the journal', () => {
   assert.match(readFileSync(join(units, 'opengslb-agent.service'), 'utf8'), /--config \/etc\/opengslb\/agent\.yaml/);
   assert.equal(readFileSync(`${systemctl}.log`, 'utf8'), 'daemon-reload\nenable --now opengslb-agent.service\n');
   assert.throws(() => startUnit('agent', units, 'false'), { remedy: /journalctl --unit opengslb-agent/ });
+});
+
+test('writes the files of a host of containers, whose ACME key stays on it', () => {
+  const node = nodeNamed('containers', '192.0.2.1', '10.0.0.5');
+  writeFiles(node, containerHostFiles(node, withWildcard(firstOverwatch('example.com', undefined), 'example.com'), '100.64.0.1'));
+  const [overwatch, agent] = ['config', 'agent'].map((name) =>
+    readConfiguration({ path: join(folder, 'containers/etc', `${name}.yaml`), environment: {} }),
+  );
+  assert.deepEqual([overwatch.warnings, agent.warnings], [[], []]);
+  const { configuration } = overwatch;
+  const { identity, gossip, host } = agent.configuration.agent;
+  assert.deepEqual(identity.tokens, { '*.example.com': configuration.overwatch.agent_tokens['*.example.com'].token });
+  assert.deepEqual([gossip.encryption_key, gossip.overwatch_nodes], [configuration.overwatch.gossip.encryption_key, ['10.0.0.5:7946']]);
+  assert.deepEqual([host.public_addresses, host.private_address], [['192.0.2.1'], '100.64.0.1']);
+
+  const [key] = configuration.dns.acme_keys;
+  const ofTraefik = ['name', 'secret', 'server'].map((name) => readFileSync(`${node.dataDir}-traefik/rfc2136.${name}`, 'utf8'));
+  assert.deepEqual(ofTraefik, [key.name, key.secret, '10.0.0.5:53']);
+  assert.doesNotMatch(JSON.stringify([sharedSettings(configuration, String), comparedSettings(configuration)]), /acme_keys/);
 });
