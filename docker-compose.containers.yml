@@ -8,8 +8,6 @@ x-opengslb: &opengslb
   user: root
   init: true
   restart: unless-stopped
-  # The command line finds its context in ./etc.
-  environment: { XDG_CONFIG_HOME: /etc }
 
 services:
   # Runs `init` or `join` once. They write the configurations to ./etc, and the secrets of each program to its volume.
@@ -17,6 +15,7 @@ services:
     <<: *opengslb
     profiles: [setup]
     restart: "no"
+    environment: { XDG_CONFIG_HOME: /etc, OPENGSLB_CONTAINERS: "true", OPENGSLB_ZONE: "${DOMAIN}" }
     volumes:
       - ./etc:/etc/opengslb
       - overwatch:/var/lib/opengslb
@@ -25,6 +24,7 @@ services:
 
   overwatch:
     <<: *opengslb
+    # The command line finds its context in ./etc.
     environment: { XDG_CONFIG_HOME: /etc, CLOUDFLARE_TOKEN: "${CLOUDFLARE_TOKEN:-}" }
     healthcheck: { test: [CMD, opengslb, regions, list], interval: 30s, timeout: 5s, start_period: 10s }
     volumes:
@@ -55,6 +55,7 @@ services:
       --providers.http.endpoint=http://127.0.0.1:8081/api/providers/http
       --providers.http.pollInterval=1s
       --providers.providersThrottleDuration=500ms
+      --providers.file.directory=/etc/traefik/dynamic
       --ping.manualRouting=true
       ${ACME_EMAIL:+
       --entryPoints.web.http.redirections.entryPoint.to=websecure
@@ -82,7 +83,7 @@ services:
       RFC2136_TSIG_ALGORITHM: hmac-sha256.
       # Seconds between the challenges of the domain and its wildcard: more than their TTL.
       RFC2136_SEQUENCE_INTERVAL: "6"
-    volumes: ["traefik:/data"]
+    volumes: ["traefik:/data", "./etc/traefik:/etc/traefik/dynamic:ro"]
     # The agent reports it as the proxy for all names, and drains it until it has its routes and a certificate.
     labels:
       opengslb.service: "*.${DOMAIN:?add the domain to .env}"

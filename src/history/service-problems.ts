@@ -48,7 +48,11 @@ export function problemsOf(answer: ServiceAnswer): readonly ServiceProblem[] {
   const withoutAddress = unavailableRegionsOf(answer);
   const cname = activeFallbackOf(answer);
   if (cname !== undefined) problems.push({ severity: 'critical', text: `no server is available, clients receive a CNAME to ${cname}` });
-  else if (tiers.every((tier) => tier === undefined)) problems.push({ severity: 'critical', text: 'clients receive no address' });
+  else if (tiers.every((tier) => tier === undefined))
+    problems.push({
+      severity: 'critical',
+      text: answer.behind === undefined ? 'clients receive no address' : 'its proxies have no server to send requests to',
+    });
   else if (withoutAddress.length > 0)
     problems.push({ severity: 'critical', text: `clients of ${withoutAddress.join(', ')} receive no address` });
   const [fallback] = tiers.flatMap((tier) => (tier === undefined || tier === 'healthy' ? [] : [tier]));

@@ -166,6 +166,11 @@ async function inspect([first, second, third]: readonly Host[]): Promise<void> {
   assert.match(await first!.type(command('docker compose exec agent opengslb agent status')), /accepted by 3 of 3 overwatches/);
   assert.match(await first!.type(overwatch('explain')), /^app\.example\.com: 192\.0\.2\.\d /m);
   assert.match(await first!.type(overwatch('publishers')), /^traefik +active/m);
+  const token = await first!.type(command('docker compose exec overwatch cat'));
+  assert.match(
+    await first!.type(`curl -fk -H 'Authorization: Bearer ${token}' https://${first!.address}:8080/api/v1/state`),
+    /app\.example/,
+  );
   await second!.type(overwatch('records set'));
   assert.equal(await client(`dig @${third!.address} example.com MX +short`), '10 mail.example.net.');
   await third!.type(`${overwatch('status')} --all`);

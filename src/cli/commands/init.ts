@@ -1,5 +1,5 @@
 /** `opengslb init`: sets up the first overwatch, for one zone. */
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { cidr } from '../../events/settings/fields.ts';
 import { domainName } from '../../events/values/scalars.ts';
 import { withWildcard } from '../../nodes/install/container-host.ts';
@@ -21,7 +21,7 @@ const network = parsedBy(cidr, 'a network such as 192.0.2.0/24');
 
 export function initCommand(): Command {
   const command = commandWith('init', 'Set up the first overwatch', 'opengslb init --zone gslb.example.com --address 192.0.2.53')
-    .option('--zone <name>', 'zone that is delegated to the overwatches', zoneName)
+    .addOption(new Option('--zone <name>', 'zone that is delegated to the overwatches').env('OPENGSLB_ZONE').argParser(zoneName))
     .option(
       '--server-network <cidr>',
       'network of servers (repeatable; default: private networks)',

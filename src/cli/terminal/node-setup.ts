@@ -73,7 +73,7 @@ export function withSetupFlags(command: Command): Command {
     .option('--api-port <port>', 'API port of an overwatch (default: 8080)', portNumber)
     .option('--peer-port <port>', 'port of an overwatch for peers and joins (default: 8443)', portNumber)
     .option('--gossip-port <port>', 'gossip port (default: 7946)', portNumber)
-    .option('--containers', 'overwatch, agent and keys for docker-compose.containers.yml')
+    .addOption(new Option('--containers', 'overwatch, agent and keys for docker-compose.containers.yml').env('OPENGSLB_CONTAINERS'))
     .option('--private-address <ip>', 'address of the containers for other hosts (default: --address)', reachable)
     .addOption(new Option('--foreground', 'run the node in this process instead of a systemd unit').conflicts(['start', 'containers']))
     .option('--no-start', 'only write the files')

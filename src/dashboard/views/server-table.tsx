@@ -16,7 +16,7 @@ type Server = Candidate['servers'][number];
 
 const rowsMax = 200;
 
-export function ServerTable({ explanation: { name, candidates, at } }: { readonly explanation: Explanation }) {
+export function ServerTable({ explanation: { name, behind, candidates, at } }: { readonly explanation: Explanation }) {
   const { source, address } = useDashboard();
   const [chosen, setChosen] = useState<Server>();
   const [change, setChange] = useState<string>();
@@ -25,6 +25,7 @@ export function ServerTable({ explanation: { name, candidates, at } }: { readonl
   const localOf = (server: Server) => localOverrideOf(server, overrides);
   const mayChange = source.live !== undefined && source.live.role !== 'viewer' && address.at === undefined;
   const rows = candidates.flatMap((candidate) => candidate.servers.map((server) => ({ candidate, server })));
+  const used = behind === undefined ? 'In DNS' : 'Used by proxies';
   return (
     <section>
       <header class="section">
@@ -36,7 +37,7 @@ export function ServerTable({ explanation: { name, candidates, at } }: { readonl
           <tr>
             <th scope="col">Server</th>
             <th scope="col">Site</th>
-            <th scope="col">In DNS</th>
+            <th scope="col">{used}</th>
             <th scope="col">Why</th>
             <th scope="col">Since</th>
             {mayChange && <th scope="col" aria-label="Change" />}
@@ -50,7 +51,7 @@ export function ServerTable({ explanation: { name, candidates, at } }: { readonl
                 <code>{endpointText(server.address, server.port)}</code>
               </th>
               <td data-label="Site">{server.region}</td>
-              <td data-label="In DNS">
+              <td data-label={used}>
                 {placeOf(candidate)}
                 {[...(localOf(server) ? ['override only on this overwatch'] : []), ...reservationsOf(candidate, server, peers)].map(
                   (text) => (
