@@ -19,7 +19,7 @@ import { validationRecorded, voteRecorded } from './health.ts';
 import { claimedBackend, claims, labelsChanged } from './heartbeats.ts';
 import { intentChange } from './intent.ts';
 import { keyParts, keyStages } from './keys.ts';
-import { leaseGained, monitorChecked, monitorDefined } from './monitors.ts';
+import { leaseGained, monitorChecked, monitorDefined, monitorPaused } from './monitors.ts';
 import { overrideSet } from './overrides.ts';
 import { domainChanged, recordChange, regionChanged } from './runtime-changes.ts';
 import { serverRegistered } from './servers.ts';
@@ -306,6 +306,13 @@ const version8 = {
 
 const version9 = {
   ...version8,
+  monitors: z
+    .array(
+      version4.monitors.unwrap().element.extend({
+        pause: monitorPaused.data.omit({ monitor: true }).extend({ by: z.string().nullable() }).optional(),
+      }),
+    )
+    .optional(),
   runtimeChanges: version7.runtimeChanges
     .unwrap()
     .extend({ records: z.array(z.strictObject({ ...recordChange.shape, ...eventPosition.shape, suspended })).optional() })

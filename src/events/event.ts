@@ -28,7 +28,16 @@ import { containerRestarted, drainEnded, drainStarted, heartbeatReceived, labels
 import { intentChanged, intentMerged } from './intent.ts';
 import { keyGenerated, keyImported, keyRefused, keyRemoved, keyStageEntered } from './keys.ts';
 import { latencyReported } from './latency.ts';
-import { leaseGained, leaseLost, monitorChecked, monitorDefined, monitorMissed, monitorRemoved } from './monitors.ts';
+import {
+  leaseGained,
+  leaseLost,
+  monitorChecked,
+  monitorDefined,
+  monitorMissed,
+  monitorPaused,
+  monitorRemoved,
+  monitorResumed,
+} from './monitors.ts';
 import { clockStepped, logGap, nodeAttested, nodeStalled, nodeStarted, nodeStopped, primariesRecorded } from './node.ts';
 import { overrideCleared, overrideSet } from './overrides.ts';
 import { recordsPublished } from './publishers.ts';
@@ -106,6 +115,8 @@ export const catalogue = [
   { ...monitorRemoved, affects: 'nothing', isSecurityEvent: false },
   { ...monitorChecked, affects: 'nothing', isSecurityEvent: false },
   { ...monitorMissed, affects: 'nothing', isSecurityEvent: false },
+  { ...monitorPaused, affects: 'nothing', isSecurityEvent: true },
+  { ...monitorResumed, affects: 'nothing', isSecurityEvent: true },
   { ...leaseGained, affects: 'nothing', isSecurityEvent: false },
   { ...leaseLost, affects: 'nothing', isSecurityEvent: false },
   { ...exportGap, affects: 'nothing', isSecurityEvent: false },

@@ -90,6 +90,21 @@ export const monitorMissed = defineEvent({
   }),
 });
 
+export const monitorPaused = defineEvent({
+  type: 'monitor.paused',
+  code: 81,
+  meaning:
+    'A monitor was paused: checks go on, but notifications are suppressed. It replaces an earlier pause, and expires without an event.',
+  data: z.strictObject({ monitor: id, reason: z.string().max(500), until: timestamp }),
+});
+
+export const monitorResumed = defineEvent({
+  type: 'monitor.resumed',
+  code: 82,
+  meaning: 'The pause of a monitor was ended before it expired.',
+  data: z.strictObject({ monitor: id }),
+});
+
 export const leaseGained = defineEvent({
   type: 'lease.gained',
   code: 74,

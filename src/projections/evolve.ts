@@ -213,6 +213,8 @@ function fold(state: State, event: Event): Services {
     case 'monitor.removed':
     case 'monitor.checked':
     case 'monitor.missed':
+    case 'monitor.paused':
+    case 'monitor.resumed':
       evolveMonitors(state.monitors, event);
       return none;
     case 'lease.gained':

@@ -60,12 +60,25 @@ export interface MonitorState {
   readonly scheduledUntil: number;
   /** Checks that were missed since the monitor was defined first. */
   readonly missed: number;
+  /** The newest pause, which may have expired: see `activePause`. */
+  readonly pause?: Pause | undefined;
+}
+
+export interface Pause extends Omit<DataOf<'monitor.paused'>, 'monitor'> {
+  /** Name of the actor. */
+  readonly by: string | null;
+}
+
+export function activePause({ pause }: Pick<MonitorState, 'pause'>, now: number): Pause | undefined {
+  return pause !== undefined && pause.until > now ? pause : undefined;
 }
 
 /** id -> monitor. */
 export type Monitors = Map<string, MonitorState>;
 
-type MonitorEvent = EventOf<'monitor.defined' | 'monitor.removed' | 'monitor.checked' | 'monitor.missed'>;
+type MonitorEvent = EventOf<
+  'monitor.defined' | 'monitor.removed' | 'monitor.checked' | 'monitor.missed' | 'monitor.paused' | 'monitor.resumed'
+>;
 
 /** Events about unknown monitors are ignored: a check may end after its monitor was removed. */
 export function evolveMonitors(monitors: Monitors, event: MonitorEvent): void {
@@ -78,6 +91,7 @@ export function evolveMonitors(monitors: Monitors, event: MonitorEvent): void {
   const monitor = monitors.get(id);
   if (monitor === undefined) return;
   if (event.type === 'monitor.removed') monitors.delete(id);
+  else if (event.type === 'monitor.paused' || event.type === 'monitor.resumed') monitors.set(id, withPause(monitor, event));
   else monitors.set(id, event.type === 'monitor.checked' ? checked(monitor, event) : missed(monitor, event));
 }
 
@@ -91,8 +105,14 @@ function defined(before: MonitorState | undefined, { data, position, at }: Event
     lastPosition: 0,
     scheduledUntil: 0,
     missed: 0,
+    ...(before?.pause && { pause: before.pause }),
     ...definition,
   };
+}
+
+function withPause({ pause: _earlier, ...monitor }: MonitorState, event: EventOf<'monitor.paused' | 'monitor.resumed'>): MonitorState {
+  if (event.type === 'monitor.resumed') return monitor;
+  return { ...monitor, pause: { reason: event.data.reason, until: event.data.until, by: event.actor?.name ?? null } };
 }
 
 function missed(monitor: MonitorState, { data: { to, checks } }: EventOf<'monitor.missed'>): MonitorState {

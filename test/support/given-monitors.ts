@@ -52,3 +52,11 @@ export function monitorChecked(result: 'ok' | 'failed', words: Partial<DataOf<'m
 export function monitorMissed(words: Partial<DataOf<'monitor.missed'>> = {}): NewEventOf<'monitor.missed'> {
   return { type: 'monitor.missed', data: { monitor: shop, from: 1_000, to: 3_000, checks: 3, reason: 'the node was down', ...words } };
 }
+
+export function monitorPaused(words: Partial<DataOf<'monitor.paused'>> = {}): NewEventOf<'monitor.paused'> {
+  return { type: 'monitor.paused', data: { monitor: shop, reason: 'deployment', until: 600_000, ...words } };
+}
+
+export function monitorResumed(id: string = shop): NewEventOf<'monitor.resumed'> {
+  return { type: 'monitor.resumed', data: { monitor: id } };
+}

@@ -162,6 +162,10 @@ export function describeEvent(event: Event): string {
       const { monitor, checks, reason } = event.data;
       return `${checks === 1 ? 'a check' : `${checks} checks`} of monitor ${monitor} missed: ${reason}`;
     }
+    case 'monitor.paused':
+      return `monitor ${event.data.monitor} paused until ${formatTime(event.data.until)}${by}: ${event.data.reason}`;
+    case 'monitor.resumed':
+      return `monitor ${event.data.monitor} resumed${by}`;
     case 'lease.gained':
       return `lease ${event.data.lease} acquired (token ${event.data.token})`;
     case 'lease.lost':

@@ -5,7 +5,16 @@ import type { NewEvent } from '../../../src/events/event.ts';
 import { evaluate, type MonitorState, monitorStatusOf } from '../../../src/projections/monitors.ts';
 import { scheduleOf } from '../../../src/projections/schedule.ts';
 import { at, stateOf } from '../../support/given.ts';
-import { monitor, monitorChecked, monitorDefined, monitorMissed, monitorRemoved, shop } from '../../support/given-monitors.ts';
+import {
+  monitor,
+  monitorChecked,
+  monitorDefined,
+  monitorMissed,
+  monitorPaused,
+  monitorRemoved,
+  monitorResumed,
+  shop,
+} from '../../support/given-monitors.ts';
 
 const dayMs = 86_400_000;
 
@@ -101,6 +110,12 @@ describe('events of monitors', () => {
     const scheduled = (scheduledAt: number) => monitorChecked('ok', { scheduledAt });
     const state = monitorAfter(monitorDefined(), scheduled(1_000), monitorMissed({ from: 2_000, to: 4_000, checks: 3 }), scheduled(3_000));
     assert.deepEqual([state?.scheduledUntil, state?.missed], [4_000, 3]);
+  });
+
+  it('keeps a pause until it is resumed, also when the URL changes', () => {
+    const events = [monitorDefined(), monitorPaused(), ok, monitorDefined({ url: 'tcp://192.0.2.1:80' })];
+    assert.deepEqual(monitorAfter(...events)?.pause, { reason: 'deployment', until: 600_000, by: null });
+    assert.equal(monitorAfter(...events, monitorResumed())?.pause, undefined);
   });
 
   it('ignores results of removed monitors', () => {

@@ -52,7 +52,14 @@ import {
   unmapped,
   updated,
 } from '../../../support/given.ts';
-import { monitorChecked, monitorDefined, monitorMissed, monitorRemoved } from '../../../support/given-monitors.ts';
+import {
+  monitorChecked,
+  monitorDefined,
+  monitorMissed,
+  monitorPaused,
+  monitorRemoved,
+  monitorResumed,
+} from '../../../support/given-monitors.ts';
 import { regionDrained, regionUndrained, shiftAborted, shifted, shiftId } from '../../../support/traffic-moves.ts';
 
 const digest = `0123456789ab${'f'.repeat(52)}`;
@@ -212,6 +219,8 @@ const table: readonly (readonly [fact: NewEvent, sentence: string])[] = [
   [monitorRemoved(), 'monitor shop removed'],
   [monitorChecked('ok'), 'check of monitor shop succeeded in 110.0 ms'],
   [monitorChecked('failed'), 'check of monitor shop failed: status 500, expected 200-299'],
+  [monitorPaused(), 'monitor shop paused until 1970-01-01T00:10:00.000Z: deployment'],
+  [monitorResumed(), 'monitor shop resumed'],
   [monitorMissed(), '3 checks of monitor shop missed: the node was down'],
   [monitorMissed({ checks: 1 }), 'a check of monitor shop missed: the node was down'],
   [{ type: 'lease.gained', data: { lease: 'datacenter 1', token: 7, beganAt: 1 } }, 'lease datacenter 1 acquired (token 7)'],

@@ -16,3 +16,9 @@ test('a monitor is in maintenance during each of its windows only', () => {
   assert.deepEqual(found, [false, true, true, false, false, true, false]);
   assert.equal(isInMaintenance({ settings: monitor() }), false);
 });
+
+test('a monitor is in maintenance until its pause expires', () => {
+  const paused = { settings: monitor(), pause: { reason: 'deployment', until: 1_000, by: null } };
+  const at = (now: number) => createMaintenance({ now: () => now })(paused);
+  assert.deepEqual([at(999), at(1_000)], [true, false]);
+});
