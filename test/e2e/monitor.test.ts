@@ -52,9 +52,12 @@ describe('monitor nodes', { skip: postgresMissing, timeout: 240_000 }, () => {
       .replace(/postgres:.*(?=\?)/, server.url)
       .replace(/^opengslb (?=monitor$)/m, `exec '${process.execPath}' '${program}' `);
     assert.match(script, /^export DB_CONN_STRING=.*\nexport DATACENTER_ID=1\nexec .* monitor\n$/);
-    const node = followProcess(context, 'sh', ['-c', script], { STATE_DIRECTORY: folder });
+    const port = await freePort();
+    const node = followProcess(context, 'sh', ['-c', script], { STATE_DIRECTORY: folder, OPENGSLB_LISTEN: `127.0.0.41:${port}` });
     await saying(node, 'Acquired lock for datacenter:1');
     await until('the server is checked', () => web.requests[0]);
+    for (const path of [`${port}/`, `${port}/api/v1/ready`, `${port + 1}/metrics`])
+      assert.equal((await fetch(`http://127.0.0.41:${path}`)).status, 200, path);
     assert.equal(await stop(node, 'SIGTERM'), 0);
     assert.equal(node.messages.at(-1), 'stopped');
   });

@@ -43,6 +43,8 @@ export const monitorSettings = z.strictObject({
     .regex(/^[A-Za-z0-9](?:[A-Za-z0-9._-]{0,98}[A-Za-z0-9])?$/, 'expected 1 to 100 letters, digits, dots, dashes or underscores'),
   /** Name for people. Default: `id`. */
   name: z.string().min(1).max(100).optional(),
+  /** Heading under which the dashboard and the status page show the monitor. Default: none. */
+  group: z.string().min(1).max(100).optional(),
   /**
    * URL to check: `https://shop.example.com/health`, `tcp://192.0.2.7:5432`, `tls://mail.example.com:993`, `icmp://192.0.2.7`,
    * `dns://192.0.2.53/example.com?type=MX`, `grpc://host:port/service`, `wss://chat.example.com/`.

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { tmpdir } from 'node:os';
 import { describe, it } from 'node:test';
+import { allowList } from '../../../src/api/http/allowed-networks.ts';
 import { dataFolder, monitorConfiguration } from '../../../src/configuration/monitor-environment.ts';
 
 const url = 'postgres://inframirror:inframirror@localhost:5432/inframirror?sslmode=disable';
@@ -13,12 +14,35 @@ describe('monitorConfiguration', () => {
     assert.equal(monitor?.data_dir, '/data/monitor-3');
   });
 
+  const required = { DB_CONN_STRING: url, DATACENTER_ID: '3' };
+  it('opens no port by default', () => {
+    const { api, metrics } = monitorConfiguration(required) ?? {};
+    assert.deepEqual([api?.enabled, metrics?.enabled], [false, false]);
+  });
+
+  it('serves the API to private networks, and metrics on the next port', () => {
+    const { api, metrics } = monitorConfiguration({ ...required, OPENGSLB_LISTEN: '[::]:8080' }) ?? {};
+    assert.deepEqual(
+      [api?.enabled, api?.address, api?.tokens, metrics?.enabled, metrics?.address],
+      [true, '[::]:8080', [], true, '[::]:8081'],
+    );
+    assert.deepEqual(['172.17.0.1', '203.0.113.7'].map(allowList(api?.allowed_networks ?? [])), [true, false]);
+  });
+
+  it('requires the token, if there is one', () => {
+    const token = 'sixteen-characters';
+    const { api } = monitorConfiguration({ ...required, OPENGSLB_LISTEN: ':8080', OPENGSLB_ADMIN_TOKEN: token }) ?? {};
+    assert.deepEqual(api?.tokens, [{ name: 'admin', role: 'admin', kind: 'human', token }]);
+  });
+
   it('needs a database', () => assert.equal(monitorConfiguration({ DATACENTER_ID: '3' }), undefined));
 
   const rejected = [
     ['without a datacenter', { DB_CONN_STRING: url }, 'DATACENTER_ID is not set'],
     ['with a name as datacenter', { DB_CONN_STRING: url, DATACENTER_ID: 'VA' }, 'DATACENTER_ID is not a number'],
     ['with another kind of URL', { DB_CONN_STRING: 'mysql://db', DATACENTER_ID: '1' }, 'DB_CONN_STRING is not valid'],
+    ['with a port alone', { ...required, OPENGSLB_LISTEN: '8080' }, 'OPENGSLB_LISTEN is not valid'],
+    ['with a short token', { ...required, OPENGSLB_LISTEN: ':8080', OPENGSLB_ADMIN_TOKEN: 'short' }, 'OPENGSLB_ADMIN_TOKEN is too short'],
   ] as const;
   for (const [name, environment, message] of rejected) {
     it(`is rejected ${name}`, () => {

@@ -36,6 +36,7 @@ const recordedResult = z.strictObject({ scheduled_at: timestamp, started_at: tim
 const monitorSchema = z.strictObject({
   id: z.string(),
   name: z.string(),
+  group: z.string().nullable(),
   url: z.string().describe('With digests in place of secrets.'),
   source: z.enum(['configuration', 'database']),
   status: z.enum(monitorStatuses),
@@ -196,6 +197,7 @@ function encodeMonitor(id: string, monitor: MonitorState, maintenance: boolean):
   return {
     id,
     name: settings.name ?? id,
+    group: settings.group ?? null,
     url: settings.url,
     source,
     status,
