@@ -121,6 +121,8 @@ export const ownSettings: readonly string[] = [
   'health_check.retry_interval',
   'health_check.expected_status',
   'health_check.expected_body',
+  'health_check.expected_json',
+  'health_check.conditions',
   'health_check.method',
   'health_check.headers',
   'health_check.verify_tls',

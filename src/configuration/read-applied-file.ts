@@ -13,7 +13,7 @@ import type { Environment } from './environment.ts';
 import { withServiceNames } from './missing-service.ts';
 import { withoutMeaninglessSettings } from './original-settings.ts';
 import { formatLocation, formatProblem, type Path, type Problem, problemList, type Report } from './problem.ts';
-import { located, rejectDigests } from './read.ts';
+import { invalidConditions, located, rejectDigests } from './read.ts';
 import { readSources } from './read-sources.ts';
 import { parseTree } from './schema-problems.ts';
 import { isEmpty, locationAt, type MapTree } from './tree.ts';
@@ -53,7 +53,7 @@ export function readAppliedFile(path: string, environment: Environment): ReadApp
     report({ ...tree.location, path: '', message: 'contains nothing to apply', remedy: 'add regions, domains or dns.zones' });
   }
   rejectDigests(tree, written, report);
-  for (const problem of appliedFileProblems(file)) report(located(problem, tree));
+  for (const problem of [...appliedFileProblems(file), ...invalidConditions(parsed.value)]) report(located(problem, tree));
   problems.failIfAny();
   const locate = (message: string) => {
     const found = pathsOf(file).get(/^(.+?)[:,] /.exec(message)?.[1] ?? '');

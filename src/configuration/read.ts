@@ -5,10 +5,12 @@
  * be a consequence of earlier ones are omitted.
  */
 
-import type { ConfigurationProblem } from '../commands/configuration/problem.ts';
+import { configuredChecks } from '../commands/configuration/health-checks.ts';
+import { type ConfigurationProblem, error } from '../commands/configuration/problem.ts';
 import { configurationProblems, problemsOfValidPart } from '../commands/configuration/validate.ts';
 import { type Configuration, configuration as configurationSchema } from '../events/settings/configuration.ts';
 import { defaultEngineAddress } from '../events/values/engine-address.ts';
+import { conditionProblems } from '../platform/compile-condition.ts';
 import { withCompatibility, withCurrentNames } from './compatibility.ts';
 import type { Environment } from './environment.ts';
 import { withServiceNames } from './missing-service.ts';
@@ -84,7 +86,7 @@ function readWithoutLocations({
   if ('problems' in parsed) return undefined;
   rejectDigests(tree, written, report);
   const { configuration, warnings } = withCompatibility(withDockerHost(parsed.value, written, environment), written, environment);
-  if (!isValid || configurationProblems(configuration).length > 0 || hostProblems(configuration).length > 0) return undefined;
+  if (!isValid || problemsOf(configuration).length > 0 || hostProblems(configuration).length > 0) return undefined;
   return { configuration, files, variables: [...variables], warnings, notes: linesOf(notes) };
 }
 
@@ -116,13 +118,24 @@ function readWithLocations(options: ReadConfigurationOptions): ReadConfiguration
     written,
     environment,
   );
-  const found = [...configurationProblems(configuration), ...hostProblems(configuration).map((problem) => withNote(problem, notes))];
+  const found = [...problemsOf(configuration), ...hostProblems(configuration).map((problem) => withNote(problem, notes))];
   for (const one of found) {
     if (one.severity === 'error' && requireConsistency) problems.report(located(one, tree));
     else warn(located(one, tree));
   }
   problems.failIfAny();
   return { configuration, files, variables: [...variables], warnings: [...warnings, ...aboutDefaults], notes: linesOf(notes) };
+}
+
+function problemsOf(configuration: Configuration): readonly ConfigurationProblem[] {
+  return [...configurationProblems(configuration), ...invalidConditions(configuration)];
+}
+
+/** The rules of a configuration are pure, and cannot load the libraries for patterns and JSON paths. */
+export function invalidConditions(configuration: Configuration): readonly ConfigurationProblem[] {
+  const monitors = (configuration.monitor?.monitors ?? []).map((own, index) => ({ own, path: ['monitor', 'monitors', index] }));
+  const invalid = [...configuredChecks(configuration), ...monitors].flatMap(({ own, path }) => [...conditionProblems(own, path)]);
+  return invalid.map(({ path, message, remedy }) => error(path, message, remedy));
 }
 
 /** `written`: the file without defaults. */

@@ -28,7 +28,7 @@ const filePathKey = /_path$|_dir$|_file$|socket$|^configuration$/;
 /** Text for other programs, which may have variables of their own. */
 const foreignKeys: readonly unknown[] = ['on_gained', 'on_lost', 'body'];
 /** Lists whose elements may contain a comma. Names of regions are compared with the regions later. */
-const commaKeys: readonly unknown[] = ['on_gained', 'on_lost', 'text', 'regions', 'nearest', 'allowed_regions'];
+const commaKeys: readonly unknown[] = ['on_gained', 'on_lost', 'text', 'regions', 'nearest', 'allowed_regions', 'conditions'];
 
 /** Secrets have no line end at the end: no token contains one. */
 export function typedValue(root: MapTree, schema: z.ZodType, { environment, folder, report, warn, onFilePath }: Typing): object {
@@ -81,12 +81,13 @@ export function typedValue(root: MapTree, schema: z.ZodType, { environment, fold
     if (
       isCut &&
       isText &&
-      (key === '' || /text|body|value|name|token|secret|password|comment|reason|description|_dir$|path$|url$/.test(key))
+      (key === '' || /text|body|conditions|value|name|token|secret|password|comment|reason|description|_dir$|path$|url$/.test(key))
     )
       note(warn, location, { message: 'the text ends before #, which begins a comment', remedy: 'put it in quotes, or a space after #' });
     if (source === '~' && filePathKey.test(key))
       note(warn, location, { message: '~ alone is no value in YAML', remedy: 'write ~/ for the home folder, or remove the setting' });
     if (typeof value === 'number' && isText) return source ?? String(value);
+    if (typeof value === 'boolean' && path.at(-2) === 'expected_json') return String(value);
     if (/^[1-9]\d{0,2}\.000$/.test(source ?? (type.kinds.has('number') ? String(value) : '')) && type.forms.some(isWholeNumber))
       note(warn, location, { message: `is read as ${Number(value)}`, remedy: 'write whole numbers without a dot' });
     if (typeof value !== 'string') return value;

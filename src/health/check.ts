@@ -1,10 +1,10 @@
 /** Common types and limits of all health checks. A check never throws: every failure is a result. */
 import type { DataOf } from '../events/event.ts';
 import type { CheckType } from '../events/values/check-types.ts';
-import type { ConnectionSettings, Parts } from '../projections/checks.ts';
+import type { Conditions, ConnectionSettings, Parts } from '../projections/checks.ts';
 
 /** All settings of one check, with defaults applied. `monitorTarget` builds those of a monitor. */
-export interface CheckTarget extends ConnectionSettings {
+export interface CheckTarget extends ConnectionSettings, Conditions {
   readonly type: CheckType;
   /** IP address, IPv4 or IPv6 without brackets. For a monitor also a name. */
   readonly address: string;
@@ -19,8 +19,6 @@ export interface CheckTarget extends ConnectionSettings {
   readonly headers: Readonly<Record<string, string>>;
   /** Inclusive ranges of HTTP statuses that count as success. */
   readonly expectedStatus: readonly (readonly [from: number, to: number])[];
-  /** Text that the body must contain. */
-  readonly expectedBody?: string;
   readonly verifyTls: boolean;
   /** Present for several checks only, which run instead of this one: `combined-check.ts`. */
   readonly parts?: Parts<CheckTarget>;
@@ -32,7 +30,7 @@ export interface CheckTarget extends ConnectionSettings {
   readonly holdMs?: number;
   /** Present for type `warp` only. */
   readonly warp?: WarpTarget;
-  /** Present for monitors only. Without it, no name is resolved, no redirect followed, and the body read only if `expectedBody` requires it. */
+  /** Present for monitors only. Without it, no name is resolved, no redirect followed, and the body read only if a condition requires it. */
   readonly monitor?: MonitorTarget;
 }
 
@@ -65,7 +63,7 @@ export interface CheckResult {
   readonly connectUs: number | null;
   readonly tlsUs: number | null;
   readonly firstByteUs: number | null;
-  /** Sum of the phases, plus reading the body if a text is expected. */
+  /** Sum of the phases, plus reading the body if a condition requires it. */
   readonly totalUs: number;
 }
 
@@ -92,9 +90,12 @@ export const checkLimits = {
   /** Informational responses (1xx) before the final one, and the bytes of everything before it; more of them fail the check. */
   informationalMax: 16,
   bytesBeforeResponseMax: 131_072,
-  /** Bytes of the body that are searched for the expected text; then the connection is closed. */
+  /** Bytes of the body that a result contains. */
   bodyBytesMax: 65_536,
-  /** Size of the body at which a monitor stops reading. The check ends successfully: a large file is no outage. */
+  /** Bytes of the body that are kept for patterns and JSON, and the time for each such condition. */
+  keptBytesMax: 1_048_576,
+  conditionMsMax: 500,
+  /** Size of the body at which a check stops reading and searching. That alone is no failure: a large file is no outage. */
   transferBytesMax: 10_485_760,
   /** Size of the body of a redirect at which the rest is not read. */
   redirectBytesMax: 65_536,

@@ -5,8 +5,6 @@
 import type { IncomingMessage } from 'node:http';
 import type { Transform } from 'node:stream';
 import { createBrotliDecompress, createGunzip, createInflate, createInflateRaw } from 'node:zlib';
-import type { Attempt } from './attempt.ts';
-import { checkLimits } from './check.ts';
 import { quoted } from './failure-reasons.ts';
 
 /** The content codings of RFC 9110 section 8.4.1, and Brotli. Other values are ignored, as browsers do. */
@@ -18,26 +16,8 @@ const decoders: Readonly<Record<string, (first: Buffer) => Transform>> = {
   br: () => createBrotliDecompress(),
 };
 
-/** Ends the attempt when the text was found, or when the body ended or reached its limit without it. */
-export function readBody(attempt: Attempt, response: IncomingMessage, expected: string): void {
-  const search = searchBody(expected, checkLimits.bodyBytesMax);
-  let reason: string | null = `body does not contain ${quoted(expected)}`;
-  response.once('end', attempt.received);
-  readText(
-    response,
-    (chunk) => {
-      const result = search(chunk);
-      if (result === 'found') reason = null;
-      if (result === 'not-found') reason = notInFirstPart(expected);
-      return result === 'incomplete';
-    },
-    (problem) => attempt.end(problem ?? reason),
-  );
-}
-
-export function notInFirstPart(expected: string): string {
-  return `first ${checkLimits.bodyBytesMax / 1024} KiB of the body do not contain ${quoted(expected)}`;
-}
+/** Text cannot be found in these, so its absence proves nothing. */
+const unsupportedCoding = /zstd|compress$|,/;
 
 /**
  * Passes the text of the body, as UTF-8, to `take` until it returns false. Then, or at the end of the body, `done` is called once, with a reason if the
@@ -62,7 +42,7 @@ export function readText(response: IncomingMessage, take: (chunk: Buffer) => boo
     if (!isDone && !take(toUtf8(chunk))) end(null);
   };
 
-  response.once('end', () => decoder === undefined && end(null));
+  response.once('end', () => decoder === undefined && end(unsupportedCoding.test(coding) ? `cannot decode ${quoted(coding)}` : null));
   if (createDecoder === undefined) {
     response.on('data', read);
     return;
@@ -94,15 +74,18 @@ type SearchResult = 'found' | 'incomplete' | 'not-found';
  * Searches for a text in the first `bytesMax` bytes of a body that arrives in chunks; each call takes the next one. UTF-8 is compared by
  * bytes, which is equivalent to comparing characters. Only a possible partial match is carried over to the next chunk.
  */
-export function searchBody(text: string, bytesMax: number): (chunk: Uint8Array) => SearchResult {
+export function searchBody(text: string, bytesMax: number): (chunk: Buffer) => SearchResult {
   const expectedBytes = Buffer.from(text, 'utf8');
-  let carried = Buffer.alloc(0);
+  let carried: Buffer = Buffer.alloc(0);
   let bytesLeft = bytesMax;
   return (chunk) => {
-    const window = Buffer.concat([carried, chunk.subarray(0, bytesLeft)]);
-    if (window.includes(expectedBytes)) return 'found';
-    bytesLeft -= Math.min(chunk.length, bytesLeft);
-    carried = window.subarray(Math.max(0, window.length - expectedBytes.length + 1));
+    const part = chunk.subarray(0, bytesLeft);
+    const overlap = expectedBytes.length - 1;
+    const seam = Buffer.concat([carried, part.subarray(0, overlap)]);
+    if (seam.includes(expectedBytes) || part.includes(expectedBytes)) return 'found';
+    bytesLeft -= part.length;
+    const last = part.length < overlap ? seam : part;
+    carried = last.subarray(Math.max(0, last.length - overlap));
     return bytesLeft === 0 ? 'not-found' : 'incomplete';
   };
 }

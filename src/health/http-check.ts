@@ -1,15 +1,16 @@
 /**
- * Checks an HTTP/1.1 server, with or without TLS: one request on a new connection. The result depends on the status and, if configured, on
- * a text in the body. Only monitors follow redirects, each on a new connection, and read the whole response (`http-transfer.ts`). Proxy
+ * Checks an HTTP/1.1 server, with or without TLS: one request on a new connection. The result depends on the status and the conditions
+ * (`conditions.ts`). Only monitors follow redirects, each on a new connection, and read the whole response (`http-transfer.ts`). Proxy
  * settings in the environment are ignored, because the connection is opened here.
  */
 import { type ClientRequest, type IncomingMessage, request } from 'node:http';
 import type { Socket } from 'node:net';
 import { type Attempt, attempt } from './attempt.ts';
 import { type Check, type CheckTarget, checkLimits } from './check.ts';
+import { evaluateResponse } from './conditions.ts';
 import { type ConnectionOptions, hostHeader, openConnection } from './connection.ts';
 import { quoted } from './failure-reasons.ts';
-import { readBody } from './http-body.ts';
+import { readText } from './http-body.ts';
 import { type Cookies, createCookies, headersWithCookies, storeCookies } from './http-cookies.ts';
 import { redirectOf } from './http-redirect.ts';
 import { discardBody, readTransfer } from './http-transfer.ts';
@@ -121,43 +122,42 @@ function hideRepeatedLength(chunk: Buffer): void {
 }
 
 /**
- * A health check ends at the first byte if its result depends on the status alone, and otherwise as soon as the text was found. A monitor
- * reads every response to its end, and evaluates the last one.
+ * A health check ends at the first byte if its result depends on status and headers alone, and otherwise as soon as it is certain. A
+ * monitor reads every response to its end, and evaluates the last one.
  */
 function evaluate(exchange: Exchange, response: IncomingMessage, firstByteAt: number | undefined): void {
   const { attempt, redirects } = exchange;
-  const { expectedStatus, expectedBody, monitor } = attempt.target;
+  const { target } = attempt;
   const status = response.statusCode ?? 0;
   // An error event without a listener would end the process.
   response.on('error', attempt.fail);
   if (status >= 100) attempt.found({ status });
-  const wrong = wrongStatus(status, expectedStatus);
-  if (monitor !== undefined) {
+  if (target.monitor !== undefined) {
     attempt.enter('transfer', firstByteAt);
-    const next = redirectOf(attempt.target, response, redirects);
-    if (next === undefined) readTransfer(attempt, response, wrong);
+    const next = redirectOf(target, response, redirects);
+    if (next === undefined) readTransfer(attempt, response, evaluateResponse(target, status, response.headers));
     else if (typeof next === 'string') {
       attempt.end(next);
       response.resume();
     } else followRedirect(exchange, response, next);
-  } else if (wrong !== null || expectedBody === undefined) {
-    attempt.end(wrong, firstByteAt);
-    response.resume();
-  } else {
-    attempt.enter('transfer', firstByteAt);
-    readBody(attempt, response, expectedBody);
+    return;
   }
+  const { failure, body } = evaluateResponse(target, status, response.headers);
+  if (body === undefined) {
+    attempt.end(failure, firstByteAt);
+    response.resume();
+    return;
+  }
+  attempt.enter('transfer', firstByteAt);
+  response.once('end', attempt.received);
+  readText(response, body.take, (problem) => {
+    const readAt = attempt.elapsedUs();
+    attempt.end(body.finish(problem), readAt);
+  });
 }
 
 function followRedirect(exchange: Exchange, response: IncomingMessage, target: CheckTarget): void {
   const { attempt, redirects, cookies = createCookies() } = exchange;
   storeCookies(cookies, attempt.target, response);
   discardBody(attempt, response, () => startExchange({ ...exchange, attempt: { ...attempt, target }, redirects: redirects + 1, cookies }));
-}
-
-export function wrongStatus(status: number, expected: CheckTarget['expectedStatus']): string | null {
-  if (status < 100) return 'the answer is not HTTP (no such status)';
-  if (expected.some(([from, to]) => status >= from && status <= to)) return null;
-  const ranges = expected.map(([from, to]) => (from === to ? `${from}` : `${from}-${to}`));
-  return `status ${status}, expected ${ranges.join(' or ')}`;
 }

@@ -1,68 +1,55 @@
 /**
  * Reads the whole response for a monitor, within limits, and records its size and some of its headers. The size is that of the transferred
- * bytes. Only the first 64 KiB of text are kept, if the result depends on them or contains them.
+ * bytes. Text is decoded only as far as the conditions need it, or the result contains it.
  */
 import type { IncomingMessage } from 'node:http';
 import { truncateText } from '../platform/truncate-text.ts';
 import type { Attempt } from './attempt.ts';
 import { checkLimits, type FullResult } from './check.ts';
-import { quoted } from './failure-reasons.ts';
-import { notInFirstPart, readText } from './http-body.ts';
+import type { Evaluation } from './conditions.ts';
+import { readText } from './http-body.ts';
 
-/** Ends the attempt with the response. `wrongStatus` is the reason if the status is not expected; a missing text is another. */
-export function readTransfer(attempt: Attempt, response: IncomingMessage, wrongStatus: string | null): void {
-  const { expectedBody, monitor } = attempt.target;
-  const includesResponse = monitor?.includesResponse === true;
-  const needsText = expectedBody !== undefined || includesResponse;
+/** Ends the attempt with the response. */
+export function readTransfer(attempt: Attempt, response: IncomingMessage, { failure, body }: Evaluation): void {
+  const included = attempt.target.monitor?.includesResponse === true ? Buffer.alloc(checkLimits.bodyBytesMax) : undefined;
+  let includedBytes = 0;
   let bytes = 0;
   let endedAt: number | undefined;
-  let isTextComplete = !needsText;
+  let isEvaluating = body !== undefined;
+  let isTextComplete = body === undefined && included === undefined;
+  let isEnded = false;
   let problem: string | null = null;
 
   const endIfComplete = () => {
-    if (endedAt === undefined || !isTextComplete) return;
-    const missing = expectedBody === undefined ? null : missingText(expectedBody, text(), problem);
-    attempt.end(wrongStatus ?? missing, endedAt);
+    if (endedAt === undefined || !isTextComplete || isEnded) return;
+    isEnded = true;
+    attempt.end(failure ?? body?.finish(problem) ?? null, endedAt);
   };
+  const take = (chunk: Buffer) => {
+    isEvaluating &&= !isEnded && body?.take(chunk) === true;
+    if (included !== undefined) includedBytes += chunk.copy(included, includedBytes);
+    return isEvaluating || includedBytes < (included?.length ?? 0);
+  };
+  const textRead = (reason: string | null) => {
+    isTextComplete = true;
+    problem = reason;
+    endIfComplete();
+  };
+  // First, so that the conditions receive the chunk that reaches the limit.
+  if (!isTextComplete) readText(response, take, textRead);
   response.on('data', (chunk: Buffer) => {
     bytes += chunk.length;
-    if (bytes < checkLimits.transferBytesMax || endedAt !== undefined) return;
+    if (bytes <= checkLimits.transferBytesMax || endedAt !== undefined) return;
     endedAt = attempt.elapsedUs();
-    // Also if so many bytes have not filled the first part of the text.
-    isTextComplete = true;
-    endIfComplete();
+    textRead(isTextComplete ? problem : `the response is longer than ${checkLimits.transferBytesMax / 1_048_576} MiB`);
   });
   response.once('end', () => {
     endedAt ??= attempt.elapsedUs();
     attempt.received();
     endIfComplete();
   });
-  const textRead = (reason: string | null) => {
-    isTextComplete = true;
-    problem = reason;
-    endIfComplete();
-  };
-  const text = needsText ? collectText(response, textRead) : () => Buffer.alloc(0);
   // Also for an attempt that fails while it reads.
-  attempt.atEnd(() => attempt.found({ response: describe(response, bytes, includesResponse ? text() : undefined) }));
-}
-
-/** Collects the first 64 KiB of text, and returns a function that returns what has arrived. */
-function collectText(response: IncomingMessage, done: (problem: string | null) => void): () => Buffer {
-  const text = Buffer.alloc(checkLimits.bodyBytesMax);
-  let length = 0;
-  const take = (chunk: Buffer) => {
-    length += chunk.copy(text, length);
-    return length < text.length;
-  };
-  readText(response, take, done);
-  return () => text.subarray(0, length);
-}
-
-/** Null: the text is there. `problem`: why the body could not be read. */
-function missingText(expected: string, text: Buffer, problem: string | null): string | null {
-  if (text.includes(expected)) return null;
-  return problem ?? (text.length < checkLimits.bodyBytesMax ? `body does not contain ${quoted(expected)}` : notInFirstPart(expected));
+  attempt.atEnd(() => attempt.found({ response: describe(response, bytes, included?.subarray(0, includedBytes)) }));
 }
 
 /** Length of a header in the result. */

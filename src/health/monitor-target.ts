@@ -2,14 +2,14 @@
 import type { MonitorSettings } from '../events/settings/monitor.ts';
 import { durationMs } from '../events/values/duration.ts';
 import { grpcServiceOf, parseMonitorUrl } from '../events/values/monitor-url.ts';
-import { statusRange } from '../projections/checks.ts';
+import { conditionsIn, statusRange } from '../projections/checks.ts';
 import type { CheckTarget } from './check.ts';
 
 /** Throws if the URL is not valid, which the schema of the settings rules out. */
 export function monitorTarget(settings: MonitorSettings): CheckTarget {
   const url = parseMonitorUrl(settings.url);
   if (typeof url === 'string') throw new Error(`monitor ${settings.id}: ${url}`);
-  const { expected_body: expectedBody, body } = settings;
+  const { body } = settings;
   return {
     type: url.scheme,
     address: url.host,
@@ -20,7 +20,7 @@ export function monitorTarget(settings: MonitorSettings): CheckTarget {
     method: settings.method,
     headers: { ...(url.login !== '' && { Authorization: `Basic ${Buffer.from(url.login).toString('base64')}` }), ...settings.headers },
     expectedStatus: settings.expected_status.map(statusRange),
-    ...(expectedBody !== undefined && { expectedBody }),
+    ...conditionsIn(settings),
     verifyTls: settings.verify_tls,
     monitor: { ...(body !== undefined && { body }), redirects: settings.redirects, includesResponse: settings.include_response },
   };

@@ -50,7 +50,8 @@ export type ProbeResult = z.output<typeof probeResult>;
 
 /** The probe that repeats a health check. */
 export function probeOf(target: CheckTarget): Probe {
-  const { expectedStatus, expectedBody, host, serverName, minTlsVersion, proxyProtocol, grpcService, mysqlUser } = target;
+  const { expectedStatus, expectedBody, expectedJson, conditions, host, serverName, minTlsVersion, proxyProtocol, grpcService, mysqlUser } =
+    target;
   return {
     address: target.address,
     port: target.port,
@@ -63,6 +64,8 @@ export function probeOf(target: CheckTarget): Probe {
     verify_tls: target.verifyTls,
     ...(host !== undefined && { host }),
     ...(expectedBody !== undefined && { expected_body: expectedBody }),
+    ...(expectedJson !== undefined && { expected_json: { ...expectedJson } }),
+    ...(conditions !== undefined && { conditions: [...conditions] }),
     ...(serverName !== undefined && { server_name: serverName }),
     ...(minTlsVersion !== undefined && { min_tls_version: minTlsVersion }),
     ...(proxyProtocol !== undefined && { proxy_protocol: proxyProtocol }),

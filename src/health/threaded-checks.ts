@@ -18,9 +18,9 @@ import { closedBy, timedOut } from './attempt.ts';
 import type { Check, CheckTarget, FullResult } from './check.ts';
 import { type Checks, userAgent } from './check-kinds.ts';
 import type { Ending, Order, Outcome } from './check-loop.ts';
+import { hasConditions, wrongStatus } from './conditions.ts';
 import { hostHeader } from './connection.ts';
 import { printable, reasonOfCode } from './failure-reasons.ts';
-import { wrongStatus } from './http-check.ts';
 
 export interface ThreadedChecks {
   readonly checks: Checks;
@@ -116,7 +116,7 @@ const requestBytesMax = 4_096;
 
 /** The same request as `http-check.ts` sends. Null: the check is not plain. */
 function planOf(target: CheckTarget): Plan | null {
-  const { type, address, port, method, path, headers, monitor, proxyProtocol, expectedBody } = target;
+  const { type, address, port, method, path, headers, monitor, proxyProtocol } = target;
   if (monitor !== undefined || proxyProtocol !== undefined || isIP(address) === 0 || address.includes('%')) return null;
   if (!(port >= 1 && port <= 65_535)) return null;
   const peer = Buffer.from(kernelAddress(address, port)).toString('latin1');
@@ -124,7 +124,7 @@ function planOf(target: CheckTarget): Plan | null {
   const fields = Object.entries({ Host: hostHeader(target), 'User-Agent': userAgent, Accept: '*/*', ...headers });
   const isPlain = ([name, value]: readonly [string, string]) =>
     /^[a-z][\w-]*$/i.test(name) && !specialHeader.test(name) && /^[ -~]+$/.test(value);
-  if (expectedBody !== undefined || !/^(?:GET|HEAD)$/.test(method) || !/^[!-~]+$/.test(path) || !fields.every(isPlain)) return null;
+  if (hasConditions(target) || !/^(?:GET|HEAD)$/.test(method) || !/^[!-~]+$/.test(path) || !fields.every(isPlain)) return null;
   const lines = new Map(fields.map(([name, value]) => [name.toLowerCase(), `${name}: ${value}`]));
   const request = [`${method} ${path} HTTP/1.1`, ...lines.values(), 'Connection: close', '', ''].join('\r\n');
   return request.length <= requestBytesMax ? [peer, request] : null;

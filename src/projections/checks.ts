@@ -11,6 +11,7 @@
  *     by DNS name              any other             -                      -
  *     of the API or an agent   any                   -                      sent
  */
+import type { ConditionSettings } from '../events/settings/conditions.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import type { HealthCheck } from '../events/settings/health-check.ts';
 import { type CheckType, checkTypes } from '../events/values/check-types.ts';
@@ -43,7 +44,18 @@ export interface CheckSettings extends RequestSettings {
   readonly intervalMs: number;
 }
 
-export interface RequestSettings extends ConnectionSettings {
+/** What a response must meet besides its status; see `health/conditions.ts`. */
+export interface Conditions {
+  readonly expectedBody?: string;
+  readonly expectedJson?: Readonly<Record<string, string>>;
+  readonly conditions?: readonly string[];
+}
+
+export function conditionsIn(settings: ConditionSettings): Conditions {
+  return defined({ expectedBody: settings.expected_body, expectedJson: settings.expected_json, conditions: settings.conditions });
+}
+
+export interface RequestSettings extends ConnectionSettings, Conditions {
   readonly type: CheckType;
   /** Left out: a single check. Otherwise these run instead. */
   readonly parts?: Parts<RequestSettings>;
@@ -63,7 +75,6 @@ export interface RequestSettings extends ConnectionSettings {
   readonly headers: Readonly<Record<string, string>>;
   /** Inclusive ranges. */
   readonly expectedStatus: readonly (readonly [from: number, to: number])[];
-  readonly expectedBody?: string;
   readonly verifyTls: boolean;
 }
 
@@ -152,6 +163,7 @@ function requestSettings(check: AnyCheck, timeoutMs: number): RequestSettings {
     method: check.method ?? checkDefaults.method,
     headers: check.headers ?? {},
     expectedStatus: (check.expected_status ?? ['200-299']).map(statusRange),
+    ...conditionsIn(check),
     verifyTls: check.verify_tls ?? true,
     ...defined({
       host: check.host,
@@ -160,7 +172,6 @@ function requestSettings(check: AnyCheck, timeoutMs: number): RequestSettings {
       command: check.command,
       warpContainer: check.warp_container,
       traceUrl: check.trace_url,
-      expectedBody: check.expected_body,
       address: check.address,
       serverName: check.server_name,
       minTlsVersion: check.min_tls_version,

@@ -138,10 +138,10 @@ test('rejects a header that is not a name and a colon, and lengths that differ',
   }
 });
 
-test('a body is read only if a text is expected, and only its first 64 KiB', async (context) => {
+test('a body is read only if a text is expected, and only its first 10 MiB', async (context) => {
   const begin = 'HTTP/1.1 200 OK\r\n\r\n';
-  const within = `${begin}${'x'.repeat(65_534)}ok`;
-  const beyond = `${begin}${'x'.repeat(65_535)}ok`;
+  const within = `${begin}${'x'.repeat(10_485_758)}ok`;
+  const beyond = `${begin}${'x'.repeat(10_485_759)}ok`;
   const rows: readonly (readonly [answer: string, of: Partial<CheckTarget>, error: string | null])[] = [
     [ok, { expectedBody: 'ok' }, null],
     [`${begin}all läuft€`, { expectedBody: 'läuft€' }, null],
@@ -149,7 +149,7 @@ test('a body is read only if a text is expected, and only its first 64 KiB', asy
     [`${begin}fine`, { expectedBody: 'a\nb' }, 'body does not contain "a?b"'],
     [begin, { expectedBody: 'ok', method: 'HEAD' }, 'body does not contain "ok"'],
     [within, { expectedBody: 'ok' }, null],
-    [beyond, { expectedBody: 'ok' }, 'first 64 KiB of the body do not contain "ok"'],
+    [beyond, { expectedBody: 'ok' }, 'first 10 MiB of the body do not contain "ok"'],
     ['HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nfine', { expectedBody: 'ok' }, 'connection closed by the server (reading the body)'],
   ];
   for (const [answer, of, error] of rows) {
@@ -159,7 +159,7 @@ test('a body is read only if a text is expected, and only its first 64 KiB', asy
 });
 
 test('a compressed body is decompressed before the search, and its limit is that of the text', async (context) => {
-  const text = `${'x'.repeat(60_000)}ok`;
+  const text = `${'x'.repeat(600_000)}ok`;
   const rows: readonly (readonly [coding: string, body: Buffer, error: string | null])[] = [
     ['gzip', gzipSync(text), null],
     ['X-GZip', gzipSync(text), null],
@@ -171,7 +171,7 @@ test('a compressed body is decompressed before the search, and its limit is that
     ['gzip', Buffer.alloc(0), 'body does not contain "ok"'],
     ['gzip', Buffer.from(text), 'body is not valid gzip'],
     ['br', brotliCompressSync(text).subarray(0, 9), 'body is not valid br'],
-    ['gzip', gzipSync(Buffer.alloc(30_000_000)), 'first 64 KiB of the body do not contain "ok"'],
+    ['gzip', gzipSync(Buffer.alloc(30_000_000)), 'first 10 MiB of the body do not contain "ok"'],
   ];
   for (const [coding, body, error] of rows) {
     const startedWith = process.memoryUsage().arrayBuffers;
@@ -184,6 +184,27 @@ test('a compressed body is decompressed before the search, and its limit is that
     assert.equal((await check(context, talk, { expectedBody: 'ok' })).error, error, coding);
     assert.ok(process.memoryUsage().arrayBuffers - startedWith < 20_000_000, coding);
   }
+});
+
+test('evaluates conditions on the response, and reads only as much as they need', async (context) => {
+  const endless = repeating('HTTP/1.1 200 OK\r\nX-Role: primary\r\n\r\n', 'error ', 5);
+  const rows: readonly (readonly [answer: Parameters<typeof check>[1], condition: string, error: string | null])[] = [
+    [endless, 'header X-Role == primary', null],
+    [endless, 'body does not contain error', 'body contains "error"'],
+    ['HTTP/1.1 404 No\r\n\r\n', 'status == 404', null],
+    ['HTTP/1.1 200 OK\r\n\r\n{"lag": 12}', '$.lag < 10', 'expected $.lag < 10, found 12'],
+    [
+      'HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nfine',
+      'body does not contain error',
+      'connection closed by the server (reading the body)',
+    ],
+    [
+      'HTTP/1.1 200 OK\r\nContent-Encoding: zstd\r\n\r\n...',
+      'body does not contain error',
+      'cannot check body does not contain error: cannot decode "zstd"',
+    ],
+  ];
+  for (const [answer, condition, error] of rows) assert.equal((await check(context, answer, { conditions: [condition] })).error, error);
 });
 
 test('an endless body is closed when the text is found', async (context) => {

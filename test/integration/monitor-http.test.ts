@@ -296,12 +296,27 @@ test('a compressed response has the size of the transfer, and only its first tex
   const before = process.memoryUsage().rss;
   for (const settings of [{}, { expected_body: 'ok' }, { include_response: true }]) {
     const { error, response } = await runMonitor(`http://127.0.0.1:${port}`, { timeout: '60s', ...settings });
-    assert.equal(error, 'expected_body' in settings ? 'first 64 KiB of the body do not contain "ok"' : null);
+    assert.equal(error, 'expected_body' in settings ? 'first 10 MiB of the body do not contain "ok"' : null);
     assert.equal(response?.bytes, bomb.length);
     if ('include_response' in settings) assert.equal(response?.body?.length, checkLimits.bodyBytesMax);
   }
   assert.ok(process.memoryUsage().rss - before < 100_000_000);
   await allClosed();
+});
+
+test('conditions apply to all of a large body, and a negated one fails if the body is cut', async (context) => {
+  const page = `${'<p>item</p>'.repeat(200_000)}<footer>Imprint</footer>`;
+  const compressed = answer(gzipSync(page).toString('latin1'), 'Content-Encoding: gzip\r\n');
+  const rows: readonly (readonly [response: string, settings: object, error: RegExp])[] = [
+    [answer(page), { expected_body: 'Imprint', include_response: true, conditions: ['body does not contain Error'] }, /^null$/],
+    [compressed, { conditions: ['body does not contain Imprint'] }, /^body contains "Imprint"$/],
+    [answer(page.repeat(5)), { conditions: ['body does not contain Error'] }, /^cannot check .* is longer than 10 MiB$/],
+    [answer('{"status":"DOWN","disk":{"status":"UP"}}'), { expected_json: { status: 'UP' } }, /^expected \$.status == UP, found "DOWN"$/],
+  ];
+  for (const [response, settings, error] of rows) {
+    const { port } = await tcpServer(context, (socket) => socket.once('data', () => socket.end(response, 'latin1')));
+    assert.match(String((await runMonitor(`http://127.0.0.1:${port}`, { ...settings })).error), error);
+  }
 });
 
 test('the server may close the connection before a complete response is decompressed', async (context) => {

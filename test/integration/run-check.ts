@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { validationRecorded } from '../../src/events/health.ts';
 import { type CheckTarget, type FullResult, resultOf } from '../../src/health/check.ts';
 import { createChecks } from '../../src/health/check-kinds.ts';
+import { hasConditions } from '../../src/health/conditions.ts';
 import { createTlsContexts } from '../../src/health/tls-contexts.ts';
 import { certificates } from './check-servers.ts';
 
@@ -15,7 +16,7 @@ export async function run(target: CheckTarget, signal: AbortSignal = new AbortCo
   assert.equal(result.ok, result.error === null);
   assert.equal(result.dnsUs, null);
   const phasesUs = (result.connectUs ?? 0) + (result.tlsUs ?? 0) + (result.firstByteUs ?? 0);
-  if (target.expectedBody === undefined) assert.equal(result.totalUs, phasesUs);
+  if (!hasConditions(target)) assert.equal(result.totalUs, phasesUs);
   else assert.ok(result.totalUs >= phasesUs);
   return measured;
 }

@@ -33,7 +33,7 @@ import {
   guardedCommand,
 } from './execute-command.ts';
 import type { OverwatchContext } from './route-context.ts';
-import { checkWithoutSecrets, regionName } from './servers.ts';
+import { checkWithoutSecrets, regionName, validConditions } from './servers.ts';
 
 type Subject = ChangeAtRunTime['subject'];
 
@@ -46,7 +46,7 @@ function changesOf(shape: Readonly<Record<string, z.ZodType>>): Record<string, z
 /** What the original's clients send. Other values of these would need something that does not exist here. */
 const enabled = z.literal(true).optional().describe('For clients of the original: a domain or region that exists is enabled.');
 const { all, any, at_least, of } = checkWithoutSecrets.shape;
-const checkChanges = checkWithoutSecrets.extend(changesOf({ all, any, at_least, of }));
+const checkChanges = checkWithoutSecrets.extend(changesOf({ all, any, at_least, of })).superRefine(validConditions);
 const bodies = {
   domain: z.strictObject({
     ...changesOf(domainSettings.shape),

@@ -6,9 +6,11 @@ import type { Command } from '../../commands/command.ts';
 import { unknownService } from '../../commands/unknown-service.ts';
 import { hasPathSecret } from '../../configuration/secrets.ts';
 import { formatTime } from '../../events/format-time.ts';
+import type { ConditionSettings } from '../../events/settings/conditions.ts';
 import { healthCheck } from '../../events/settings/health-check.ts';
 import { address, port, serviceName } from '../../events/values/scalars.ts';
 import { encodeStatus, statusSchema, timestamp } from '../../history/answer-shapes.ts';
+import { conditionProblems } from '../../platform/compile-condition.ts';
 import { allPartsOf } from '../../projections/check-parts.ts';
 import { effectiveStatusOf } from '../../projections/effective-status.ts';
 import { endpointText } from '../../projections/endpoint.ts';
@@ -97,6 +99,12 @@ export const checkWithoutSecrets = healthCheck.extend({
   of: partsWithoutSecrets,
 });
 
+/** Rejects patterns and JSON paths that do not compile. */
+export function validConditions(check: ConditionSettings, context: z.RefinementCtx): void {
+  for (const { path, message, remedy } of conditionProblems(check))
+    context.addIssue({ code: 'custom', path: [...path], message: `${message}; ${remedy}` });
+}
+
 type AcceptedCheck = Omit<z.output<typeof checkWithoutSecrets>, keyof typeof notAccepted>;
 
 /** The validated request has none of the settings that are not accepted. */
@@ -111,7 +119,7 @@ const registerBody = z.strictObject({
   region: regionName.optional().describe('Region of the service. Optional if the service has only one.'),
   weight: weight.default(100),
   host: host.optional(),
-  health_check: checkWithoutSecrets.optional(),
+  health_check: checkWithoutSecrets.superRefine(validConditions).optional(),
 });
 
 const updateBody = z
@@ -120,6 +128,7 @@ const updateBody = z
     weight: weight.optional(),
     host: host.nullable().optional().describe('null: removes it.'),
     health_check: checkWithoutSecrets
+      .superRefine(validConditions)
       .nullable()
       .optional()
       .describe('Replaces all health check settings of the server. null: removes them.'),

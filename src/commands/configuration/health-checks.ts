@@ -40,6 +40,7 @@ export function* healthCheckProblems(configuration: Configuration): Iterable<Con
   yield* slowRetries(configuration);
   for (const configured of configuredChecks(configuration)) {
     yield* partProblems(configured);
+    yield* unusedConditions(configured);
     if (configured.path[0] === 'agent') yield* commandProblems(configured, configuration.mode);
   }
 }
@@ -63,6 +64,16 @@ export function* partProblems(configured: ConfiguredCheck): Iterable<Configurati
     }
     const count = list === undefined ? 0 : singleChecksOf(check).length;
     if (count > partsMax) yield error([...path, list as string], `has ${count} checks, the maximum is ${partsMax}`, 'remove some');
+  }
+}
+
+function* unusedConditions(configured: ConfiguredCheck): Iterable<ConfigurationProblem> {
+  for (const { path, own, check } of withParts(configured)) {
+    for (const setting of ['expected_json', 'conditions'] as const) {
+      if (Object.keys(own[setting] ?? {}).length === 0) continue;
+      if (singleChecksOf(check).some(({ type = 'http' }) => type === 'http' || type === 'https')) continue;
+      yield warning([...path, setting], 'has no effect on a check of this type', 'remove it, or use type http or https');
+    }
   }
 }
 

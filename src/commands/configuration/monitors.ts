@@ -100,6 +100,8 @@ const restricted: readonly RestrictedSetting[] = [
   { setting: 'headers', schemes: withHeaders, isUsed: ({ headers }) => Object.keys(headers).length > 0 },
   { setting: 'body', schemes: http, isUsed: ({ body }) => body !== undefined },
   { setting: 'expected_body', schemes: http, isUsed: ({ expected_body: text }) => text !== undefined },
+  { setting: 'expected_json', schemes: http, isUsed: ({ expected_json: values }) => values !== undefined },
+  { setting: 'conditions', schemes: http, isUsed: ({ conditions }) => conditions !== undefined },
   { setting: 'include_response', schemes: http, isUsed: ({ include_response: isIncluded }) => isIncluded },
   { setting: 'verify_tls', schemes: tls, isUsed: ({ verify_tls: isVerified }) => !isVerified },
   { setting: 'certificate_expiry', schemes: tls, isUsed: ({ certificate_expiry: expiry }) => expiry !== undefined },

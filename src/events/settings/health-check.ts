@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { healthCheckTypes } from '../values/check-types.ts';
 import { address, domainName, duration, httpHeaders, port, statusRange } from '../values/scalars.ts';
+import { conditionSettings } from './conditions.ts';
 import { path } from './fields.ts';
 
 /** Number of check results that change a health status. */
@@ -46,8 +47,7 @@ const singleCheck = z.strictObject({
   success_threshold: threshold.optional(),
   /** http and https: status codes that count as success, `204` or `200-299`. Default `["200-299"]`. */
   expected_status: z.array(statusRange).min(1).optional(),
-  /** http and https: text that the first 64 KiB of the body must contain. Default: the body is not read. */
-  expected_body: z.string().min(1).max(1000).optional(),
+  ...conditionSettings.shape,
   /** http and https: request method. Default `GET`. */
   method: z.enum(['GET', 'HEAD', 'POST', 'OPTIONS']).optional(),
   /** http, https and gRPC: request headers. Every value is treated as a secret. */

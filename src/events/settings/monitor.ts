@@ -5,6 +5,7 @@
 import { z } from 'zod';
 import { parseMonitorUrl } from '../values/monitor-url.ts';
 import { duration, httpHeaders, statusRange } from '../values/scalars.ts';
+import { conditionSettings } from './conditions.ts';
 
 /** Phases of a check in order; they follow each other without a gap, so `total` is their sum. */
 export const phases = ['dns', 'connect', 'tls', 'first_byte', 'transfer', 'total'] as const;
@@ -82,8 +83,7 @@ export const monitorSettings = z.strictObject({
   body: z.string().max(65_536).optional(),
   /** http and https: status codes that count as success, `204` or `200-299`. */
   expected_status: z.array(statusRange).min(1).default(['200-299']),
-  /** http and https: text that the first 64 KiB of the body must contain. */
-  expected_body: z.string().min(1).max(1_000).optional(),
+  ...conditionSettings.shape,
   /**
    * http and https: maximum number of redirects that are followed; one more is a failure. 0: a redirect is a response like any other. The
    * phases are summed over all requests.

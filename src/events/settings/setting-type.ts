@@ -52,6 +52,9 @@ export function typedText(text: string, { kinds, words }: SettingType): string |
 export function typedArgument(text: string, type: SettingType): unknown {
   if (!type.kinds.has('array') && !type.kinds.has('tuple')) return typedText(text, type);
   if (type.below(0).kinds.has('object')) return jsonOrText(text);
+  // Texts in JSON may contain commas.
+  const list = jsonOrText(text);
+  if (Array.isArray(list) && list.every((item) => typeof item === 'string')) return list.map((item, at) => typedText(item, type.below(at)));
   const items = text.trim().replace(/^\[(.*)\]$/s, '$1');
   if (items.trim() === '') return [];
   return items.split(',').map((item, index) => typedText(item.trim().replace(/^(["'])(.*)\1$/s, '$2'), type.below(index)));

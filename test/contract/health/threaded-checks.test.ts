@@ -113,6 +113,8 @@ test('leaves other settings to the main thread', async (context) => {
   for (const of of rows) assert.equal((await against(context, ok, of)).isOfThread, false, JSON.stringify(of));
   const server = await tcpServer(context, answerWith(ok));
   assert.equal((await inThread(target({ type: 'http', port: server.port, expectedBody: 'no' }))).error, 'body does not contain "no"');
+  const withCondition = await inThread(target({ type: 'http', port: server.port, conditions: ['header X-Role exists'] }));
+  assert.equal(withCondition.error, 'expected header X-Role exists, found nothing');
 });
 
 test('repeats a check once after an unusual response', async (context) => {

@@ -87,6 +87,7 @@ describe('registering a server', () => {
       (name) =>
         [`files of the node (${name})`, { health_check: { [name]: '/etc/passwd' } }, /files of the node are not accepted here/] as const,
     ),
+    ['an invalid pattern', { health_check: { conditions: ['body matches ('] } }, /^body\.health_check\.conditions.0.*invalid pattern/],
     ['a missing port', { port: undefined }, /^body\.port: /],
     ['a host name as the address', { address: 'localhost' }, /^body\.address: expected an IP address/],
     ['an unknown field', { wieght: 1 }, /wieght/],
