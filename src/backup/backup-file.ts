@@ -2,7 +2,7 @@
  * The format of a backup: a tar file, compressed with gzip, with these entries in this order.
  *
  *     backup.json                          the format, the node, and the beginning and end of its log
- *     secrets/..., lease-notes.json        as in the data directory
+ *     secrets/..., lease-*.json            as in the data directory
  *     events/0000000000000001.batches      the stored batches from this position on, as a packed record (`log/packed-records.ts`)
  *     security/...                         as in the data directory
  *     SHA256SUMS                           of all entries before it, as `sha256sum` writes them; without it, the file is incomplete

@@ -54,6 +54,7 @@ export async function writeBackup({ folder, version, now, write, onProgress }: B
       yield { name: headerName, bytes: Buffer.from(`${JSON.stringify(header, null, 2)}\n`) };
       yield* secrets;
       yield* fileAt(folder, 'lease-notes.json');
+      yield* fileAt(folder, 'lease-values.json');
       yield* eventEntries(stored);
       for await (const { name, bytes } of filesBelow(folder, 'security')) yield { name, bytes: linesUpTo(Buffer.from(bytes), end) };
     }

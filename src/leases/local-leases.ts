@@ -7,6 +7,7 @@ import type { Clock } from '../platform/clock.ts';
 import { readPrivateFile } from '../platform/secrets-folder.ts';
 import { keepDamaged, replaceSynced } from '../platform/synced-files.ts';
 import type { LeaseStore, Term } from './lease-store.ts';
+import type { ValueStore } from './value-store.ts';
 
 interface Lease {
   readonly term: Term;
@@ -65,4 +66,24 @@ function storedNotes(file: string): Map<string, string> {
     keepDamaged(file);
     return new Map();
   }
+}
+
+/** The values of a node that shares them with no other. `file` is created with the first one. */
+export function openLocalValues(file: string): ValueStore {
+  let values = storedNotes(file);
+  return {
+    get: async (key) => values.get(key),
+    list: async (prefix) =>
+      new Map([...values].flatMap(([key, text]) => (key.startsWith(prefix) ? [[key.slice(prefix.length), text]] : []))),
+    async swap(key, before, after) {
+      if (values.get(key) !== before) return false;
+      const changed = new Map(values);
+      if (after === undefined) changed.delete(key);
+      else changed.set(key, after);
+      replaceSynced(file, JSON.stringify(Object.fromEntries(changed)), 0o600);
+      values = changed;
+      return true;
+    },
+    close: async () => {},
+  };
 }

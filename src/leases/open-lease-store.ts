@@ -5,9 +5,12 @@ import { durationMs } from '../events/values/duration.ts';
 import type { Clock } from '../platform/clock.ts';
 import { tlsFilePathsOf } from '../platform/tls-files.ts';
 import { openEtcdLeases } from './etcd-leases.ts';
+import { openEtcdValues } from './etcd-values.ts';
 import type { LeaseStore, Term } from './lease-store.ts';
-import { createLocalLeases } from './local-leases.ts';
+import { createLocalLeases, openLocalValues } from './local-leases.ts';
 import { openPostgresLeases } from './postgres-leases.ts';
+import { openPostgresValues } from './postgres-values.ts';
+import type { ValueStore } from './value-store.ts';
 
 /** `monitor.lease` or `overwatch.lease`, with the servers. */
 export type LeaseSettings = Configuration['overwatch']['lease'] & Pick<Configuration, 'postgres' | 'etcd'>;
@@ -35,9 +38,23 @@ export interface LocalLeaseOptions {
 export function openLeaseStore(settings: LeaseSettings, { clock, folder, last }: LocalLeaseOptions): LeaseStore {
   const { ttl, postgres, etcd } = settings;
   const store = leaseStoreOf(settings);
-  // After a request without an answer, there is time for another one before the lease expires.
-  const timeoutMs = Math.floor(durationMs(ttl) / 4);
+  const timeoutMs = timeoutMsOf(ttl);
   if (store === 'postgres' && postgres !== undefined) return openPostgresLeases({ url: postgres.url, timeoutMs });
   if (store === 'etcd' && etcd !== undefined) return openEtcdLeases({ ...etcd, tls: tlsFilePathsOf(etcd), timeoutMs, clock });
   return createLocalLeases(clock, last, join(folder, 'lease-notes.json'));
+}
+
+/** The shared values in the same store. */
+export function openValueStore(settings: LeaseSettings, folder: string): ValueStore {
+  const { ttl, postgres, etcd } = settings;
+  const store = leaseStoreOf(settings);
+  const timeoutMs = timeoutMsOf(ttl);
+  if (store === 'postgres' && postgres !== undefined) return openPostgresValues({ url: postgres.url, timeoutMs });
+  if (store === 'etcd' && etcd !== undefined) return openEtcdValues({ ...etcd, tls: tlsFilePathsOf(etcd), timeoutMs });
+  return openLocalValues(join(folder, 'lease-values.json'));
+}
+
+/** After a request without an answer, there is time for another one before the lease expires. */
+function timeoutMsOf(ttl: string): number {
+  return Math.floor(durationMs(ttl) / 4);
 }

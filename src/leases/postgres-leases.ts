@@ -9,7 +9,7 @@ import type { LeaseAnswer, LeaseStore, Term } from './lease-store.ts';
 import { termsTable } from './term-history.ts';
 
 /** `holder` is null after a release. */
-const leasesTable = `
+export const leasesTable = `
   create table if not exists opengslb_leases (
     lease text primary key,
     holder text,

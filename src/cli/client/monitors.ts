@@ -19,6 +19,8 @@ export type ShownResult = z.output<typeof resultShape>;
 
 const recordedShape = resultShape.extend({ scheduled_at: z.string(), started_at: z.string() });
 
+const pauseShape = z.looseObject({ reason: z.string(), until: z.string(), by: z.string().nullable() }).nullable();
+
 const monitorShape = z.looseObject({
   id: z.string(),
   name: z.string(),
@@ -27,6 +29,7 @@ const monitorShape = z.looseObject({
   since: z.string(),
   reason: z.string(),
   maintenance: z.boolean(),
+  pause: pauseShape.optional(),
   last: recordedShape.nullable(),
   missed_checks: z.number(),
 });
@@ -61,6 +64,12 @@ export const monitorOf = (client: NodeClient, id: string) => client.request({ pa
 
 export const runMonitor = (client: NodeClient, id: string) =>
   client.request({ method: 'POST', path: `${pathOf(id)}/run`, shape: resultShape });
+
+const pausedShape = z.looseObject({ id: z.string(), pause: pauseShape });
+
+/** Without a body: resumes the monitor. */
+export const setPause = (client: NodeClient, id: string, body?: { readonly reason: string; readonly duration: string }) =>
+  client.request({ method: 'POST', path: `${pathOf(id)}/${body ? 'pause' : 'resume'}`, ...(body && { body }), shape: pausedShape });
 
 const testedShape = z.looseObject({ accepted: z.boolean(), error: z.string().nullable() });
 

@@ -20,12 +20,15 @@ import { canonicalTime, momentText } from '../terminal/moment-flag.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../terminal/node-flags.ts';
 import { nodesOf, requestOne } from '../terminal/node-selection.ts';
 import { columns, minuteOf, momentOf, plain, style } from '../terminal/table.ts';
+import { pauseCommand, resumeCommand } from './monitor-pauses.ts';
 
 export function monitorsCommand(): Command {
   return commandWith('monitors', 'Show monitors and run checks', 'opengslb monitors list')
     .addCommand(listCommand())
     .addCommand(showCommand())
     .addCommand(runCommand())
+    .addCommand(pauseCommand())
+    .addCommand(resumeCommand())
     .addCommand(notifyCommand());
 }
 
@@ -59,8 +62,9 @@ export function monitorRows({ monitors, lease, webhooks }: ShownMonitors): strin
   return [...note, columns(['id', 'name', 'status', 'since', 'last check', 'details'], rows)].join('\n');
 }
 
-function statusText({ status, maintenance }: ShownMonitor): string {
+function statusText({ status, maintenance, pause }: ShownMonitor): string {
   const text = status === 'up' ? style.good(status) : status === 'down' ? style.bad(status) : style.odd(plain(status));
+  if (pause) return `${text}, paused until ${minuteOf(pause.until)} (${plain(pause.reason)})`;
   return maintenance ? `${text}, maintenance` : text;
 }
 

@@ -96,7 +96,7 @@ function gaugesOfMonitors(
     { name: 'monitor_status', help: 'Always 1; status is up, degraded, down or unknown.', labels: ['monitor', 'name', 'status'] },
     () => each((monitor, id) => [[1, id, monitor.settings.name ?? id, monitorStatusOf(monitor).status]]),
   );
-  exposition.gauge({ name: 'monitor_maintenance', help: '1 during a maintenance window.', labels: ['monitor'] }, () =>
+  exposition.gauge({ name: 'monitor_maintenance', help: '1 during a maintenance window or a pause.', labels: ['monitor'] }, () =>
     each((monitor, id) => [[Number(isInMaintenance(monitor)), id]]),
   );
   exposition.gauge(

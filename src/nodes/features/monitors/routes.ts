@@ -18,6 +18,7 @@ import type { NotifiedWebhook } from '../../../notifications/notifier.ts';
 import type { Outcome } from '../../../notifications/send-message.ts';
 import { evaluate, type MonitorState, monitorStatuses, monitorStatusOf } from '../../../projections/monitors.ts';
 import { encodeWebhook, webhookRoutes, webhookSchema } from '../../webhooks.ts';
+import { encodePause, type PauseAccess, pauseRoutes, pauseSchema } from './pause-routes.ts';
 
 const ms = z.number().nonnegative();
 const phaseMs = ms.nullable().describe('Milliseconds; null: the phase did not run.');
@@ -43,7 +44,8 @@ const monitorSchema = z.strictObject({
   since: timestamp,
   reason: z.string().describe('Reason of the status, as a sentence.'),
   causes: z.array(z.int()).describe('Positions of the results that caused it.'),
-  maintenance: z.boolean().describe('Whether a maintenance window suppresses notifications now.'),
+  maintenance: z.boolean().describe('Whether a maintenance window or a pause suppresses notifications now.'),
+  pause: pauseSchema,
   last: recordedResult.nullable().describe('The newest result; null: none.'),
   missed_checks: z.int().describe('Scheduled checks that did not run.'),
 });
@@ -92,8 +94,7 @@ const readySchema = z.strictObject({
 });
 
 /** The parts of a monitor node that its routes use, besides the state. */
-export interface MonitorAccess {
-  readonly lease: () => LeaseStatus;
+export interface MonitorAccess extends PauseAccess {
   readonly isInMaintenance: (monitor: MonitorState) => boolean;
   /** Runs the check of a monitor once, without recording the result. Undefined: a secret of the monitor is unknown. */
   readonly runNow: (monitor: MonitorState) => Promise<FullResult | undefined>;
@@ -105,7 +106,10 @@ export interface MonitorAccess {
 export function monitorRoutes(api: Api, context: RouteContext, access: MonitorAccess): void {
   const { engine, generatedAt } = context;
   const { state } = engine;
-  const encode = (id: string, monitor: MonitorState) => encodeMonitor(id, monitor, access.isInMaintenance(monitor));
+  const encode = (id: string, monitor: MonitorState) => ({
+    ...encodeMonitor(id, monitor, access.isInMaintenance(monitor)),
+    pause: encodePause(monitor, context.clock),
+  });
 
   const monitorOf = (id: string): MonitorState => {
     const monitor = state.monitors.get(id);
@@ -157,6 +161,7 @@ export function monitorRoutes(api: Api, context: RouteContext, access: MonitorAc
 
   webhookRoutes(api, { webhooks: access.webhooks, test: access.testWebhook });
   resultRoutes(api, context, monitorOf);
+  pauseRoutes(api, context.clock, access, monitorOf);
 }
 
 function resultRoutes(api: Api, { log, scans, clock }: RouteContext, monitorOf: (id: string) => MonitorState): void {
@@ -191,7 +196,7 @@ function isAbout({ type, data }: Event, id: string): boolean {
   return (type === 'monitor.checked' || type === 'monitor.missed') && data.monitor === id;
 }
 
-function encodeMonitor(id: string, monitor: MonitorState, maintenance: boolean): z.output<typeof monitorSchema> {
+function encodeMonitor(id: string, monitor: MonitorState, maintenance: boolean): Omit<z.output<typeof monitorSchema>, 'pause'> {
   const { source, settings, last, missed } = monitor;
   const { status, since, reason, causes } = monitorStatusOf(monitor);
   return {

@@ -2,6 +2,7 @@
 import type { Configuration } from '../../../events/settings/configuration.ts';
 import { durationMs } from '../../../events/values/duration.ts';
 import type { LeaseStatus } from '../../../leases/lease-keeper.ts';
+import { openValueStore } from '../../../leases/open-lease-store.ts';
 import type { Notifier } from '../../../notifications/notifier.ts';
 import { concurrentChecksWithinFileLimit } from '../../../platform/file-limit.ts';
 import { reportLateChecks } from '../../late-checks.ts';
@@ -14,9 +15,11 @@ import { createMaintenance } from './maintenance.ts';
 import { monitorMetrics, startDelayMetric } from './metrics.ts';
 import { prepareMonitoring } from './monitoring.ts';
 import { sendNotifications } from './notifications.ts';
+import { sharePauses } from './pauses.ts';
 import type { MonitorAccess } from './routes.ts';
 import { monitorRoutes } from './routes.ts';
 import type { Secrets } from './scheduled-monitors.ts';
+import { shareValues } from './shared-values.ts';
 import { logMonitors } from './status-changes.ts';
 
 type MonitorSection = NonNullable<Configuration['monitor']>;
@@ -43,12 +46,21 @@ export async function setupMonitors(node: Node, settings: MonitorSection): Promi
   database = await openDatabaseMonitors(node, settings, assign);
   assign();
 
+  const store = openValueStore({ ...node.configuration, ...settings.lease }, node.folder);
+  const shared = shareValues(store, settings.datacenter, world.clock, logger);
+  node.onStop(() => shared.stop());
+  const pauses = sharePauses(shared, engine, world.clock);
+
   const testWebhook = async (name: string) => notifier?.test(name);
-  node.routes((api, context) => monitorRoutes(api, context, { lease, isInMaintenance, runNow, webhooks, testWebhook }));
+  node.routes((api, context) =>
+    monitorRoutes(api, context, { lease, isInMaintenance, runNow, webhooks, testWebhook, setPause: pauses.set }),
+  );
   node.onStart(async () => {
+    const polled = shared.poll(pauses.poll);
     keeper = await holdDatacenterLease(node, settings, runner.setTerm);
     // Before the lease is released: the results of running checks still count.
     node.onStop(() => runner.stop());
+    await polled;
     notifier = sendNotifications(node, { lease: keeper, datacenter: settings.datacenter, isInMaintenance });
   });
   return { lease };

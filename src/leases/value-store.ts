@@ -1,0 +1,27 @@
+/**
+ * Small texts that all nodes of a lease share, in the store of the lease. Unlike the note of a holder, any node may change them. A change
+ * names the text that it replaces (compare and swap), so that none is lost.
+ */
+
+/** If the store is unreachable, each function rejects as `LeaseStore.acquire` does. */
+export interface ValueStore {
+  get(key: string): Promise<string | undefined>;
+  /** All values whose key begins with `prefix`, by the rest of the key. */
+  list(prefix: string): Promise<ReadonlyMap<string, string>>;
+  /** Resolves when the change is durable. False: the value is not `before`, and nothing changed. Undefined stands for no value. */
+  swap(key: string, before: string | undefined, after: string | undefined): Promise<boolean>;
+  close(): Promise<void>;
+}
+
+/** `change` is called again if another node was faster. Returns the new text. */
+export async function updateValue(
+  store: ValueStore,
+  key: string,
+  change: (text: string | undefined) => string | undefined,
+): Promise<string | undefined> {
+  for (;;) {
+    const before = await store.get(key);
+    const after = change(before);
+    if (after === before || (await store.swap(key, before, after))) return after;
+  }
+}
