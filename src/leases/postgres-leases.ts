@@ -3,8 +3,10 @@
  * they end with their connection, without the knowledge of the holder.
  *
  * A token combines the timeline of the server with a counter: a promoted replica may lack the newest counter, but has a higher timeline.
+ * Amazon Aurora does not reveal the timeline, and needs none: its replicas share the storage of the primary.
  */
 import { openPostgres, type PostgresOptions, withTables } from '../platform/postgres.ts';
+import type { PostgresError } from '../platform/postgres-error.ts';
 import type { LeaseAnswer, LeaseStore, Term } from './lease-store.ts';
 import { termsTable } from './term-history.ts';
 
@@ -19,20 +21,21 @@ export const leasesTable = `
     note text
   )`;
 
-/** The lowest token of the timeline: 17 bits for the timeline and 36 for the counter fit into a safe integer. */
-const lowestToken = `('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::bigint << 36`;
+const timelineOfServer = `('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)`;
+/** Aurora's errors for these functions: not in the required state, and not supported. */
+const withoutTimeline = ['55000', '0A000'];
 
 const isSameTerm = 'mine.holder = excluded.holder and mine.token >= excluded.token';
 
 /**
  * Returns no row if another node holds the lease. No term begins before the previous one, not even if the clock was set back. Terms that
- * ended over a year ago are deleted.
+ * ended over a year ago are deleted. 17 bits for the timeline and 36 for the counter fit into a safe integer.
  */
-const grant = `
+const grant = (timeline: string) => `
   with clock as materialized (select date_trunc('milliseconds', clock_timestamp()) as now),
   granted as (
     insert into opengslb_leases as mine (lease, holder, token, began_at, expires_at)
-    select $1, $2, ${lowestToken}, now, now + $3 * interval '1 millisecond' from clock
+    select $1, $2, ${timeline}::bigint << 36, now, now + $3 * interval '1 millisecond' from clock
     on conflict (lease) do update set
       holder = excluded.holder,
       token = case when ${isSameTerm} then mine.token else greatest(mine.token + 1, excluded.token) end,
@@ -52,10 +55,10 @@ const grant = `
     where exists (select from recorded) and lease = $1 and began_at < (
       select max(began_at) from opengslb_lease_terms where lease = $1 and began_at < clock_timestamp() - interval '400 days')
   )
-  select holder, token, began_at, $3::float8 as remaining, clock_timestamp() as store_now from granted`;
+  select holder, token, began_at, $3::float8::bigint as remaining, clock_timestamp() as store_now from granted`;
 
 const current = `
-  select holder, token, began_at, greatest(0, extract(epoch from expires_at - clock_timestamp()) * 1000)::float8 as remaining,
+  select holder, token, began_at, greatest(0, ceil(extract(epoch from expires_at - clock_timestamp()) * 1000))::bigint as remaining,
     clock_timestamp() as store_now
   from opengslb_leases where lease = $1 and holder is not null`;
 
@@ -70,7 +73,7 @@ interface Row {
   /** The driver returns 64-bit numbers as text. */
   readonly token: string;
   readonly began_at: Date;
-  readonly remaining: number;
+  readonly remaining: string;
   readonly store_now: Date;
 }
 
@@ -79,11 +82,23 @@ export function openPostgresLeases(options: Pick<PostgresOptions, 'url' | 'timeo
   const postgres = openPostgres({ ...options, connectionsMax: 2 });
   const query = <R extends object>(statement: string, values: readonly unknown[]) =>
     withTables(postgres.query, [termsTable, leasesTable], () => postgres.query<R>(statement, values));
+  let timeline = timelineOfServer;
+
+  async function tryGrant(values: readonly unknown[]): Promise<readonly Row[]> {
+    try {
+      return await query<Row>(grant(timeline), values);
+    } catch (error) {
+      if (!withoutTimeline.includes((error as PostgresError).sqlState ?? '')) throw error;
+      const rows = await query<Row>(grant('1'), values);
+      timeline = '1';
+      return rows;
+    }
+  }
 
   return {
     async acquire({ lease, holder, ttlMs }) {
       for (;;) {
-        const [granted] = await query<Row>(grant, [lease, holder, ttlMs]);
+        const [granted] = await tryGrant([lease, holder, ttlMs]);
         if (granted !== undefined) return answerOf(lease, granted, true);
         const [other] = await query<Row>(current, [lease]);
         if (other !== undefined) return answerOf(lease, other, false);
@@ -110,7 +125,7 @@ export function openPostgresLeases(options: Pick<PostgresOptions, 'url' | 'timeo
 }
 
 function answerOf(lease: string, row: Row, isHolder: boolean): LeaseAnswer {
-  return { isHolder, term: termOf(lease, row), remainingMs: row.remaining, storeNow: row.store_now.getTime() };
+  return { isHolder, term: termOf(lease, row), remainingMs: Number(row.remaining), storeNow: row.store_now.getTime() };
 }
 
 function termOf(lease: string, { holder, token, began_at: beganAt }: Pick<Row, 'holder' | 'token' | 'began_at'>): Term {

@@ -35,7 +35,7 @@ export class PostgresError extends CodedError<PostgresErrorCode> {
 /** By the beginning of the server's code (appendix A of the manual), or the code of Node. The first that matches counts. */
 const causes: readonly (readonly [pattern: RegExp, code: PostgresErrorCode, remedy: string])[] = [
   [/^28|^3D000|^NO_LOGIN/, 'postgres-login-rejected', 'check user, password and database in postgres.url, and pg_hba.conf of the server'],
-  [/^25006|^55000/, 'postgres-read-only', 'set postgres.url to the primary, or list all servers in it'],
+  [/^25006/, 'postgres-read-only', 'set postgres.url to the primary, or list all servers in it'],
   [/^42501/, 'postgres-permission-denied', 'grant the permission to the user of postgres.url'],
   [/^53/, 'postgres-exhausted', 'free disk space or connections of the server'],
   [/^57014|^TIMEOUT/, 'postgres-timeout', 'check the load of the server and its locks (pg_stat_activity)'],

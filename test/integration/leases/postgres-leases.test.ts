@@ -4,7 +4,7 @@ import { after, before, describe, test } from 'node:test';
 import type { LeaseStore, Term } from '../../../src/leases/lease-store.ts';
 import { openPostgresLeases } from '../../../src/leases/postgres-leases.ts';
 import { recordTerms, wasCurrentToken } from '../../../src/leases/term-history.ts';
-import type { Postgres } from '../../../src/platform/postgres.ts';
+import { openPostgres, type Postgres } from '../../../src/platform/postgres.ts';
 import { type PostgresServer, postgresMissing, startPostgres } from '../../support/postgres-server.ts';
 import { until } from '../../support/until.ts';
 
@@ -45,6 +45,26 @@ describe('leases in PostgreSQL', { skip: postgresMissing, timeout: 120_000 }, ()
     const limited = openPostgresLeases({ url: server.url.replace('postgres@', 'monitor@'), timeoutMs });
     assert.equal((await limited.acquire(request('a', 'limited'))).isHolder, true);
     await limited.close();
+  });
+
+  test('grant rising tokens on a server that does not reveal its timeline, as Amazon Aurora', async () => {
+    await postgres.query('create database aurora');
+    const url = server.url.replace(/postgres$/, 'aurora');
+    const database = openPostgres({ url, timeoutMs, connectionsMax: 1 });
+    await database.query('alter function pg_current_wal_lsn() rename to hidden');
+    await database.query(`create function pg_catalog.pg_current_wal_lsn() returns pg_lsn language plpgsql as
+      $$ begin raise exception 'wal_level must be set to logical' using errcode = '55000'; end $$`);
+    await database.close();
+    const aurora = openPostgresLeases({ url, timeoutMs });
+    try {
+      const { term } = await aurora.acquire(request('a'));
+      assert.deepEqual((await aurora.acquire(request('a'))).term, term);
+      assert.equal((await aurora.acquire(request('b'))).isHolder, false);
+      await aurora.release(term);
+      assert.equal((await aurora.acquire(request('b'))).term.token, term.token + 1);
+    } finally {
+      await aurora.close();
+    }
   });
 
   test('grant higher tokens on a promoted replica that lacks the newest terms, also to the same holder', async () => {
