@@ -67,7 +67,7 @@ export const monitorChecked = defineEvent({
         server: z.string().max(200).nullable(),
         /** Header `X-Cache` or `CF-Cache-Status`. */
         cache: z.string().max(200).nullable(),
-        /** Only with `include_response`. */
+        /** Only with `include_response` or `include_headers`. */
         headers: z.record(z.string(), z.string()).optional(),
         /** The first 64 KiB of text, decompressed. Only with `include_response`. */
         body: z.string().optional(),

@@ -19,7 +19,8 @@ export const heartbeatsTable = 'api_heartbeats';
 export const resultRows = (json: string) => `json_to_recordset(${json}) as result (
   monitor text, scheduled_at timestamptz, started_at timestamptz, token bigint, ok boolean, error text, status smallint, address text,
   dns_us bigint, connect_us bigint, tls_us bigint, first_byte_us bigint, transfer_us bigint, total_us bigint,
-  certificate_expires_at timestamptz, bytes bigint, content_type text, server text, cache text, headers jsonb, body jsonb)`;
+  certificate_expires_at timestamptz, bytes bigint, content_type text, server text, cache text, headers jsonb, body jsonb,
+  error_type text)`;
 
 /** The largest value of the columns. Null stays null, which `least` would ignore. */
 const max = 2_147_483_647;
@@ -29,7 +30,10 @@ const ms = (column: string) => limited(`round(${column} / 1000.0)`);
 /** Codes of errors that end by themselves, or concern the whole database. */
 const transient = '^(08|25|40|53|55P03|57|58)';
 
-/** Sets `stored` to the monitors of the new rows. Results of monitors without a row in `api_monitors` are omitted. */
+/**
+ * Sets `stored` to the monitors of the new rows. Results of monitors without a row in `api_monitors` are omitted. As in UptimeOAgent, the
+ * first byte counts from the start of the check.
+ */
 const insert = `
   with heartbeat as (
     insert into ${heartbeatsTable} (monitor_id, agent_id, executed_at, success, response_time_ms, response_size_bytes, response_status_code,
@@ -37,9 +41,10 @@ const insert = `
       time_to_first_byte_ms, warning_threshold_ms, critical_threshold_ms, error_type, error_message, raw_response_headers,
       raw_response_body)
     select m.id, (select min(id) from agents where datacenter_id::text = current_setting('opengslb.datacenter')),
-      started_at at time zone 'UTC', ok, ${ms('total_us')},
+      started_at at time zone 'UTC', error_type is null, ${ms('total_us')},
       ${limited('bytes')}, status, left(content_type, 50), left(server, 50), left(cache, 50), ${ms('dns_us')},
-      ${ms('connect_us')}, ${ms('tls_us')}, ${ms('first_byte_us')}, s.thresholds_warning, s.thresholds_critical, left(error, 50), error,
+      ${ms('connect_us')}, ${ms('tls_us')}, case when bytes is not null then ${ms('(total_us - transfer_us)')} end,
+      s.thresholds_warning, s.thresholds_critical, error_type, case when error_type is not null then error end,
       result.headers, result.body
     from ${resultRows('export.part')} join api_monitors m on m.id = result.monitor::int left join schedules s on s.id = m.schedule_id
     returning monitor_id

@@ -53,8 +53,8 @@ export function createPartitions({ table, retentionMs, onProblem }: PartitionOpt
     const [clock] = await query<{ now: Date }>('select now()');
     const now = clock!.now.getTime();
     for (let ahead = 0; ahead <= daysAhead; ahead++) await ensureDay(postgres, Math.floor(now / dayMs) + ahead);
-    const created = await query<{ name: string }>(
-      `select child.oid::regclass::text as name from pg_inherits join pg_class child on child.oid = inhrelid
+    const created = await query<{ name: string; relname: string }>(
+      `select child.oid::regclass::text as name, relname from pg_inherits join pg_class child on child.oid = inhrelid
        where inhparent = to_regclass($1) and obj_description(child.oid, 'pg_class') = $2`,
       [table, mark],
     );
@@ -64,7 +64,7 @@ export function createPartitions({ table, retentionMs, onProblem }: PartitionOpt
         await within("set local lock_timeout = '2s'");
         await within(`drop table if exists ${name}`);
       });
-    const isExpired = ({ name }: { readonly name: string }) => endOf(name) <= now - retentionMs;
+    const isExpired = ({ relname }: { readonly relname: string }) => endOf(relname) <= now - retentionMs;
     for (const { name } of created.filter(isExpired)) await drop(name).catch(report);
   }
 

@@ -172,10 +172,31 @@ function rowOf({ data }: EventOf<'monitor.checked'>): string {
     content_type: response?.contentType,
     server: response?.server,
     cache: response?.cache,
-    headers: response?.headers,
+    error_type: errorTypeOf(data),
+    headers: response?.headers === undefined ? undefined : withCanonicalNames(response.headers),
     body: response?.body === undefined ? undefined : bodyOf(response.body),
   };
   return storableJson(JSON.stringify(row));
+}
+
+/** The error of a check that succeeded, but above a critical limit. */
+const tooSlow = / took \S+, limit \S+$/;
+
+/**
+ *     check                                             error_type   success
+ *     succeeded, however slow                           null         true
+ *     status 2xx, but the body did not arrive in full   READ_ERROR   false
+ *     any other failure                                 HTTP_ERROR   false
+ */
+function errorTypeOf({ ok, error, status, response }: EventOf<'monitor.checked'>['data']): 'HTTP_ERROR' | 'READ_ERROR' | null {
+  if (ok || tooSlow.test(error ?? '')) return null;
+  return response !== null && status !== null && status >= 200 && status < 300 ? 'READ_ERROR' : 'HTTP_ERROR';
+}
+
+/** `Content-Type`, as programs in Go write it. */
+function withCanonicalNames(headers: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
+  const canonical = (name: string) => name.replace(/(?<=^|-)[a-z]/g, (letter) => letter.toUpperCase());
+  return Object.fromEntries(Object.entries(headers).map(([name, value]) => [canonical(name), value]));
 }
 
 /** Deeper values exceed the stack of the database. */

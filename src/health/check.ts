@@ -49,6 +49,8 @@ export interface MonitorTarget {
   readonly redirects: number;
   /** Whether the result contains headers and the first 64 KiB of the body. */
   readonly includesResponse: boolean;
+  /** Whether it contains the headers in any case, without secrets. */
+  readonly includesHeaders?: boolean;
 }
 
 /** Result of a check: the data of `validation.recorded` without the backend. */

@@ -8,6 +8,7 @@ import type { Attempt } from './attempt.ts';
 import { checkLimits, type FullResult } from './check.ts';
 import type { Evaluation } from './conditions.ts';
 import { readText } from './http-body.ts';
+import { headersWithoutSecrets } from './response-headers.ts';
 
 /** Ends the attempt with the response. */
 export function readTransfer(attempt: Attempt, response: IncomingMessage, { failure, body }: Evaluation): void {
@@ -49,13 +50,20 @@ export function readTransfer(attempt: Attempt, response: IncomingMessage, { fail
     endIfComplete();
   });
   // Also for an attempt that fails while it reads.
-  attempt.atEnd(() => attempt.found({ response: describe(response, bytes, included?.subarray(0, includedBytes)) }));
+  attempt.atEnd(() =>
+    attempt.found({ response: describe(response, bytes, included?.subarray(0, includedBytes), attempt.target.monitor?.includesHeaders) }),
+  );
 }
 
 /** Length of a header in the result. */
 const headerCharactersMax = 200;
 
-function describe({ headers }: IncomingMessage, bytes: number, text: Buffer | undefined): NonNullable<FullResult['response']> {
+function describe(
+  { headers }: IncomingMessage,
+  bytes: number,
+  text: Buffer | undefined,
+  includesHeaders = false,
+): NonNullable<FullResult['response']> {
   const header = (name: string) => {
     const value = headers[name];
     return value === undefined ? null : truncateText(String(value), headerCharactersMax);
@@ -65,6 +73,7 @@ function describe({ headers }: IncomingMessage, bytes: number, text: Buffer | un
     contentType: header('content-type'),
     server: header('server'),
     cache: header('x-cache') ?? header('cf-cache-status'),
+    ...(includesHeaders && { headers: headersWithoutSecrets(headers) }),
     ...(text !== undefined && {
       headers: Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, String(value)])),
       // Without a character that is cut off.

@@ -22,6 +22,11 @@ export function monitorTarget(settings: MonitorSettings): CheckTarget {
     expectedStatus: settings.expected_status.map(statusRange),
     ...conditionsIn(settings),
     verifyTls: settings.verify_tls,
-    monitor: { ...(body !== undefined && { body }), redirects: settings.redirects, includesResponse: settings.include_response },
+    monitor: {
+      ...(body !== undefined && { body }),
+      redirects: settings.redirects,
+      includesResponse: settings.include_response,
+      includesHeaders: settings.include_headers === true,
+    },
   };
 }

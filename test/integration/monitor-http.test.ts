@@ -45,6 +45,8 @@ test('a request has the configured method, headers and body, and the result the 
   assert.match(requests[1] ?? '', /^GET \/api\?x=1 [^@]+\r\nAuthorization: Basic dXNlcjpwYXNzIHdvcmQ=\r\n/);
   const complete = await runMonitor(`${url}/api?x=1`, { include_response: true });
   assert.deepEqual([complete.response?.body, complete.response?.headers?.['set-cookie']], ['ready', 'a=1,b=2']);
+  const { response: head } = await runMonitor(`${url}/api?x=1`, { include_headers: true });
+  assert.deepEqual([head?.body, head?.headers], [undefined, { ...complete.response?.headers, 'set-cookie': '[redacted]' }]);
   await allClosed();
 });
 

@@ -103,6 +103,7 @@ const restricted: readonly RestrictedSetting[] = [
   { setting: 'expected_json', schemes: http, isUsed: ({ expected_json: values }) => values !== undefined },
   { setting: 'conditions', schemes: http, isUsed: ({ conditions }) => conditions !== undefined },
   { setting: 'include_response', schemes: http, isUsed: ({ include_response: isIncluded }) => isIncluded },
+  { setting: 'include_headers', schemes: http, isUsed: ({ include_headers: isIncluded }) => isIncluded === true },
   { setting: 'verify_tls', schemes: tls, isUsed: ({ verify_tls: isVerified }) => !isVerified },
   { setting: 'certificate_expiry', schemes: tls, isUsed: ({ certificate_expiry: expiry }) => expiry !== undefined },
 ];

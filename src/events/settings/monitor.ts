@@ -95,6 +95,8 @@ export const monitorSettings = z.strictObject({
   certificate_expiry: duration(0).optional(),
   /** http and https: whether results contain headers and the first 64 KiB of the body. */
   include_response: z.boolean().default(false),
+  /** http and https: whether results contain the headers, without the values of cookies and credentials. Default false. */
+  include_headers: z.boolean().optional(),
   /** Durations above which the monitor is degraded. */
   warning: phaseLimits.default({}),
   /** Durations above which a check counts as failed. */

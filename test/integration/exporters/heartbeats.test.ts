@@ -5,7 +5,9 @@ import type { NewEvent } from '../../../src/events/event.ts';
 import type { EventLog } from '../../../src/log/log.ts';
 import { openMemoryLog } from '../../../src/log/memory-log.ts';
 import type { Postgres } from '../../../src/platform/postgres.ts';
+import { evaluate } from '../../../src/projections/monitors.ts';
 import { createDatabase, gained, resultOf, startExport } from '../../support/exported-log.ts';
+import { monitor } from '../../support/given-monitors.ts';
 import { type PostgresServer, postgresMissing, startPostgres } from '../../support/postgres-server.ts';
 import { until } from '../../support/until.ts';
 
@@ -41,7 +43,7 @@ describe('export of results', { skip: postgresMissing, timeout: 240_000 }, () =>
     const log = await logOf(
       gained(1, today - hourMs),
       resultOf('1', today, {
-        response: { ...response, headers: { etag: '1' }, body: '{"state":"up\\u0000"}' },
+        response: { ...response, headers: { 'content-length': '1' }, body: '{"state":"up\\u0000"}' },
         certificateExpiresAt: today,
       }),
       resultOf('2', today, { ok: false, error: long, status: null, dnsUs: 700, response: null }),
@@ -68,13 +70,13 @@ describe('export of results', { skip: postgresMissing, timeout: 240_000 }, () =>
           dns_lookup_ms: 1,
           tcp_connect_ms: 3,
           tls_handshake_ms: null,
-          time_to_first_byte_ms: 8,
+          time_to_first_byte_ms: 13,
           warning_threshold_ms: 500,
           critical_threshold_ms: 2_000,
           error_type: null,
           error_message: null,
           raw_request_headers: null,
-          raw_response_headers: { etag: '1' },
+          raw_response_headers: { 'Content-Length': '1' },
           raw_response_body: { state: 'up\ufffd' },
         },
         {
@@ -91,10 +93,10 @@ describe('export of results', { skip: postgresMissing, timeout: 240_000 }, () =>
           dns_lookup_ms: 1,
           tcp_connect_ms: 3,
           tls_handshake_ms: null,
-          time_to_first_byte_ms: 8,
+          time_to_first_byte_ms: null,
           warning_threshold_ms: 500,
           critical_threshold_ms: 2_000,
-          error_type: long.slice(0, 50),
+          error_type: 'HTTP_ERROR',
           error_message: long,
           raw_request_headers: null,
           raw_response_headers: null,
@@ -107,6 +109,25 @@ describe('export of results', { skip: postgresMissing, timeout: 240_000 }, () =>
       (await postgres.query("SELECT setval('api_heartbeats_id_seq', (SELECT COALESCE(MAX(id), 0) + 1 FROM api_heartbeats))")).length,
       1,
     );
+  });
+
+  test('success is a status 2xx however slow in api_heartbeats, and within the limits in opengslb_results', async (context) => {
+    await createDatabase(postgres, 3);
+    const slow = evaluate(monitor({ critical: { total: '5ms' } }), resultOf('1', today).data).error;
+    const log = await logOf(
+      gained(1, today - hourMs),
+      resultOf('1', today, { ok: false, error: slow, transferUs: 4_000 }),
+      resultOf('2', today, { ok: false, error: 'connection reset' }),
+      resultOf('3', today, { ok: false, error: 'status 503, expected 200-299', status: 503 }),
+    );
+    await startExport(context, { url: server.url, log }).finished();
+    const rows = await postgres.query(`select ok, success, error_type, error_message, time_to_first_byte_ms, first_byte_us
+      from api_heartbeats join opengslb_results on monitor = monitor_id::text order by monitor`);
+    assert.deepEqual(rows.map(Object.values), [
+      [false, true, null, null, 9, '8000'],
+      [false, false, 'READ_ERROR', 'connection reset', 13, '8000'],
+      [false, false, 'HTTP_ERROR', 'status 503, expected 200-299', 13, '8000'],
+    ]);
   });
 
   test('a result is written where the table says, once', async (context) => {

@@ -5,10 +5,12 @@
  *     column                         setting
  *     api_monitors.url, type         url: the type is its scheme if it has none
  *     api_monitors.headers, body     headers, body; a body that is no text is sent as JSON
- *     schedules.interval             interval, in seconds
+ *     schedules.interval             interval and timeout, in seconds
  *     schedules.thresholds_warning   warning.total, in milliseconds; 0: none
- *     schedules.thresholds_critical  critical.total; the timeout is at least as long
+ *     schedules.thresholds_critical  critical.total
  *     schedules.include_response_body  include_response, for http and https: other monitors can share the schedule
+ *
+ * As in UptimeOAgent, http and https follow 10 redirects, and their results contain the headers.
  */
 import { settingsProblems } from '../../../commands/configuration/monitors.ts';
 import { type MonitorSettings, monitorSettings } from '../../../events/settings/monitor.ts';
@@ -51,7 +53,6 @@ export function monitorsOfRows(rows: readonly MonitorRow[], isTaken: (id: string
   return { monitors, problems };
 }
 
-const timeoutMsDefault = 10_000;
 const nameCharactersMax = 100;
 
 /** Returns the reason if the row makes no sense. */
@@ -70,11 +71,11 @@ function settingsOf(row: MonitorRow): MonitorSettings | string {
     name: row.name?.trim().slice(0, nameCharactersMax) || undefined,
     url: completeUrl,
     interval: `${row.interval}s`,
-    timeout: `${Math.max(timeoutMsDefault, row.thresholds_critical ?? 0)}ms`,
+    timeout: `${row.interval}s`,
     method: row.method?.trim().toUpperCase() || 'GET',
     headers: { ...headers, ...(isJson && { 'Content-Type': 'application/json' }) },
     ...(body !== undefined && { body }),
-    include_response: row.include_response_body === true && /^https?:/i.test(completeUrl),
+    ...(/^https?:/i.test(completeUrl) && { redirects: 10, include_headers: true, include_response: row.include_response_body === true }),
     warning: limit(row.thresholds_warning),
     critical: limit(row.thresholds_critical),
   });

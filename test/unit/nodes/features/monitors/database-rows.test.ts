@@ -21,7 +21,15 @@ const read = (words: Partial<MonitorRow>) => monitorsOfRows([{ ...row, ...words 
 
 describe('rows of api_monitors', () => {
   it('have the settings of their schedule', () => {
-    const expected = monitor({ id: '7', name: 'Shop', interval: '30s', timeout: '10000ms', warning: { total: '500ms' } });
+    const expected = monitor({
+      id: '7',
+      name: 'Shop',
+      interval: '30s',
+      timeout: '30s',
+      redirects: 10,
+      include_headers: true,
+      warning: { total: '500ms' },
+    });
     assert.deepEqual(read({}), { monitors: [expected], problems: [] });
   });
 
@@ -37,7 +45,7 @@ describe('rows of api_monitors', () => {
       { headers: { 'content-type': 'text/a' } },
     ],
     ['a text as body', { method: 'POST', body: 'a=1', headers: { 'X-Size': 1 } }, { body: 'a=1', headers: { 'X-Size': '1' } }],
-    ['a critical limit above the timeout', { thresholds_critical: 20_000 }, { timeout: '20000ms', critical: { total: '20000ms' } }],
+    ['a critical limit', { thresholds_critical: 20_000 }, { timeout: '30s', critical: { total: '20000ms' } }],
     ['a long name', { name: 'x'.repeat(200) }, { name: 'x'.repeat(100) }],
   ] as const;
   for (const [name, words, expected] of accepted) {
