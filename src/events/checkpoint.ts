@@ -309,6 +309,14 @@ const version9 = {
   monitors: z
     .array(
       version4.monitors.unwrap().element.extend({
+        latest: z
+          .strictObject({
+            status: z.enum(['up', 'degraded', 'down', 'unknown']),
+            since: timestamp,
+            certificateExpiresAt: timestamp.nullable(),
+            notRun: z.strictObject({ checks: z.int().min(1), at: timestamp, reason: z.string() }).nullable(),
+          })
+          .optional(),
         pause: monitorPaused.data.omit({ monitor: true }).extend({ by: z.string().nullable() }).optional(),
       }),
     )

@@ -3,6 +3,7 @@
  * restart or another node repeats nothing, and a status that changed back meanwhile is not reported.
  */
 import { createHash } from 'node:crypto';
+import { isExpiryWarning } from '../projections/certificate-date.ts';
 import { type MonitorState, type Monitors, monitorStatusOf, type Tally } from '../projections/monitors.ts';
 
 export type NotifiedStatus = 'up' | 'degraded' | 'down' | 'removed';
@@ -48,14 +49,20 @@ export interface Change extends CurrentStatus {
  *     no            yes                   down            succeeded      no: it probably recovers
  *     no            yes                   up, degraded    succeeded      yes, unless too few results show whether it is slow
  *     no            yes                   up, degraded    failed         no: it is probably down soon
+ *
+ * The date of a certificate needs no further results. Checks that cannot run are reported as degraded, because receivers and the nodes of
+ * earlier releases know no status unknown; that ends no outage.
  */
-export function reportedStatus(monitor: MonitorState, token: number, isInMaintenance: boolean): CurrentStatus | undefined {
-  if (isInMaintenance || monitor.last?.token !== token) return undefined;
-  const { status, since, reason } = monitorStatusOf(monitor);
-  if (status === 'unknown' || monitor.availability.ok !== (status !== 'down')) return undefined;
-  if (status !== 'down' && monitor.speed.status === 'unknown') return undefined;
+export function reportedStatus(monitor: MonitorState, token: number, isInMaintenance: boolean, now?: number): CurrentStatus | undefined {
+  if (isInMaintenance) return undefined;
+  const { status, since, reason, basis, failing } = monitorStatusOf(monitor, now);
+  if (basis === 'blocked') return { status: 'degraded', since, reason, tooEarlyAfter: ['down'] };
+  if (monitor.last?.token !== token || status === 'unknown' || failing) return undefined;
+  if (basis === 'results' && (status === 'down' ? monitor.availability.ok : !isSpeedKnown(monitor.speed))) return undefined;
   return { status, since, reason, tooEarlyAfter: tooEarlyAfter(status, monitor) };
 }
+
+const isSpeedKnown = ({ status, ok, reason }: Tally): boolean => status !== 'unknown' || (!ok && isExpiryWarning(reason));
 
 /**
  * A node that takes over does not know the outage that another one reported, so one success is enough for its status, but not for a message:
@@ -70,7 +77,8 @@ function tooEarlyAfter(status: CurrentStatus['status'], { availability, speed, s
   const isConfirmed = ({ ok, run }: Tally) => ok && run >= settings.success_threshold;
   if (status === 'down') return [];
   const afterDown = isConfirmed(availability) ? [] : (['down'] as const);
-  return status === 'degraded' || isConfirmed(speed) ? afterDown : [...afterDown, 'degraded'];
+  // One result shows that a certificate was renewed.
+  return status === 'degraded' || isConfirmed(speed) || isExpiryWarning(speed.reason) ? afterDown : [...afterDown, 'degraded'];
 }
 
 /**

@@ -52,7 +52,7 @@ export function startNotifier(options: NotifierOptions): Notifier {
   function reportedStatuses(token: number): ReadonlyMap<string, CurrentStatus> {
     const statuses = new Map<string, CurrentStatus>();
     for (const [id, monitor] of monitors) {
-      const status = reportedStatus(monitor, token, isInMaintenance(monitor));
+      const status = reportedStatus(monitor, token, isInMaintenance(monitor), clock.now());
       if (status !== undefined) statuses.set(id, status);
     }
     return statuses;

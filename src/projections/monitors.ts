@@ -16,6 +16,16 @@
  *     healthy        unhealthy           degraded
  *     healthy        healthy, unknown    up
  *
+ * The status at a moment is the first that applies. Only the counted ones have thresholds:
+ *
+ *     results are overdue, or checks cannot run (`monitor-gaps.ts`)   unknown
+ *     counted as down                                                 down
+ *     down by the date of the certificate (`certificate-date.ts`)     down
+ *     counted as unknown                                              unknown
+ *     degraded by the date of the certificate                         degraded
+ *     counted as degraded, by other warnings than that date           degraded
+ *     otherwise                                                       up
+ *
  * A changed URL begins anew. So does a result under another lease token if other nodes may have run the checks for long:
  *
  *     lease token   since the first scheduled time without a result   counts
@@ -26,10 +36,11 @@
  * Maintenance is computed for a moment (`schedule.ts`) and never stored.
  */
 import type { DataOf, EventOf } from '../events/event.ts';
-import { formatTime } from '../events/format-time.ts';
 import { type MonitorSettings, type Phase, type PhaseLimits, phases } from '../events/settings/monitor.ts';
 import { durationMs, durationText } from '../events/values/duration.ts';
+import { certificateProblem, expiryWarning, isExpiryWarning } from './certificate-date.ts';
 import { applyThresholds, type SteadyStatus } from './hysteresis.ts';
+import { countNotRun, gapAt, interruptionMsMax, type NotRun } from './monitor-gaps.ts';
 import { scheduleOf } from './schedule.ts';
 
 /** A result without the response, which may be large. */
@@ -60,6 +71,8 @@ export interface MonitorState {
   readonly scheduledUntil: number;
   /** Checks that were missed since the monitor was defined first. */
   readonly missed: number;
+  /** Undefined: there was no event since the definition, or since a checkpoint of an earlier release. */
+  readonly latest?: Latest | undefined;
   /** The newest pause, which may have expired: see `activePause`. */
   readonly pause?: Pause | undefined;
 }
@@ -71,6 +84,13 @@ export interface Pause extends Omit<DataOf<'monitor.paused'>, 'monitor'> {
 
 export function activePause({ pause }: Pick<MonitorState, 'pause'>, now: number): Pause | undefined {
   return pause !== undefined && pause.until > now ? pause : undefined;
+}
+
+/** What the status needs besides the counts, as of the newest event. */
+interface Latest extends Pick<MonitorStatus, 'status' | 'since'> {
+  /** Kept while checks fail without a certificate. */
+  readonly certificateExpiresAt: number | null;
+  readonly notRun: NotRun | null;
 }
 
 /** id -> monitor. */
@@ -97,7 +117,9 @@ export function evolveMonitors(monitors: Monitors, event: MonitorEvent): void {
 
 function defined(before: MonitorState | undefined, { data, position, at }: EventOf<'monitor.defined'>): MonitorState {
   const definition = { position, definedAt: at, ...data };
-  if (before?.settings.url === data.settings.url) return { ...before, ...definition };
+  if (before?.settings.url === data.settings.url) {
+    return withLatest(before, { ...before, ...definition }, at, expiryOf(before), before.latest?.notRun ?? null);
+  }
   return {
     availability: unknownSince(at),
     speed: unknownSince(at),
@@ -115,8 +137,21 @@ function withPause({ pause: _earlier, ...monitor }: MonitorState, event: EventOf
   return { ...monitor, pause: { reason: event.data.reason, until: event.data.until, by: event.actor?.name ?? null } };
 }
 
-function missed(monitor: MonitorState, { data: { to, checks } }: EventOf<'monitor.missed'>): MonitorState {
-  return { ...monitor, scheduledUntil: Math.max(monitor.scheduledUntil, to), missed: monitor.missed + checks };
+function missed(monitor: MonitorState, { data, at }: EventOf<'monitor.missed'>): MonitorState {
+  const after = { ...monitor, scheduledUntil: Math.max(monitor.scheduledUntil, data.to), missed: monitor.missed + data.checks };
+  return withLatest(monitor, after, at, expiryOf(monitor), countNotRun(monitor.latest?.notRun ?? null, data));
+}
+
+/** A status that the event at `at` changed begins with it; any other keeps its beginning. */
+function withLatest(before: MonitorState, after: MonitorState, at: number, expiresAt: number | null, notRun: NotRun | null): MonitorState {
+  const earlier = monitorStatusOf(before, at);
+  const { status } = decideStatus(after, expiresAt, notRun, at);
+  return { ...after, latest: { status, since: status === earlier.status ? earlier.since : at, certificateExpiresAt: expiresAt, notRun } };
+}
+
+/** The expiry of the newest certificate; null: none is known. */
+export function expiryOf({ latest, last }: MonitorState): number | null {
+  return latest?.certificateExpiresAt ?? last?.certificateExpiresAt ?? null;
 }
 
 function checked(monitor: MonitorState, event: EventOf<'monitor.checked'>): MonitorState {
@@ -125,7 +160,7 @@ function checked(monitor: MonitorState, event: EventOf<'monitor.checked'>): Moni
   const { error, warning } = evaluate(monitor.settings, last);
   const availability = isOutdated ? unknownSince(event.at) : monitor.availability;
   const speed = isOutdated ? unknownSince(event.at) : monitor.speed;
-  return {
+  const after = {
     ...monitor,
     availability: counted(availability, error, event, monitor.settings),
     speed: error === null ? counted(speed, warning, event, monitor.settings) : speed,
@@ -133,12 +168,11 @@ function checked(monitor: MonitorState, event: EventOf<'monitor.checked'>): Moni
     lastPosition: event.position,
     scheduledUntil: Math.max(monitor.scheduledUntil, last.scheduledAt),
   };
+  const expiresAt = last.certificateExpiresAt ?? (last.ok || isOutdated ? null : expiryOf(monitor));
+  return withLatest(monitor, after, event.at, expiresAt, null);
 }
 
-/** After a longer interruption, the results of this node say nothing about the present. */
-const interruptionMsMax = 300_000;
-
-/** Implements the third truth table above. */
+/** Implements the last truth table above. */
 function isInterrupted({ settings, last }: MonitorState, { token, scheduledAt }: MonitorResult): boolean {
   if (last === null || last.token === token) return false;
   const expectedAt = scheduleOf(settings).next(last.scheduledAt) ?? last.scheduledAt;
@@ -176,16 +210,13 @@ const phaseNames = {
   total: 'check',
 } as const satisfies Record<Phase, string>;
 
-/** Remaining validity of the certificate that a `tls` monitor requires by default. */
-const certificateExpiryOfTls = '14d';
-
 /** Why a result counts as failed, or as slow; both null: neither. */
 export function evaluate(
-  { url, critical, warning, certificate_expiry: expiry = /^tls:/i.test(url) ? certificateExpiryOfTls : undefined }: MonitorSettings,
+  settings: MonitorSettings,
   result: MonitorResult,
 ): { readonly error: string | null; readonly warning: string | null } {
-  const error = result.ok ? exceeded(critical, result) : (result.error ?? 'failed');
-  return { error, warning: error === null ? (exceeded(warning, result) ?? expiring(expiry, result)) : null };
+  const error = result.ok ? exceeded(settings.critical, result) : (result.error ?? 'failed');
+  return { error, warning: error === null ? (exceeded(settings.warning, result) ?? expiryWarning(settings, result)) : null };
 }
 
 function exceeded(limits: PhaseLimits, result: MonitorResult): string | null {
@@ -198,11 +229,6 @@ function exceeded(limits: PhaseLimits, result: MonitorResult): string | null {
   return null;
 }
 
-function expiring(expiry: string | undefined, { certificateExpiresAt, startedAt }: MonitorResult): string | null {
-  if (expiry === undefined || certificateExpiresAt === null || certificateExpiresAt - startedAt >= durationMs(expiry)) return null;
-  return `certificate expires at ${formatTime(certificateExpiresAt)}`;
-}
-
 export const monitorStatuses = ['up', 'degraded', 'down', 'unknown'] as const;
 
 export interface MonitorStatus {
@@ -212,24 +238,45 @@ export interface MonitorStatus {
   readonly reason: string;
   /** Positions of the results that caused it. */
   readonly causes: readonly number[];
+  /** What decided it: the counted results, the date of the certificate, or a gap. */
+  readonly basis: 'results' | 'certificate' | 'overdue' | 'blocked';
+  /** The newest check failed, but too few did for the status down. */
+  readonly failing: boolean;
 }
 
-/** Implements the second truth table above. */
-export function monitorStatusOf({ availability, speed, last }: MonitorState): MonitorStatus {
+/** `now`: by default the time of the newest result, at which nothing is overdue. */
+export function monitorStatusOf(monitor: MonitorState, now: number = monitor.last?.startedAt ?? 0): MonitorStatus {
+  const { latest, availability, last, settings } = monitor;
+  const decided = decideStatus(monitor, expiryOf(monitor), latest?.notRun ?? null, now);
+  const { status, basis, causes } = decided;
+  const since = latest?.status === status ? latest.since : Math.max(decided.since, latest?.since ?? 0);
+  const failing = last !== null && !availability.ok && status !== 'down' && basis !== 'overdue' && basis !== 'blocked';
+  if (!failing || status === 'unknown') return { status, since, reason: decided.reason, causes, basis, failing };
+  const count = `${availability.against.length} of ${settings.failure_threshold} until down`;
+  const earlier = status === 'degraded' ? `; before, ${decided.reason}` : '';
+  return { status, since, reason: `the newest check failed (${count}): ${availability.reason}${earlier}`, causes, basis, failing };
+}
+
+/** Implements the second and third truth table above. */
+function decideStatus(monitor: MonitorState, expiresAt: number | null, notRun: NotRun | null, now: number): Omit<MonitorStatus, 'failing'> {
+  const { settings, availability, speed, last, lastPosition } = monitor;
+  const gap = gapAt(settings, last?.scheduledAt, notRun, now);
+  if (gap !== undefined) return { status: 'unknown', since: gap.since, causes: [], reason: gap.reason, basis: gap.kind };
   const { since, decidedBy: causes, reason } = availability;
+  const basis = 'results';
+  if (last === null) return { status: 'unknown', since, causes, basis, reason: 'not checked yet' };
+  if (availability.status === 'unhealthy') return { status: 'down', since, causes, basis, reason: `checks failed: ${reason}` };
+  const date = certificateProblem(settings, last, expiresAt, now);
+  if (date?.status === 'down') return { ...date, causes: [lastPosition], basis: 'certificate' };
   if (availability.status === 'unknown') {
-    return { status: 'unknown', since, causes, reason: last === null ? 'not checked yet' : `too few results; the last failure: ${reason}` };
+    return { status: 'unknown', since, causes, basis, reason: `too few results; the last failure: ${reason}` };
   }
-  if (availability.status === 'unhealthy') return { status: 'down', since, causes, reason: `checks failed: ${reason}` };
-  if (speed.status !== 'unhealthy') {
-    // A recovery from degraded is newer than that from down.
-    const newest = speed.since > since && speed.status === 'healthy' ? speed : availability;
-    return { status: 'up', since: newest.since, causes: newest.decidedBy, reason: 'checks succeed' };
+  if (date !== undefined) return { ...date, causes: [lastPosition], basis: 'certificate', reason: `checks succeed, but ${date.reason}` };
+  if (speed.status === 'unhealthy' && !isExpiryWarning(speed.reason)) {
+    const slow = `checks succeed, but ${speed.reason}`;
+    return { status: 'degraded', since: Math.max(since, speed.since), causes: speed.decidedBy, basis, reason: slow };
   }
-  return {
-    status: 'degraded',
-    since: Math.max(since, speed.since),
-    causes: speed.decidedBy,
-    reason: `checks succeed, but ${speed.reason}`,
-  };
+  // A recovery from degraded is newer than that from down.
+  const newest = speed.since > since && speed.status === 'healthy' ? speed : availability;
+  return { status: 'up', since: newest.since, causes: newest.decidedBy, basis, reason: 'checks succeed' };
 }

@@ -30,6 +30,9 @@ export interface ScheduledTimes {
 /** Scheduled times of a cron expression that are counted: each takes a tenth of a millisecond. */
 export const countedMax = 1_000;
 
+/** An extra check needs its timeout before the next scheduled one, but at most this: a timeout may be as long as the interval. */
+export const extraCheckMsMax = 60_000;
+
 const intervalDefault = '60s';
 
 export type Timing = Pick<MonitorSettings, 'id' | 'interval' | 'cron' | 'time_zone'>;

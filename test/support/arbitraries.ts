@@ -371,6 +371,12 @@ const checkpoint = record({
       lastPosition: fc.nat(),
       scheduledUntil: moment,
       missed: fc.nat(),
+      latest: record({
+        status: fc.constantFrom('up', 'degraded', 'down', 'unknown'),
+        since: moment,
+        certificateExpiresAt: fc.option(moment),
+        notRun: fc.option(record({ checks: fc.integer({ min: 1 }), at: moment, reason: sentence(200) })),
+      }),
     }),
     { maxLength: 3, selector: ({ settings }) => settings.id },
   ),

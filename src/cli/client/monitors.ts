@@ -28,6 +28,8 @@ const monitorShape = z.looseObject({
   status: z.string(),
   since: z.string(),
   reason: z.string(),
+  /** Missing in earlier releases. */
+  failing: z.boolean().optional(),
   maintenance: z.boolean(),
   pause: pauseShape.optional(),
   last: recordedShape.nullable(),

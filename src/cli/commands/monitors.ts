@@ -57,13 +57,14 @@ export function monitorRows({ monitors, lease, webhooks }: ShownMonitors): strin
     statusText(monitor),
     minuteOf(monitor.since),
     monitor.last === null ? '' : `${monitor.last.timings.total.toFixed(1)} ms`,
-    monitor.status === 'up' ? '' : plain(monitor.reason),
+    monitor.status === 'up' && monitor.failing !== true ? '' : plain(monitor.reason),
   ]);
   return [...note, columns(['id', 'name', 'status', 'since', 'last check', 'details'], rows)].join('\n');
 }
 
-function statusText({ status, maintenance, pause }: ShownMonitor): string {
-  const text = status === 'up' ? style.good(status) : status === 'down' ? style.bad(status) : style.odd(plain(status));
+function statusText({ status, failing, maintenance, pause }: ShownMonitor): string {
+  const word = failing === true ? `${status}, failing` : status;
+  const text = word === 'up' ? style.good(word) : word === 'down' ? style.bad(word) : style.odd(plain(word));
   if (pause) return `${text}, paused until ${minuteOf(pause.until)} (${plain(pause.reason)})`;
   return maintenance ? `${text}, maintenance` : text;
 }

@@ -4,7 +4,7 @@ import type { MonitorSettings } from '../../events/settings/monitor.ts';
 import { checkProtocols, checkTypes, monitorSchemes } from '../../events/values/check-types.ts';
 import { durationMs } from '../../events/values/duration.ts';
 import { getOrCreate } from '../../projections/endpoint.ts';
-import { cronProblem, intervalMsOf } from '../../projections/schedule.ts';
+import { cronProblem, extraCheckMsMax, intervalMsOf } from '../../projections/schedule.ts';
 import { type ConfigurationPath, type ConfigurationProblem, error, repeated, warning } from './problem.ts';
 
 export function* monitorNodeProblems(configuration: Configuration): Iterable<ConfigurationProblem> {
@@ -59,7 +59,10 @@ export function* settingsProblems(
     yield error([...path, 'time_zone'], 'applies only to cron', 'remove it, or use cron instead of interval');
   }
   const { retry_interval: retry, timeout } = settings;
-  if (retry !== undefined && cron === undefined && durationMs(retry) + durationMs(timeout) >= intervalMsOf(settings)) {
+  const intervalMs = intervalMsOf(settings);
+  // A value equal to the interval turns retries off.
+  const isRetried = retry !== undefined && cron === undefined && durationMs(retry) !== intervalMs;
+  if (isRetried && durationMs(retry) + Math.min(durationMs(timeout), extraCheckMsMax) >= intervalMs) {
     const message = `has no effect: a retry after ${retry} with a timeout of ${timeout} would not end before the next check`;
     yield error([...path, 'retry_interval'], message, 'shorten retry_interval or timeout, or lengthen interval');
   }

@@ -60,8 +60,8 @@ export const monitorSettings = z.strictObject({
   /** Interval between checks, at least 1s. Default 60s, if there is no `cron`. */
   interval: duration(1_000).optional(),
   /**
-   * Time until a further check after a result that contradicts whether the monitor is down, at least 1s. It runs only if its `timeout`
-   * ends before the next scheduled check. Default: no further check.
+   * Time until a further check after a result that contradicts whether the monitor is down, at least 1s. It runs only if it can end before
+   * the next scheduled check; a value equal to `interval` turns it off. Default: 1m if checks are at least 5m apart; otherwise no further check.
    */
   retry_interval: duration(1_000).optional(),
   /** Times of the checks as a cron expression, instead of `interval`. */

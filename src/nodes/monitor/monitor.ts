@@ -21,9 +21,10 @@ export function startMonitor(options: NodeOptions): Promise<MonitorNode> {
     const exports = prepareExports(options.configuration);
     const data = { folder: resolve(settings.data_dir), nodeId: settings.node_id, firstNeeded: exports.firstNeeded };
     const { node, configure, serve, reportReady } = await runner.open(data);
+    const startedAt = Math.floor(node.world.clock.now());
     await configure();
 
-    const { lease } = await setupMonitors(node, settings);
+    const { lease } = await setupMonitors(node, settings, startedAt);
     setupExports(node, exports);
     node.metrics(withoutLogHead);
 

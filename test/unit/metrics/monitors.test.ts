@@ -18,7 +18,7 @@ it('exposes the metrics of docs/metrics.md, otherwise only those of an overwatch
   const engine = createEngine({ clock, random: () => 0, log }, listeners, () => {});
   const webhook = { name: 'chat', template: 'slack', accepted: 4, failed: 2, error: undefined, retryAt: 0, waiting: 1 } as const;
   let isActive = true;
-  const node = { isActive: () => isActive, isInMaintenance: () => false, webhooks: () => [webhook] };
+  const node = { now: () => clock.now(), isActive: () => isActive, isInMaintenance: () => false, webhooks: () => [webhook] };
   const metrics = createMetrics({ engine, log, version: '1.2.3' });
   metrics.add((exposition) => monitorMetrics(exposition, { ...node, engine }));
   metrics.add((exposition) => exportMetrics(exposition, () => []));

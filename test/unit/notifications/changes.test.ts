@@ -5,10 +5,14 @@ import type { NewEvent } from '../../../src/events/event.ts';
 import { type CurrentStatus, changeOf, changesOf, reportedStatus, type SentStatus } from '../../../src/notifications/changes.ts';
 import type { MonitorState } from '../../../src/projections/monitors.ts';
 import { at, stateOf } from '../../support/given.ts';
-import { monitorChecked, monitorDefined, shop } from '../../support/given-monitors.ts';
+import { monitorChecked, monitorDefined, monitorMissed, shop } from '../../support/given-monitors.ts';
 
 const limits = { failure_threshold: 2, success_threshold: 2, warning: { total: '500ms' } };
 const [ok, failed, slow] = [monitorChecked('ok'), monitorChecked('failed'), monitorChecked('ok', { totalUs: 600_000 })];
+
+const tls = monitorDefined({ url: 'tls://shop.example.com' });
+const expiring = monitorChecked('ok', { certificateExpiresAt: 60_000 });
+const notPermitted = monitorMissed({ reason: 'this machine does not permit ICMP' });
 
 describe('reported status', () => {
   const token = 1;
@@ -23,13 +27,17 @@ describe('reported status', () => {
     ['up, but the last check failed', [ok, failed], undefined],
     ['degraded', [slow, slow], 'degraded'],
     ['too few results to know whether it is slow', [slow], undefined],
+    ['one result with a certificate that expires soon', [tls, expiring], 'degraded'],
+    ['the certificate expires between checks', [tls, expiring], 'down', { now: 61_000 }],
+    ['results are overdue', [failed, failed], undefined, { now: 3_600_000 }],
+    ['checks cannot run', [notPermitted], 'degraded'],
   ];
   for (const [name, events, expected, words = {}] of table) {
     test(name, () => {
       const recorded = [monitorDefined(limits), ...events].map((event, index) => at(1_000 * (index + 1), event));
       const monitor = stateOf(...recorded).monitors.get(shop) as MonitorState;
-      const options = { isInMaintenance: false, token, ...words };
-      assert.equal(reportedStatus(monitor, options.token, options.isInMaintenance)?.status, expected);
+      const options = { isInMaintenance: false, token, now: 10_000, ...words };
+      assert.equal(reportedStatus(monitor, options.token, options.isInMaintenance, options.now)?.status, expected);
     });
   }
 });
@@ -62,6 +70,8 @@ describe('change', () => {
     ['down', [slow, slow], 'degraded'],
     ['degraded', [ok], undefined],
     ['degraded', [ok, ok], 'up'],
+    ['degraded', [tls, expiring, ok], 'up'],
+    ['down', [notPermitted], undefined],
   ] as const;
   for (const [status, results, expected] of recoveries) {
     test(`after another node reported ${status}, and ${results.length} results: ${expected}`, () => {

@@ -77,10 +77,75 @@ describe('status of monitors', () => {
       status: 'degraded',
       since: 5_000,
       causes: [3, 4, 5],
+      basis: 'results',
+      failing: false,
       reason: 'checks succeed, but check took 600ms, limit 500ms',
     });
     const recovering = statusAfter(limited, failed, failed, failed, ok);
     assert.deepEqual([recovering.reason, recovering.causes], ['checks failed: status 500, expected 200-299', [2, 3, 4]]);
+  });
+});
+
+describe('status of monitors at a moment', () => {
+  const expiresAt = 30 * dayMs;
+  const daily = (words = {}) => monitorDefined({ url: 'tls://shop.example.com', cron: '0 0 * * *', ...words });
+  /** A result at the beginning of a day. */
+  const on = (day: number, words = {}, result: 'ok' | 'failed' = 'ok') => {
+    const time = day * dayMs;
+    return at(time, monitorChecked(result, { scheduledAt: time, startedAt: time, certificateExpiresAt: expiresAt, ...words }));
+  };
+  const refused = (day: number) => on(day, { error: 'refused', certificateExpiresAt: null }, 'failed');
+  const expired = (day: number) => on(day, { error: 'certificate expired' }, 'failed');
+  const renewed = (day: number) => on(day, { certificateExpiresAt: 120 * dayMs });
+  const notRun = (day: number, reason = 'this machine has no memory left') =>
+    at(day * dayMs, monitorMissed({ from: day * dayMs, to: day * dayMs, checks: 1, reason }));
+  const soon = 'checks succeed, but certificate expires at 1970-01-31T00:00:00.000Z';
+  const over = 'certificate expired at 1970-01-31T00:00:00.000Z';
+  const blocked = 'checks cannot run: this machine has no memory left';
+  const overdue = 'checks are overdue: this node has no result since 1970-01-02T00:00:00.000Z';
+  const minutes = (count: number) => (count * 60_000) / dayMs;
+  const table = [
+    ['a certificate that is valid for long', {}, [on(1)], 1.5, ['up', 1, 'checks succeed']],
+    ['one result with a certificate that expires soon', {}, [on(20)], 20, ['degraded', 20, soon]],
+    ['the warning begins between checks', { certificate_expiry: '12h' }, [on(29)], 29.75, ['degraded', 29.5, soon]],
+    ['the expiry passes between checks', {}, [on(29)], 30 + minutes(1), ['down', 30, over]],
+    ['the expiry passes after a check without a certificate', {}, [on(28), refused(29)], 30 + minutes(1), ['down', 30, over]],
+    ['the expiry passes without verify_tls', { verify_tls: false }, [on(30)], 30.5, ['degraded', 30, `checks succeed, but ${over}`]],
+    ['the date does not matter', { verify_tls: false, url: 'https://shop.example.com/' }, [on(30)], 30.5, ['up', 30, 'checks succeed']],
+    ['a check accepted an expired certificate', { url: 'https://shop.example.com/' }, [on(31)], 31, ['up', 31, 'checks succeed']],
+    ['one check fails by the date', {}, [expired(31)], 31, ['down', 31, 'checks failed: certificate expired']],
+    [
+      'further ones keep the beginning',
+      {},
+      [expired(31), expired(32), expired(33)],
+      33,
+      ['down', 31, 'checks failed: certificate expired'],
+    ],
+    ['one result with a renewed certificate', {}, [on(20), on(21), on(22), renewed(23)], 23, ['up', 23, 'checks succeed']],
+    ['the newest check failed', {}, [on(1), refused(2)], 2, ['up', 1, 'the newest check failed (1 of 3 until down): refused']],
+    ['a result is late', {}, [on(1)], 2 + minutes(5), ['up', 1, 'checks succeed']],
+    ['a result is overdue', { timeout: '1m' }, [on(1)], 2 + minutes(7), ['unknown', 2 + minutes(6), overdue]],
+    ['a result after a gap', {}, [on(1), on(5)], 5, ['up', 5, 'checks succeed']],
+    ['the first check cannot run', {}, [notRun(1)], 1, ['unknown', 0, blocked]],
+    ['the first check was late', {}, [notRun(1, 'the node was stopped or busy')], 1, ['unknown', 0, 'not checked yet']],
+    ['one check cannot run', {}, [on(1), notRun(2)], 2, ['up', 1, 'checks succeed']],
+    ['one check cannot run, and the result is overdue', {}, [on(1), notRun(2)], 2.5, ['unknown', 2, blocked]],
+    ['enough checks cannot run', { failure_threshold: 1 }, [on(1), notRun(2)], 2, ['unknown', 2, blocked]],
+    ['a check runs again', {}, [notRun(1), on(2)], 2, ['up', 2, 'checks succeed']],
+  ] as const;
+  for (const [name, settings, events, day, [status, sinceDay, reason]] of table) {
+    it(`${name}: ${status}`, () => {
+      const found = monitorStatusOf(stateOf(at(0, daily(settings)), ...events).monitors.get(shop) as MonitorState, day * dayMs);
+      assert.deepEqual([found.status, found.since, found.reason], [status, Math.round(sinceDay * dayMs), reason]);
+    });
+  }
+
+  it('is failing from the first failed check until the status is down, or a check succeeds', () => {
+    const series = [[], [failed], [ok], [ok, failed], [ok, failed, ok], [ok, failed, failed, failed]];
+    assert.deepEqual(
+      series.map((results) => statusAfter(limited, ...results).failing),
+      [false, true, false, true, false, false],
+    );
   });
 });
 

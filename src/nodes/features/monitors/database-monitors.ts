@@ -20,6 +20,8 @@ import { watchOldAgents } from './old-agents.ts';
 const timeoutMs = 5_000;
 /** Time from the first change to the reload: changes of several rows lead to one. Later changes do not delay it. */
 const settleMs = 200;
+/** Time until the next attempt after a failed one, if `reloadMs` is longer. */
+const retryMs = 5_000;
 const secretsBytesMax = 256 * 1024 * 1024;
 /** Rows with problems that are logged at once; the others are counted. */
 const problemsLoggedMax = 20;
@@ -38,6 +40,8 @@ export interface DatabaseMonitors {
   readonly secrets: () => ReadonlyMap<string, string>;
   /** Loads the monitors now. Never rejects. */
   reload(): Promise<void>;
+  /** Loads them now if the last attempt failed: there is a sign that the database answers again. */
+  reloadIfFailed(): void;
   stop(): Promise<void>;
 }
 
@@ -121,10 +125,15 @@ export async function followDatabaseMonitors(node: Node, options: DatabaseMonito
     }
   }
 
+  function nextDelayMs(): number {
+    if (isChanged) return settleMs;
+    return failure === undefined ? reloadMs : Math.min(reloadMs, retryMs);
+  }
+
   /** Attempts are sequential. */
   let last = Promise.resolve();
   const reload = () => {
-    last = last.then(() => (isStopped ? undefined : attempt())).finally(() => schedule(isChanged ? settleMs : reloadMs));
+    last = last.then(() => (isStopped ? undefined : attempt())).finally(() => schedule(nextDelayMs()));
     return last;
   };
   function schedule(delayMs: number): void {
@@ -145,7 +154,10 @@ export async function followDatabaseMonitors(node: Node, options: DatabaseMonito
     await stop();
     throw failure;
   }
-  return { secrets: () => secrets, reload, stop };
+  const reloadIfFailed = () => {
+    if (failure !== undefined) schedule(0);
+  };
+  return { secrets: () => secrets, reload, reloadIfFailed, stop };
 }
 
 const storedShape = z.record(z.string().regex(redactedSecret), z.string());

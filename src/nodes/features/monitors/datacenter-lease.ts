@@ -1,7 +1,8 @@
 /** The lease that allows one node of a datacenter at a time to run the monitors. */
 import type { Configuration } from '../../../events/settings/configuration.ts';
-import type { LeaseKeeper } from '../../../leases/lease-keeper.ts';
+import type { LeaseKeeper, LeaseSource } from '../../../leases/lease-keeper.ts';
 import { datacenterLease } from '../../../leases/lease-store.ts';
+import { leaseStoreOf } from '../../../leases/open-lease-store.ts';
 import type { Node } from '../../node.ts';
 import { openNodeLeases } from '../leases/node-leases.ts';
 import type { RunnerTerm } from './runner.ts';
@@ -16,14 +17,26 @@ export interface DatacenterLease extends LeaseKeeper {
 export async function holdDatacenterLease(
   node: Node,
   settings: NonNullable<Configuration['monitor']>,
+  startedAt: number,
   onTerm: (term: RunnerTerm | undefined) => void,
 ): Promise<DatacenterLease> {
   const lease = datacenterLease(settings.datacenter);
-  const leases = openNodeLeases(node, { ...node.configuration, ...settings.lease });
-  const keeper = await leases.hold(lease, { onGained: onTerm, onLost: () => onTerm(undefined) });
+  const leaseSettings = { ...node.configuration, ...settings.lease };
+  const leases = openNodeLeases(node, leaseSettings);
+  let othersUntil = leaseStoreOf(leaseSettings) === 'local' ? 0 : startedAt;
+  const store: LeaseSource = {
+    release: (term) => leases.store.release(term),
+    async acquire(request) {
+      const answer = await leases.store.acquire(request);
+      if (!answer.isHolder) othersUntil = node.world.clock.now();
+      return answer;
+    },
+  };
+  const onGained = (term: RunnerTerm) => onTerm({ ...term, othersUntil });
+  const keeper = await leases.hold(lease, { store, onGained, onLost: () => onTerm(undefined) });
   node.onStop(() => keeper.stop());
   const status = keeper.status();
-  if ('term' in status) onTerm(status.term);
+  if ('term' in status) onGained(status.term);
   return {
     ...keeper,
     readNote: () => leases.store.readNote(lease),

@@ -12,6 +12,7 @@ import { webhookMetrics } from '../../webhooks.ts';
 
 export interface MonitorMetricsOptions {
   readonly engine: Engine;
+  readonly now: () => number;
   /** Whether this node runs the monitors. */
   readonly isActive: () => boolean;
   readonly isInMaintenance: (monitor: MonitorState) => boolean;
@@ -82,7 +83,7 @@ export function startDelayMetric(exposition: Exposition): (lateMs: number) => vo
 function gaugesOfMonitors(
   exposition: Exposition,
   { state }: Engine,
-  { isActive, isInMaintenance }: Pick<MonitorMetricsOptions, 'isActive' | 'isInMaintenance'>,
+  { now, isActive, isInMaintenance }: Pick<MonitorMetricsOptions, 'now' | 'isActive' | 'isInMaintenance'>,
 ): void {
   function* each(samplesOf: (monitor: MonitorState, id: string) => Iterable<Sample>): Iterable<Sample> {
     if (!isActive()) return;
@@ -94,7 +95,7 @@ function gaugesOfMonitors(
 
   exposition.gauge(
     { name: 'monitor_status', help: 'Always 1; status is up, degraded, down or unknown.', labels: ['monitor', 'name', 'status'] },
-    () => each((monitor, id) => [[1, id, monitor.settings.name ?? id, monitorStatusOf(monitor).status]]),
+    () => each((monitor, id) => [[1, id, monitor.settings.name ?? id, monitorStatusOf(monitor, now()).status]]),
   );
   exposition.gauge({ name: 'monitor_maintenance', help: '1 during a maintenance window or a pause.', labels: ['monitor'] }, () =>
     each((monitor, id) => [[Number(isInMaintenance(monitor)), id]]),

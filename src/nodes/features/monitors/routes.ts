@@ -43,6 +43,7 @@ const monitorSchema = z.strictObject({
   status: z.enum(monitorStatuses),
   since: timestamp,
   reason: z.string().describe('Reason of the status, as a sentence.'),
+  failing: z.boolean().describe('Whether the newest check failed, although too few did for the status down.'),
   causes: z.array(z.int()).describe('Positions of the results that caused it.'),
   maintenance: z.boolean().describe('Whether a maintenance window or a pause suppresses notifications now.'),
   pause: pauseSchema,
@@ -107,7 +108,7 @@ export function monitorRoutes(api: Api, context: RouteContext, access: MonitorAc
   const { engine, generatedAt } = context;
   const { state } = engine;
   const encode = (id: string, monitor: MonitorState) => ({
-    ...encodeMonitor(id, monitor, access.isInMaintenance(monitor)),
+    ...encodeMonitor(id, monitor, access.isInMaintenance(monitor), context.clock.now()),
     pause: encodePause(monitor, context.clock),
   });
 
@@ -196,9 +197,14 @@ function isAbout({ type, data }: Event, id: string): boolean {
   return (type === 'monitor.checked' || type === 'monitor.missed') && data.monitor === id;
 }
 
-function encodeMonitor(id: string, monitor: MonitorState, maintenance: boolean): Omit<z.output<typeof monitorSchema>, 'pause'> {
+function encodeMonitor(
+  id: string,
+  monitor: MonitorState,
+  maintenance: boolean,
+  now: number,
+): Omit<z.output<typeof monitorSchema>, 'pause'> {
   const { source, settings, last, missed } = monitor;
-  const { status, since, reason, causes } = monitorStatusOf(monitor);
+  const { status, since, reason, failing, causes } = monitorStatusOf(monitor, now);
   return {
     id,
     name: settings.name ?? id,
@@ -208,6 +214,7 @@ function encodeMonitor(id: string, monitor: MonitorState, maintenance: boolean):
     status,
     since: formatTime(since),
     reason,
+    failing,
     causes: [...causes],
     maintenance,
     last: last === null ? null : encodeRecorded(monitor, last),

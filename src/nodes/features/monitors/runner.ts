@@ -5,11 +5,11 @@
  *     the check                                        event
  *     starts in time, and ends                         monitor.checked
  *     would start too late, or the node was stopped    monitor.missed, with all times that passed meanwhile
+ *     lacks a secret                                   monitor.missed
  *     fails because of this machine                    monitor.missed
  *     is cancelled, as its monitor changed             monitor.missed
  *
- * With `retry_interval`, a result that contradicts the status is followed by a further check (`retries.ts`), if that cannot delay the next
- * scheduled one.
+ * Further checks run between the scheduled ones, if they cannot delay the next (`extra-checks.ts`).
  *
  * A successful check above a critical limit is recorded as failed, so that status, log output, metrics and database agree.
  *
@@ -17,23 +17,24 @@
  */
 import type { NewEventOf } from '../../../events/event.ts';
 import type { MonitorSettings } from '../../../events/settings/monitor.ts';
-import { durationMs } from '../../../events/values/duration.ts';
 import type { CheckTarget, FullResult } from '../../../health/check.ts';
 import type { Checks } from '../../../health/check-kinds.ts';
 import { createSlots, type Lane, otherShare, type Ticket } from '../../../health/concurrency.ts';
 import { createControllers, createDispatcher } from '../../../health/dispatcher.ts';
 import { isWithoutResources } from '../../../health/failure-reasons.ts';
 import { createLateness, type Delay, lateMsMin } from '../../../health/lateness.ts';
-import { addResult, type CheckHistory, newHistory } from '../../../health/retries.ts';
+import type { CheckHistory } from '../../../health/retries.ts';
 import { createAgenda } from '../../../health/schedule.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import { evaluate } from '../../../projections/monitors.ts';
 import type { Schedule } from '../../../projections/schedule.ts';
+import { createExtraChecks, type ExtraTimes, extraTime } from './extra-checks.ts';
 
 export interface ScheduledMonitor {
   readonly id: string;
   readonly settings: MonitorSettings;
-  readonly target: CheckTarget;
+  /** Undefined: a secret is unknown. */
+  readonly target: CheckTarget | undefined;
   readonly schedule: Schedule;
   /** Time between two checks. */
   readonly intervalMs: number;
@@ -43,12 +44,17 @@ export interface ScheduledMonitor {
   readonly passes: boolean;
   /** The status before the next result. Default: unknown. */
   readonly availability?: CheckHistory['status'];
+  readonly definedAt: number;
+  /** The newest result; null: none. `isConfirmed`: it agrees with the status. */
+  readonly newest: { readonly at: number; readonly isConfirmed: boolean; readonly certificateExpiresAt: number | null } | null;
 }
 
 /** The part of a lease's term that matters here. */
 export interface RunnerTerm {
   readonly token: number;
   readonly beganAt: number;
+  /** Until this time, another node may have run the checks. Default: never. */
+  readonly othersUntil?: number;
 }
 
 export interface RunnerOptions {
@@ -72,14 +78,8 @@ export interface Runner {
   stop(): Promise<void>;
 }
 
-interface Job {
-  readonly monitor: ScheduledMonitor;
-  /** All scheduled times up to this one have their event. */
-  doneUntil: number;
+interface Job extends ExtraTimes {
   lane: Lane;
-  history?: CheckHistory;
-  /** A retry is due, if this is after `doneUntil`. */
-  retryAt: number;
   running: AbortController | undefined;
 }
 
@@ -93,6 +93,7 @@ const reasons = {
   busy: 'too many checks were running; see monitor.max_concurrent',
   changed: 'the monitor changed during the check',
   stopped: 'the node stopped during the check',
+  secret: 'this machine lacks a secret of the monitor: it is loaded when the database is reachable',
   stalled: 'the process stalled during the check',
 } as const;
 
@@ -104,6 +105,7 @@ export function createRunner({ clock, checks, maxConcurrent, record, started = (
   const runQueued = createDispatcher({ clock, agenda, slots, due: queue, start: run });
   const lateness = createLateness(clock, slots, ({ monitor }) => monitor.id);
   const controllers = createControllers();
+  const extras = createExtraChecks(clock);
   let term: RunnerTerm | undefined;
   let running = 0;
   let stopping: Promise<void> | undefined;
@@ -115,23 +117,15 @@ export function createRunner({ clock, checks, maxConcurrent, record, started = (
 
   /** Records the scheduled times for which it is too late, and returns the next one. */
   function nextTime(job: Job, reason: string): number | undefined {
-    const { schedule, intervalMs, target } = job.monitor;
+    const { schedule, intervalMs } = job.monitor;
     const missed = schedule.between(job.doneUntil, clock.now() - Math.min(lateMsMax, intervalMs / 2));
     if (missed !== undefined) {
       miss(job, missed.first, missed.last, missed.count, reason);
       job.doneUntil = missed.last;
+      extras.afterDelay(job);
     }
     const next = schedule.next(job.doneUntil);
-    const isRetried = job.retryAt > job.doneUntil && Math.max(job.retryAt, clock.now()) + target.timeoutMs < (next ?? Infinity);
-    return isRetried ? job.retryAt : next;
-  }
-
-  function planRetry(job: Job, ok: boolean, startedAt: number): void {
-    const { retry_interval: interval, failure_threshold: failure, success_threshold: success } = job.monitor.settings;
-    if (interval === undefined) return;
-    const now = clock.now();
-    job.history ??= newHistory(job.monitor.availability);
-    if (addResult(job.history, ok, now, { failure, success })) job.retryAt = Math.max(now, Math.round(startedAt + durationMs(interval)));
+    return extraTime(job, next ?? Infinity, clock.now()) ?? next;
   }
 
   function plan(job: Job): void {
@@ -149,7 +143,7 @@ export function createRunner({ clock, checks, maxConcurrent, record, started = (
 
   async function run(ticket: Ticket<Job>): Promise<void> {
     const job = ticket.item;
-    const { id, settings, target, intervalMs } = job.monitor;
+    const { id, settings, schedule, target, intervalMs } = job.monitor;
     const scheduledAt = nextTime(job, reasons.busy);
     const startedAt = clock.now();
     lateness.started(ticket, startedAt, Math.min(lateMsMin, intervalMs / 2));
@@ -158,13 +152,23 @@ export function createRunner({ clock, checks, maxConcurrent, record, started = (
       if (scheduledAt !== undefined) agenda.put(job, scheduledAt);
       return;
     }
+    const isExtra = scheduledAt === job.retryAt || scheduledAt === job.dateAt;
+    job.doneUntil = scheduledAt;
+    if (target === undefined) {
+      slots.free(ticket, 'normal');
+      miss(job, scheduledAt, scheduledAt, 1, reasons.secret);
+      extras.afterFault(job);
+      plan(job);
+      return;
+    }
     const { token } = term;
     const abort = controllers.take();
-    job.doneUntil = scheduledAt;
     job.running = abort;
     running += 1;
     started(startedAt - scheduledAt);
-    const { isStalled = false, ...measured } = await checks[target.type](target, abort.signal);
+    const leftMs = isExtra ? Math.ceil((schedule.next(startedAt) ?? Infinity) - startedAt) : Infinity;
+    const limited = leftMs < target.timeoutMs ? { ...target, timeoutMs: leftMs } : target;
+    const { isStalled = false, ...measured } = await checks[target.type](limited, abort.signal);
     const result = { scheduledAt, startedAt, token, ...measured };
     const { error } = evaluate(settings, result);
     running -= 1;
@@ -172,7 +176,8 @@ export function createRunner({ clock, checks, maxConcurrent, record, started = (
     job.lane = error === null ? 'passing' : 'other';
     slots.free(ticket, 'normal');
     const reason = missedReason(abort.signal, isStalled, measured);
-    if (reason === undefined) planRetry(job, error === null, startedAt);
+    if (reason === undefined) extras.afterResult(job, error === null, result);
+    else extras.afterFault(job);
     if (reason !== undefined && !abort.signal.aborted) lateness.lost(job, isStalled ? 'busy' : 'resources', intervalMs);
     controllers.free(abort);
     if (reason === undefined) record({ type: 'monitor.checked', data: { monitor: id, ...result, ok: error === null, error } });
@@ -201,9 +206,11 @@ export function createRunner({ clock, checks, maxConcurrent, record, started = (
       for (const monitor of monitors) {
         if (jobs.has(monitor.id)) continue;
         const doneUntil = Math.max(monitor.doneUntil, (term?.beganAt ?? 0) - 1);
-        const job: Job = { monitor, doneUntil, lane: monitor.passes ? 'passing' : 'other', retryAt: 0, running: undefined };
+        const job: Job = { monitor, doneUntil, lane: monitor.passes ? 'passing' : 'other', retryAt: 0, dateAt: 0, running: undefined };
         jobs.set(monitor.id, job);
-        if (term !== undefined) plan(job);
+        if (term === undefined) continue;
+        extras.begin(job, term);
+        plan(job);
       }
       runQueued();
     },
@@ -214,7 +221,9 @@ export function createRunner({ clock, checks, maxConcurrent, record, started = (
         cancelScheduled(job);
         if (next === undefined) continue;
         job.doneUntil = Math.max(job.doneUntil, next.beganAt - 1);
-        if (job.running === undefined) plan(job);
+        if (job.running !== undefined) continue;
+        extras.begin(job, next);
+        plan(job);
       }
       runQueued();
     },

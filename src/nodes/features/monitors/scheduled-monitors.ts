@@ -3,7 +3,7 @@ import { restoreSecrets } from '../../../configuration/secrets.ts';
 import type { MonitorSettings } from '../../../events/settings/monitor.ts';
 import type { CheckTarget } from '../../../health/check.ts';
 import { monitorTarget } from '../../../health/monitor-target.ts';
-import type { Monitors } from '../../../projections/monitors.ts';
+import { expiryOf, type Monitors } from '../../../projections/monitors.ts';
 import { intervalMsOf, type Schedule, scheduleOf } from '../../../projections/schedule.ts';
 import type { ScheduledMonitor } from './runner.ts';
 
@@ -16,18 +16,20 @@ export function scheduledMonitors(monitors: Monitors, secrets: Secrets): () => r
   return () => {
     const schedules = createSchedules();
     const now: typeof before = new Map();
-    for (const [id, { settings, definedAt, scheduledUntil, last, availability }] of monitors) {
+    for (const [id, monitor] of monitors) {
+      const { settings, definedAt, scheduledUntil, last, availability } = monitor;
       const known = before.get(id);
-      if (known?.settings === settings) {
+      if (known?.settings === settings && known.scheduled.target !== undefined) {
         now.set(id, known);
         continue;
       }
       const target = targetOf(settings, secrets);
-      if (target === undefined) continue;
       const timing = { schedule: schedules(settings), intervalMs: intervalMsOf(settings), doneUntil: Math.max(definedAt, scheduledUntil) };
+      const isConfirmed = availability.status === (availability.ok ? 'healthy' : 'unhealthy');
+      const newest = last === null ? null : { at: last.scheduledAt, isConfirmed, certificateExpiresAt: expiryOf(monitor) };
       now.set(id, {
         settings,
-        scheduled: { id, settings, target, ...timing, passes: last?.ok === true, availability: availability.status },
+        scheduled: { id, settings, target, ...timing, definedAt, newest, passes: last?.ok === true, availability: availability.status },
       });
     }
     before = now;

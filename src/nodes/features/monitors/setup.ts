@@ -24,7 +24,8 @@ import { logMonitors } from './status-changes.ts';
 
 type MonitorSection = NonNullable<Configuration['monitor']>;
 
-export async function setupMonitors(node: Node, settings: MonitorSection): Promise<Pick<MonitorAccess, 'lease'>> {
+/** `startedAt`: before the monitors of the configuration were defined. */
+export async function setupMonitors(node: Node, settings: MonitorSection, startedAt: number): Promise<Pick<MonitorAccess, 'lease'>> {
   const { engine, world, logger } = node;
   let keeper: DatacenterLease | undefined;
   let notifier: Notifier | undefined;
@@ -35,9 +36,15 @@ export async function setupMonitors(node: Node, settings: MonitorSection): Promi
   const isInMaintenance = createMaintenance(world.clock);
   node.metrics((exposition) => {
     checkStarted = startDelayMetric(exposition);
-    return monitorMetrics(exposition, { engine, isActive: () => 'term' in lease(), isInMaintenance, webhooks });
+    return monitorMetrics(exposition, {
+      engine,
+      now: () => world.clock.now(),
+      isActive: () => 'term' in lease(),
+      isInMaintenance,
+      webhooks,
+    });
   });
-  node.onChange(logMonitors(engine.state.monitors, logger));
+  node.onChange(logMonitors(engine.state.monitors, startedAt, logger));
 
   const secrets: Secrets = { get: (digest) => node.secrets.current.get(digest) ?? database?.secrets().get(digest) };
   const maxConcurrent = concurrentChecksWithinFileLimit(settings.max_concurrent, logger);
@@ -57,7 +64,10 @@ export async function setupMonitors(node: Node, settings: MonitorSection): Promi
   );
   node.onStart(async () => {
     const polled = shared.poll(pauses.poll);
-    keeper = await holdDatacenterLease(node, settings, runner.setTerm);
+    keeper = await holdDatacenterLease(node, settings, startedAt, (term) => {
+      runner.setTerm(term);
+      if (term !== undefined) database?.reloadIfFailed();
+    });
     // Before the lease is released: the results of running checks still count.
     node.onStop(() => runner.stop());
     await polled;

@@ -11,27 +11,30 @@ interface StatusChange {
   readonly now: MonitorStatus;
 }
 
+/** Checks that cannot run are a change, also if the status was unknown before. */
+const keyOf = ({ status, basis }: MonitorStatus) => (basis === 'blocked' ? basis : status);
+
 /** Compares with the statuses at the time of the call. */
-function reportStatusChanges(monitors: Monitors, onChange: (change: StatusChange) => void): Listener {
-  const statuses = new Map(Array.from(monitors, ([id, monitor]) => [id, monitorStatusOf(monitor).status]));
+function reportStatusChanges(monitors: Monitors, startedAt: number, onChange: (change: StatusChange) => void): Listener {
+  const statuses = new Map(Array.from(monitors, ([id, monitor]) => [id, keyOf(monitorStatusOf(monitor, startedAt))]));
   return ({ cause }, state) => {
     if (!('event' in cause)) return;
-    const { type, data } = cause.event;
+    const { type, data, at } = cause.event;
     if (type === 'monitor.removed') statuses.delete(data.monitor);
-    if (type !== 'monitor.checked' && type !== 'monitor.defined') return;
-    const id = type === 'monitor.checked' ? data.monitor : data.settings.id;
+    if (type !== 'monitor.checked' && type !== 'monitor.missed' && type !== 'monitor.defined') return;
+    const id = type === 'monitor.defined' ? data.settings.id : data.monitor;
     const monitor = state.monitors.get(id);
     if (monitor === undefined) return;
-    const now = monitorStatusOf(monitor);
+    const now = monitorStatusOf(monitor, at);
     const before = statuses.get(id) ?? 'unknown';
-    if (before === now.status) return;
-    statuses.set(id, now.status);
-    onChange({ id, monitor, before, now });
+    if (before === keyOf(now)) return;
+    statuses.set(id, keyOf(now));
+    onChange({ id, monitor, before: before === 'blocked' ? 'unknown' : before, now });
   };
 }
 
-export function logMonitors(monitors: Monitors, logger: Pick<Logger, 'info' | 'warn'>): Listener {
-  const changes = reportStatusChanges(monitors, ({ id, monitor, before, now }) => {
+export function logMonitors(monitors: Monitors, startedAt: number, logger: Pick<Logger, 'info' | 'warn'>): Listener {
+  const changes = reportStatusChanges(monitors, startedAt, ({ id, monitor, before, now }) => {
     const details = { monitor: id, name: monitor.settings.name, from: before, to: now.status, reason: now.reason };
     if (now.status === 'up') logger.info(details, 'monitor status changed');
     else logger.warn(details, 'monitor status changed');

@@ -57,6 +57,19 @@ describe('the API of a monitor node', () => {
     assert.deepEqual(down.monitors, []);
   });
 
+  it('shows a failed check before the threshold, and no old status as current', async (test) => {
+    const running = await run(test);
+    const times = { scheduledAt: start, startedAt: start };
+    await record(running, monitorChecked('ok', times), monitorChecked('failed', times));
+    const shown = async () => {
+      const { body } = await running.ask<{ status: string; failing: boolean }>('GET', `/monitors/${shop}`);
+      return [body.status, body.failing];
+    };
+    assert.deepEqual(await shown(), ['up', true]);
+    await running.clock.moveTo(start + 600_000);
+    assert.deepEqual(await shown(), ['unknown', false]);
+  });
+
   it('returns the results of a period in pages, without those of other monitors', async (test) => {
     const running = await run(test);
     for (const minute of [0, 1, 2, 3]) {

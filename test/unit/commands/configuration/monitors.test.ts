@@ -19,6 +19,7 @@ const one = (words: Parameters<typeof monitor>[0]) => ({ monitor: { monitors: [m
 describe('problems of monitors', () => {
   const table: readonly (readonly [name: string, input: Input, problem: string | undefined])[] = [
     ['a monitor', one({}), undefined],
+    ['retries that are turned off', one({ interval: '1h', retry_interval: '1h' }), undefined],
     ['a database', { monitor: { datacenter: '1', from_database: true }, postgres }, undefined],
     ['none', {}, 'monitor.monitors: at least one monitor is required'],
     ['no database', { monitor: { datacenter: '1', from_database: true } }, 'monitor.from_database: there is no database'],

@@ -68,10 +68,92 @@ function everySecond(id: string, words: Partial<ScheduledMonitor> = {}, critical
     schedule: scheduleOf(settings),
     intervalMs: intervalMsOf(settings),
     doneUntil: begin,
+    definedAt: begin,
+    newest: null,
     passes: false,
     ...words,
   };
 }
+
+describe('extra checks', () => {
+  const [minuteMs, hourMs, dayMs] = [60_000, 3_600_000, 86_400_000];
+  const checked = { at: begin, isConfirmed: true, certificateExpiresAt: null };
+  /** Scheduled at midnight, and so not before the second day. */
+  function daily(id: string, words: Partial<ScheduledMonitor> = {}, more = {}): ScheduledMonitor {
+    const settings = monitor({ id, url: `tcp://${id}:443`, cron: '0 0 * * *', ...more });
+    const timing = { schedule: scheduleOf(settings), intervalMs: intervalMsOf(settings) };
+    return { ...everySecond(id), settings, target: targetOf(settings, new Map()), ...timing, ...words };
+  }
+  const refused = { ok: false, error: 'refused' };
+  const noMemory = 'this machine has no memory left';
+  const dated = { ...checked, certificateExpiresAt: begin + 2 * hourMs };
+  interface Row {
+    readonly monitors: readonly ScheduledMonitor[];
+    readonly result?: Behaviour;
+    readonly term?: Partial<RunnerTerm>;
+    /** Times since the beginning. */
+    readonly from?: number;
+    readonly until?: number;
+  }
+  const table: readonly (readonly [name: string, given: Row, story: readonly string[]])[] = [
+    ['checks new monitors soon, one after the other', { monitors: [daily('a'), daily('b')] }, ['a 1 ok', 'b 11 ok']],
+    ['adds none shortly before a scheduled check', { monitors: [daily('a', {}, { cron: '30 0 0 * * *' })] }, ['a 30000 ok']],
+    ['adds none after a restart', { monitors: [daily('a', { newest: checked })] }, []],
+    ['adds none after a takeover', { monitors: [daily('a')], term: { othersUntil: begin + 1 } }, []],
+    [
+      'adds one if the timeout is as long as the interval',
+      { monitors: [daily('a', {}, { cron: undefined, interval: '24h', timeout: '24h' })], until: 1_000 },
+      ['a 1 ok'],
+    ],
+    ['confirms a failure', { monitors: [daily('a')], result: refused }, ['a 1 refused', 'a 60001 refused', 'a 120001 refused']],
+    ['confirms a recovery', { monitors: [daily('a', { availability: 'unhealthy' })] }, ['a 1 ok', 'a 60001 ok']],
+    [
+      'confirms nothing if checks are frequent',
+      { monitors: [daily('a', { newest: checked }, { cron: '*/4 * * * *' })], result: refused, until: 7 * minuteMs },
+      ['a 240000 refused'],
+    ],
+    ['continues to confirm after a restart', { monitors: [daily('a', { newest: { ...checked, isConfirmed: false } })] }, ['a 1 ok']],
+    ['replaces an outdated result', { monitors: [daily('a', { newest: { ...checked, at: begin - dayMs } })] }, ['a 1 ok']],
+    [
+      'leaves an outdated result that another node may have replaced',
+      { monitors: [daily('a', { newest: { ...checked, at: begin - dayMs } })], term: { othersUntil: begin + 1 } },
+      [],
+    ],
+    [
+      'follows a check that was too late',
+      { monitors: [daily('a', { newest: checked })], from: dayMs + hourMs, until: dayMs + 2 * hourMs },
+      ['a 86400000-86400000 missed 1: the node was stopped or busy', 'a 90000000 ok'],
+    ],
+    [
+      'repeats a check that could not run',
+      { monitors: [daily('a')], result: { ok: false, error: noMemory }, until: 2 * minuteMs },
+      [`a 1-1 missed 1: ${noMemory}`, `a 60006-60006 missed 1: ${noMemory}`],
+    ],
+    [
+      'records that a secret is missing',
+      { monitors: [daily('a', { target: undefined })], until: 1_000 },
+      ['a 1-1 missed 1: this machine lacks a secret of the monitor: it is loaded when the database is reachable'],
+    ],
+    [
+      'checks when the warning begins and when the certificate expires',
+      {
+        monitors: [daily('a', { newest: dated }, { certificate_expiry: '1h' })],
+        result: { certificateExpiresAt: dated.certificateExpiresAt },
+      },
+      ['a 3601000 ok', 'a 7201000 ok'],
+    ],
+  ];
+  for (const [name, { monitors, result = {}, term, from = 0, until = 12 * hourMs }, expected] of table) {
+    it(name, async () => {
+      const { clock, runner, story } = world({ behaviour: () => result });
+      await clock.moveTo(begin + from);
+      runner.setMonitors(monitors);
+      runner.setTerm({ ...firstTerm, ...term });
+      await clock.moveTo(begin + until);
+      assert.deepEqual(story(), expected);
+    });
+  }
+});
 
 describe('runner', () => {
   it('runs each check at its scheduled time, with the token of the lease', async () => {
