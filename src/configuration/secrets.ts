@@ -6,6 +6,7 @@ import { createHmac } from 'node:crypto';
 import type { Configuration } from '../events/settings/configuration.ts';
 import type { MonitorSettings } from '../events/settings/monitor.ts';
 import { checkSections, pathsInCheck, secretPaths, urlPaths } from '../events/settings/secret-paths.ts';
+import { keywordsToUrl } from '../events/values/postgres-keywords.ts';
 import { configurationDigest } from '../projections/configuration.ts';
 import { getOrCreate } from '../projections/endpoint.ts';
 import type { Path } from './problem.ts';
@@ -200,15 +201,15 @@ export function hasPathSecret(path: string): boolean {
  *
  *     scheme             user        password   path and query
  *     http, https, ws    secret      secret     as the path of a health check
- *     postgres           no secret   secret     no secret: it names a database
+ *     postgres           no secret   secret     no secret, except for parameters such as `password`
  *     any other          secret      secret     no secret: it names a service or a DNS name
  *
  * Many APIs expect a token as the user, with no password or a fixed one. The login ends at its last @.
  */
 
 const urlForm = /^([a-z]+):\/\/(?:([^/?#]*)@)?([^/?#]*)(.*)$/is;
-/** A # does not end the login here. A / or ? in it is invalid, but is still part of a password. */
-const postgresForm = /^(postgres(?:ql)?):\/\/(?:(.*)@)?([^/?]*)(.*)$/is;
+/** A # or ? does not end the login here. A / in it is invalid, but is still part of a password, unless a parameter follows it. */
+const postgresForm = /^(postgres(?:ql)?):\/\/(?:([^/]*(?:\/(?:(?!\?[\w%]+=).)*)?)@)?([^/?]*)(.*)$/is;
 
 const urlParts = (url: string) => postgresForm.exec(url) ?? urlForm.exec(url) ?? [];
 
@@ -217,8 +218,15 @@ function replaceUrlSecrets(url: string, replace: (secret: string) => string): st
   const [, scheme = '', login, host = '', path = ''] = urlParts(url);
   if (scheme === '') return replace(url);
   const shownLogin = login === undefined ? '' : `${replaceLoginSecrets(scheme, login, replace)}@`;
+  if (/^postgres/i.test(scheme)) return `${scheme}://${shownLogin}${host}${replacePostgresParameters(path, replace)}`;
   const isPathSecret = /^(?:https?|wss?)$/i.test(scheme);
   return `${scheme}://${shownLogin}${host}${isPathSecret ? replacePathSecrets(path, replace) : path}`;
+}
+
+/** A name with a percent sign may be any name. */
+function replacePostgresParameters(path: string, replace: (secret: string) => string): string {
+  const secret = /([?&][^?&=/@]*(?:password|secret|_key|%)[^?&=/@]*=)([^&]+)/gi;
+  return path.replace(secret, (_, name: string, value: string) => name + replace(value));
 }
 
 function replaceLoginSecrets(scheme: string, login: string, replace: (secret: string) => string): string {
@@ -233,6 +241,8 @@ function hasUrlSecret(url: string): boolean {
 
 /** Whether the URL must not be in a world-readable file: its login has a secret, or it is that of a webhook, which often contains a token. */
 export function isPrivateUrl(path: Path, url: string): boolean {
+  const asUrl = keywordsToUrl(url.trim());
+  if (postgresForm.test(asUrl)) return hasUrlSecret(asUrl);
   const [, scheme = '', login = ''] = urlParts(url.trim());
   return replaceLoginSecrets(scheme, login, () => '') !== login || (path[0] === 'webhooks' && hasUrlSecret(url));
 }

@@ -37,9 +37,14 @@ const causes: readonly (readonly [pattern: RegExp, code: PostgresErrorCode, reme
   [/^28|^3D000|^NO_LOGIN/, 'postgres-login-rejected', 'check user, password and database in postgres.url, and pg_hba.conf of the server'],
   [/^25006/, 'postgres-read-only', 'set postgres.url to the primary, or list all servers in it'],
   [/^42501/, 'postgres-permission-denied', 'grant the permission to the user of postgres.url'],
+  [/^3F000/, 'postgres-statement-failed', 'add options=-c%20search_path%3DSCHEMA to postgres.url, with a schema that exists'],
   [/^53/, 'postgres-exhausted', 'free disk space or connections of the server'],
   [/^57014|^TIMEOUT/, 'postgres-timeout', 'check the load of the server and its locks (pg_stat_activity)'],
-  [/^ERR_(TLS|SSL|OSSL)|CERT|SIGNATURE|^NO_TLS/, 'postgres-tls-failed', 'check sslmode and sslrootcert in postgres.url'],
+  [
+    /^ERR_(TLS|SSL|OSSL)|CERT|CRL|SIGNATURE|^INVALID_(CA|PURPOSE)|^EPROTO$|^NO_TLS/,
+    'postgres-tls-failed',
+    'check sslmode and sslrootcert in postgres.url',
+  ],
   [/^(08|57P)|^E[A-Z_]+$|^CLOSED/, 'postgres-unreachable', 'check that the server runs, and host and port in postgres.url'],
 ];
 
@@ -50,7 +55,6 @@ const driverErrors: readonly (readonly [pattern: RegExp, code: string, message?:
   [/read timeout/, 'TIMEOUT', 'the statement did not finish in time'],
   [/^SASL/, 'NO_LOGIN'],
   [/not support SSL|establishing an SSL/, 'NO_TLS', 'the server does not support TLS'],
-  [/trying to connect/, 'TIMEOUT', 'all connections are busy'],
   [/connection timeout|timeout expired/, 'CLOSED', 'no answer to a new connection'],
   [/connection|closed|queryable/i, 'CLOSED', 'connection lost'],
 ];

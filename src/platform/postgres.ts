@@ -2,13 +2,14 @@
  * Connections to PostgreSQL. Nothing waits longer than the timeout, also if the server hangs or a firewall dropped the connection. A
  * connection on which a statement failed is closed, because its state is unknown; that also rolls its transaction back.
  */
-import { createRequire } from 'node:module';
-import { Socket } from 'node:net';
-import type { PoolClient, PoolConfig } from 'pg';
+import { createConnector } from './postgres-connection.ts';
 import { PostgresError, postgresError } from './postgres-error.ts';
+import { createPool } from './postgres-pool.ts';
 import { parsePostgresUrl } from './postgres-url.ts';
 
-const require = createRequire(import.meta.url);
+/** Behind a pooler, a single statement has the isolation level of the role, with which it can fail because of a concurrent one. */
+const serializationFailure = '40001';
+const attemptsMax = 5;
 
 /**
  * Runs one statement, with `$1` for the first value, and returns its rows: timestamps as `Date`, 64-bit numbers as text. Rejects with a
@@ -36,82 +37,24 @@ export interface PostgresOptions {
   readonly timeoutMs: number;
   /** Maximum number of connections; further statements wait for one, for `timeoutMs` as well. */
   readonly connectionsMax: number;
+  /** For the variables `PG*`. Default: that of the process. */
+  readonly environment?: NodeJS.ProcessEnv;
 }
 
 /** Connects with the first statement. Throws a `PostgresError` if the URL is not valid. */
-export function openPostgres({ url, timeoutMs, connectionsMax }: PostgresOptions): Postgres {
-  // Loaded here, because most nodes have no database.
-  const pg = require('pg') as typeof import('pg');
-  const target = parsePostgresUrl(url);
-  const { user, password, database } = target;
-  const sockets = new Set<Socket>();
-  let current = 0;
-  const currentServer = () => {
-    const { host, port, tls } = target.servers[current]!;
-    return { host, port, ssl: tls };
-  };
-
-  const pool = new pg.Pool({
-    ...currentServer(),
-    user,
-    password,
-    database,
-    application_name: target.applicationName,
-    options: target.options,
-    enableChannelBinding: target.hasChannelBinding,
-    max: connectionsMax,
-    connectionTimeoutMillis: timeoutMs,
-    query_timeout: timeoutMs,
-    // The server ends it as well: the driver only stops to wait.
-    statement_timeout: timeoutMs,
-    stream: () => {
-      const socket = new Socket();
-      sockets.add(socket);
-      return socket.once('close', () => sockets.delete(socket));
-    },
-  });
-  // An idle connection broke. The next statement opens another one.
-  pool.on('error', () => {});
-
-  /** The next connections are to the next server of the URL, unless they already are. */
-  function leave({ host, port }: { readonly host: string; readonly port: number }): void {
-    const server = currentServer();
-    if (server.host !== host || server.port !== port) return;
-    current = (current + 1) % target.servers.length;
-    Object.assign(pool.options, currentServer());
-  }
-
-  /** Tries all servers, and continues without what one of them does not support. */
-  async function connect(triesLeft = target.servers.length): Promise<PoolClient> {
-    const server = currentServer();
-    try {
-      return await pool.connect();
-    } catch (error) {
-      const changes = withoutUnsupported(String(error), target.isTlsOptional);
-      if (changes !== undefined) {
-        Object.assign(pool.options, changes);
-        return await connect(triesLeft);
-      }
-      const failure = postgresError(error, nameOf(server));
-      if (failure.code !== 'postgres-unreachable') throw failure;
-      leave(server);
-      if (triesLeft === 1) throw failure;
-      return await connect(triesLeft - 1);
-    }
-  }
+export function openPostgres({ url, timeoutMs, connectionsMax, environment }: PostgresOptions): Postgres {
+  const pool = createPool(createConnector(parsePostgresUrl(url, environment), timeoutMs), connectionsMax, timeoutMs);
 
   async function withConnection<T>(work: (query: Query) => Promise<T>): Promise<T> {
-    const client = await connect();
-    // A connection that breaks between two statements makes the next one fail.
-    client.on('error', ignore);
+    const connection = await pool.take();
     let failure: PostgresError | undefined;
     const query: Query = async <Row extends object>(statement: string, values: readonly unknown[] = []) => {
       try {
-        return (await client.query<Row>(statement, [...values])).rows;
+        return (await connection.client.query<Row>(statement, [...values])).rows;
       } catch (error) {
-        failure = postgresError(error, nameOf(client));
+        failure = postgresError(error, connection.name);
         // After a failover, the previous primary is gone, hangs, or is a replica.
-        if (['postgres-unreachable', 'postgres-timeout', 'postgres-read-only'].includes(failure.code)) leave(client);
+        if (['postgres-unreachable', 'postgres-timeout', 'postgres-read-only'].includes(failure.code)) connection.leaveServer();
         throw failure;
       }
     };
@@ -123,27 +66,35 @@ export function openPostgres({ url, timeoutMs, connectionsMax }: PostgresOptions
       isFinished = true;
       return result;
     } finally {
-      client.release(!isFinished);
-      client.off('error', ignore);
+      pool.release(connection, isFinished);
     }
   }
 
   return {
-    query: (statement, values) => withConnection((query) => query(statement, values)),
+    async query(statement, values) {
+      for (let attempt = 1; ; attempt++) {
+        try {
+          return await withConnection((query) => query(statement, values));
+        } catch (error) {
+          if (attempt === attemptsMax || (error as PostgresError).sqlState !== serializationFailure) throw error;
+        }
+      }
+    },
     transaction: (work) =>
       withConnection(async (query) => {
-        await query('begin');
+        await query('begin isolation level read committed');
         const result = await work(query);
         await query('commit');
         return result;
       }),
     async listen(channel, { onNotification, onEnd }) {
-      const client = await connect();
+      const connection = await pool.take();
+      const { client } = connection;
       let isOpen = true;
       const close = () => {
         if (!isOpen) return;
         isOpen = false;
-        client.release(true);
+        pool.release(connection, false);
       };
       client.on('notification', onNotification);
       client.on('error', () => {
@@ -152,31 +103,16 @@ export function openPostgres({ url, timeoutMs, connectionsMax }: PostgresOptions
         if (wasOpen) onEnd();
       });
       try {
-        await client.query(`listen ${pg.escapeIdentifier(channel)}`);
+        await client.query(`listen ${client.escapeIdentifier(channel)}`);
       } catch (error) {
         close();
-        throw postgresError(error, nameOf(client));
+        throw postgresError(error, connection.name);
       }
       return close;
     },
-    async close() {
-      await pool.end();
-      // A server that hangs would keep them open.
-      for (const socket of sockets) socket.destroySoon();
-    },
+    close: pool.close,
   };
 }
-
-/** Changes of the options after which the server accepts a connection; undefined: there are none. */
-function withoutUnsupported(reason: string, isTlsOptional: boolean): PoolConfig | undefined {
-  if (isTlsOptional && reason.includes('not support SSL')) return { ssl: false };
-  // PgBouncer, unless it is configured to ignore it.
-  if (reason.includes('unsupported startup parameter: statement_timeout')) return { statement_timeout: false };
-  return undefined;
-}
-
-const ignore = () => {};
-const nameOf = ({ host, port }: { readonly host: string; readonly port: number }) => `${host}:${port}`;
 
 /** Codes for a table that another node created at the same moment. PostgreSQL reports them although the statement says `if not exists`. */
 export const alreadyCreated = ['23505', '42710', '42P07'];

@@ -45,7 +45,7 @@ export class TlsFileError extends CodedError<TlsFileErrorCode, undefined> {
 export function createClientContext(paths: TlsFilePaths, options: SecureContextOptions = {}): SecureContext {
   const ca = readPart(paths, 'caPath', (pem) => new X509Certificate(pem));
   const cert = readPart(paths, 'clientCertPath', (pem) => createSecureContext({ cert: pem }));
-  const key = readPart(paths, 'clientKeyPath', (pem) => createSecureContext({ key: pem }));
+  const key = readPart(paths, 'clientKeyPath', (pem) => createSecureContext({ key: pem, passphrase: options.passphrase }));
   return attempt('tls-file-mismatch', 'clientKeyPath', () => createSecureContext({ ...options, ...ca, ...cert, ...key }));
 }
 

@@ -1,6 +1,8 @@
 /** Connections to a real PostgreSQL that hangs, restarts, fails over, and rejects what it is asked. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { chmodSync, chownSync, copyFileSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
@@ -73,8 +75,8 @@ describe('PostgreSQL', { skip: postgresMissing, timeout: 120_000 }, () => {
       async (postgres) => {
         const slow = postgres.query('select pg_sleep($1)', [(timeoutMs / 1_000) * 0.9]);
         await Promise.all([slow, postgres.query('select 1')]);
-        const tooSlow = postgres.query('select pg_sleep(60)');
-        await Promise.all([rejection(tooSlow, 'postgres-timeout'), rejection(postgres.query('select 1'), 'postgres-timeout')]);
+        await postgres.transaction(() => rejection(postgres.query('select 1'), 'postgres-timeout'));
+        await rejection(postgres.query('select pg_sleep(60)'), 'postgres-timeout');
       },
       1,
     );
@@ -143,6 +145,46 @@ describe('PostgreSQL', { skip: postgresMissing, timeout: 120_000 }, () => {
       assert.equal((error as { code?: string } | undefined)?.code, code, inspect(error));
       assert(!inspect(error, { depth: 9, showHidden: true }).includes('hunter2'));
     }
+  });
+
+  test('reads the same values with any settings of the role', async () => {
+    const settings = `DateStyle='German, DMY' TimeZone='Asia/Kathmandu' client_encoding=LATIN1 bytea_output=escape extra_float_digits=-15
+      standard_conforming_strings=off default_transaction_isolation=serializable`;
+    await using(server.url, async ({ query }) => {
+      await query('create role unusual login');
+      for (const [setting] of settings.matchAll(/\w+=(?:'.*?'|\S+)/g)) await query(`alter role unusual set ${setting}`);
+    });
+    const at = new Date('2026-03-04T05:06:07.089Z');
+    const statement = `select $1::timestamptz as at, '€\\n' as text, length('€') as length, $2::bytea as bytes, 14999.5::float8 as number,
+      current_setting('transaction_isolation') as isolation`;
+    assert.deepEqual(await using(urlOf('unusual'), ({ query }) => query(statement, [at, Buffer.of(0, 92, 255)])), [
+      { at, text: '€\\n', length: 1, bytes: Buffer.of(0, 92, 255), number: 14_999.5, isolation: 'read committed' },
+    ]);
+  });
+
+  test('repeats a statement that failed because of a concurrent one', async () => {
+    await using(server.url, async ({ query }) => {
+      await query('create sequence attempts');
+      await query("do $$ begin if nextval('attempts') < 3 then raise serialization_failure; end if; end $$");
+      await assert.rejects(query('do $$ begin raise serialization_failure; end $$'), { sqlState: '40001' });
+    });
+  });
+
+  test('sends no password to a server that asks for it in spite of channel_binding=require', async () => {
+    let received = '';
+    const other = createServer((socket) => {
+      socket.once('data', () => socket.write(Buffer.from('520000000800000003', 'hex')));
+      socket.on('data', (bytes) => (received += bytes)).on('close', () => other.close());
+    }).listen(0, '127.0.0.1');
+    await once(other, 'listening');
+    const closed = once(other, 'close');
+    const url = `postgres://app:hunter2@127.0.0.1:${(other.address() as AddressInfo).port}?sslmode=disable&channel_binding=require`;
+    await assert.rejects(
+      using(url, ({ query }) => query('select 1')),
+      /channel_binding=require, but the server uses the method password/,
+    );
+    await closed;
+    assert.deepEqual([received.includes('app'), received.includes('hunter2')], [true, false]);
   });
 
   test('uses TLS according to sslmode', async () => {

@@ -21,6 +21,9 @@ const versions = (() => {
   }
 })();
 const path = [...versions.map((version) => join(debianFolder, version, 'bin')), process.env.PATH, '/usr/sbin'].join(':');
+
+export { path as postgresPath };
+
 const isThere = spawnSync('initdb', ['--version'], { env: { PATH: path } }).error === undefined;
 
 /** Why tests with PostgreSQL are skipped, or false. They are required where all tests must run. */

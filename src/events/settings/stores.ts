@@ -1,5 +1,6 @@
 /** Settings of the stores that nodes share, PostgreSQL and etcd, and of the leases in them. */
 import { z } from 'zod';
+import { keywordsToUrl } from '../values/postgres-keywords.ts';
 import { duration } from '../values/scalars.ts';
 import { httpUrl } from './fields.ts';
 
@@ -11,8 +12,11 @@ export const lease = z.strictObject({
 });
 
 export const postgres = z.strictObject({
-  /** Connection string, such as `postgres://user:password@host:5432/database?sslmode=require`. The password is a secret. */
-  url: z.string().regex(/^postgres(?:ql)?:\/\//, 'expected a URL such as postgres://user:password@host:5432/database'),
+  /** Connection string, such as `postgres://user:password@host:5432/database?sslmode=require` or `host=db user=monitor`. The password is a secret. */
+  url: z
+    .string()
+    .overwrite(keywordsToUrl)
+    .regex(/^postgres(?:ql)?:\/\//, 'expected a URL such as postgres://user:password@host:5432/database'),
   /** Whether results of monitors are written to the tables `opengslb_results` and `api_heartbeats`. */
   heartbeats: z.boolean().default(true),
   /** Whether all events of this node are written to the table `opengslb_events`. */

@@ -172,6 +172,10 @@ for (const url of [
   'grpc://SECRET@host:50051',
   'postgres://u:p@SECRET@host/db',
   'postgres://u:p#SECRET@host/db',
+  'postgres://u:p?SECRET@host/db',
+  'postgres://u:p/SECRET@host/db',
+  'postgres://host/db?password=SECRET@SECRET&user=a@b',
+  'postgres://u:SECRET@host/db?sslpassword=SECRET&pass%77ord=SECRET',
 ]) {
   test(`replaces and restores the login of ${url}`, () => {
     const changed = structuredClone(whole);
@@ -185,3 +189,10 @@ for (const url of [
     assert.ok(isPrivateUrl([], url));
   });
 }
+
+test('replaces the password of a connection string with keywords', () => {
+  const url = "host=db password='a SECRET' user=monitor";
+  const redacted = redactSecrets(configuration.parse({ postgres: { url } }), key);
+  assert.match(redacted.configuration.postgres?.url ?? '', /^postgres:\/\/\?host=db&password=hmac-sha256:[0-9a-f]{64}&user=monitor$/);
+  assert.deepEqual([isPrivateUrl([], url), isPrivateUrl([], 'host=db passfile=/run/passwords')], [true, false]);
+});
