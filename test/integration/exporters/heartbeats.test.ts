@@ -237,7 +237,8 @@ describe('export of results', { skip: postgresMissing, timeout: 240_000 }, () =>
 
     // The next node deletes what is too old, but not what others created.
     const next = await logOf(gained(1, today - hourMs), resultOf('1', today + 5));
-    await startExport(context, { url: server.url, log: next, retentionMs: dayMs }).finished();
+    const url = `${server.url}?options=-c%20quote_all_identifiers%3Don`;
+    await startExport(context, { url, log: next, retentionMs: dayMs }).finished();
     assert.deepEqual(await partitions('api_heartbeats'), [...created.slice(1), 'mine']);
     assert.deepEqual(
       await partitions('opengslb_results'),
