@@ -78,7 +78,7 @@ export function createRecipient({ webhook, datacenter, monitors, clock }: Recipi
     for (let index = 0; index < alerts.length; index += changesMax) {
       const changes = alerts.slice(index, index + changesMax).map(([monitor, { status, since }]) => {
         const state = monitors.get(monitor);
-        const now = state && reportedStatus(state, token, false);
+        const now = state && reportedStatus(state, token, false, clock.now());
         const reason = now?.status === status ? now.reason : 'reported before; its current checks are not complete';
         return { id: '', monitor, status, since, reason, before: { status, since } };
       });

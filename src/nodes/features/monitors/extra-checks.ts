@@ -14,16 +14,31 @@
  * Checks that run soon start 10 ms apart. The first two rows do not apply to monitors that another node may have run: it has stored their
  * results, and this node would double them.
  */
+import type { MonitorSettings } from '../../../events/settings/monitor.ts';
 import { durationMs } from '../../../events/values/duration.ts';
+import type { CheckTarget } from '../../../health/check.ts';
 import { addResult, type CheckHistory, newHistory } from '../../../health/retries.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import { nextDateCheck } from '../../../projections/certificate-date.ts';
 import type { MonitorResult } from '../../../projections/monitors.ts';
-import { extraCheckMsMax } from '../../../projections/schedule.ts';
-import type { RunnerTerm, ScheduledMonitor } from './runner.ts';
+import { extraCheckMsMax, type Schedule } from '../../../projections/schedule.ts';
+
+export interface TimedMonitor {
+  readonly settings: MonitorSettings;
+  /** Undefined: a secret is unknown. */
+  readonly target: CheckTarget | undefined;
+  readonly schedule: Schedule;
+  /** Time between two checks. */
+  readonly intervalMs: number;
+  /** The status before the next result. Default: unknown. */
+  readonly availability?: CheckHistory['status'];
+  readonly definedAt: number;
+  /** The newest result; null: none. `isConfirmed`: it agrees with the status. */
+  readonly newest: { readonly at: number; readonly isConfirmed: boolean; readonly certificateExpiresAt: number | null } | null;
+}
 
 export interface ExtraTimes {
-  readonly monitor: ScheduledMonitor;
+  readonly monitor: TimedMonitor;
   /** All scheduled times up to this one have their event. */
   doneUntil: number;
   history?: CheckHistory;
@@ -33,8 +48,8 @@ export interface ExtraTimes {
 }
 
 export interface ExtraChecks {
-  /** The node begins to run the monitor. */
-  begin(job: ExtraTimes, term: RunnerTerm): void;
+  /** The node begins to run the monitor. Until `othersUntil`, another one may have. */
+  begin(job: ExtraTimes, othersUntil: number | undefined): void;
   afterDelay(job: ExtraTimes): void;
   afterFault(job: ExtraTimes): void;
   afterResult(job: ExtraTimes, ok: boolean, result: Pick<MonitorResult, 'startedAt' | 'certificateExpiresAt'>): void;
@@ -45,8 +60,8 @@ const retryMs = 60_000;
 const firstWaitMsMax = 30_000;
 const spacingMs = 10;
 
-const waitMs = ({ schedule }: ScheduledMonitor, time: number): number => (schedule.next(time) ?? Infinity) - time;
-const isRare = (monitor: ScheduledMonitor, now: number): boolean => monitor.intervalMs >= rareMs || waitMs(monitor, now) >= rareMs;
+const waitMs = ({ schedule }: TimedMonitor, time: number): number => (schedule.next(time) ?? Infinity) - time;
+const isRare = (monitor: TimedMonitor, now: number): boolean => monitor.intervalMs >= rareMs || waitMs(monitor, now) >= rareMs;
 
 /** The extra check that runs before the scheduled one at `next`; undefined: none. */
 export function extraTime({ monitor, doneUntil, retryAt, dateAt }: ExtraTimes, next: number, now: number): number | undefined {
@@ -66,11 +81,11 @@ export function createExtraChecks(clock: Pick<Clock, 'now'>): ExtraChecks {
   }
 
   return {
-    begin(job, term) {
+    begin(job, othersUntil = 0) {
       const { newest, definedAt, settings } = job.monitor;
       const expiresAt = newest?.certificateExpiresAt ?? null;
       if (newest !== null && expiresAt !== null && job.dateAt === 0) job.dateAt = nextDateCheck(settings, expiresAt, newest.at);
-      const isOwn = definedAt >= (term.othersUntil ?? 0);
+      const isOwn = definedAt >= othersUntil;
       if (newest === null) {
         if (isOwn) checkSoon(job);
         return;

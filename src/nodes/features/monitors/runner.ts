@@ -16,37 +16,23 @@
  * The last time with an event is part of the state, so a restarted node continues behind it: nothing runs twice.
  */
 import type { NewEventOf } from '../../../events/event.ts';
-import type { MonitorSettings } from '../../../events/settings/monitor.ts';
-import type { CheckTarget, FullResult } from '../../../health/check.ts';
+import type { FullResult } from '../../../health/check.ts';
 import type { Checks } from '../../../health/check-kinds.ts';
 import { createSlots, type Lane, otherShare, type Ticket } from '../../../health/concurrency.ts';
 import { createControllers, createDispatcher } from '../../../health/dispatcher.ts';
 import { isWithoutResources } from '../../../health/failure-reasons.ts';
 import { createLateness, type Delay, lateMsMin } from '../../../health/lateness.ts';
-import type { CheckHistory } from '../../../health/retries.ts';
 import { createAgenda } from '../../../health/schedule.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import { evaluate } from '../../../projections/monitors.ts';
-import type { Schedule } from '../../../projections/schedule.ts';
-import { createExtraChecks, type ExtraTimes, extraTime } from './extra-checks.ts';
+import { createExtraChecks, type ExtraTimes, extraTime, type TimedMonitor } from './extra-checks.ts';
 
-export interface ScheduledMonitor {
+export interface ScheduledMonitor extends TimedMonitor {
   readonly id: string;
-  readonly settings: MonitorSettings;
-  /** Undefined: a secret is unknown. */
-  readonly target: CheckTarget | undefined;
-  readonly schedule: Schedule;
-  /** Time between two checks. */
-  readonly intervalMs: number;
   /** The last scheduled time with an event, or that of the definition. */
   readonly doneUntil: number;
   /** Whether the last check succeeded: those that fail may wait long, and must not delay the others. */
   readonly passes: boolean;
-  /** The status before the next result. Default: unknown. */
-  readonly availability?: CheckHistory['status'];
-  readonly definedAt: number;
-  /** The newest result; null: none. `isConfirmed`: it agrees with the status. */
-  readonly newest: { readonly at: number; readonly isConfirmed: boolean; readonly certificateExpiresAt: number | null } | null;
 }
 
 /** The part of a lease's term that matters here. */
@@ -79,6 +65,7 @@ export interface Runner {
 }
 
 interface Job extends ExtraTimes {
+  readonly monitor: ScheduledMonitor;
   lane: Lane;
   running: AbortController | undefined;
 }
@@ -209,7 +196,7 @@ export function createRunner({ clock, checks, maxConcurrent, record, started = (
         const job: Job = { monitor, doneUntil, lane: monitor.passes ? 'passing' : 'other', retryAt: 0, dateAt: 0, running: undefined };
         jobs.set(monitor.id, job);
         if (term === undefined) continue;
-        extras.begin(job, term);
+        extras.begin(job, term.othersUntil);
         plan(job);
       }
       runQueued();
@@ -222,7 +209,7 @@ export function createRunner({ clock, checks, maxConcurrent, record, started = (
         if (next === undefined) continue;
         job.doneUntil = Math.max(job.doneUntil, next.beganAt - 1);
         if (job.running !== undefined) continue;
-        extras.begin(job, next);
+        extras.begin(job, next.othersUntil);
         plan(job);
       }
       runQueued();
