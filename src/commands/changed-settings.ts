@@ -4,6 +4,7 @@
  */
 
 import { domainSettings, regionSettings } from '../events/runtime-changes.ts';
+import { fileOnlySettings } from '../events/settings/connection.ts';
 import type { HealthCheck } from '../events/settings/health-check.ts';
 import { partLists } from '../events/settings/secret-paths.ts';
 import { secretSettings } from '../projections/checks.ts';
@@ -59,9 +60,7 @@ const harmless: ReadonlySet<string> = new Set([
 ]);
 
 export function withFileSecrets(settings: Settings, before: HealthCheck, subject: 'region' | 'server'): Settings | Rejection {
-  const { headers, ca_path, client_cert_path, client_key_path } = before;
-  const ofFile = Object.entries({ headers, ca_path, client_cert_path, client_key_path }).filter(([, value]) => value !== undefined);
-  const after: HealthCheck = { ...Object.fromEntries(ofFile), ...settings.health_check };
+  const after: HealthCheck = { ...fileOnlySettings(before), ...settings.health_check };
   const hasSecrets = secretSettings(before).length > 0 || hasSecretPath(before);
   const changed = Object.keys({ ...before, ...after }).find(
     (setting) => !harmless.has(setting) && !isSame(Reflect.get(before, setting), Reflect.get(after, setting)),

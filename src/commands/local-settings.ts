@@ -3,6 +3,7 @@
  * name, and secrets and key files of health checks. Each must be as in that file.
  */
 
+import { fileOnlySettings } from '../events/settings/connection.ts';
 import type { HealthCheck } from '../events/settings/health-check.ts';
 import { secretPathsOf } from '../projections/check-parts.ts';
 import { isSame, type NamedServer } from '../projections/configuration.ts';
@@ -36,8 +37,7 @@ export function localSettings({ file, prune }: Pick<ApplyFile, 'file' | 'prune'>
 type Findings = Iterable<string | Rejection>;
 
 function secretsOf(check: HealthCheck = {}): Readonly<Record<string, unknown>> {
-  const { headers, ca_path, client_cert_path, client_key_path } = check;
-  return { headers, ca_path, client_cert_path, client_key_path, ...secretPathsOf(check) };
+  return { ...fileOnlySettings(check), ...secretPathsOf(check) };
 }
 
 const unset = (settings: object) => Object.fromEntries(Object.keys(settings).map((setting) => [setting, undefined]));

@@ -92,13 +92,15 @@ function serversByRegion(state: State, changed: boolean, omitted: string[]): Rea
   return servers;
 }
 
-function withoutSecrets({ headers = {}, ...check }: HealthCheck, place: string, omitted: string[]): HealthCheck {
+function withoutSecrets({ headers = {}, proxy, ...check }: HealthCheck, place: string, omitted: string[]): HealthCheck {
   const isSecret = (text: string) => text.includes('hmac-sha256:');
   const plain = Object.entries(headers).filter(([, value]) => !isSecret(value));
   for (const name of Object.keys(headers)) if (isSecret(headers[name] ?? '')) omitted.push(`${place}: header ${name}`);
   for (const setting of Object.keys(secretPathsOf(check))) omitted.push(`${place}: ${setting}`);
+  if (proxy !== undefined && isSecret(proxy)) omitted.push(`${place}: proxy`);
   return {
     ...withoutSecretPaths(check),
+    ...(proxy !== undefined && !isSecret(proxy) && { proxy }),
     ...(plain.length > 0 && { headers: Object.fromEntries(plain) }),
   };
 }

@@ -2,11 +2,13 @@
  * Secrets in a configuration: finds them, and replaces each by its digest under a key that only this node has, so that the configuration
  * can be stored and shown. Equal secrets have equal digests, so changes are visible, but without the key a guess cannot be tested.
  */
+
 import { createHmac } from 'node:crypto';
 import type { Configuration } from '../events/settings/configuration.ts';
 import type { MonitorSettings } from '../events/settings/monitor.ts';
 import { checkSections, pathsInCheck, secretPaths, urlPaths } from '../events/settings/secret-paths.ts';
 import { keywordsToUrl } from '../events/values/postgres-keywords.ts';
+import { proxyWords } from '../events/values/proxy-url.ts';
 import { configurationDigest } from '../projections/configuration.ts';
 import { getOrCreate } from '../projections/endpoint.ts';
 import type { Path } from './problem.ts';
@@ -207,7 +209,7 @@ export function hasPathSecret(path: string): boolean {
  * Many APIs expect a token as the user, with no password or a fixed one. The login ends at its last @.
  */
 
-const urlForm = /^([a-z]+):\/\/(?:([^/?#]*)@)?([^/?#]*)(.*)$/is;
+const urlForm = /^([a-z][a-z0-9]*):\/\/(?:([^/?#]*)@)?([^/?#]*)(.*)$/is;
 /** A # or ? does not end the login here. A / in it is invalid, but is still part of a password, unless a parameter follows it. */
 const postgresForm = /^(postgres(?:ql)?):\/\/(?:([^/]*(?:\/(?:(?!\?[\w%]+=).)*)?)@)?([^/?]*)(.*)$/is;
 
@@ -216,6 +218,7 @@ const urlParts = (url: string) => postgresForm.exec(url) ?? urlForm.exec(url) ??
 /** The URL with each secret replaced. */
 function replaceUrlSecrets(url: string, replace: (secret: string) => string): string {
   const [, scheme = '', login, host = '', path = ''] = urlParts(url);
+  if (proxyWords.includes(url)) return url;
   if (scheme === '') return replace(url);
   const shownLogin = login === undefined ? '' : `${replaceLoginSecrets(scheme, login, replace)}@`;
   if (/^postgres/i.test(scheme)) return `${scheme}://${shownLogin}${host}${replacePostgresParameters(path, replace)}`;

@@ -1,23 +1,28 @@
 /**
- * Reads the TLS files of etcd and all health checks, so that a missing or wrong file is a problem of the configuration, with its location, and not
+ * Reads the TLS files of etcd, health checks, monitors and webhooks, so that a missing or wrong file is a problem of the configuration, with its location, and not
  * a failed check of a healthy server.
  */
-import { configuredChecks } from '../commands/configuration/health-checks.ts';
+import { type ConfiguredConnection, configuredConnections } from '../commands/configuration/connections.ts';
 import type { ConfigurationProblem } from '../commands/configuration/problem.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
-import { createClientContext, TlsFileError, type TlsFilePaths, tlsFilePathsOf } from '../platform/tls-files.ts';
+import { createClientContext, systemCaPath, TlsFileError, type TlsFilePaths, tlsFilePathsOf } from '../platform/tls-files.ts';
 
-const settings = { caPath: 'ca_path', clientCertPath: 'client_cert_path', clientKeyPath: 'client_key_path' } as const;
+const settings = {
+  caPath: 'ca_path',
+
+  clientCertPath: 'client_cert_path',
+  clientKeyPath: 'client_key_path',
+} as const;
 
 /** Only of the checks that this node runs: one file may be for both modes. Each combination of files is read once. */
 export function tlsFileProblems(configuration: Configuration): readonly ConfigurationProblem[] {
-  const section = configuration.mode === 'agent' ? 'agent' : 'regions';
+  const unused = [configuration.mode === 'agent' ? 'regions' : 'agent', ...(configuration.mode === 'monitor' ? [] : ['monitor'])];
   const seen = new Set<string>();
   const problems: ConfigurationProblem[] = [];
-  for (const { path, own, check } of configuredChecks(configuration)) {
-    if (path[0] !== section) continue;
+  const connections = [...configuredConnections(configuration)].filter(({ path }) => !unused.includes(String(path[0])));
+  for (const { path, own, check } of connections) {
     const written = Object.values(settings).filter((setting) => own[setting] !== undefined);
-    const files = tlsFilePathsOf(check);
+    const { systemCa: _system, ...files } = tlsFilePathsOf(check);
     const key = JSON.stringify(files);
     if (written.length === 0 || seen.has(key)) continue;
     seen.add(key);
@@ -28,7 +33,18 @@ export function tlsFileProblems(configuration: Configuration): readonly Configur
     const place = own[setting] === undefined ? written[0] : setting;
     problems.push({ path: [...path, place as string], ...explain(error, files), severity: 'error' });
   }
-  return [...problems, ...etcdProblems(configuration)];
+  return [...problems, ...systemProblems(connections), ...etcdProblems(configuration)];
+}
+
+/** At the first place that needs the authorities of the system. */
+function systemProblems(connections: readonly ConfiguredConnection[]): readonly ConfigurationProblem[] {
+  const first = connections.find(({ own }) => own.system_ca === true);
+  const error = first && errorOf({ caPath: systemCaPath() });
+  if (first === undefined || error === undefined) return [];
+  const { message } = explain(error, { caPath: systemCaPath() });
+  return [
+    { path: [...first.path, 'system_ca'], message, remedy: 'install the package ca-certificates, or set SSL_CERT_FILE', severity: 'error' },
+  ];
 }
 
 function etcdProblems({ mode, etcd }: Configuration): readonly ConfigurationProblem[] {

@@ -8,6 +8,8 @@ export interface CheckTarget extends ConnectionSettings, Conditions {
   readonly type: CheckType;
   /** IP address, IPv4 or IPv6 without brackets. For a monitor also a name. */
   readonly address: string;
+  /** Whether `address` may be a name. Default: for a monitor. */
+  readonly resolvesName?: boolean;
   /** 0 for icmp. */
   readonly port: number;
   readonly timeoutMs: number;
@@ -101,6 +103,8 @@ export const checkLimits = {
   transferBytesMax: 10_485_760,
   /** Size of the body of a redirect at which the rest is not read. */
   redirectBytesMax: 65_536,
+  /** Size of a reply of a proxy, or of one before STARTTLS. */
+  replyBytesMax: 16_384,
   /** Addresses of a name that are tried. */
   addressesMax: 8,
   /** Bytes that are read and discarded after the result is known, so that the connection closes without a reset; and the time for it. */

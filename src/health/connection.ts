@@ -1,46 +1,106 @@
 /**
- * The connections of an attempt: TCP, and optionally TLS. A name is resolved first, and its addresses are tried in parallel with a head
+ * The connections of an attempt: TCP, optionally through a proxy, and optionally TLS.
+ * A name is resolved first, and its addresses are tried in parallel with a head
  * start each (Happy Eyeballs, RFC 8305); the phase `connect` contains the time lost for addresses that do not respond. An IP address is
  * never sent as TLS server name (RFC 6066 section 3).
  */
+
 import { connect, isIP, isIPv6, type Socket } from 'node:net';
-import { checkServerIdentity, connect as connectTls, type TLSSocket } from 'node:tls';
+import { checkServerIdentity, connect as connectTls } from 'node:tls';
 import { isWithoutRoute } from '../events/health.ts';
 import { checkTypes } from '../events/values/check-types.ts';
+import type { ProxyServer } from '../events/values/proxy-url.ts';
 import type { Attempt } from './attempt.ts';
+import { pathExpiry } from './certificate-path.ts';
 import { type CheckTarget, checkLimits } from './check.ts';
-import { reasonOf } from './failure-reasons.ts';
+import { isWithoutResources, reasonOf } from './failure-reasons.ts';
+import { proxyOf } from './proxy-choice.ts';
+import { proxyHeaders, requestTunnel } from './proxy-tunnel.ts';
 import { resolveName } from './resolve-name.ts';
+import { requestTls, startTlsOf } from './starttls.ts';
 import type { TlsContexts } from './tls-contexts.ts';
 
 /** Head start of each address. curl has the same. */
 const headStartMs = 200;
 
+/** For a plain HTTP request that a proxy forwards: its target in absolute form (RFC 9112 section 3.2.2), and further headers. */
+export interface Forwarding {
+  readonly url: string;
+  readonly headers: Readonly<Record<string, string>>;
+}
+
+type Opened = (socket: Socket, forwarding?: Forwarding) => void;
+
 /** `opened` is called when data may be sent. The PROXY header, if one is configured, was sent then. */
-export function openTcp(attempt: Attempt, opened: (socket: Socket) => void): void {
-  const { proxyProtocol } = attempt.target;
+export function openTcp(attempt: Attempt, opened: Opened): void {
+  const { target } = attempt;
+  const { proxyProtocol } = target;
+  const connected = (socket: Socket) => {
+    if (proxyProtocol !== undefined) socket.write(proxyHeader(proxyProtocol, socket));
+    opened(socket);
+  };
+  const proxy = proxyOf(target);
+  if (proxy === undefined) connectTo(attempt, connected);
+  else if (proxy.protocol !== 'socks5' && canBeForwarded(target)) {
+    const forwarding = { url: `http://${hostHeader(target)}${target.path}`, headers: proxyHeaders(proxy) };
+    connectToProxy(attempt, proxy, (socket) => opened(socket, forwarding));
+  } else connectToProxy(attempt, proxy, (socket) => afterDialogue(attempt, socket, requestTunnel(attempt, socket, proxy), connected));
+}
+
+/** Many proxies allow CONNECT to port 443 only. But one that forwards a request replaces its Host header. */
+function canBeForwarded({ type, host, headers, proxyProtocol }: CheckTarget): boolean {
+  return type === 'http' && (host ?? headerHost(headers) ?? proxyProtocol) === undefined;
+}
+
+function connectTo(attempt: Attempt, opened: (socket: Socket) => void): void {
   withAddresses(attempt, (addresses) => {
     attempt.enter('connect');
-    connectFirst(attempt, addresses, (socket) => {
-      if (proxyProtocol !== undefined) socket.write(proxyHeader(proxyProtocol, socket));
-      opened(socket);
-    });
+    connectFirst(attempt, addresses, opened);
   });
 }
 
-/** Calls `resolved` with the address of the target, or with those of its name. Only monitors have names. */
+/** The TLS settings of the target do not apply to a proxy. */
+function connectToProxy(attempt: Attempt, { protocol, host, port }: ProxyServer, opened: (socket: Socket) => void): void {
+  const fail = (error: unknown) => {
+    const reason = reasonOf(error);
+    attempt.end(isWithoutResources(reason) ? reason : `cannot connect to the proxy: ${reason}`);
+  };
+  const target = { ...attempt.target, address: host, port, resolvesName: true };
+  connectTo({ ...attempt, target, fail }, (tcp) => {
+    if (protocol !== 'https') return opened(tcp);
+    const socket = connectTls({ socket: tcp, host, ...(isIP(host) === 0 && { servername: host }) });
+    socket.once('error', fail).once('secureConnect', () => {
+      socket.off('error', fail);
+      failOnError(attempt, () => opened(socket));
+    });
+    attempt.use(socket);
+  });
+}
+
+/** `dialogue` resolves to the reason of a failure, or to null. */
+function afterDialogue(attempt: Attempt, socket: Socket, dialogue: Promise<string | null>, next: (socket: Socket) => void): void {
+  dialogue
+    .then((problem) => {
+      if (problem === null) return next(socket);
+      attempt.end(problem);
+      socket.destroy();
+    })
+    .catch(attempt.fail);
+}
+
+/** Calls `resolved` with the address of the target, or with those of its name. The server of a health check has no name. */
 export function withAddresses(attempt: Attempt, resolved: (addresses: readonly string[]) => void): void {
-  const { address, monitor } = attempt.target;
+  const { address, addressFamily, monitor, resolvesName = monitor !== undefined } = attempt.target;
   const known = isIP(address) === 0 ? attempt.addresses.get(address) : [address];
   if (known !== undefined) {
     resolved(known);
     return;
   }
-  if (monitor === undefined) throw Object.assign(new Error('not an IP address'), { code: 'OPENGSLB_NOT_AN_ADDRESS' });
+  if (!resolvesName) throw Object.assign(new Error('not an IP address'), { code: 'OPENGSLB_NOT_AN_ADDRESS' });
   attempt.enter('dns');
   const canceller = new AbortController();
   attempt.atEnd(() => canceller.abort());
-  resolveName(address, canceller.signal)
+  resolveName(address, canceller.signal, addressFamily)
     .then((addresses) => {
       if (canceller.signal.aborted) return;
       const tried = addresses.slice(0, checkLimits.addressesMax);
@@ -112,8 +172,8 @@ export interface ConnectionOptions {
  */
 export function openConnection(
   attempt: Attempt,
-  { tlsContexts }: ConnectionOptions,
-  opened: (socket: Socket) => void,
+  { tlsContexts }: Pick<ConnectionOptions, 'tlsContexts'>,
+  opened: Opened,
   protocols: readonly string[] = [],
 ): void {
   const { target } = attempt;
@@ -121,10 +181,11 @@ export function openConnection(
     openTcp(attempt, opened);
     return;
   }
-  const secureContext = tlsContexts.get(target);
+  const { secureContext, authorities } = tlsContexts.get(target);
+  // Only monitors report the expiry.
+  const trusted = target.monitor && authorities();
   const name = target.serverName ?? serverName(target.host ?? target.address);
-  openTcp(attempt, (tcp) => {
-    attempt.enter('tls');
+  const handshake = (tcp: Socket) => {
     const socket = connectTls({
       socket: tcp,
       secureContext,
@@ -136,21 +197,18 @@ export function openConnection(
     });
     attempt.use(socket);
     socket.once('secureConnect', () => {
-      attempt.found({ certificateExpiresAt: expiryOf(socket) });
+      if (trusted !== undefined) attempt.found({ certificateExpiresAt: pathExpiry(socket.getPeerX509Certificate(), trusted) });
       if (target.verifyTls && !socket.authorized)
         attempt.fail(Object.assign(new Error('not verified'), { code: socket.authorizationError }));
       else failOnError(attempt, () => opened(socket));
     });
+  };
+  const startTls = startTlsOf[target.type];
+  openTcp(attempt, (tcp) => {
+    attempt.enter('tls');
+    if (startTls === undefined) handshake(tcp);
+    else afterDialogue(attempt, tcp, requestTls(attempt, tcp, startTls), handshake);
   });
-}
-
-/** The first expiry in the chain that the server sent. Null: it sent no certificate, or none with a readable date. */
-function expiryOf(socket: TLSSocket): number | null {
-  const expiries: number[] = [];
-  for (let certificate = socket.getPeerX509Certificate(); certificate !== undefined; certificate = certificate.issuerCertificate)
-    expiries.push(Date.parse(certificate.validTo));
-  const readable = expiries.filter((expiresAt) => expiresAt >= 0);
-  return readable.length === 0 ? null : Math.min(...readable);
 }
 
 /**
@@ -175,4 +233,9 @@ export function hostHeader({ type, host, address, port }: CheckTarget): string {
   const bracketed = isIPv6(name) ? `[${name}]` : name;
   const defaultPort = checkTypes[type].usesTls ? 443 : 80;
   return host !== undefined || port === defaultPort ? bracketed : `${bracketed}:${port}`;
+}
+
+/** The value of a Host among the headers. */
+export function headerHost(headers: CheckTarget['headers']): string | undefined {
+  return Object.entries(headers).find(([name]) => name.toLowerCase() === 'host')?.[1];
 }

@@ -87,6 +87,8 @@ const sentences: Readonly<Record<string, string>> = {
   'tls-file-invalid': 'a TLS file of the check contains no PEM certificate or key',
   'tls-file-mismatch': 'the client key of the check does not match its certificate',
   OPENGSLB_ICMP_NOT_SUPPORTED: 'ICMP checks require Linux',
+  OPENGSLB_NOT_A_PROXY: 'http_proxy, https_proxy or all_proxy of this node is not the URL of an HTTP or SOCKS5 proxy',
+  OPENGSLB_REPLY_TOO_LONG: `a reply is longer than ${checkLimits.replyBytesMax / 1024} KiB`,
   OPENGSLB_NOT_AN_ADDRESS: 'address of the check is not an IP address',
 };
 

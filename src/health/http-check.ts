@@ -1,14 +1,13 @@
 /**
  * Checks an HTTP/1.1 server, with or without TLS: one request on a new connection. The result depends on the status and the conditions
- * (`conditions.ts`). Only monitors follow redirects, each on a new connection, and read the whole response (`http-transfer.ts`). Proxy
- * settings in the environment are ignored, because the connection is opened here.
+ * (`conditions.ts`). Only monitors follow redirects, each on a new connection, and read the whole response (`http-transfer.ts`).
  */
 import { type ClientRequest, type IncomingMessage, request } from 'node:http';
 import type { Socket } from 'node:net';
 import { type Attempt, attempt } from './attempt.ts';
 import { type Check, type CheckTarget, checkLimits } from './check.ts';
 import { evaluateResponse } from './conditions.ts';
-import { type ConnectionOptions, hostHeader, openConnection } from './connection.ts';
+import { type ConnectionOptions, type Forwarding, hostHeader, openConnection } from './connection.ts';
 import { quoted } from './failure-reasons.ts';
 import { readText } from './http-body.ts';
 import { type Cookies, createCookies, headersWithCookies, storeCookies } from './http-cookies.ts';
@@ -34,10 +33,10 @@ interface Exchange {
 }
 
 function startExchange(exchange: Exchange): void {
-  openConnection(exchange.attempt, exchange.options, (socket) => sendRequest(exchange, socket));
+  openConnection(exchange.attempt, exchange.options, (socket, forwarding) => sendRequest(exchange, socket, forwarding));
 }
 
-function sendRequest(exchange: Exchange, socket: Socket): void {
+function sendRequest(exchange: Exchange, socket: Socket, forwarding: Forwarding | undefined): void {
   const { attempt, options, cookies } = exchange;
   const { target } = attempt;
   const rejected = Object.keys(target.headers).find((name) => bodyHeaders.includes(name.toLowerCase()));
@@ -56,8 +55,8 @@ function sendRequest(exchange: Exchange, socket: Socket): void {
   const httpRequest = request({
     createConnection: () => socket,
     method: target.method,
-    path: target.path,
-    headers: { Host: hostHeader(target), 'User-Agent': options.userAgent, Accept: '*/*', ...headers, ...length },
+    path: forwarding?.url ?? target.path,
+    headers: { Host: hostHeader(target), 'User-Agent': options.userAgent, Accept: '*/*', ...headers, ...forwarding?.headers, ...length },
     maxHeaderSize: checkLimits.headerBytesMax,
     // Accepts common malformed headers, such as control characters in a cookie. Nothing is forwarded, so leniency cannot split requests.
     insecureHTTPParser: true,

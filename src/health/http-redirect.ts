@@ -7,8 +7,8 @@
  *     307, 308         the same
  *     any other        none: the response counts, also if there is no Location
  *
- * Another origin receives no header of the settings that may contain a secret, and no body. The same host with TLS instead of without counts
- * as the same origin.
+ * Another origin receives no header of the settings that may contain a secret, no client certificate and no body. The same host with TLS
+ * instead of without counts as the same origin. The TLS server name applies to the same host only.
  */
 import type { IncomingMessage } from 'node:http';
 import { parseMonitorUrl } from '../events/values/monitor-url.ts';
@@ -43,8 +43,10 @@ export function redirectOf(
   const keepsBody = body !== undefined && !becomesGet;
   const isSameOrigin = to.origin === from.origin || to.origin === `https://${from.host}`;
   if (keepsBody && !isSameOrigin) return 'redirect to another host, which must not receive the request body';
+  const { serverName, clientCertPath: _certificate, clientKeyPath: _key, ...anonymous } = target;
   return {
-    ...target,
+    ...(isSameOrigin ? target : anonymous),
+    ...(serverName !== undefined && url.host === target.address && { serverName }),
     type: url.scheme,
     address: url.host,
     port: url.port,

@@ -1,9 +1,11 @@
 /** The settings of a monitor as a target for the checks. */
+
 import type { MonitorSettings } from '../events/settings/monitor.ts';
 import { durationMs } from '../events/values/duration.ts';
 import { grpcServiceOf, parseMonitorUrl } from '../events/values/monitor-url.ts';
 import { conditionsIn, statusRange } from '../projections/checks.ts';
 import type { CheckTarget } from './check.ts';
+import { urlTarget } from './url-target.ts';
 
 /** Throws if the URL is not valid, which the schema of the settings rules out. */
 export function monitorTarget(settings: MonitorSettings): CheckTarget {
@@ -11,17 +13,13 @@ export function monitorTarget(settings: MonitorSettings): CheckTarget {
   if (typeof url === 'string') throw new Error(`monitor ${settings.id}: ${url}`);
   const { body } = settings;
   return {
-    type: url.scheme,
-    address: url.host,
-    port: url.port,
-    path: url.path,
+    ...urlTarget(url, settings, settings.headers),
     grpcService: grpcServiceOf(url),
     timeoutMs: durationMs(settings.timeout),
     method: settings.method,
     headers: { ...(url.login !== '' && { Authorization: `Basic ${Buffer.from(url.login).toString('base64')}` }), ...settings.headers },
     expectedStatus: settings.expected_status.map(statusRange),
     ...conditionsIn(settings),
-    verifyTls: settings.verify_tls,
     monitor: {
       ...(body !== undefined && { body }),
       redirects: settings.redirects,

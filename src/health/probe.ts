@@ -2,8 +2,10 @@
  * Probes: health checks that another overwatch requests, because the server fails its own. The settings are those of `health_check`, so
  * both nodes run the same check. Files of a node are no part of them: they have no meaning on the other one.
  */
+
 import { z } from 'zod';
 import { isWithoutRoute } from '../events/health.ts';
+import { nodeConnectionMask } from '../events/settings/connection.ts';
 import { healthCheck } from '../events/settings/health-check.ts';
 import { address, port } from '../events/values/scalars.ts';
 import { checkSettingsOf } from '../projections/checks.ts';
@@ -30,9 +32,7 @@ export const probe = healthCheck
     retry_interval: true,
     failure_threshold: true,
     success_threshold: true,
-    ca_path: true,
-    client_cert_path: true,
-    client_key_path: true,
+    ...nodeConnectionMask,
     // Each part is a probe of its own.
     all: true,
     any: true,

@@ -10,21 +10,26 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { errorCode } from '../platform/error-code.ts';
 import { getOrCreate } from '../projections/endpoint.ts';
 
+type Family = 'ipv4' | 'ipv6';
+
 /** Time for which IPv6 addresses may arrive later than those of IPv4 (RFC 8305 section 3). */
 const resolutionDelayMs = 50;
 
 /**
  * Returns at least one address, in the order in which to try them: IPv6 first, alternating. Rejects with a code of `failure-reasons.ts`. Each
- * call has its own resolver, which reads `/etc/resolv.conf` again; `signal` cancels its queries.
+ * call has its own resolver, which reads `/etc/resolv.conf` again; `signal` cancels its queries. `family`: only such addresses.
  */
-export async function resolveName(name: string, signal: AbortSignal): Promise<readonly string[]> {
-  const local = hosts().get(name.toLowerCase().replace(/\.$/, ''));
-  if (local !== undefined) return alternating(local);
+export async function resolveName(name: string, signal: AbortSignal, family?: Family): Promise<readonly string[]> {
+  const local = hosts()
+    .get(name.toLowerCase().replace(/\.$/, ''))
+    ?.filter((address) => family === undefined || family === `ipv${isIP(address)}`);
+  if (local !== undefined && local.length > 0) return alternating(local);
+  if (local !== undefined) throw Object.assign(new Error(`${name} has no address of ${family}`), { code: 'DNS_ENODATA' });
   const resolver = new Resolver();
   signal.addEventListener('abort', () => resolver.cancel(), { once: true });
   let failure: unknown;
   for (const candidate of searchedNames(name, search())) {
-    const result = await query(resolver, candidate);
+    const result = await query(resolver, candidate, family);
     if (Array.isArray(result)) return result;
     failure ??= result;
     if (!isMissing(result)) break;
@@ -34,7 +39,8 @@ export async function resolveName(name: string, signal: AbortSignal): Promise<re
 }
 
 /** The addresses, or the error. */
-async function query(resolver: Resolver, name: string): Promise<readonly string[] | Error> {
+async function query(resolver: Resolver, name: string, family: Family | undefined): Promise<readonly string[] | Error> {
+  if (family !== undefined) return (family === 'ipv4' ? resolver.resolve4(name) : resolver.resolve6(name)).catch((error: Error) => error);
   const ipv4 = resolver.resolve4(name);
   const ipv6 = resolver.resolve6(name);
   const tooLate = ipv4.then(

@@ -3,11 +3,13 @@
  * immediately, and no data is sent. With `holdMs` it is closed after that time or the first byte: a proxy such as docker-proxy accepts
  * every connection, and closes it if nothing listens behind it.
  */
+
 import type { Socket } from 'node:net';
 import { closedAtOnce } from '../events/health.ts';
 import { type Attempt, attempt } from './attempt.ts';
 import type { Check } from './check.ts';
 import { type ConnectionOptions, openConnection } from './connection.ts';
+import { startTlsOf } from './starttls.ts';
 
 export function createTcpCheck(options: ConnectionOptions): Check {
   return (target, signal) =>
@@ -15,6 +17,8 @@ export function createTcpCheck(options: ConnectionOptions): Check {
       openConnection(target.holdMs === undefined ? attempt : namingResets(attempt), options, (socket) => {
         const succeed = () => {
           attempt.end(null);
+          const goodbye = startTlsOf[target.type]?.goodbye;
+          if (goodbye !== undefined) socket.write(goodbye);
           socket.end();
         };
         if (target.holdMs === undefined) succeed();

@@ -118,7 +118,7 @@ const requestBytesMax = 4_096;
 function planOf(target: CheckTarget): Plan | null {
   const { type, address, port, method, path, headers, monitor, proxyProtocol } = target;
   if (monitor !== undefined || proxyProtocol !== undefined || isIP(address) === 0 || address.includes('%')) return null;
-  if (!(port >= 1 && port <= 65_535)) return null;
+  if (target.proxy !== undefined || !(port >= 1 && port <= 65_535)) return null;
   const peer = Buffer.from(kernelAddress(address, port)).toString('latin1');
   if (type === 'tcp') return [peer, ''];
   const fields = Object.entries({ Host: hostHeader(target), 'User-Agent': userAgent, Accept: '*/*', ...headers });

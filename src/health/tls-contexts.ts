@@ -1,37 +1,47 @@
 /**
- * TLS settings of health checks, by file and version. Each combination is prepared once, because parsing the certificate authorities
+ * TLS settings of connections, by file and version. Each combination is prepared once, because parsing the certificate authorities
  * costs more than a whole check. Files are read again after a reload; if that fails, the previous content stays in use.
  */
-import type { SecureContext } from 'node:tls';
-import { createClientContext } from '../platform/tls-files.ts';
+import { readFileSync } from 'node:fs';
+import { rootCertificates, type SecureContext } from 'node:tls';
+import { createClientContext, readAuthorities } from '../platform/tls-files.ts';
+import { type Authorities, parseAuthorities } from './certificate-path.ts';
 import type { CheckTarget } from './check.ts';
+
+interface TlsContext {
+  readonly secureContext: SecureContext;
+  /** Those that it trusts, parsed on first use. */
+  readonly authorities: () => Authorities;
+}
 
 export interface TlsContexts {
   /** Throws a TlsFileError if a file cannot be read and never could be. */
-  get(target: CheckTarget): SecureContext;
+  get(target: CheckTarget): TlsContext;
   /** Reads the files again before their next use. */
   reload(): void;
 }
 
-/** `caCertificates`: certificate authorities (PEM) instead of those of the system, for checks without `caPath`. */
+/** `caCertificates`: certificate authorities (PEM) instead of the built-in ones, for checks that name none. */
 export function createTlsContexts(caCertificates?: readonly string[]): TlsContexts {
-  const contexts = new Map<string, SecureContext>();
+  const contexts = new Map<string, TlsContext>();
   const outdated = new Set<string>();
 
-  const create = (target: CheckTarget) => {
+  const create = (target: CheckTarget): TlsContext => {
     const { minTlsVersion: minVersion } = target;
     // OpenSSL allows the versions before 1.2 only at its lowest security level.
     const isOld = minVersion === 'TLSv1' || minVersion === 'TLSv1.1';
-    return createClientContext(target, {
+    const secureContext = createClientContext(target, {
       ...(caCertificates !== undefined && { ca: [...caCertificates] }),
       ...(minVersion !== undefined && { minVersion }),
       ...(isOld && { ciphers: 'DEFAULT@SECLEVEL=0' }),
     });
+    const own = readAuthorities(target) ?? caCertificates;
+    return { secureContext, authorities: own === undefined ? builtInAuthorities : parsedOnce(() => own) };
   };
 
   return {
     get(target) {
-      const key = JSON.stringify([target.minTlsVersion, target.caPath, target.clientCertPath, target.clientKeyPath]);
+      const key = JSON.stringify([target.minTlsVersion, target.caPath, target.systemCa, target.clientCertPath, target.clientKeyPath]);
       const known = contexts.get(key);
       if (known !== undefined && !outdated.delete(key)) return known;
       try {
@@ -48,3 +58,16 @@ export function createTlsContexts(caCertificates?: readonly string[]): TlsContex
     },
   };
 }
+
+function parsedOnce(texts: () => readonly string[]): () => Authorities {
+  let authorities: Authorities | undefined;
+  return () => (authorities ??= parseAuthorities(texts()));
+}
+
+const builtInAuthorities = parsedOnce(() => {
+  try {
+    return [...rootCertificates, readFileSync(process.env.NODE_EXTRA_CA_CERTS ?? '', 'utf8')];
+  } catch {
+    return rootCertificates;
+  }
+});

@@ -22,6 +22,7 @@ export function webhooksOf({ engine: { state }, secrets }: Node): () => readonly
     complete = webhooks.map(({ secret, ...webhook }) => ({
       ...webhook,
       url: restore(webhook.url),
+      ...(webhook.proxy !== undefined && { proxy: restore(webhook.proxy) }),
       ...(secret !== undefined && { secret: restore(secret) }),
     }));
     return complete;

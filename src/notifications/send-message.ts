@@ -2,11 +2,16 @@
  * Sends one POST request. Redirects are not followed: they would send the message, and often a token in its URL, to another host. The body is
  * sent only after `mayStillSend` agrees on the open connection: a node that was stopped for a while may have lost its lease.
  */
-import { type ClientRequest, type IncomingMessage, request as requestHttp } from 'node:http';
-import { request as requestHttps } from 'node:https';
-import { isIP, type LookupFunction } from 'node:net';
-import { reasonOf } from '../health/failure-reasons.ts';
-import { resolveName } from '../health/resolve-name.ts';
+import { type IncomingMessage, request } from 'node:http';
+import type { Socket } from 'node:net';
+import { urlToHttpOptions } from 'node:url';
+import type { Connection } from '../events/settings/connection.ts';
+import { parseMonitorUrl } from '../events/values/monitor-url.ts';
+import { type Attempt, attempt } from '../health/attempt.ts';
+import type { CheckTarget } from '../health/check.ts';
+import { type Forwarding, hostHeader, openConnection } from '../health/connection.ts';
+import { createTlsContexts } from '../health/tls-contexts.ts';
+import { urlTarget } from '../health/url-target.ts';
 import { parseRetryAfter } from '../platform/http-request.ts';
 
 export interface Request {
@@ -14,6 +19,8 @@ export interface Request {
   readonly url: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string;
+  /** With its secrets. */
+  readonly connection?: Connection;
 }
 
 /**
@@ -43,47 +50,46 @@ export interface SendOptions {
 }
 
 /** Never rejects. */
-export function sendMessage({ url, headers, body }: Request, { timeoutMs, signal, mayStillSend }: SendOptions): Promise<Outcome> {
-  return new Promise((resolve) => {
-    const resolution = new AbortController();
-    let isSent = false;
-    let timer: NodeJS.Timeout | undefined;
-    let request: ClientRequest | undefined;
-    const end = (outcome: Outcome) => {
-      clearTimeout(timer);
-      resolution.abort();
-      signal.removeEventListener('abort', cancel);
-      resolve(outcome);
-      request?.destroy();
+export async function sendMessage(message: Request, { timeoutMs, signal, mayStillSend }: SendOptions): Promise<Outcome> {
+  const { headers, body, connection = {} } = message;
+  const url = parseMonitorUrl(message.url);
+  if (typeof url === 'string') return { kind: 'rejected', reason: 'the URL is not valid' };
+  const target: CheckTarget = {
+    ...urlTarget(url, connection, headers),
+    resolvesName: true,
+    timeoutMs,
+    method: 'POST',
+    headers,
+    expectedStatus: [],
+  };
+  let isSent = false;
+  let outcome: Outcome | undefined;
+
+  const send = (attempt: Attempt, socket: Socket, forwarding: Forwarding | undefined) => {
+    const end = (result: Outcome) => {
+      outcome = result;
+      attempt.end(null);
+      socket.destroy();
     };
-    const fail = (reason: string) => end({ kind: isSent ? 'unclear' : 'rejected', reason });
-    const cancel = () => fail('the node stopped');
-    timer = setTimeout(() => fail(`no answer within ${timeoutMs / 1_000} s`), timeoutMs);
-    signal.addEventListener('abort', cancel);
-    try {
-      const isSecure = /^https:/i.test(url);
-      request = (isSecure ? requestHttps : requestHttp)(url, {
-        method: 'POST',
-        agent: false,
-        lookup: lookup(resolution.signal),
-        // @ts-expect-error: passed on to the socket, but missing in the types of Node 20.
-        autoSelectFamily: true,
-        headers: { ...headers, 'Content-Length': Buffer.byteLength(body) },
-      });
-      request.once('socket', (socket) => {
-        socket.once(isSecure ? 'secureConnect' : 'connect', () => {
-          if (!mayStillSend()) return end({ kind: 'withheld' });
-          isSent = true;
-          request?.end(body);
-        });
-      });
-      request.once('response', (response) => end(outcomeOf(response)));
-      // Also after the end: an error without a listener would stop the process.
-      request.on('error', (error) => fail(reasonOf(error)));
-    } catch (error) {
-      fail(reasonOf(error));
-    }
-  });
+    if (!mayStillSend()) return end({ kind: 'withheld' });
+    attempt.enter('firstByte');
+    const post = request({
+      createConnection: () => socket,
+      method: target.method,
+      path: forwarding?.url ?? target.path,
+      auth: urlToHttpOptions(new URL(message.url)).auth,
+      headers: { Host: hostHeader(target), ...headers, ...forwarding?.headers, 'Content-Length': Buffer.byteLength(body) },
+    });
+    isSent = true;
+    post.on('error', attempt.fail).once('response', (response) => end(outcomeOf(response)));
+    post.end(body);
+  };
+  // Messages are rare, so each reads the TLS files again.
+  const options = { tlsContexts: createTlsContexts() };
+  const { error } = await attempt(target, signal, (attempt) =>
+    openConnection(attempt, options, (socket, forwarding) => send(attempt, socket, forwarding)),
+  );
+  return outcome ?? { kind: isSent ? 'unclear' : 'rejected', reason: signal.aborted ? 'the node stopped' : String(error) };
 }
 
 function outcomeOf({ statusCode: status = 0, headers }: IncomingMessage): Outcome {
@@ -94,19 +100,5 @@ function outcomeOf({ statusCode: status = 0, headers }: IncomingMessage): Outcom
     kind: isRejected ? 'rejected' : 'unclear',
     reason: `the receiver answered ${status}${status >= 300 && status < 400 ? '; redirects are not followed' : ''}`,
     ...(retryAfterMs !== undefined && { retryAfterMs }),
-  };
-}
-
-/** Without the C library, which blocks a thread for each name. */
-function lookup(signal: AbortSignal): LookupFunction {
-  return (name, _options, callback) => {
-    resolveName(name, signal).then(
-      (addresses) =>
-        callback(
-          null,
-          Array.from(addresses, (address) => ({ address, family: isIP(address) })),
-        ),
-      (error: Error) => callback(error, []),
-    );
   };
 }

@@ -66,7 +66,7 @@ export function createWebhook(initial: WebhookSettings, world: WebhookWorld): We
     );
     const signature = secret === undefined ? {} : { 'X-OpenGSLB-Signature': signatureOf(secret, clock.systemNow(), body) };
     const headers = { 'Content-Type': 'application/json', 'User-Agent': `opengslb/${version}`, ...signature };
-    return transport({ url, headers, body }, { timeoutMs, signal, mayStillSend });
+    return transport({ url, headers, body, connection: settings }, { timeoutMs, signal, mayStillSend });
   };
 
   return {

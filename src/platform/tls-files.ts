@@ -3,7 +3,7 @@
  * together, so that an error names the file.
  */
 import { X509Certificate } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
 import { CodedError, describeError } from '../errors/program-error.ts';
 
@@ -13,12 +13,20 @@ export interface TlsFilePaths {
   readonly clientKeyPath?: string;
 }
 
+export interface TlsFiles extends TlsFilePaths {
+  /** Whether the authorities of the operating system apply, beside those of `caPath`. */
+  readonly systemCa?: boolean;
+}
+
 /** The paths in a section of the configuration. */
 export function tlsFilePathsOf(
-  settings: { readonly [Name in 'ca_path' | 'client_cert_path' | 'client_key_path']?: string | undefined },
-): TlsFilePaths {
+  settings: { readonly [Name in 'ca_path' | 'client_cert_path' | 'client_key_path']?: string | undefined } & {
+    readonly system_ca?: boolean | undefined;
+  },
+): TlsFiles {
   return {
     ...(settings.ca_path !== undefined && { caPath: settings.ca_path }),
+    ...(settings.system_ca === true && { systemCa: true }),
     ...(settings.client_cert_path !== undefined && { clientCertPath: settings.client_cert_path }),
     ...(settings.client_key_path !== undefined && { clientKeyPath: settings.client_key_path }),
   };
@@ -41,22 +49,38 @@ export class TlsFileError extends CodedError<TlsFileErrorCode, undefined> {
   }
 }
 
-/** Without `caPath`, the authorities of `options.ca` or of the system apply. Throws a TlsFileError. */
-export function createClientContext(paths: TlsFilePaths, options: SecureContextOptions = {}): SecureContext {
-  const ca = readPart(paths, 'caPath', (pem) => new X509Certificate(pem));
-  const cert = readPart(paths, 'clientCertPath', (pem) => createSecureContext({ cert: pem }));
-  const key = readPart(paths, 'clientKeyPath', (pem) => createSecureContext({ key: pem, passphrase: options.passphrase }));
-  return attempt('tls-file-mismatch', 'clientKeyPath', () => createSecureContext({ ...options, ...ca, ...cert, ...key }));
+/** Without `caPath` and `systemCa`, the authorities of `options.ca` or the built-in ones apply. Throws a TlsFileError. */
+export function createClientContext(paths: TlsFiles, options: SecureContextOptions = {}): SecureContext {
+  const ca = readAuthorities(paths) ?? options.ca;
+  const cert = readPart(paths.clientCertPath, 'clientCertPath', (pem) => createSecureContext({ cert: pem }));
+  const key = readPart(paths.clientKeyPath, 'clientKeyPath', (pem) => createSecureContext({ key: pem, passphrase: options.passphrase }));
+  return attempt('tls-file-mismatch', 'clientKeyPath', () => createSecureContext({ ...options, ca, cert, key }));
 }
 
-const optionOf = { caPath: 'ca', clientCertPath: 'cert', clientKeyPath: 'key' } as const;
+/** The bundles of Debian and Alpine, Red Hat, SUSE, and macOS and the BSDs. */
+const systemBundles = [
+  '/etc/ssl/certs/ca-certificates.crt',
+  '/etc/pki/tls/certs/ca-bundle.crt',
+  '/etc/ssl/ca-bundle.pem',
+  '/etc/ssl/cert.pem',
+] as const;
 
-function readPart(paths: TlsFilePaths, file: keyof TlsFilePaths, validate: (pem: Buffer) => unknown): SecureContextOptions {
-  const path = paths[file];
-  if (path === undefined) return {};
-  const pem = attempt('tls-file-unreadable', file, () => readFileSync(path));
+/** The file with the authorities of the operating system. */
+export const systemCaPath = (): string => process.env.SSL_CERT_FILE || (systemBundles.find((path) => existsSync(path)) ?? systemBundles[0]);
+
+/** PEM; undefined: the paths name none. Throws a TlsFileError. */
+export function readAuthorities({ caPath, systemCa }: TlsFiles): string[] | undefined {
+  const parse = (pem: string) => new X509Certificate(pem);
+  const files = [readPart(caPath, 'caPath', parse), readPart(systemCa ? systemCaPath() : undefined, 'caPath', parse)];
+  const texts = files.filter((pem) => pem !== undefined);
+  return texts.length === 0 ? undefined : texts;
+}
+
+function readPart(path: string | undefined, file: keyof TlsFilePaths, validate: (pem: string) => unknown): string | undefined {
+  if (path === undefined) return undefined;
+  const pem = attempt('tls-file-unreadable', file, () => readFileSync(path, 'utf8'));
   attempt('tls-file-invalid', file, () => validate(pem));
-  return { [optionOf[file]]: pem };
+  return pem;
 }
 
 function attempt<T>(code: TlsFileErrorCode, file: keyof TlsFilePaths, action: () => T): T {

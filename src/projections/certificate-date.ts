@@ -30,7 +30,7 @@ const expires = 'certificate expires at';
 
 /** The time from which the monitor is degraded; undefined: never. A `tls` monitor requires 14 days by default. */
 function warningAt({ url, certificate_expiry: configured }: MonitorSettings, expiresAt: number): number | undefined {
-  const validity = configured ?? (/^tls:/i.test(url) ? '14d' : undefined);
+  const validity = configured ?? (/^(?:tls|smtp|imap|pop3|postgres):/i.test(url) ? '14d' : undefined);
   return validity === undefined ? undefined : expiresAt - durationMs(validity);
 }
 

@@ -13,6 +13,7 @@
  */
 import type { ConditionSettings } from '../events/settings/conditions.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
+import type { Connection } from '../events/settings/connection.ts';
 import type { HealthCheck } from '../events/settings/health-check.ts';
 import { type CheckType, checkTypes } from '../events/values/check-types.ts';
 import { durationMs } from '../events/values/duration.ts';
@@ -26,8 +27,13 @@ export interface ConnectionSettings {
   readonly serverName?: string;
   readonly minTlsVersion?: NonNullable<HealthCheck['min_tls_version']>;
   readonly caPath?: string;
+  readonly systemCa?: boolean;
   readonly clientCertPath?: string;
   readonly clientKeyPath?: string;
+  /** A URL, or `environment`. */
+  readonly proxy?: string;
+  readonly noProxy?: readonly string[];
+  readonly addressFamily?: NonNullable<Connection['address_family']>;
   readonly proxyProtocol?: NonNullable<HealthCheck['proxy_protocol']>;
   readonly grpcService?: string;
   readonly mysqlUser?: string;
@@ -165,6 +171,7 @@ function requestSettings(check: AnyCheck, timeoutMs: number): RequestSettings {
     expectedStatus: (check.expected_status ?? ['200-299']).map(statusRange),
     ...conditionsIn(check),
     verifyTls: check.verify_tls ?? true,
+    ...connectionSettingsOf(check),
     ...defined({
       host: check.host,
       name: check.name,
@@ -173,16 +180,25 @@ function requestSettings(check: AnyCheck, timeoutMs: number): RequestSettings {
       warpContainer: check.warp_container,
       traceUrl: check.trace_url,
       address: check.address,
-      serverName: check.server_name,
-      minTlsVersion: check.min_tls_version,
-      caPath: check.ca_path,
-      clientCertPath: check.client_cert_path,
-      clientKeyPath: check.client_key_path,
       proxyProtocol: check.proxy_protocol,
       grpcService: check.grpc_service,
       mysqlUser: check.mysql_user,
     }),
   };
+}
+
+export function connectionSettingsOf(connection: Connection): ConnectionSettings {
+  return defined({
+    serverName: connection.server_name,
+    minTlsVersion: connection.min_tls_version,
+    caPath: connection.ca_path,
+    systemCa: connection.system_ca,
+    clientCertPath: connection.client_cert_path,
+    clientKeyPath: connection.client_key_path,
+    proxy: connection.proxy === 'none' ? undefined : connection.proxy,
+    noProxy: connection.no_proxy,
+    addressFamily: connection.address_family,
+  });
 }
 
 type Defined<T> = { [K in keyof T]?: Exclude<T[K], undefined> };

@@ -12,6 +12,7 @@
 import { createHash } from 'node:crypto';
 import type { DataOf } from '../events/event.ts';
 import type { Json } from '../events/intent.ts';
+import { withoutFileOnlySettings } from '../events/settings/connection.ts';
 import type { HealthCheck } from '../events/settings/health-check.ts';
 import { splitHostPort } from '../events/values/host-port.ts';
 import { secretPathsOf, withoutSecretPaths } from './check-parts.ts';
@@ -78,8 +79,7 @@ export const hasSecretPath = (check: HealthCheck | undefined): boolean => Object
 /** Without the settings that only a file can contain. Each node stores its secrets as digests with a key of its own. */
 export function withoutFileSecrets(settings: Settings): Settings {
   if (settings.health_check === undefined) return settings;
-  const { headers: _headers, ca_path: _ca, client_cert_path: _cert, client_key_path: _key, ...check } = settings.health_check;
-  return { ...settings, health_check: withoutSecretPaths(check) };
+  return { ...settings, health_check: withoutSecretPaths(withoutFileOnlySettings(settings.health_check)) };
 }
 
 /** Without undefined values. */

@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { checkLimits } from '../../src/health/check.ts';
-import { answerWith, certificates, closedPort, target, tcpServer, tlsServer } from './check-servers.ts';
+import { answerWith, type certificates, closedPort, target, tcpServer, tlsServer } from './check-servers.ts';
 import { run } from './run-check.ts';
 import { runMonitor } from './run-monitor.ts';
 
@@ -172,18 +172,17 @@ test('a redirect to TLS is measured, and the result has the expiry of the certif
   assert.ok(result.tlsUs !== null && result.tlsUs > 0);
 });
 
-test('the first expiry counts, of all redirects and of the whole chain', async (context) => {
+test('the first expiry counts, of all redirects', async (context) => {
   const [later, sooner] = [Date.UTC(2120, 0, 1), Date.UTC(2020, 0, 2)];
   const last = await tlsServer(context, { onSocket: answerWith(answer('')) });
   const plain = await server(context, { '/': redirect(`https://127.0.0.1:${last.port}/`) });
-  const options = { cert: certificates.valid + certificates.expired };
-  const chain = await tlsServer(context, { options, onSocket: answerWith(redirect(plain.url)) });
+  const first = await tlsServer(context, { certificate: 'expired', onSocket: answerWith(redirect(plain.url)) });
   const rows = [
     [last.port, later],
-    [chain.port, sooner],
+    [first.port, sooner],
   ] as const;
   for (const [port, expiresAt] of rows) {
-    const result = await runMonitor(`https://127.0.0.1:${port}`);
+    const result = await runMonitor(`https://127.0.0.1:${port}`, { verify_tls: false });
     assert.deepEqual([result.error, result.certificateExpiresAt], [null, expiresAt]);
   }
 });

@@ -7,6 +7,7 @@ import { unknownService } from '../../commands/unknown-service.ts';
 import { hasPathSecret } from '../../configuration/secrets.ts';
 import { formatTime } from '../../events/format-time.ts';
 import type { ConditionSettings } from '../../events/settings/conditions.ts';
+import { withoutFileOnlySettings } from '../../events/settings/connection.ts';
 import { healthCheck } from '../../events/settings/health-check.ts';
 import { address, port, serviceName } from '../../events/values/scalars.ts';
 import { encodeStatus, statusSchema, timestamp } from '../../history/answer-shapes.ts';
@@ -81,11 +82,16 @@ const headersRejected = 'headers are not accepted here, because the log would co
 const pathRejected = 'this path seems to contain a secret, which the log would store: configure it in the health_check of the region';
 const fileRejected = 'files of the node are not accepted here: configure them in the health_check of the region';
 const noFile = z.never(fileRejected).optional().describe('Not accepted here.');
+const proxyRejected = 'a proxy is not accepted here: configure it in the health_check of the region';
+const noProxy = z.never(proxyRejected).optional().describe('Not accepted here.');
 const notAccepted = {
   headers: z.never(headersRejected).optional().describe('Not accepted here.'),
   ca_path: noFile,
   client_cert_path: noFile,
   client_key_path: noFile,
+  system_ca: noFile,
+  proxy: noProxy,
+  no_proxy: noProxy,
 };
 const partsWithoutSecrets = healthCheck.shape.all.refine(
   (all) => !allPartsOf({ all }).some(({ own: { path } }) => path !== undefined && hasPathSecret(path)),
@@ -103,14 +109,6 @@ export const checkWithoutSecrets = healthCheck.extend({
 export function validConditions(check: ConditionSettings, context: z.RefinementCtx): void {
   for (const { path, message, remedy } of conditionProblems(check))
     context.addIssue({ code: 'custom', path: [...path], message: `${message}; ${remedy}` });
-}
-
-type AcceptedCheck = Omit<z.output<typeof checkWithoutSecrets>, keyof typeof notAccepted>;
-
-/** The validated request has none of the settings that are not accepted. */
-function acceptedCheck(validated: z.output<typeof checkWithoutSecrets>): AcceptedCheck {
-  const { headers: _headers, ca_path: _ca, client_cert_path: _certificate, client_key_path: _key, ...rest } = validated;
-  return rest;
 }
 
 const registerBody = z.strictObject({
@@ -187,7 +185,7 @@ export function serverRoutes(api: Api, context: RouteContext): void {
       region,
       force: query.force,
       ...(newHost !== undefined && { host: newHost }),
-      ...(own !== undefined && { healthCheck: acceptedCheck(own) }),
+      ...(own !== undefined && { healthCheck: withoutFileOnlySettings(own) }),
     });
     if ('events' in done) return done;
     const server = findServer(engine.state, params.service, body.address, body.port);
@@ -212,7 +210,7 @@ export function serverRoutes(api: Api, context: RouteContext): void {
       ...(region !== undefined && { region }),
       ...(share !== undefined && { weight: share }),
       ...(newHost !== undefined && { host: newHost }),
-      ...(own !== undefined && { healthCheck: own && acceptedCheck(own) }),
+      ...(own !== undefined && { healthCheck: own && withoutFileOnlySettings(own) }),
     });
     if ('events' in done) return done;
     return { ...encodeServer(engine.state, findServer(engine.state, params.service, params.server.address, params.server.port)), ...done };

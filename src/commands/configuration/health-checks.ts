@@ -34,7 +34,6 @@ export function* configuredChecks({ regions, agent }: Configuration): Iterable<C
 }
 
 export function* healthCheckProblems(configuration: Configuration): Iterable<ConfigurationProblem> {
-  yield* clientCertificates(configuration);
   yield* sharedAddresses(configuration);
   yield* blockedByMysql(configuration);
   yield* slowRetries(configuration);
@@ -100,16 +99,6 @@ function* slowRetries(configuration: Configuration): Iterable<ConfigurationProbl
     if (own.retry_interval === undefined || durationMs(own.retry_interval) <= durationMs(interval)) continue;
     const message = `${own.retry_interval} is longer than the interval of ${interval}, so it has no effect on checks with that interval`;
     yield warning([...path, 'retry_interval'], message, 'shorten or remove it');
-  }
-}
-
-function* clientCertificates(configuration: Configuration): Iterable<ConfigurationProblem> {
-  const pair = ['client_cert_path', 'client_key_path'] as const;
-  for (const { path, own, check } of configuredChecks(configuration)) {
-    for (const [setting, other] of [pair, pair.toReversed()] as [keyof AnyCheck, keyof AnyCheck][]) {
-      if (own[setting] === undefined || check[other] !== undefined) continue;
-      yield error([...path, setting], `requires ${other}`, `add ${other}: with the PEM file that belongs to it`);
-    }
   }
 }
 

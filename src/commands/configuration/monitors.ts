@@ -1,10 +1,12 @@
 /** Problems of monitors: of their settings with each other, and of the node that runs them. */
+
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { MonitorSettings } from '../../events/settings/monitor.ts';
 import { checkProtocols, checkTypes, monitorSchemes } from '../../events/values/check-types.ts';
 import { durationMs } from '../../events/values/duration.ts';
 import { getOrCreate } from '../../projections/endpoint.ts';
 import { cronProblem, extraCheckMsMax, intervalMsOf } from '../../projections/schedule.ts';
+import { tlsSettings } from './connections.ts';
 import { type ConfigurationPath, type ConfigurationProblem, error, repeated, warning } from './problem.ts';
 
 export function* monitorNodeProblems(configuration: Configuration): Iterable<ConfigurationProblem> {
@@ -90,12 +92,17 @@ function* unusedSettings(settings: MonitorSettings, path: ConfigurationPath): It
 const allSchemes = checkProtocols.flatMap((protocol) => monitorSchemes.filter((scheme) => checkTypes[scheme].protocol === protocol));
 const http = allSchemes.filter((scheme) => checkTypes[scheme].protocol === 'http');
 const withHeaders = allSchemes.filter((scheme) => checkTypes[scheme].protocol !== 'other');
+const overTcp = allSchemes.filter((scheme) => scheme !== 'icmp' && scheme !== 'dns');
 const tls = allSchemes.filter((scheme) => checkTypes[scheme].usesTls);
 
 interface RestrictedSetting {
   readonly setting: keyof MonitorSettings;
   readonly schemes: readonly string[];
   readonly isUsed: (settings: MonitorSettings) => boolean;
+}
+
+function whereWritten(setting: keyof MonitorSettings, schemes: readonly string[]): RestrictedSetting {
+  return { setting, schemes, isUsed: (settings) => settings[setting] !== undefined };
 }
 
 const restricted: readonly RestrictedSetting[] = [
@@ -107,6 +114,10 @@ const restricted: readonly RestrictedSetting[] = [
   { setting: 'conditions', schemes: http, isUsed: ({ conditions }) => conditions !== undefined },
   { setting: 'include_response', schemes: http, isUsed: ({ include_response: isIncluded }) => isIncluded },
   { setting: 'include_headers', schemes: http, isUsed: ({ include_headers: isIncluded }) => isIncluded === true },
+  // http may redirect to https.
+  ...tlsSettings.map((setting) => whereWritten(setting, ['http', ...tls])),
+  whereWritten('proxy', overTcp),
+  whereWritten('address_family', allSchemes),
   { setting: 'verify_tls', schemes: tls, isUsed: ({ verify_tls: isVerified }) => !isVerified },
   { setting: 'certificate_expiry', schemes: tls, isUsed: ({ certificate_expiry: expiry }) => expiry !== undefined },
 ];

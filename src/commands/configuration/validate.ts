@@ -3,6 +3,7 @@
  * pure, so a file, a dry run and a command are rejected by the same rules. Settings that are not implemented are
  * rejected and not ignored.
  */
+
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { HealthCheck } from '../../events/settings/health-check.ts';
 import { redactedSecret } from '../../events/settings/secret-paths.ts';
@@ -16,6 +17,7 @@ import { agentProblems, agentProblemsOfValidPart } from './agents.ts';
 import { apiReachability, apiTokens } from './api.ts';
 import { clientRegionProblems } from './client-regions.ts';
 import { cnameProblems } from './cnames.ts';
+import { connectionProblems } from './connections.ts';
 import { dnsNameProblems } from './dns-names.ts';
 import { healthCheckProblems } from './health-checks.ts';
 import { ignoredSettings } from './ignored-settings.ts';
@@ -93,6 +95,7 @@ const rules: readonly ConfigurationRule[] = [
   domainsWithoutServers,
   checkTimes,
   healthCheckProblems,
+  connectionProblems,
   zoneProblems,
   cnameProblems,
   wildcardProblems,

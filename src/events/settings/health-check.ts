@@ -1,9 +1,9 @@
 /** Settings of the health checks of servers, and of the backends of agents. */
 import { z } from 'zod';
 import { healthCheckTypes } from '../values/check-types.ts';
-import { address, domainName, duration, httpHeaders, port, statusRange } from '../values/scalars.ts';
+import { address, duration, httpHeaders, port, statusRange } from '../values/scalars.ts';
 import { conditionSettings } from './conditions.ts';
-import { path } from './fields.ts';
+import { connectionFields, nodeConnectionMask } from './connection.ts';
 
 /** Number of check results that change a health status. */
 export const threshold = z.int().min(1).max(100);
@@ -52,18 +52,7 @@ const singleCheck = z.strictObject({
   method: z.enum(['GET', 'HEAD', 'POST', 'OPTIONS']).optional(),
   /** http, https and gRPC: request headers. Every value is treated as a secret. */
   headers: httpHeaders.optional(),
-  /** https and grpcs: whether the certificate must be valid for the host. Default true. */
-  verify_tls: z.boolean().optional(),
-  /** https and grpcs: TLS server name (SNI), which the certificate must contain. Default: `host`. */
-  server_name: domainName.optional(),
-  /** https and grpcs: lowest TLS version that is accepted. Default `TLSv1.2`. */
-  min_tls_version: z.enum(['TLSv1', 'TLSv1.1', 'TLSv1.2', 'TLSv1.3']).optional(),
-  /** https and grpcs: PEM file with the certificate authorities of the server, instead of those of the system. */
-  ca_path: path.optional(),
-  /** https and grpcs: PEM file with the client certificate, for servers that require one. Needs `client_key_path`. */
-  client_cert_path: path.optional(),
-  /** https and grpcs: PEM file with the private key of the client certificate, without a passphrase. */
-  client_key_path: path.optional(),
+  ...connectionFields,
   /** Version of the PROXY protocol header that is sent first, for servers that require one. Default: none is sent. */
   proxy_protocol: z.enum(['v1', 'v2']).optional(),
   /** gRPC: service name in the health request. Default: the server as a whole. */
@@ -92,9 +81,7 @@ const singlePart = singleCheck
     failure_threshold: true,
     success_threshold: true,
     headers: true,
-    ca_path: true,
-    client_cert_path: true,
-    client_key_path: true,
+    ...nodeConnectionMask,
   })
   .extend({
     name: z

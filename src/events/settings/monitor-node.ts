@@ -1,6 +1,8 @@
 /** The sections `monitor` and `webhooks`: the node that runs monitors, and its notifications. */
+
 import { z } from 'zod';
 import { duration } from '../values/scalars.ts';
+import { namedConnectionFields } from './connection.ts';
 import { concurrentChecks, httpUrl, path } from './fields.ts';
 import { monitorSettings, monitorsMax } from './monitor.ts';
 import { lease } from './stores.ts';
@@ -35,4 +37,5 @@ export const webhook = z.strictObject({
   secret: z.string().min(16, 'expected at least 16 characters').optional(),
   /** Link in each notification, such as `https://grafana.example.com/d/monitors?var-id={monitor}`; on an overwatch with `{cause}`. Default: none. */
   link: httpUrl.max(500).optional(),
+  ...namedConnectionFields,
 });

@@ -2,10 +2,12 @@
  * The settings of a monitor: a check of one URL at scheduled times. The scheme of the URL selects the type of the check. The configuration
  * and the event `monitor.defined` share this schema.
  */
+
 import { z } from 'zod';
 import { parseMonitorUrl } from '../values/monitor-url.ts';
 import { duration, httpHeaders, statusRange } from '../values/scalars.ts';
 import { conditionSettings } from './conditions.ts';
+import { namedConnectionFields } from './connection.ts';
 
 /** Phases of a check in order; they follow each other without a gap, so `total` is their sum. */
 export const phases = ['dns', 'connect', 'tls', 'first_byte', 'transfer', 'total'] as const;
@@ -48,7 +50,7 @@ export const monitorSettings = z.strictObject({
   group: z.string().min(1).max(100).optional(),
   /**
    * URL to check: `https://shop.example.com/health`, `tcp://192.0.2.7:5432`, `tls://mail.example.com:993`, `icmp://192.0.2.7`,
-   * `dns://192.0.2.53/example.com?type=MX`, `grpc://host:port/service`, `wss://chat.example.com/`.
+   * `dns://192.0.2.53/example.com?type=MX`, `grpc://host:port/service`, `wss://chat.example.com/`, `smtp://mail.example.com:587`.
    */
   url: z
     .string()
@@ -89,9 +91,10 @@ export const monitorSettings = z.strictObject({
    * phases are summed over all requests.
    */
   redirects: z.int().min(0).max(10).default(5),
-  /** tls, https, wss and grpcs: whether the certificate must be valid for the host. */
+  ...namedConnectionFields,
+  /** With TLS: whether the certificate must be valid for the server name. */
   verify_tls: z.boolean().default(true),
-  /** tls, https, wss and grpcs: remaining validity of the certificate below which the monitor is degraded. Default: not checked; for tls 14d. */
+  /** With TLS: remaining validity of the certificate below which the monitor is degraded. Default: not checked; for tls, smtp, imap, pop3 and postgres 14d. */
   certificate_expiry: duration(0).optional(),
   /** http and https: whether results contain headers and the first 64 KiB of the body. */
   include_response: z.boolean().default(false),

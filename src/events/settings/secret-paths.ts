@@ -49,6 +49,9 @@ export const urlPaths = [
   ['postgres', 'url'],
   ['etcd', 'endpoints', '*'],
   ['webhooks', '*', 'url'],
+  ['webhooks', '*', 'proxy'],
+  ['monitor', 'monitors', '*', 'proxy'],
+  ...checkSections.map((check) => [...check, 'proxy']),
 ] as const;
 
 /** Keyed digest in place of a secret. It shows a change without the value. */

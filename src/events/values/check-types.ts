@@ -24,6 +24,11 @@ export const checkTypes = {
   grpcs: { protocol: 'grpc', usesTls: true, forServers: true, monitorPort: 443 },
   ws: { protocol: 'websocket', usesTls: false, forServers: false, monitorPort: 80 },
   wss: { protocol: 'websocket', usesTls: true, forServers: false, monitorPort: 443 },
+  // TLS begins after a dialogue: `health/starttls.ts`.
+  smtp: { protocol: 'other', usesTls: true, forServers: false, monitorPort: 25 },
+  imap: { protocol: 'other', usesTls: true, forServers: false, monitorPort: 143 },
+  pop3: { protocol: 'other', usesTls: true, forServers: false, monitorPort: 110 },
+  postgres: { protocol: 'other', usesTls: true, forServers: false, monitorPort: 5432 },
   // Only agents run these.
   warp: { protocol: 'other', usesTls: false, forServers: false, monitorPort: null },
   command: { protocol: 'other', usesTls: false, forServers: false, monitorPort: null },

@@ -3,6 +3,7 @@
  *
  *     http, https, ws, wss    https://shop.example.com/health?full=1
  *     tcp, tls                tcp://192.0.2.7:5432             tls://mail.example.com:993
+ *     smtp, imap, pop3        smtp://mail.example.com:587      TLS after STARTTLS; the same for postgres
  *     icmp                    icmp://192.0.2.7
  *     dns                     dns://192.0.2.53/example.com?type=MX&answer=10+mail.example.com
  *     grpc, grpcs             grpc://192.0.2.7:50051/shop.v1   the path is the name of the service; without one: the whole server
@@ -51,7 +52,7 @@ export function parseMonitorUrl(text: string): MonitorUrl | string {
   if (port === 'required') return `expected a port, as in ${scheme}://${hostname}:5432`;
   if ((port === 0) !== (defaultPort === 0))
     return defaultPort === 0 ? `${scheme} has no ports: remove it` : 'expected a port from 1 to 65535';
-  const login = username === '' ? '' : decode(`${username}:${password}`);
+  const login = username === '' ? '' : decodeLogin(`${username}:${password}`);
   const url: MonitorUrl = { scheme, host, port, path: `${pathname === '' ? '/' : pathname}${search}`, login };
   if (scheme === 'dns') {
     const question = dnsQuestionOf(url);
@@ -63,7 +64,7 @@ export function parseMonitorUrl(text: string): MonitorUrl | string {
 }
 
 /** A percent sign that begins no character stays as it is. */
-function decode(text: string): string {
+export function decodeLogin(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {

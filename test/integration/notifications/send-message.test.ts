@@ -24,7 +24,12 @@ describe('a request to a webhook', () => {
     ['waits an hour at most', status(429, { 'Retry-After': '99999' }), { kind: 'rejected', reason: reason(429), retryAfterMs: 3_600_000 }],
     ['ignores a malformed delay', status(429, { 'Retry-After': 'soon' }), { kind: 'rejected', reason: reason(429) }],
     ['is unclear with 504', status(504), { kind: 'unclear', reason: reason(504) }],
-    ['is unclear without an answer', () => {}, { kind: 'unclear', reason: 'no answer within 0.2 s' }, { timeoutMs: 200 }],
+    [
+      'is unclear without an answer',
+      () => {},
+      { kind: 'unclear', reason: 'no answer within 200ms (waiting for the answer)' },
+      { timeoutMs: 200 },
+    ],
     ['is unclear after a reset', ({ socket }) => socket?.resetAndDestroy(), { kind: 'unclear', reason: 'connection reset' }],
   ];
   for (const [name, answer, expected, words] of table) {

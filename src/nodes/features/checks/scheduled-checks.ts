@@ -97,6 +97,7 @@ function withPlainSecrets({ headers, path, parts, ...settings }: RequestSettings
   return {
     ...settings,
     path: restoreSecrets(path, secrets),
+    ...(settings.proxy !== undefined && { proxy: restoreSecrets(settings.proxy, secrets) }),
     headers: Object.fromEntries(plain),
     ...(parts !== undefined && { parts: { ...parts, checks: parts.checks.map((part) => withPlainSecrets(part, secrets)) } }),
   };

@@ -188,8 +188,9 @@ export function createVantagePoints({ clock, logger, settings, record }: Vantage
 }
 
 /** Why a vantage point cannot run the check; undefined: it can. */
-function notRepeatable({ caPath, clientCertPath, headers, path }: CheckTarget, getsSecrets: boolean): string | undefined {
-  if (caPath !== undefined || clientCertPath !== undefined) return 'the check needs files of this overwatch';
+function notRepeatable({ caPath, systemCa, clientCertPath, proxy, headers, path }: CheckTarget, getsSecrets: boolean): string | undefined {
+  if (proxy !== undefined) return 'the check needs a proxy of this overwatch';
+  if (caPath !== undefined || systemCa || clientCertPath !== undefined) return 'the check needs files of this overwatch';
   const hasSecrets = hasPathSecret(path) || Object.keys(headers).some((name) => !publicHeader.test(name));
   return hasSecrets && !getsSecrets ? 'the check contains secrets, and send_secrets is false' : undefined;
 }

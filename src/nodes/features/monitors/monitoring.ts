@@ -3,6 +3,7 @@
 import type { Listener } from '../../../engine/engine.ts';
 import { createCapacityWarning, loadOfMonitors } from '../../../health/capacity.ts';
 import { createChecks } from '../../../health/check-kinds.ts';
+import { createTlsContexts } from '../../../health/tls-contexts.ts';
 import { openFilesLimit } from '../../../platform/file-limit.ts';
 import type { Node } from '../../node.ts';
 import type { MonitorAccess } from './routes.ts';
@@ -23,9 +24,14 @@ export interface MonitoringOptions {
 }
 
 /** Runs nothing before the runner has a term. */
-export function prepareMonitoring({ engine, world, onChange, configuration, logger }: Node, options: MonitoringOptions): Monitoring {
+export function prepareMonitoring(
+  { engine, world, onChange, onReload, configuration, logger }: Node,
+  options: MonitoringOptions,
+): Monitoring {
   const { maxConcurrent, secrets, checkStarted: started } = options;
-  const checks = createChecks();
+  const tlsContexts = createTlsContexts();
+  onReload(tlsContexts.reload);
+  const checks = createChecks(tlsContexts);
   const runner = createRunner({ clock: world.clock, checks, maxConcurrent, started, record: (event) => engine.observe(event) });
   const monitors = scheduledMonitors(engine.state.monitors, secrets);
   const warnOfCapacity = createCapacityWarning(configuration, openFilesLimit(), logger);

@@ -62,6 +62,7 @@ export function targetOf(settings: MonitorSettings, secrets: Secrets): CheckTarg
   const complete = {
     ...settings,
     url: restore(url),
+    ...(settings.proxy !== undefined && { proxy: restore(settings.proxy) }),
     headers: Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, restore(value)])),
     ...(body !== undefined && { body: restore(body) }),
   };
