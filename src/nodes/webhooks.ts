@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { ApiError, shortened } from '../api/http/errors.ts';
 import type { Api } from '../api/http/server.ts';
 import { noQuery, operatorAccess, responses, routeSchema, viewerAccess } from '../api/http/shapes.ts';
-import { restoreSecrets } from '../configuration/secrets.ts';
+import { restoreSecrets, withSecrets } from '../configuration/secrets.ts';
 import { type Configuration, configuration } from '../events/settings/configuration.ts';
 import type { Exposition, Sample } from '../metrics/exposition.ts';
 import type { NotifiedWebhook, Notifier } from '../notifications/notifier.ts';
@@ -19,11 +19,10 @@ export function webhooksOf({ engine: { state }, secrets }: Node): () => readonly
     const webhooks = state.configuration?.configuration.webhooks ?? [];
     if (webhooks === known) return complete;
     known = webhooks;
-    complete = webhooks.map(({ secret, ...webhook }) => ({
+    complete = withSecrets({ webhooks }, secrets.current).webhooks.map((webhook) => ({
       ...webhook,
       url: restore(webhook.url),
       ...(webhook.proxy !== undefined && { proxy: restore(webhook.proxy) }),
-      ...(secret !== undefined && { secret: restore(secret) }),
     }));
     return complete;
   };
@@ -39,7 +38,7 @@ export const webhookSchema = z.strictObject({
 const namePath = z.strictObject({ name: z.string().min(1) });
 const testSchema = z.strictObject({
   accepted: z.boolean().describe('Whether the receiver accepted the message.'),
-  error: z.string().nullable().describe('Why it did not.'),
+  error: z.string().nullable().describe('Why it did not, or which recipients of an email it rejected.'),
 });
 
 export function encodeWebhook({ name, template, waiting, error }: NotifiedWebhook): z.output<typeof webhookSchema> {
@@ -61,7 +60,7 @@ export function webhookRoutes(api: Api, notifier: Pick<Notifier, 'webhooks' | 't
     if (outcome === undefined) {
       throw new ApiError('unknown-webhook', `there is no webhook ${shortened(name)}`, 'GET /api/v1/webhooks lists the webhooks');
     }
-    return { accepted: outcome.kind === 'accepted', error: 'reason' in outcome ? outcome.reason : null };
+    return { accepted: outcome.kind === 'accepted', error: ('reason' in outcome ? outcome.reason : undefined) ?? null };
   });
 }
 

@@ -23,6 +23,8 @@ export interface CauseChange extends NotifiedCause {
   /** The same for each repetition. */
   readonly id: string;
   readonly before: SentCause | undefined;
+  /** It repeats the level that was sent. */
+  readonly isReminder?: boolean;
 }
 
 export interface Comparison {
@@ -70,6 +72,15 @@ export function causeChangesOf(sent: SentCauses, current: ReadonlyMap<string, No
   return changes;
 }
 
+/** Reminders of the causes that this node sees at their sent level, and that were last sent at `dueAt` or before. */
+export function causeRemindersOf(sent: SentCauses, current: ReadonlyMap<string, NotifiedCause>, dueAt: number): readonly CauseChange[] {
+  return [...current.values()].flatMap((cause) => {
+    const before = sent.get(cause.key);
+    if (before?.level !== cause.level || before.isUnclear || (before.remindedAt ?? before.sentAt) > dueAt) return [];
+    return [{ ...changeOf(cause, before), id: digestOf([cause.key, String(before.version)]), isReminder: true }];
+  });
+}
+
 function heldLevel({ level, flaps, seen, seenCritical }: SentCause, { now, holdMs, informedAt }: Comparison): Level {
   const isRecent = ({ at }: SentCause['seen']) => now - Math.max(at, informedAt) < holdMs * 2 ** Math.min(flaps, doublingsMax);
   return level === 2 && isRecent(seenCritical) ? 2 : level > 0 && isRecent(seen) ? 1 : 0;
@@ -82,10 +93,11 @@ function changeOf(cause: NotifiedCause, before: SentCause | undefined): CauseCha
 
 /** The record after a message that arrived, or may have. */
 export function recordOf(
-  { key, kind, event, subject, text, outage, level, before }: CauseChange,
+  { key, kind, event, subject, text, outage, level, before, isReminder }: CauseChange,
   isUnclear: boolean,
   now: number,
 ): SentCause {
+  if (isReminder && before !== undefined) return { ...before, version: before.version + 1, remindedAt: now };
   const { version = 0, flaps = 0, sentAt = now, level: sentLevel = 0 } = before ?? {};
   const isLower = level < sentLevel;
   const never = { count: 0, at: now };

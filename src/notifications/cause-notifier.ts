@@ -6,7 +6,7 @@
 import { z } from 'zod';
 import { type Peers, requestAll } from '../peers/operation.ts';
 import type { Causes } from '../projections/causes/causes.ts';
-import { type CauseChange, causeChangesOf, notifiedCauses, recordOf } from './cause-changes.ts';
+import { type CauseChange, causeChangesOf, causeRemindersOf, notifiedCauses, recordOf } from './cause-changes.ts';
 import { digestOf } from './changes.ts';
 import type { Notifier } from './notifier.ts';
 import { mergeSent, pruneSent, type SentCauses, type SentLists, sentLists, shifted, sighted } from './sent-causes.ts';
@@ -158,12 +158,14 @@ export function createCauseNotifier(options: CauseNotifierOptions): CauseNotifie
     for (const [name, recipient] of recipients) {
       const { webhook, sent } = recipient;
       if (recipient.sending !== undefined) continue;
-      const changes = causeChangesOf(sent, notifiedCauses(sent, found), { now, holdMs: waits.holdMs, informedAt });
+      const current = notifiedCauses(sent, found);
+      const changes = causeChangesOf(sent, current, { now, holdMs: waits.holdMs, informedAt });
       const rank = peers.filter((peer) => peer.node < node && peer.webhooks.some((each) => each.webhook === name)).length;
       const isDue = now >= gather(recipient, changes, now, waits) + rank * waits.peerMs;
+      const due = isDue ? changes : causeRemindersOf(sent, current, now - webhook.repeatMs() - rank * waits.peerMs);
       const mustRepeat = webhook.settings().template === 'alertmanager' && now - recipient.repeatedAt >= alertTiming.repeatMs;
-      if (webhook.status().retryAt > now || !(isDue || mustRepeat)) continue;
-      recipient.sending = (isDue ? send(recipient, changes) : repeatAlerts(recipient)).finally(() => {
+      if (webhook.status().retryAt > now || !(due.length > 0 || mustRepeat)) continue;
+      recipient.sending = (due.length > 0 ? send(recipient, due.slice(0, webhook.changesMax())) : repeatAlerts(recipient)).finally(() => {
         recipient.sending = undefined;
       });
     }

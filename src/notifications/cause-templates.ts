@@ -1,8 +1,9 @@
-/** The bodies of notifications about causes: one function for each `template` of a webhook. */
+/** Notifications about causes: the bodies for programs, and the summary for all other templates. */
 import { formatTime } from '../events/format-time.ts';
 import type { CauseChange, NotifiedCause } from './cause-changes.ts';
 import { digestOf } from './changes.ts';
-import { alertTiming, chatLine, chatText, outageText, symbols, type Template } from './templates.ts';
+import { countedWords, endedSeverities, type Notice, outageText, type Summary, symbols } from './summary.ts';
+import { alertTiming } from './templates.ts';
 
 export interface CauseMessage {
   readonly overwatch: string;
@@ -12,8 +13,7 @@ export interface CauseMessage {
   readonly link?: string | undefined;
 }
 
-/** Returns an object for JSON. */
-export const causeTemplates: Readonly<Record<Template, (message: CauseMessage) => object>> = { json, slack, alertmanager };
+export const causeTemplates = { json, alertmanager, summary } as const;
 
 const linkOf = ({ link }: CauseMessage, { key }: CauseChange) => link?.replaceAll('{cause}', encodeURIComponent(key));
 const severityOf = ({ level, event }: NotifiedCause) => (event === 'test' ? 'info' : level === 2 ? 'critical' : 'warning');
@@ -39,6 +39,7 @@ function json(message: CauseMessage): object {
         subject: change.subject,
         event: change.event,
         status: statusOf(change),
+        reminder: change.isReminder === true,
         severity: severityOf(change.level === 0 ? (change.before ?? change) : change),
         text: change.text,
         since: formatTime(change.outage),
@@ -51,16 +52,30 @@ function json(message: CauseMessage): object {
   };
 }
 
-function slack(message: CauseMessage): object {
-  const lines = message.causes.map((change) => {
-    const { event, level, text, counts, names = [] } = change;
+const statusText = (change: CauseChange) => (change.isReminder ? 'still firing' : statusOf(change));
+const openSeverityOf = (cause: NotifiedCause | undefined) => (cause === undefined || cause.level === 0 ? undefined : severityOf(cause));
+
+function summary(message: CauseMessage): Summary {
+  const { overwatch } = message;
+  const causes = [...message.causes].sort((a, b) => b.level - a.level);
+  const only = causes.length === 1 ? causes[0] : undefined;
+  const title = `${overwatch}: ${only ? `${only.subject} (${statusText(only)})` : countedWords(causes.map(statusText))}`;
+  const notices = causes.map((change): Notice => {
+    const { key, event, level, text, counts, names = [], before } = change;
     const outageMs = outageMsOf(change);
-    const symbol = event === 'test' ? symbols.test : ([symbols.up, symbols.degraded, symbols.down] as const)[level];
     const examples = names.length < 2 ? '' : `: ${names.slice(0, 3).join(', ')}${(counts?.names ?? 0) > 3 ? ', ...' : ''}`;
     const words = outageMs === null ? `${text}${examples}` : `resolved after ${outageText(outageMs)}: ${text}`;
-    return chatLine(symbol, `${message.overwatch}: ${words}`, linkOf(message, change));
+    return {
+      key: [key],
+      symbol: event === 'test' ? symbols.test : ([symbols.up, symbols.degraded, symbols.down] as const)[level],
+      severity: openSeverityOf(change),
+      ended: endedSeverities(openSeverityOf(before), before?.isUnclear === true, openSeverityOf(change)),
+      text: `${only ? `${overwatch}: ` : ''}${change.isReminder ? 'still firing: ' : ''}${words}`,
+      since: change.outage,
+      link: linkOf(message, change),
+    };
   });
-  return { text: chatText(lines).join('\n') };
+  return { source: overwatch, title, notices };
 }
 
 const alertNames: Readonly<Record<string, string>> = {

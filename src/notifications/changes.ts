@@ -17,6 +17,8 @@ export interface Notified {
 export interface SentStatus extends Notified {
   /** A later message that may have arrived: the connection or the node failed before the answer. */
   readonly unconfirmed?: Notified;
+  /** Time of the last message or reminder, for a webhook with reminders. */
+  readonly sentAt?: number;
 }
 
 /** Of a monitor that is not listed: it was last reported as up, or never. */
@@ -35,6 +37,8 @@ export interface Change extends CurrentStatus {
   readonly id: string;
   readonly monitor: string;
   readonly before: SentStatus;
+  /** It repeats the status that was sent. */
+  readonly isReminder?: boolean;
 }
 
 /**
@@ -110,6 +114,22 @@ export function changesOf(
   const removed = [...sent.keys()].filter((monitor) => !monitors.has(monitor));
   const current = [...statuses, ...removed.map((monitor) => [monitor, { ...removal, since: now }] as const)];
   return current.flatMap(([monitor, status]) => changeOf(datacenter, monitor, sent.get(monitor) ?? nothingSent, status) ?? []);
+}
+
+/** Reminders of the statuses that still hold and were last sent at `dueAt` or before. `statuses`: those that may be reported. */
+export function remindersOf(
+  datacenter: string,
+  sent: ReadonlyMap<string, SentStatus>,
+  statuses: ReadonlyMap<string, CurrentStatus>,
+  dueAt: number,
+): readonly Change[] {
+  return [...sent].flatMap(([monitor, before]) => {
+    const { status, since, unconfirmed, sentAt = since } = before;
+    const current = statuses.get(monitor);
+    if (sentAt > dueAt || unconfirmed !== undefined || current?.status !== status) return [];
+    const id = digestOf([datacenter, monitor, status, String(since), String(sentAt)]);
+    return [{ id, monitor, status, since, reason: current.reason, before, isReminder: true }];
+  });
 }
 
 const removal = { status: 'removed', reason: 'the monitor was removed' } as const;

@@ -4,7 +4,8 @@
  *
  *     {"v":1,"webhooks":{"chat":{"shop":["down",1766500000000]}}}
  *
- * A third and fourth element are the status and time of a message that may have arrived.
+ * A third and fourth element are the status and time of a message that may have arrived. For webhooks with reminders, `sent_at` has the time
+ * of the last message about each monitor. Release 075815ea ignores it.
  */
 import { z } from 'zod';
 import type { Notified, SentStatus } from './changes.ts';
@@ -15,10 +16,16 @@ export type SentStatuses = Map<string, SentStatus>;
 const status = z.enum(['up', 'degraded', 'down', 'removed']);
 const sent = z.union([z.tuple([status, z.number()]), z.tuple([status, z.number(), status, z.number()])]);
 export const note = z.object({ v: z.literal(1), webhooks: z.record(z.string(), z.record(z.string(), sent)) });
+const noteWithTimes = note.extend({ sent_at: z.record(z.string(), z.record(z.string(), z.number())).optional() });
 
 export function encodeNote(webhooks: ReadonlyMap<string, SentStatuses>): string {
   const encoded = Array.from(webhooks, ([name, statuses]) => [name, Object.fromEntries(Array.from(statuses, encodeSent))]);
-  return JSON.stringify({ v: 1, webhooks: Object.fromEntries(encoded) } satisfies z.input<typeof note>);
+  const times = [...webhooks].flatMap(([name, statuses]) => {
+    const known = [...statuses].flatMap(([monitor, { sentAt }]) => (sentAt === undefined ? [] : [[monitor, sentAt]]));
+    return known.length === 0 ? [] : [[name, Object.fromEntries(known)]];
+  });
+  const optional = times.length === 0 ? {} : { sent_at: Object.fromEntries(times) };
+  return JSON.stringify({ v: 1, webhooks: Object.fromEntries(encoded), ...optional } satisfies z.input<typeof noteWithTimes>);
 }
 
 function encodeSent([monitor, { status, since, unconfirmed }]: readonly [string, SentStatus]): readonly [string, z.input<typeof sent>] {
@@ -27,19 +34,23 @@ function encodeSent([monitor, { status, since, unconfirmed }]: readonly [string,
 
 /** Undefined: it is damaged, or of a later version. */
 export function decodeNote(text: string): Map<string, SentStatuses> | undefined {
-  let parsed: z.output<typeof note>;
+  let parsed: z.output<typeof noteWithTimes>;
   try {
-    parsed = note.parse(JSON.parse(text));
+    parsed = noteWithTimes.parse(JSON.parse(text));
   } catch {
     return undefined;
   }
+  const timeOf = (name: string, monitor: string) => {
+    const sentAt = parsed.sent_at?.[name]?.[monitor];
+    return typeof sentAt === 'number' ? { sentAt } : {};
+  };
   return new Map(
     Object.entries(parsed.webhooks).map(([name, statuses]) => [
       name,
       new Map(
         Object.entries(statuses).map(([monitor, [status, since, ...unconfirmed]]) => [
           monitor,
-          { status, since, ...unconfirmedOf(unconfirmed) },
+          { status, since, ...unconfirmedOf(unconfirmed), ...timeOf(name, monitor) },
         ]),
       ),
     ]),

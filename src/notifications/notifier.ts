@@ -6,7 +6,8 @@
  * same id. Writing it fails if another node holds the lease.
  */
 import type { MonitorState, Monitors } from '../projections/monitors.ts';
-import { type CurrentStatus, changesOf, digestOf, nothingSent, reportedStatus } from './changes.ts';
+import { selectionOf } from '../projections/webhook-routing.ts';
+import { type CurrentStatus, digestOf, nothingSent, reportedStatus } from './changes.ts';
 import type { SentStatuses } from './note.ts';
 import { createRecipient, type Recipient } from './recipient.ts';
 import type { Outcome } from './send-message.ts';
@@ -58,8 +59,28 @@ export function startNotifier(options: NotifierOptions): Notifier {
     return statuses;
   }
 
+  let warned = '';
+  /** The check of the configuration does not know the monitors of a database. Warns once for each change. */
+  function checkRouting(): void {
+    const webhooks = options.webhooks();
+    const loaded = [...monitors.values()].filter(({ source }) => source === 'database');
+    if (loaded.length === 0 || webhooks.length === 0) return;
+    const selections = webhooks.map(selectionOf);
+    const unselected = loaded
+      .filter(({ settings }) => !selections.some((receives) => receives(settings)))
+      .map(({ settings }) => settings.id);
+    const unknown = webhooks.flatMap(({ monitors: ids = [] }) => ids.filter((id) => !monitors.has(id)));
+    const found = JSON.stringify([unselected, unknown]);
+    if (found === warned) return;
+    warned = found;
+    const details = (ids: readonly string[]) => ({ count: ids.length, monitors: ids.slice(0, 10) });
+    if (unselected.length > 0) logger.warn(details(unselected), 'no webhook receives these monitors');
+    if (unknown.length > 0) logger.warn(details(unknown), 'webhooks select monitors that do not exist');
+  }
+
   async function compare(): Promise<void> {
     updateRecipients();
+    checkRouting();
     const token = lease.token();
     if (token === undefined || recipients.size === 0) return;
     if (session?.isValid() !== true) session = await restoreSession(lease, token, logger);
@@ -69,7 +90,7 @@ export function startNotifier(options: NotifierOptions): Notifier {
     for (const [name, recipient] of recipients) {
       const sent: SentStatuses = session.sent.get(name) ?? new Map();
       session.sent.set(name, sent);
-      recipient.notify(session, sent, changesOf(datacenter, sent, statuses, monitors, clock.now()));
+      recipient.notify(session, sent, statuses);
     }
   }
 

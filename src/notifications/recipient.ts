@@ -1,23 +1,30 @@
 /** Sends the changes of monitors to one webhook: combines them, one message at a time, and records what was sent. */
 import type { Clock } from '../platform/clock.ts';
 import type { Monitors } from '../projections/monitors.ts';
-import { type Change, type NotifiedStatus, reportedStatus, type SentStatus } from './changes.ts';
+import { selectionOf } from '../projections/webhook-routing.ts';
+import {
+  type Change,
+  type CurrentStatus,
+  changesOf,
+  type NotifiedStatus,
+  remindersOf,
+  reportedStatus,
+  type SentStatus,
+} from './changes.ts';
 import type { SentStatuses } from './note.ts';
 import type { Session } from './session.ts';
-import { alertTiming, type DescribedChange, type Message } from './templates.ts';
+import { alertTiming, byImportance, type DescribedChange, type Message } from './templates.ts';
 import type { Webhook } from './webhook.ts';
 
 /** Maximum time that a change waits for others. */
 const gatherMsMax = 30_000;
-/** Maximum number of changes in a message. */
-const changesMax = 1_000;
 
 export interface Recipient {
   readonly webhook: Webhook;
   /** Number of changes that were not sent yet. */
   readonly waiting: () => number;
-  /** Called regularly with all current changes. Starts to send them if they are due. */
-  notify(session: Session, sent: SentStatuses, changes: readonly Change[]): void;
+  /** Called regularly with all statuses that may be reported. Starts to send what is due. */
+  notify(session: Session, sent: SentStatuses, statuses: ReadonlyMap<string, CurrentStatus>): void;
   /** Undefined: nothing is being sent. */
   readonly sending: () => Promise<void> | undefined;
 }
@@ -62,8 +69,9 @@ export function createRecipient({ webhook, datacenter, monitors, clock }: Recipi
     // It may have arrived.
     if (outcome?.kind === 'unclear') return;
     const isAccepted = outcome?.kind === 'accepted';
+    const time = webhook.repeatMs() === Infinity ? {} : { sentAt: clock.now() };
     for (const { monitor, status, since } of changes) {
-      const now: SentStatus | undefined = !isAccepted ? previous.get(monitor) : isOver(status) ? undefined : { status, since };
+      const now: SentStatus | undefined = !isAccepted ? previous.get(monitor) : isOver(status) ? undefined : { status, since, ...time };
       if (now === undefined) sent.delete(monitor);
       else sent.set(monitor, now);
     }
@@ -71,10 +79,32 @@ export function createRecipient({ webhook, datacenter, monitors, clock }: Recipi
     await session.save();
   }
 
+  /** A reminder counts as sent before it leaves, so a successor does not double it. After a crash, the next one follows in time. */
+  async function remind(session: Session, sent: SentStatuses, reminders: readonly Change[]): Promise<void> {
+    for (const { monitor, before } of reminders) sent.set(monitor, { ...before, sentAt: clock.now() });
+    const outcome = (await session.save()) ? await webhook.send(messageOf(reminders), session.isValid) : undefined;
+    if (outcome?.kind === 'accepted' || outcome?.kind === 'unclear') return;
+    for (const { monitor, before } of reminders) sent.set(monitor, before);
+    await session.save();
+  }
+
+  /** For the webhook, a monitor that it no longer selects was removed. */
+  function selectedChanges(sent: SentStatuses, statuses: ReadonlyMap<string, CurrentStatus>): readonly Change[] {
+    const receives = selectionOf(webhook.settings());
+    const has = (id: string) => {
+      const monitor = monitors.get(id);
+      return monitor !== undefined && receives(monitor.settings);
+    };
+    return changesOf(datacenter, sent, new Map([...statuses].filter(([id]) => has(id))), { has }, clock.now()).map((change) =>
+      change.status === 'removed' && monitors.has(change.monitor) ? { ...change, reason: 'this webhook no longer selects it' } : change,
+    );
+  }
+
   /** Alertmanager resolves alerts that are not sent again. */
   async function repeatAlerts({ token, isValid }: Session, sent: SentStatuses): Promise<void> {
     repeated = { token, at: clock.now() };
     const alerts = [...sent].filter(([, { status }]) => !isOver(status));
+    const changesMax = webhook.changesMax();
     for (let index = 0; index < alerts.length; index += changesMax) {
       const changes = alerts.slice(index, index + changesMax).map(([monitor, { status, since }]) => {
         const state = monitors.get(monitor);
@@ -96,11 +126,16 @@ export function createRecipient({ webhook, datacenter, monitors, clock }: Recipi
     webhook,
     waiting: () => waiting,
     sending: () => sending,
-    notify(session, sent, changes) {
+    notify(session, sent, statuses) {
       if (sending !== undefined) return;
+      const changes = selectedChanges(sent, statuses);
       const isDue = isComplete(changes.length);
       if (webhook.status().retryAt > clock.now()) return;
-      if (isDue) sending = sendChanges(session, sent, changes.slice(0, changesMax));
+      const first = (all: readonly Change[]) =>
+        all.length > webhook.changesMax() ? [...all].sort(byImportance).slice(0, webhook.changesMax()) : all;
+      const reminders = changes.length > 0 ? [] : remindersOf(datacenter, sent, statuses, clock.now() - webhook.repeatMs());
+      if (isDue) sending = sendChanges(session, sent, first(changes));
+      else if (reminders.length > 0) sending = remind(session, sent, first(reminders));
       else if (mustRepeat(session)) sending = repeatAlerts(session, sent);
       void sending?.finally(() => {
         sending = undefined;

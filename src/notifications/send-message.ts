@@ -32,7 +32,8 @@ export interface Request {
  *     does not answer in time, or disconnects      unclear
  */
 export type Outcome =
-  | { readonly kind: 'accepted' }
+  /** `reason`: why a part of the recipients does not get it. */
+  | { readonly kind: 'accepted'; readonly reason?: string }
   | {
       readonly kind: 'rejected' | 'unclear';
       /** Contains no part of the URL. */

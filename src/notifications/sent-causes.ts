@@ -29,6 +29,8 @@ const sentCause = z.object({
   /** How often its level fell, without a quiet hour in between. */
   flaps: z.int().nonnegative(),
   sentAt: time,
+  /** Time of the last reminder since then. */
+  remindedAt: time.optional(),
   /** At any level, and at level 2. */
   seen: sighting,
   seenCritical: sighting,
@@ -50,10 +52,11 @@ export type SentLists = z.output<typeof sentLists>;
 export const shortened = (text: string): string => truncateWithEllipsis(text, 600);
 
 export function shifted(record: SentCause, ms: number): SentCause {
-  const { sentAt, seen, seenCritical } = record;
+  const { sentAt, remindedAt, seen, seenCritical } = record;
   return {
     ...record,
     sentAt: sentAt + ms,
+    ...(remindedAt !== undefined && { remindedAt: remindedAt + ms }),
     seen: { ...seen, at: seen.at + ms },
     seenCritical: { ...seenCritical, at: seenCritical.at + ms },
   };

@@ -1,10 +1,8 @@
-/** The bodies of notifications about monitors: one function for each `template` of a webhook. */
+/** Notifications about monitors: the bodies for programs, and the summary for all other templates. */
 import { formatTime } from '../events/format-time.ts';
-import type { Configuration } from '../events/settings/configuration.ts';
-import { durationText } from '../events/values/duration.ts';
-import { truncateWithEllipsis } from '../platform/truncate-text.ts';
 import type { MonitorState } from '../projections/monitors.ts';
 import { type Change, digestOf, type NotifiedStatus } from './changes.ts';
+import { countedWords, endedSeverities, type Notice, outageText, type Summary, symbols } from './summary.ts';
 
 /** A change with what the message tells about the monitor. `test`: a test message, about no monitor. */
 export interface DescribedChange extends Omit<Change, 'status'> {
@@ -21,10 +19,7 @@ export interface Message {
   readonly link?: string | undefined;
 }
 
-export type Template = Configuration['webhooks'][number]['template'];
-
-/** Returns an object for JSON. */
-export const templates: Readonly<Record<Template, (message: Message) => object>> = { json, slack, alertmanager };
+export const templates = { json, alertmanager, summary } as const;
 
 /** How long an alert of Alertmanager is valid, and how often it is sent again. */
 export const alertTiming = { repeatMs: 60_000, validMs: 900_000 } as const;
@@ -55,8 +50,10 @@ function json(message: Message): object {
         monitor: change.monitor,
         name: nameOf(change),
         url: urlOf(change),
+        labels: change.state?.settings.labels ?? {},
         status: change.status,
         previous_status: change.before.status,
+        reminder: change.isReminder === true,
         since: formatTime(change.since),
         reason: change.reason,
         outage_seconds: outageMs === null ? null : Math.round(outageMs / 1_000),
@@ -88,54 +85,34 @@ function lastCheckOf({ state }: DescribedChange): object | null {
   };
 }
 
-export const symbols = { down: '🔴', degraded: '🟡', up: '🟢', removed: '⚪', test: '🔵' } as const;
 /** The most important first. */
 const order = ['down', 'degraded', 'up', 'removed', 'test'] as const;
-/** Discord accepts 2,000 characters, Mattermost 4,000. */
-const charactersMax = 1_800;
-const lineCharactersMax = 400;
+export const byImportance = (a: Pick<DescribedChange, 'status'>, b: Pick<DescribedChange, 'status'>): number =>
+  order.indexOf(a.status) - order.indexOf(b.status);
 
-/** Plain text, because Slack, Mattermost and Discord have different formats. */
-function slack(message: Message): object {
-  const { datacenter, changes } = message;
-  const sorted = [...changes].sort((a, b) => order.indexOf(a.status) - order.indexOf(b.status));
-  const counts = order.flatMap((status) => {
-    const count = changes.filter((change) => change.status === status).length;
-    return count === 0 ? [] : [`${count} ${status}`];
+const statusText = ({ status, isReminder }: DescribedChange) => (isReminder ? `still ${status}` : status);
+const severityOf = (status: DescribedChange['status']) => (isAlert(status) ? alerts[status].severity : undefined);
+
+function summary(message: Message): Summary {
+  const { datacenter } = message;
+  const changes = [...message.changes].sort(byImportance);
+  const only = changes.length === 1 ? changes[0] : undefined;
+  const title = only ? `${nameOf(only)} is ${statusText(only)} (${datacenter})` : `${datacenter}: ${countedWords(changes.map(statusText))}`;
+  const notices = changes.map((change): Notice => {
+    const { monitor, status, since, before, reason } = change;
+    const outageMs = outageMsOf(change);
+    const words = outageMs === null ? statusText(change) : `${status} again after ${outageText(outageMs)}`;
+    return {
+      key: [datacenter, monitor],
+      symbol: symbols[status],
+      severity: severityOf(status),
+      ended: endedSeverities(severityOf(before.status), before.unconfirmed !== undefined, severityOf(status)),
+      text: `${nameOf(change)} is ${words}${only ? ` (${datacenter})` : ''}: ${reason}, since ${formatTime(since)}`,
+      since,
+      link: linkOf(message, change),
+    };
   });
-  const heading = changes.length === 1 ? [] : [`${escaped(datacenter)}: ${counts.join(', ')}`];
-  return { text: [...heading, ...chatText(sorted.map((change) => lineOf(change, message)))].join('\n') };
-}
-
-/** As many lines as fit. */
-export function chatText(lines: readonly string[]): readonly string[] {
-  let characters = 0;
-  const end = lines.findIndex((line, index) => (characters += line.length + 1) > charactersMax && index > 0);
-  return end === -1 ? lines : [...lines.slice(0, end), `and ${lines.length - end} more`];
-}
-
-export function chatLine(symbol: string, text: string, link: string | undefined): string {
-  return `${symbol} ${escaped(truncateWithEllipsis(text, lineCharactersMax))}${link === undefined ? '' : ` ${link}`}`;
-}
-
-function lineOf(change: DescribedChange, message: Message): string {
-  const outageMs = outageMsOf(change);
-  const status = outageMs === null ? change.status : `${change.status} again after ${outageText(outageMs)}`;
-  // Several changes have it in the first line.
-  const place = message.changes.length > 1 ? '' : ` (${message.datacenter})`;
-  const text = `${nameOf(change)} is ${status}${place}: ${change.reason}, since ${formatTime(change.since)}`;
-  return chatLine(symbols[change.status], text, linkOf(message, change));
-}
-
-/** To seconds, and above an hour to minutes. */
-export function outageText(ms: number): string {
-  const unitMs = ms < 3_600_000 ? 1_000 : 60_000;
-  return durationText(Math.max(1, Math.round(ms / unitMs)) * unitMs);
-}
-
-/** An error text could contain a mention, which would notify all members of a channel. */
-function escaped(text: string): string {
-  return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('@', '@\u200b');
+  return { source: datacenter, title, notices };
 }
 
 /** Alerts by status; their labels are constant, because they identify the alert. */

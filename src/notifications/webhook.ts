@@ -4,11 +4,15 @@
  */
 import { createHmac } from 'node:crypto';
 import type { Configuration } from '../events/settings/configuration.ts';
+import { durationMs } from '../events/values/duration.ts';
 import { backoffMs } from '../platform/backoff.ts';
 import type { Clock, RandomSource } from '../platform/clock.ts';
 import type { Logger } from '../platform/logger.ts';
 import { type CauseMessage, causeTemplates } from './cause-templates.ts';
+import { type Content, discord, email, jsonContent, ntfy, pagerduty, slack, teams } from './formats.ts';
+import { sendEmail } from './send-email.ts';
 import { type Outcome, sendMessage } from './send-message.ts';
+import type { Summary } from './summary.ts';
 import { type Message, templates } from './templates.ts';
 
 /** With its secrets. */
@@ -22,7 +26,7 @@ export interface WebhookStatus {
   readonly failed: number;
   /** Why the last attempt failed; undefined: it succeeded. */
   readonly error: string | undefined;
-  /** Time of the next attempt after a failure. */
+  /** Earliest time of the next message: after a failure, or within the rate limit of the receiver. */
   readonly retryAt: number;
 }
 
@@ -31,6 +35,10 @@ export interface Webhook {
   /** Applies the settings of a reload. Changed ones are tried at once. */
   configure(settings: WebhookSettings): void;
   readonly status: () => WebhookStatus;
+  /** Maximum number of changes in a message. */
+  readonly changesMax: () => number;
+  /** Time until a reminder; Infinity: there are none. */
+  readonly repeatMs: () => number;
   /** Never rejects. */
   send(message: Message | CauseMessage, mayStillSend: () => boolean): Promise<Outcome>;
   /** Sends once. If it is accepted, the next attempt follows at once. */
@@ -53,21 +61,39 @@ const timeoutMs = 10_000;
 const stopMsMax = 3_000;
 const backoff = { firstMs: 5_000, maxMs: 300_000 };
 
+/**
+ * Time for each request, from the documented rate limits. Teams: 25 in 300 s, and it accepts a request before its workflow fails. ntfy: one
+ * in 5 s. PagerDuty: 120 in a minute.
+ */
+const spacingMs: Partial<Record<WebhookSettings['template'], number>> = { teams: 12_000, ntfy: 5_000, pagerduty: 500 };
+
 export function createWebhook(initial: WebhookSettings, world: WebhookWorld): Webhook {
   const { clock, random, logger, version, signal, transport = sendMessage } = world;
-  let [accepted, failed, failedInRow, retryAt] = [0, 0, 0, 0];
+  let [accepted, failed, failedInRow, retryAt, spacedUntil] = [0, 0, 0, 0, 0];
   let error: string | undefined;
   let settings = initial;
 
-  const post = (message: Message | CauseMessage, mayStillSend: () => boolean) => {
-    const { url, template, secret, link } = settings;
-    const body = JSON.stringify(
-      'causes' in message ? causeTemplates[template]({ ...message, link }) : templates[template]({ ...message, link }),
-    );
-    const signature = secret === undefined ? {} : { 'X-OpenGSLB-Signature': signatureOf(secret, clock.systemNow(), body) };
-    const headers = { 'Content-Type': 'application/json', 'User-Agent': `opengslb/${version}`, ...signature };
-    return transport({ url, headers, body, connection: settings }, { timeoutMs, signal, mayStillSend });
-  };
+  /** Several requests end at the first failure. Their receiver ignores those that are repeated. */
+  async function post(message: Message | CauseMessage, mayStillSend: () => boolean): Promise<Outcome> {
+    const current = settings;
+    const { url, template, secret, from = '', to = [] } = current;
+    const options = { timeoutMs, signal, mayStillSend };
+    const views = viewsOf(message, current.link);
+    if (template === 'email') return sendEmail({ url, from, to, connection: current, ...email(views.summary()) }, options);
+    const contents = contentsOf(template, views, current.routing_key);
+    spacedUntil = clock.now() + contents.length * (spacingMs[template] ?? 0);
+    for (const [index, { body, headers: own }] of contents.entries()) {
+      const signature = secret === undefined ? {} : { 'X-OpenGSLB-Signature': signatureOf(secret, clock.systemNow(), body) };
+      const headers = { 'Content-Type': 'application/json', 'User-Agent': `opengslb/${version}`, ...own, ...current.headers, ...signature };
+      const outcome = await transport(
+        { url: template === 'discord' ? withConfirmation(url) : url, headers, body, connection: current },
+        options,
+      );
+      if (outcome.kind === 'accepted') continue;
+      return index === 0 ? outcome : { reason: 'the lease was lost', ...outcome, kind: 'unclear' };
+    }
+    return { kind: 'accepted' };
+  }
 
   return {
     settings: () => settings,
@@ -76,6 +102,9 @@ export function createWebhook(initial: WebhookSettings, world: WebhookWorld): We
       [settings, failedInRow, retryAt] = [current, 0, 0];
     },
     status: () => ({ name: settings.name, template: settings.template, accepted, failed, error, retryAt }),
+    // PagerDuty takes a request for each, and a failure repeats all of the message.
+    changesMax: () => (settings.template === 'pagerduty' ? 5 : 1_000),
+    repeatMs: () => (settings.repeat_interval === undefined ? Infinity : durationMs(settings.repeat_interval)),
     async test(message) {
       const outcome = await post(message, () => true);
       if (outcome.kind === 'accepted') retryAt = 0;
@@ -87,8 +116,10 @@ export function createWebhook(initial: WebhookSettings, world: WebhookWorld): We
       const details = { webhook: settings.name };
       if (outcome.kind === 'accepted') {
         accepted += 1;
-        if (error !== undefined) logger.info(details, 'webhook works again');
-        [error, failedInRow, retryAt] = [undefined, 0, 0];
+        const { reason } = outcome;
+        if (reason === undefined && error !== undefined) logger.info(details, 'webhook works again');
+        if (reason !== undefined && reason !== error) logger.warn({ ...details, reason }, 'webhook failed');
+        [error, failedInRow, retryAt] = [reason, 0, spacedUntil > clock.now() ? spacedUntil : 0];
         return outcome;
       }
       failed += 1;
@@ -99,6 +130,37 @@ export function createWebhook(initial: WebhookSettings, world: WebhookWorld): We
       return outcome;
     },
   };
+}
+
+/** What all templates are made from, for both kinds of messages. */
+function viewsOf(message: Message | CauseMessage, link: string | undefined) {
+  const bound = <M>({ json, alertmanager, summary }: Templates<M>, linked: M) => ({
+    json: () => json(linked),
+    alertmanager: () => alertmanager(linked),
+    summary: () => summary(linked),
+  });
+  return 'causes' in message ? bound(causeTemplates, { ...message, link }) : bound(templates, { ...message, link });
+}
+
+interface Templates<M> {
+  readonly json: (message: M) => object;
+  readonly alertmanager: (message: M) => object;
+  readonly summary: (message: M) => Summary;
+}
+
+function contentsOf(
+  template: Exclude<WebhookSettings['template'], 'email'>,
+  views: ReturnType<typeof viewsOf>,
+  routingKey: string | undefined,
+): readonly Content[] {
+  if (template === 'json' || template === 'alertmanager') return [jsonContent(views[template]())];
+  if (template === 'pagerduty') return pagerduty(views.summary(), routingKey);
+  return [{ slack, discord, teams, ntfy }[template](views.summary())];
+}
+
+/** Without it, Discord reports success also for a message that it did not save. */
+function withConfirmation(url: string): string {
+  return /[?&]wait=/.test(url) ? url : `${url}${url.includes('?') ? '&' : '?'}wait=true`;
 }
 
 /** Makes the recipients, by name, follow the current settings. */

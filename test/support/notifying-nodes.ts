@@ -31,11 +31,14 @@ export function datacenter(context: TestContext, start = Date.UTC(2026, 0, 1)) {
     const logger = { info: log, warn: log } as Parameters<typeof startNotifier>[0]['logger'];
     const common = { clock, random: () => 0.5, logger };
     const keeper = await startLeaseKeeper({ ...common, store, lease, holder, ttlMs: 15_000, onGained() {}, onLost() {} });
-    const input = receivers.map(({ url, name, template, link }, index) => ({
+    const input = receivers.map(({ url, name, template, link, monitors, labels, repeat_interval }, index) => ({
       name: name ?? `hook${index}`,
       url,
       template,
       link,
+      monitors,
+      labels,
+      repeat_interval,
       secret: webhookSecret,
     }));
     const { webhooks } = configurationOf({ mode: 'monitor', monitor: {}, webhooks: JSON.parse(JSON.stringify(input)) });
@@ -43,7 +46,9 @@ export function datacenter(context: TestContext, start = Date.UTC(2026, 0, 1)) {
       const [recorded] = events(at(clock.now(), event));
       evolveMonitors(monitors, recorded as Parameters<typeof evolveMonitors>[1]);
     };
-    for (const id of ids) record(monitorDefined({ id, failure_threshold: 1, success_threshold: 1, warning: { total: '500ms' } }));
+    const define = (words: Parameters<typeof monitorDefined>[0]) =>
+      record(monitorDefined({ failure_threshold: 1, success_threshold: 1, warning: { total: '500ms' }, ...words }));
+    for (const id of ids) define({ id });
     const token = () => {
       const status = keeper.status();
       return status.state === 'holder' ? status.term.token : undefined;
@@ -76,6 +81,7 @@ export function datacenter(context: TestContext, start = Date.UTC(2026, 0, 1)) {
       notifier,
       keeper,
       maintained,
+      define,
       stop,
       /** A result of each monitor under the current term. */
       check(result: 'ok' | 'failed', checked = ids, words: Parameters<typeof monitorChecked>[1] = {}) {

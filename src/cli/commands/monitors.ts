@@ -131,11 +131,11 @@ function notifyCommand(): Command {
       else {
         const rows = results.map(({ webhook, accepted, error }) => [
           plain(webhook),
-          accepted ? style.good('accepted') : style.bad(plain(error ?? '')),
+          accepted && error === null ? style.good('accepted') : style.bad(plain(error ?? '')),
         ]);
         process.stdout.write(`${columns(['webhook', 'result'], rows)}\n`);
       }
-      const failed = results.filter(({ accepted }) => !accepted).length;
+      const failed = results.filter(({ accepted, error }) => !accepted || error !== null).length;
       if (failed > 0)
         throw new CommandFailure(`${failed} of ${results.length} webhooks failed`, exitCodes.failed, 'check its URL and template');
     });

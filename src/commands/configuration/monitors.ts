@@ -25,20 +25,11 @@ export function* monitorNodeProblems(configuration: Configuration): Iterable<Con
   }
 }
 
-export function* monitorProblems({ mode, monitor, overwatch, webhooks }: Configuration): Iterable<ConfigurationProblem> {
+export function* monitorProblems({ monitor }: Configuration): Iterable<ConfigurationProblem> {
   const monitors = monitor?.monitors ?? [];
   const ids = monitors.map(({ id }, index) => ({ key: id, path: ['monitor', 'monitors', index, 'id'] }));
   for (const { entry, first } of repeated(ids)) {
     yield error(entry.path, `there are two monitors with the id ${entry.key}`, 'rename or remove one', first.path);
-  }
-  if (mode === 'agent' && webhooks.length > 0) yield error(['webhooks'], 'agents send no notifications', 'move it to the overwatches');
-  if (mode === 'overwatch' && webhooks.length === 0 && overwatch.notifications !== undefined)
-    yield warning(['overwatch', 'notifications'], 'has no effect without webhooks', 'add webhooks:, or remove it');
-  for (const [index, { template, url, link }] of webhooks.entries()) {
-    if (mode === 'overwatch' && link?.includes('{monitor}'))
-      yield error(['webhooks', index, 'link'], 'messages of an overwatch are about no monitor', 'write {cause} for the key of the cause');
-    if (template !== 'alertmanager' || /\/api\/v2\/alerts(?:\?|$)/.test(url)) continue;
-    yield error(['webhooks', index, 'url'], 'this is not the API v2 of Alertmanager', 'end it with /api/v2/alerts');
   }
   // Thousands of monitors share a few expressions, and each takes about a millisecond.
   const known = new Map<string, { readonly problem: ReturnType<typeof cronProblem> }>();

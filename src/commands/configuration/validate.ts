@@ -39,6 +39,7 @@ import { recordProblems } from './record-publishers.ts';
 import { regionFamilies } from './region-families.ts';
 import { traefikProblems } from './traefik.ts';
 import { unusableAddressProblem } from './unusable-addresses.ts';
+import { webhookProblems } from './webhooks.ts';
 import { wildcardProblems } from './wildcards.ts';
 import { zoneProblems } from './zones.ts';
 
@@ -80,6 +81,7 @@ const rulesOfValidPart: readonly ConfigurationRule[] = [
   peers,
   listenAddresses,
   monitorProblems,
+  webhookProblems,
 ];
 
 const rules: readonly ConfigurationRule[] = [
@@ -112,6 +114,7 @@ const rules: readonly ConfigurationRule[] = [
   apiReachability,
   monitorNodeProblems,
   monitorProblems,
+  webhookProblems,
   recordProblems,
   acmeKeyProblems,
   traefikProblems,

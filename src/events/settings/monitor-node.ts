@@ -1,10 +1,10 @@
 /** The sections `monitor` and `webhooks`: the node that runs monitors, and its notifications. */
 
 import { z } from 'zod';
-import { duration } from '../values/scalars.ts';
+import { duration, httpHeaders } from '../values/scalars.ts';
 import { namedConnectionFields } from './connection.ts';
 import { concurrentChecks, httpUrl, path } from './fields.ts';
-import { monitorSettings, monitorsMax } from './monitor.ts';
+import { monitorLabels, monitorSettings, monitorsMax } from './monitor.ts';
 import { lease } from './stores.ts';
 
 export const monitor = z.strictObject({
@@ -26,13 +26,40 @@ export const monitor = z.strictObject({
   data_dir: path.default('/var/lib/opengslb/monitor'),
 });
 
+const emailAddress = z.email({ pattern: z.regexes.html5Email, error: 'expected an address such as ops@example.com' }).max(254);
+
 export const webhook = z.strictObject({
   /** Name in logs and metrics. Unique. */
   name: z.string().min(1).max(100),
-  /** URL that receives POST requests. Treated as a secret, because many services put a token into it. */
-  url: httpUrl,
-  /** Body of the requests: `json` for programs, `slack` also for Mattermost and Discord, `alertmanager` for its API v2. */
-  template: z.enum(['json', 'slack', 'alertmanager']).default('json'),
+  /**
+   * URL that receives POST requests; for `email` the mail server, such as `smtp://USER:PASSWORD@mail.example.com:587`. Treated as a secret,
+   * because many services put a token into it.
+   */
+  url: z.url({ protocol: /^(?:http|smtp)s?$/, error: 'expected a URL such as https://example.com/path' }),
+  /** Format of the messages: `json` for programs, `slack` also for Mattermost, `alertmanager` for its API v2, `teams` for Workflows. */
+  template: z.enum(['json', 'slack', 'alertmanager', 'teams', 'discord', 'pagerduty', 'ntfy', 'email']).default('json'),
+  /** Further request headers, such as `Authorization`. Every value is treated as a secret. Default: none. */
+  headers: httpHeaders
+    .refine(
+      (headers) => !Object.keys(headers).some((name) => /^(?:content-length|transfer-encoding|x-opengslb-signature)$/i.test(name)),
+      'remove Content-Length, Transfer-Encoding and X-OpenGSLB-Signature: they follow from the body',
+    )
+    .optional(),
+  /** Time after which a monitor that is still down or degraded, or a cause that still fires, is reported again. At least 1s. Default: never. */
+  repeat_interval: duration(1_000).optional(),
+  /** Monitor nodes: ids of monitors that this webhook receives. Default: all, if there are no `labels`. */
+  monitors: z.array(monitorSettings.shape.id).min(1).max(monitorsMax).optional(),
+  /** Monitor nodes: this webhook receives the monitors that have all of these labels, besides those in `monitors`. */
+  labels: monitorLabels.refine((labels) => Object.keys(labels).length > 0, 'expected at least one label').optional(),
+  /** `pagerduty`: the integration key, of 32 characters. Treated as a secret. */
+  routing_key: z
+    .string()
+    .regex(/^(?:\w{32}|hmac-sha256:[0-9a-f]{64})$/, 'expected an integration key of 32 characters')
+    .optional(),
+  /** `email`: address of the sender. */
+  from: emailAddress.optional(),
+  /** `email`: addresses of the recipients. At most 50. */
+  to: z.array(emailAddress).min(1).max(50).optional(),
   /** Key of the HMAC-SHA256 signature in the header `X-OpenGSLB-Signature`. Default: not signed. */
   secret: z.string().min(16, 'expected at least 16 characters').optional(),
   /** Link in each notification, such as `https://grafana.example.com/d/monitors?var-id={monitor}`; on an overwatch with `{cause}`. Default: none. */

@@ -39,6 +39,13 @@ const timeZone = z.string().regex(/^[A-Za-z][A-Za-z0-9_+-]*(?:\/[A-Za-z0-9_+-]+)
 /** Monitors of one node: a checkpoint contains all of them, and its size is limited. */
 export const monitorsMax = 10_000;
 
+export const monitorLabels = z
+  .record(
+    z.string().regex(/^[A-Za-z][\w./-]{0,62}$/, 'expected a letter, then up to 62 letters, digits, dots, slashes, dashes or underscores'),
+    z.string().min(1).max(100),
+  )
+  .refine((labels) => Object.keys(labels).length <= 20, 'expected at most 20 labels');
+
 export const monitorSettings = z.strictObject({
   /** Identifies the monitor in results, commands and metrics. Unique. For a monitor from the database: the `id` of its row. */
   id: z
@@ -46,6 +53,8 @@ export const monitorSettings = z.strictObject({
     .regex(/^[A-Za-z0-9](?:[A-Za-z0-9._-]{0,98}[A-Za-z0-9])?$/, 'expected 1 to 100 letters, digits, dots, dashes or underscores'),
   /** Name for people. Default: `id`. */
   name: z.string().min(1).max(100).optional(),
+  /** Labels by which webhooks select the monitor, such as `{ team: sales }`. At most 20. Default: none. */
+  labels: monitorLabels.optional(),
   /** Heading under which the dashboard and the status page show the monitor. Default: none. */
   group: z.string().min(1).max(100).optional(),
   /**

@@ -22,6 +22,8 @@ export const secretPaths = [
   ['etcd', 'password'],
   ...dnsProviders.flatMap((provider) => providerSecrets[provider].map((path) => ['publishers', provider, '*', ...path])),
   ['webhooks', '*', 'secret'],
+  ['webhooks', '*', 'routing_key'],
+  ['webhooks', '*', 'headers', '*'],
 ] as const;
 
 /** The settings of a health check that list its parts. */

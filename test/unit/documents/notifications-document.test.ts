@@ -13,8 +13,12 @@ const text = readFileSync(new URL('../../../docs/notifications.md', import.meta.
 const block = (language: string) => new RegExp(`^\`\`\`${language}\\n(.*?)^\`\`\`$`, 'ms').exec(text)?.[1] ?? '';
 
 test('shows a valid configuration', () => {
-  const configuration = configurationOf({ mode: 'monitor', monitor: { monitors: [monitor()] }, ...parse(block('yaml')) });
-  assert.deepEqual([configuration.webhooks.length, [...configurationProblems(configuration)]], [3, []]);
+  const configuration = configurationOf({
+    mode: 'monitor',
+    monitor: { monitors: [monitor({ labels: { team: 'sales' } })] },
+    ...parse(block('yaml')),
+  });
+  assert.deepEqual([configuration.webhooks.length, [...configurationProblems(configuration)]], [4, []]);
 });
 
 test('shows a message with all fields', () => {

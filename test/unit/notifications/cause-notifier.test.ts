@@ -18,12 +18,12 @@ function cause(key: string, level: Level = 1, servers = 1): Cause {
   return { kind: 'host', key, subject: key, event, level, text: `${key} <!channel> fails`, since: start, counts, names: ['app'] };
 }
 
-function cluster(names: readonly string[], template: WebhookSettings['template'] = 'json') {
+function cluster(names: readonly string[], template: WebhookSettings['template'] = 'json', settings: Partial<WebhookSettings> = {}) {
   const clock = virtualClock(start);
   const handlers = new Map<string, (message: never) => unknown>();
   const messages: { readonly node: string; readonly second: number; readonly body: ReturnType<typeof JSON.parse> }[] = [];
   const network = { isCut: (_from: string, _to: string) => false };
-  const webhooks = [{ name: 'chat', url: 'http://127.0.0.1/', template }];
+  const webhooks = [{ name: 'chat', url: 'http://127.0.0.1/', template, ...settings }];
 
   function overwatch(node: string, index: number) {
     const own = {
@@ -109,6 +109,29 @@ test('the first rank sends a cause and its recovery once', async () => {
   await pass(10 * minute);
   assert.deepEqual(story(), ['a: eu warning', 'a: eu resolved']);
   assert.deepEqual([messages[0]?.second, messages[1]?.second, messages[1]?.body.causes[0].outage_seconds], [12, 670, 600]);
+});
+
+test('one overwatch reminds of a cause, and the next rank keeps the interval', async () => {
+  const { nodes, see, pass, messages } = cluster(['a', 'b', 'c'], 'json', { repeat_interval: '5m' });
+  see(cause('eu'));
+  await pass(6 * minute);
+  await nodes[0].stop();
+  await pass(6 * minute);
+  see();
+  await pass(20 * minute);
+  assert.deepEqual(
+    messages.map(({ node, second, body: { causes } }) => `${node} ${second} ${causes[0].status} ${causes[0].reminder}`),
+    ['a 12 firing false', 'a 312 firing true', 'b 612 firing true', 'b 790 resolved false'],
+  );
+});
+
+test('PagerDuty gets all of many causes, within its rate limit', async () => {
+  const { see, pass, messages } = cluster(['a'], 'pagerduty');
+  see(...Array.from({ length: 150 }, (_, index) => cause(`host${index}`)));
+  await pass(minute + 10);
+  assert.ok(messages.length <= 120);
+  await pass(2 * minute);
+  assert.deepEqual([messages.length, new Set(messages.map(({ body }) => body.dedup_key)).size], [150, 150]);
 });
 
 test('waits while a cause grows or changes its kind, but not for ever', async () => {
