@@ -12,14 +12,17 @@
 import type { NewEvent } from '../events/event.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import type { MonitorSettings } from '../events/settings/monitor.ts';
+import { isPush } from '../events/settings/push-monitor.ts';
 import { isSame } from '../projections/configuration.ts';
 import type { MonitorState } from '../projections/monitors.ts';
 import type { State } from '../projections/state.ts';
 import type { DefineMonitors } from './command.ts';
+import { pushThresholds } from './configuration/push-monitors.ts';
 
 /** The monitors of a configuration; only nodes in monitor mode have any. */
 export function monitorsOf({ mode, monitor }: Configuration): readonly MonitorSettings[] {
-  return mode === 'monitor' ? (monitor?.monitors ?? []) : [];
+  const listed = mode === 'monitor' ? (monitor?.monitors ?? []) : [];
+  return listed.map((settings) => (isPush(settings) ? { ...settings, ...pushThresholds } : settings));
 }
 
 export function defineMonitors({ monitors }: DefineMonitors, state: State): readonly NewEvent[] {

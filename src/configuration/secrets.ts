@@ -6,6 +6,7 @@
 import { createHmac } from 'node:crypto';
 import type { Configuration } from '../events/settings/configuration.ts';
 import type { MonitorSettings } from '../events/settings/monitor.ts';
+import { pushUrl } from '../events/settings/push-monitor.ts';
 import { checkSections, pathsInCheck, secretPaths, urlPaths } from '../events/settings/secret-paths.ts';
 import { keywordsToUrl } from '../events/values/postgres-keywords.ts';
 import { proxyWords } from '../events/values/proxy-url.ts';
@@ -218,7 +219,7 @@ const urlParts = (url: string) => postgresForm.exec(url) ?? urlForm.exec(url) ??
 /** The URL with each secret replaced. */
 function replaceUrlSecrets(url: string, replace: (secret: string) => string): string {
   const [, scheme = '', login, host = '', path = ''] = urlParts(url);
-  if (proxyWords.includes(url)) return url;
+  if (proxyWords.includes(url) || url === pushUrl) return url;
   if (scheme === '') return replace(url);
   const shownLogin = login === undefined ? '' : `${replaceLoginSecrets(scheme, login, replace)}@`;
   if (/^postgres/i.test(scheme)) return `${scheme}://${shownLogin}${host}${replacePostgresParameters(path, replace)}`;

@@ -6,6 +6,7 @@ import { type ConfigurationProblem, warning } from '../commands/configuration/pr
 import type { Configuration } from '../events/settings/configuration.ts';
 import { concurrentChecksMax } from '../events/settings/fields.ts';
 import type { MonitorSettings } from '../events/settings/monitor.ts';
+import { isPush } from '../events/settings/push-monitor.ts';
 import { durationMs } from '../events/values/duration.ts';
 import { openFilesFor } from '../platform/file-limit.ts';
 import type { Logger } from '../platform/logger.ts';
@@ -129,7 +130,7 @@ export const loadOf: Readonly<Record<Configuration['mode'], (configuration: Conf
     const checks = agent?.backends.map(({ health_check: check }) => ({ ...always, parts: singleChecksOf(check).length })) ?? [];
     return { count: checks.reduce((sum, { parts }) => sum + parts, 0), checks: () => checks };
   },
-  monitor: ({ monitor }) => loadOfMonitors(monitor?.monitors ?? []),
+  monitor: ({ monitor }) => loadOfMonitors(monitor?.monitors.filter((each) => !isPush(each)) ?? []),
 };
 
 function partsIn({ servers, health_check: ofRegion = {} }: Configuration['regions'][number]): number {

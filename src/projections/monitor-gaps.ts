@@ -12,6 +12,7 @@
 import type { DataOf } from '../events/event.ts';
 import { formatTime } from '../events/format-time.ts';
 import type { MonitorSettings } from '../events/settings/monitor.ts';
+import { isPush } from '../events/settings/push-monitor.ts';
 import { durationMs } from '../events/values/duration.ts';
 import { intervalMsOf, scheduleOf } from './schedule.ts';
 
@@ -55,7 +56,7 @@ export function gapAt(settings: MonitorSettings, checkedAt: number | undefined, 
 const expected = new WeakMap<MonitorSettings, { readonly time: number; readonly next: number }>();
 
 function overdueSince(settings: MonitorSettings, time: number | undefined, now: number): number | undefined {
-  if (time === undefined || now - time <= interruptionMsMax || /^push:/i.test(settings.url)) return undefined;
+  if (time === undefined || now - time <= interruptionMsMax || isPush(settings)) return undefined;
   let known = expected.get(settings);
   if (known?.time !== time) {
     known = { time, next: scheduleOf(settings).next(time) ?? Infinity };

@@ -164,6 +164,12 @@ export function shortened(text: string): string {
   return truncateWithEllipsis(text, apiLimits.echoedCharactersMax);
 }
 
+/** The path of a push monitor contains its token, also if it is misspelled or percent-encoded. */
+function shownUrl(url: string): string {
+  const decoded = url.replace(/%([2-7][0-9a-f])/gi, (_, code: string) => String.fromCharCode(Number.parseInt(code, 16)));
+  return shortened(/\/push\//i.test(decoded) ? decoded.replace(/(\/push\/).*$/is, '$1***') : url);
+}
+
 /** The reason for an unreadable request, from the error of Node's HTTP parser. */
 export function connectionError(code: string | undefined): ApiError {
   if (code === 'HPE_HEADER_OVERFLOW') {
@@ -193,7 +199,7 @@ export function handleErrors(api: Api, logger: Logger): void {
   const paths = createRoutePaths();
   api.addHook('onRoute', ({ url, method }) => paths.add(url, method));
   api.setNotFoundHandler(({ method, url }, reply) => {
-    const path = shortened(url.replace(/\?.*$/, ''));
+    const path = shownUrl(url.replace(/\?.*$/, ''));
     const methods = paths.methodsOf(url);
     if (methods.length === 0) {
       throw new ApiError('unknown-route', `there is no route ${path}`, replacementOf(url) ?? 'check the path; routes start with /api/v1');
@@ -205,7 +211,7 @@ export function handleErrors(api: Api, logger: Logger): void {
     const answer = errorOf(error, request.routeOptions.bodyLimit);
     // The exchange logs an unreachable peer once, while a dashboard asks for it every few seconds.
     if (answer.body.code >= 500 && answer.body.reason !== 'peer-unreachable')
-      logger.error({ err: error, method: request.method, url: shortened(request.url) }, 'request failed');
+      logger.error({ err: error, method: request.method, url: shownUrl(request.url) }, 'request failed');
     // Otherwise a client that ignores `retry-after` takes the time of all others.
     if (answer.body.reason === 'too-many-requests') await setTimeout(apiLimits.rejectionDelayMs);
     return sendError(reply, answer);

@@ -2,12 +2,14 @@
 
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { MonitorSettings } from '../../events/settings/monitor.ts';
+import { isPush } from '../../events/settings/push-monitor.ts';
 import { checkProtocols, checkTypes, monitorSchemes } from '../../events/values/check-types.ts';
 import { durationMs } from '../../events/values/duration.ts';
 import { getOrCreate } from '../../projections/endpoint.ts';
 import { cronProblem, extraCheckMsMax, intervalMsOf } from '../../projections/schedule.ts';
 import { tlsSettings } from './connections.ts';
 import { type ConfigurationPath, type ConfigurationProblem, error, repeated, warning } from './problem.ts';
+import { pushProblems } from './push-monitors.ts';
 
 export function* monitorNodeProblems(configuration: Configuration): Iterable<ConfigurationProblem> {
   const { mode, monitor, postgres } = configuration;
@@ -16,6 +18,9 @@ export function* monitorNodeProblems(configuration: Configuration): Iterable<Con
     yield warning(['compatibility'], 'ignored: that release had no monitor nodes', 'remove it');
   if ((monitor?.monitors ?? []).length === 0 && monitor?.from_database !== true) {
     yield error(['monitor', 'monitors'], 'at least one monitor is required', 'add one under monitor.monitors:, or set from_database: true');
+  }
+  if (!configuration.api.enabled && monitor?.monitors.some(isPush) === true) {
+    yield error(['api', 'enabled'], 'jobs call push monitors through the API', 'set it to true');
   }
   if (monitor?.from_database === true && postgres === undefined) {
     yield error(['monitor', 'from_database'], 'there is no database', 'add postgres: with its url');
@@ -68,7 +73,8 @@ export function* settingsProblems(
     if (problem === undefined) continue;
     yield error([...at, problem.field], problem.message, 'see https://crontab.guru for the fields, and the IANA list for time zones');
   }
-  yield* unusedSettings(settings, path);
+  yield* pushProblems(settings, path);
+  if (!isPush(settings)) yield* unusedSettings(settings, path);
 }
 
 /** Settings that a check of this scheme does not use: they are probably a mistake. */

@@ -8,6 +8,7 @@ import { parseMonitorUrl } from '../values/monitor-url.ts';
 import { duration, httpHeaders, statusRange } from '../values/scalars.ts';
 import { conditionSettings } from './conditions.ts';
 import { namedConnectionFields } from './connection.ts';
+import { pushSettings, pushUrl } from './push-monitor.ts';
 
 /** Phases of a check in order; they follow each other without a gap, so `total` is their sum. */
 export const phases = ['dns', 'connect', 'tls', 'first_byte', 'transfer', 'total'] as const;
@@ -60,12 +61,14 @@ export const monitorSettings = z.strictObject({
   /**
    * URL to check: `https://shop.example.com/health`, `tcp://192.0.2.7:5432`, `tls://mail.example.com:993`, `icmp://192.0.2.7`,
    * `dns://192.0.2.53/example.com?type=MX`, `grpc://host:port/service`, `wss://chat.example.com/`, `smtp://mail.example.com:587`.
+   * `"push:"`: a job calls the node instead.
    */
   url: z
     .string()
     .max(4_000)
     .superRefine((text, context) => {
-      const url = parseMonitorUrl(text);
+      if (text === pushUrl) return;
+      const url = /^push\b/i.test(text) ? `expected "${pushUrl}" in quotes, and the secret in token` : parseMonitorUrl(text);
       if (typeof url === 'string') context.addIssue({ code: 'custom', message: url });
     }),
   /** Interval between checks, at least 1s. Default 60s, if there is no `cron`. */
@@ -109,6 +112,7 @@ export const monitorSettings = z.strictObject({
   include_response: z.boolean().default(false),
   /** http and https: whether results contain the headers, without the values of cookies and credentials. Default false. */
   include_headers: z.boolean().optional(),
+  ...pushSettings,
   /** Durations above which the monitor is degraded. */
   warning: phaseLimits.default({}),
   /** Durations above which a check counts as failed. */

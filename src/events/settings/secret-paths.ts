@@ -19,6 +19,7 @@ export const secretPaths = [
   ['api', 'tokens', '*', 'token'],
   ['monitor', 'monitors', '*', 'headers', '*'],
   ['monitor', 'monitors', '*', 'body'],
+  ['monitor', 'monitors', '*', 'token'],
   ['etcd', 'password'],
   ...dnsProviders.flatMap((provider) => providerSecrets[provider].map((path) => ['publishers', provider, '*', ...path])),
   ['webhooks', '*', 'secret'],

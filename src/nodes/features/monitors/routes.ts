@@ -10,6 +10,7 @@ import type { RouteContext } from '../../../api/routes/route-context.ts';
 import type { Event, EventOf } from '../../../events/event.ts';
 import { formatTime } from '../../../events/format-time.ts';
 import { monitorSettings } from '../../../events/settings/monitor.ts';
+import { isPush } from '../../../events/settings/push-monitor.ts';
 import type { FullResult } from '../../../health/check.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
 import { firstPositionSince } from '../../../history/find-position.ts';
@@ -19,6 +20,7 @@ import type { Outcome } from '../../../notifications/send-message.ts';
 import { evaluate, type MonitorState, monitorStatuses, monitorStatusOf } from '../../../projections/monitors.ts';
 import { encodeWebhook, webhookRoutes, webhookSchema } from '../../webhooks.ts';
 import { encodePause, type PauseAccess, pauseRoutes, pauseSchema } from './pause-routes.ts';
+import { type PushAccess, pushRoutes } from './push-routes.ts';
 
 const ms = z.number().nonnegative();
 const phaseMs = ms.nullable().describe('Milliseconds; null: the phase did not run.');
@@ -96,7 +98,7 @@ const readySchema = z.strictObject({
 });
 
 /** The parts of a monitor node that its routes use, besides the state. */
-export interface MonitorAccess extends PauseAccess {
+export interface MonitorAccess extends PauseAccess, PushAccess {
   readonly isInMaintenance: (monitor: MonitorState) => boolean;
   /** Runs the check of a monitor once, without recording the result. Undefined: a secret of the monitor is unknown. */
   readonly runNow: (monitor: MonitorState) => Promise<FullResult | undefined>;
@@ -156,6 +158,7 @@ export function monitorRoutes(api: Api, context: RouteContext, access: MonitorAc
   };
   api.post('/monitors/:id/run', { config: operatorAccess, schema: runRoute }, async ({ params: { id } }) => {
     const monitor = monitorOf(id);
+    if (isPush(monitor.settings)) throw new ApiError('request-invalid', `${id} is a push monitor, and has no check`, 'run its job');
     const found = await access.runNow(monitor);
     if (found !== undefined) return encodeResult(monitor, { ...found, scheduledAt: 0, startedAt: context.clock.now(), token: 0 });
     throw new ApiError('not-available', `a secret of the monitor ${id} is unknown`, 'retry when the database is reachable');
@@ -163,6 +166,7 @@ export function monitorRoutes(api: Api, context: RouteContext, access: MonitorAc
 
   webhookRoutes(api, { webhooks: access.webhooks, test: access.testWebhook });
   resultRoutes(api, context, monitorOf);
+  pushRoutes(api, context, access);
   pauseRoutes(api, context.clock, access, monitorOf);
 }
 

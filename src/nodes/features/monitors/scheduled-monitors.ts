@@ -1,6 +1,7 @@
 /** Converts the monitors of the state to scheduled checks: with their secrets, which the state does not contain. */
 import { restoreSecrets } from '../../../configuration/secrets.ts';
 import type { MonitorSettings } from '../../../events/settings/monitor.ts';
+import { isPush } from '../../../events/settings/push-monitor.ts';
 import type { CheckTarget } from '../../../health/check.ts';
 import { monitorTarget } from '../../../health/monitor-target.ts';
 import { expiryOf, type Monitors } from '../../../projections/monitors.ts';
@@ -18,6 +19,7 @@ export function scheduledMonitors(monitors: Monitors, secrets: Secrets): () => r
     const now: typeof before = new Map();
     for (const [id, monitor] of monitors) {
       const { settings, definedAt, scheduledUntil, last, availability } = monitor;
+      if (isPush(settings)) continue;
       const known = before.get(id);
       if (known?.settings === settings && known.scheduled.target !== undefined) {
         now.set(id, known);

@@ -16,6 +16,7 @@ import { monitorMetrics, startDelayMetric } from './metrics.ts';
 import { prepareMonitoring } from './monitoring.ts';
 import { sendNotifications } from './notifications.ts';
 import { sharePauses } from './pauses.ts';
+import { sharePushMonitors } from './push-monitors.ts';
 import type { MonitorAccess } from './routes.ts';
 import { monitorRoutes } from './routes.ts';
 import type { Secrets } from './scheduled-monitors.ts';
@@ -57,13 +58,23 @@ export async function setupMonitors(node: Node, settings: MonitorSection, starte
   const shared = shareValues(store, settings.datacenter, world.clock, logger);
   node.onStop(() => shared.stop());
   const pauses = sharePauses(shared, engine, world.clock);
+  const pushed = sharePushMonitors(shared, { engine, clock: world.clock, logger, lease });
 
   const testWebhook = async (name: string) => notifier?.test(name);
   node.routes((api, context) =>
-    monitorRoutes(api, context, { lease, isInMaintenance, runNow, webhooks, testWebhook, setPause: pauses.set }),
+    monitorRoutes(api, context, {
+      lease,
+      isInMaintenance,
+      runNow,
+      webhooks,
+      testWebhook,
+      setPause: pauses.set,
+      takeCall: pushed.take,
+      secretOf: secrets.get,
+    }),
   );
   node.onStart(async () => {
-    const polled = shared.poll(pauses.poll);
+    const polled = shared.poll(() => pauses.poll().finally(pushed.poll));
     keeper = await holdDatacenterLease(node, settings, startedAt, (term) => {
       runner.setTerm(term);
       if (term !== undefined) database?.reloadIfFailed();

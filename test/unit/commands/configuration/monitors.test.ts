@@ -15,6 +15,10 @@ function problemsOf(input: Input): readonly string[] {
 const postgres = { url: 'postgres://db/x' };
 const { regions, domains } = oneDomain([a]);
 const one = (words: Parameters<typeof monitor>[0]) => ({ monitor: { monitors: [monitor(words)] } });
+const push = (words: Parameters<typeof monitor>[0]) => ({
+  api: { enabled: true },
+  ...one({ url: 'push:', token: 'x'.repeat(16), interval: '1h', ...words }),
+});
 
 describe('problems of monitors', () => {
   const table: readonly (readonly [name: string, input: Input, problem: string | undefined])[] = [
@@ -40,6 +44,17 @@ describe('problems of monitors', () => {
       one({ interval: '10s', retry_interval: '1s' }),
       'monitor.monitors.0.retry_interval: has no effect: a retry after 1s with a timeout of 10s would not end before the next check',
     ],
+    ['a push monitor', push({ grace: '1m', failure_threshold: 1, warning: { total: '5m' } }), undefined],
+    ['push without the API', { ...push({}), api: {} }, 'api.enabled: jobs call push monitors through the API'],
+    ['push without a token', push({ token: undefined }), 'monitor.monitors.0.token: a push monitor requires a token'],
+    [
+      'push without a schedule',
+      push({ interval: undefined }),
+      'monitor.monitors.0.interval: a push monitor requires the schedule of its job',
+    ],
+    ['push with a threshold', push({ failure_threshold: 2 }), 'monitor.monitors.0.failure_threshold: has no effect for push'],
+    ['push with a phase', push({ critical: { dns: '1s' } }), 'monitor.monitors.0.critical.dns: has no effect for push'],
+    ['grace without push', one({ grace: '1m' }), 'monitor.monitors.0.grace: applies only to push monitors'],
     ['a zone without cron', one({ time_zone: 'UTC' }), 'monitor.monitors.0.time_zone: applies only to cron'],
     ['an unknown zone', one({ cron: '* * * * *', time_zone: 'Mars/X' }), 'monitor.monitors.0.time_zone: there is no time zone Mars/X'],
     [
