@@ -6,7 +6,7 @@
  */
 
 import { connect, isIP, isIPv6, type Socket } from 'node:net';
-import { checkServerIdentity, connect as connectTls } from 'node:tls';
+import { connect as connectTls } from 'node:tls';
 import { isWithoutRoute } from '../events/health.ts';
 import { checkTypes } from '../events/values/check-types.ts';
 import type { ProxyServer } from '../events/values/proxy-url.ts';
@@ -18,6 +18,7 @@ import { proxyOf } from './proxy-choice.ts';
 import { proxyHeaders, requestTunnel } from './proxy-tunnel.ts';
 import { resolveName } from './resolve-name.ts';
 import { requestTls, startTlsOf } from './starttls.ts';
+import { connectTlsClient } from './tls-client.ts';
 import type { TlsContexts } from './tls-contexts.ts';
 
 /** Head start of each address. curl has the same. */
@@ -186,18 +187,17 @@ export function openConnection(
   const trusted = target.monitor && authorities();
   const name = target.serverName ?? serverName(target.host ?? target.address);
   const handshake = (tcp: Socket) => {
-    const socket = connectTls({
+    const { socket, certificate } = connectTlsClient(name, {
       socket: tcp,
       secureContext,
       // Verified below instead: Node discards a rejected certificate, and the result contains its expiry.
       rejectUnauthorized: false,
-      checkServerIdentity: (_host, certificate) => checkServerIdentity(name, certificate),
       ...(protocols.length > 0 && { ALPNProtocols: [...protocols] }),
       ...(isIP(name) === 0 && { servername: name }),
     });
     attempt.use(socket);
     socket.once('secureConnect', () => {
-      if (trusted !== undefined) attempt.found({ certificateExpiresAt: pathExpiry(socket.getPeerX509Certificate(), trusted) });
+      if (trusted !== undefined) attempt.found({ certificateExpiresAt: pathExpiry(certificate(), trusted) });
       if (target.verifyTls && !socket.authorized)
         attempt.fail(Object.assign(new Error('not verified'), { code: socket.authorizationError }));
       else failOnError(attempt, () => opened(socket));
