@@ -92,7 +92,7 @@ export function ntfy({ title, notices }: Summary): Content {
 
 /**
  * Events API v2: one event in each request. A trigger for an open alert only adds to its log, so each severity is an alert of its own:
- * else a monitor that was degraded would page nobody when it goes down.
+ * else a monitor that was degraded would cause no call when it goes down.
  */
 export function pagerduty({ source, notices }: Summary, routingKey: string | undefined): readonly Content[] {
   return notices.flatMap(({ key, severity, ended, text, since, link }) => {

@@ -165,6 +165,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   koffi: { rooms: ['src/native/'] },
   'mmdb-lib': { rooms: ['src/geography/'], files: 1 },
   'modern-tar': { rooms: ['src/backup/'], files: 1 },
+  nodemailer: { rooms: ['src/notifications/'], files: 1 },
   pg: { rooms: ['src/platform/'], files: 1 },
   picocolors: { rooms: ['src/cli/'] },
   pino: { rooms: ['src/platform/'], files: 1 },

@@ -24,7 +24,7 @@ for (const [name, webhook, expected, mode] of [
     'overwatch',
   ],
   ['SMTP without the template', { url: mail.url }, ['error webhooks.0.url']],
-  ['email by HTTP, to nobody', { template: 'email' }, ['error webhooks.0.url', 'error webhooks.0.from', 'error webhooks.0.to']],
+  ['email by HTTP, without addresses', { template: 'email' }, ['error webhooks.0.url', 'error webhooks.0.from', 'error webhooks.0.to']],
   ['parameters of SMTP', { ...mail, url: `${mail.url}?ignoreTLS=true` }, ['error webhooks.0.url']],
   ['headers of an email', { ...mail, headers: { A: 'b' } }, ['error webhooks.0.headers']],
   ['a key for another template', { routing_key: pager.routing_key }, ['error webhooks.0.routing_key']],
