@@ -122,6 +122,7 @@ describe('notifications', () => {
   test('wait as long as the receiver requests', async (context) => {
     const { receiver, node, pass } = await rejectedOnce(context);
     await pass(590);
+    node.check('failed');
     assert.equal(receiver.received.length, 1);
     await pass(15);
     await node.ended(2);
