@@ -124,7 +124,7 @@ describe('monitor nodes', { skip: postgresMissing, timeout: 240_000 }, () => {
     for (const line of lines) {
       const { code, stdout, stderr } = await runProgram(...line.split(' ').slice(1), '--api', `http://127.0.0.1:${port}`);
       assert.equal(code, 0, `${line}\n${stderr}`);
-      assert.match(stdout, / ms\b|accepted/, line);
+      assert.match(stdout, / ms\b|accepted|paused/, line);
     }
 
     assert.equal(await stop(node, 'SIGTERM'), 0);
