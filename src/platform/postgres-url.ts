@@ -10,7 +10,7 @@ import { type ConnectionOptions, checkServerIdentity, rootCertificates, type Sec
 import { describeError } from '../errors/program-error.ts';
 import { splitHostPort } from '../events/values/host-port.ts';
 import { invalidUrl, type PostgresParameters, readPostgresParameters } from './postgres-parameters.ts';
-import { createClientContext, TlsFileError } from './tls-files.ts';
+import { createClientContext, systemBundles, TlsFileError } from './tls-files.ts';
 
 export interface PostgresServer {
   /** Name, address, or folder of a Unix socket. */
@@ -143,8 +143,6 @@ function contextOf(parameters: PostgresParameters, folder: string, environment: 
     throw invalidUrl(error instanceof TlsFileError ? `cannot use ${paths[error.file]}: ${message}` : message, remedy);
   }
 }
-
-const systemBundles = ['/etc/ssl/certs/ca-certificates.crt', '/etc/pki/tls/certs/ca-bundle.crt', '/etc/ssl/cert.pem'];
 
 /** Those of OpenSSL, or of Node on a system without any. */
 function systemAuthorities({ SSL_CERT_FILE: chosen, NODE_EXTRA_CA_CERTS: extra }: NodeJS.ProcessEnv): string[] {

@@ -58,7 +58,7 @@ export function createClientContext(paths: TlsFiles, options: SecureContextOptio
 }
 
 /** The bundles of Debian and Alpine, Red Hat, SUSE, and macOS and the BSDs. */
-const systemBundles = [
+export const systemBundles = [
   '/etc/ssl/certs/ca-certificates.crt',
   '/etc/pki/tls/certs/ca-bundle.crt',
   '/etc/ssl/ca-bundle.pem',

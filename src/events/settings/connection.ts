@@ -24,7 +24,7 @@ export const connectionFields = {
   client_key_path: path.optional(),
   /**
    * URL of an HTTP or SOCKS5 [proxy](connections.md#proxies), whose login is treated as a secret; `environment`: as `https_proxy` and its
-   * like say; or `none`. Default `environment` for webhooks and monitors of HTTP, WebSocket and gRPC, else `none`.
+   * like say; or `none`. Default `environment` for monitors and webhooks with HTTP, WebSocket or gRPC, else `none`.
    */
   proxy: z
     .string()

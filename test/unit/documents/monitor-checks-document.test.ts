@@ -10,7 +10,7 @@ import { configurationOf } from '../../support/given.ts';
 const text = readFileSync(new URL('../../../docs/monitor-checks.md', import.meta.url), 'utf8');
 
 test('explains every scheme with a valid URL', () => {
-  const rows = [...text.matchAll(/^\| (`[a-z]+`(?:, `[a-z]+`)*) \| `([^`]+:\/\/[^`]+)` \|/gm)];
+  const rows = [...text.matchAll(/^\| (`[a-z\d]+`(?:, `[a-z\d]+`)*) \| `([^`]+:\/\/[^`]+)` \|/gm)];
   const explained = rows.flatMap(([, schemes = '']) => schemes.replaceAll('`', '').split(', '));
   assert.deepEqual(explained.sort(), [...monitorSchemes].sort());
   for (const [, , url = ''] of rows) assert.equal(typeof parseMonitorUrl(url), 'object', url);
