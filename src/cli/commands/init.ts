@@ -2,10 +2,10 @@
 import { type Command, Option } from 'commander';
 import { cidr } from '../../events/settings/fields.ts';
 import { domainName } from '../../events/values/scalars.ts';
-import { withWildcard } from '../../nodes/install/container-host.ts';
-import { firstOverwatch } from '../../nodes/install/overwatch-files.ts';
+import { containerHostFiles, withWildcard } from '../../nodes/install/container-host.ts';
+import { firstOverwatch, overwatchFiles } from '../../nodes/install/overwatch-files.ts';
 import { commandWith } from '../terminal/node-flags.ts';
-import { asked, completeSetup, newNodeOf, overwatchFilesFor, parsedBy, type SetupFlags, withSetupFlags } from '../terminal/node-setup.ts';
+import { asked, completeSetup, newNodeOf, parsedBy, type SetupFlags, withSetupFlags } from '../terminal/node-setup.ts';
 import { runInForeground } from './run-node.ts';
 
 interface InitFlags extends SetupFlags {
@@ -31,7 +31,9 @@ export function initCommand(): Command {
     const zone = flags.zone ?? (await asked('--zone', 'zone to serve, such as gslb.example.com', zoneName));
     const node = await newNodeOf('overwatch', flags);
     const first = firstOverwatch(zone, flags.serverNetwork);
-    const files = overwatchFilesFor(node, flags.containers ? withWildcard(first, zone) : first, flags);
+    const files = flags.containers
+      ? containerHostFiles(node, withWildcard(first, zone), flags.privateAddress)
+      : overwatchFiles(node, first);
     completeSetup({ mode: 'overwatch', node, files, nameserver: 'ns1' }, flags);
     if (flags.foreground) await runInForeground({ config: node.config, mode: 'overwatch' });
   });

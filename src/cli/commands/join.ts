@@ -2,10 +2,12 @@
 import { readFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { agentFiles } from '../../nodes/install/agent-files.ts';
+import { containerHostFiles } from '../../nodes/install/container-host.ts';
+import { overwatchFiles } from '../../nodes/install/overwatch-files.ts';
 import { InviterUnreachable, parseJoinToken, redeemToken } from '../../nodes/install/redeem-token.ts';
 import { CommandFailure, exitCodes } from '../terminal/failure.ts';
 import { commandWith } from '../terminal/node-flags.ts';
-import { completeSetup, newNodeOf, overwatchFilesFor, type SetupFlags, withSetupFlags } from '../terminal/node-setup.ts';
+import { completeSetup, newNodeOf, type SetupFlags, withSetupFlags } from '../terminal/node-setup.ts';
 import { runInForeground } from './run-node.ts';
 
 interface JoinFlags extends SetupFlags {
@@ -38,7 +40,10 @@ export function joinCommand(): Command {
     if (admission.role === 'agent') completeSetup({ mode, node, files: agentFiles(node, admission) }, flags);
     else {
       const { nameserver, notes } = admission;
-      completeSetup({ mode, node, files: overwatchFilesFor(node, admission, flags, certificate), nameserver, notes }, flags);
+      const files = containers
+        ? containerHostFiles(node, admission, flags.privateAddress, certificate)
+        : overwatchFiles(node, admission, certificate);
+      completeSetup({ mode, node, files, nameserver, notes }, flags);
     }
     if (flags.foreground) await runInForeground({ config: node.config, mode });
   });

@@ -7,10 +7,9 @@ import type { z } from 'zod';
 import { readConfiguration } from '../../configuration/read.ts';
 import { describeError } from '../../errors/program-error.ts';
 import { address, agentName, port } from '../../events/values/scalars.ts';
-import type { OwnCertificate } from '../../identity/certificate.ts';
-import { checkContainerHost, containerHostFiles } from '../../nodes/install/container-host.ts';
+import { checkContainerHost } from '../../nodes/install/container-host.ts';
 import { checkHost, type NewNode, type NodeFiles, writeFiles } from '../../nodes/install/new-node.ts';
-import { type OverwatchFiles, type OverwatchSetup, overwatchFiles } from '../../nodes/install/overwatch-files.ts';
+import type { OverwatchFiles } from '../../nodes/install/overwatch-files.ts';
 import { canUseSystemd, startUnit } from '../../nodes/install/systemd-unit.ts';
 import { hostPath } from '../../platform/host-path.ts';
 import { readSettingsFile } from '../client/settings-file.ts';
@@ -127,10 +126,6 @@ export async function newNodeOf(mode: Mode, flags: SetupFlags): Promise<NewNode>
   await checkHost(node, mode === 'agent' ? ['gossip'] : ['dns', 'api', 'peer', 'gossip']);
   if (flags.containers) await checkContainerHost(node);
   return node;
-}
-
-export function overwatchFilesFor(node: NewNode, setup: OverwatchSetup, flags: SetupFlags, identity?: OwnCertificate): OverwatchFiles {
-  return flags.containers ? containerHostFiles(node, setup, flags.privateAddress, identity) : overwatchFiles(node, setup, identity);
 }
 
 export interface Setup {
