@@ -23,6 +23,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
   deployment: ['discovery', 'events', 'platform'],
   health: ['discovery', 'commands', 'projections', 'events', 'native', 'platform'],
   latency: ['events', 'native', 'platform'],
+  uptime: ['log', 'projections', 'events', 'platform'],
   leases: ['events', 'platform'],
   exporters: ['leases', 'log', 'events', 'platform'],
   publishers: ['labels', 'dns', 'engine', 'leases', 'commands', 'projections', 'events', 'platform'],
@@ -70,6 +71,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'platform',
   ],
   nodes: [
+    'uptime',
     'labels',
     'peers',
     'backup',

@@ -40,6 +40,8 @@ import { geoRoutes } from '../../src/nodes/features/geography/routes.ts';
 import { leaseRoutes } from '../../src/nodes/features/leases/routes.ts';
 import type { MonitorAccess } from '../../src/nodes/features/monitors/routes.ts';
 import { monitorRoutes } from '../../src/nodes/features/monitors/routes.ts';
+import { createUptime } from '../../src/nodes/features/monitors/uptime.ts';
+import { uptimeRoutes } from '../../src/nodes/features/monitors/uptime-routes.ts';
 import { changeRoutes } from '../../src/nodes/features/peers/change-routes.ts';
 import { membershipRoutes } from '../../src/nodes/features/peers/membership-routes.ts';
 import { openRelay } from '../../src/nodes/features/peers/relay.ts';
@@ -57,6 +59,7 @@ import { type VirtualClock, virtualClock } from '../../src/platform/clock.ts';
 import { causesOf } from '../../src/projections/causes/causes.ts';
 import type { QueryMix } from '../../src/projections/query-mix.ts';
 import { runSteps } from '../../src/projections/steps.ts';
+import { followUptime } from '../../src/uptime/history.ts';
 import { applying, order } from './given.ts';
 import { noKeys } from './overwatch-metrics.ts';
 
@@ -145,7 +148,9 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
   const { agents, monitors, checkNow = async () => [], recentQueries = () => ({ seconds: 0, queries: 0, names: new Map() }) } = options;
   const geography = createGeography(engine.state);
   geography.databases = options.databases;
+  const history = monitors && followUptime({ log, folder, clock, warn: () => {} });
   const ofFeatures: Routes = (api, context) => {
+    if (history !== undefined) uptimeRoutes(api, context, createUptime(history, clock));
     if (monitors !== undefined) return monitorRoutes(api, context, monitors);
     overwatchRoutes({
       geography,
@@ -202,6 +207,7 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
   const port = await listenApi(api, '127.0.0.1:0');
   const close = async () => {
     await api.close();
+    await history?.stop();
     await keySync.stop();
     await keys.stop();
     await engine.stop();

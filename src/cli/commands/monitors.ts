@@ -15,17 +15,21 @@ import {
   testWebhook,
 } from '../client/monitors.ts';
 import { type ShownWebhook, versionOf, webhooksOf } from '../client/node-api.ts';
+import { listUptime, unlessRejected, uptimeOf } from '../client/uptime.ts';
 import { CommandFailure, exitCodes } from '../terminal/failure.ts';
 import { canonicalTime, momentText } from '../terminal/moment-flag.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../terminal/node-flags.ts';
 import { nodesOf, requestOne } from '../terminal/node-selection.ts';
 import { columns, minuteOf, momentOf, plain, style } from '../terminal/table.ts';
 import { pauseCommand, resumeCommand } from './monitor-pauses.ts';
+import { incidentsCommand, percent, uptimeCommand, uptimeLines } from './monitors-uptime.ts';
 
 export function monitorsCommand(): Command {
   return commandWith('monitors', 'Show monitors and run checks', 'opengslb monitors list')
     .addCommand(listCommand())
     .addCommand(showCommand())
+    .addCommand(uptimeCommand())
+    .addCommand(incidentsCommand())
     .addCommand(runCommand())
     .addCommand(pauseCommand())
     .addCommand(resumeCommand())
@@ -34,14 +38,16 @@ export function monitorsCommand(): Command {
 
 function listCommand(): Command {
   return withNodeFlags(commandWith('list', 'List monitors', 'opengslb monitors list')).action(async (flags: NodeFlags) => {
-    const { shown } = await activeMonitors(await nodesOf(flags));
-    if (flags.json) printJson(shown);
-    else process.stdout.write(`${monitorRows(shown)}\n`);
+    const { client, shown } = await activeMonitors(await nodesOf(flags));
+    const day = await unlessRejected(listUptime(client, { from: '-24h' }));
+    const shares = day && new Map(day.monitors.map(({ id, uptime }) => [id, uptime]));
+    if (flags.json) printJson({ ...shown, monitors: shown.monitors.map((monitor) => ({ ...monitor, uptime: shares?.get(monitor.id) })) });
+    else process.stdout.write(`${monitorRows(shown, shares)}\n`);
   });
 }
 
-/** Also shown by `opengslb status`. */
-export function monitorRows({ monitors, lease, webhooks }: ShownMonitors): string {
+/** Also shown by `opengslb status`. `shares`: the uptime in the last 24 hours by id. */
+export function monitorRows({ monitors, lease, webhooks }: ShownMonitors, shares?: ReadonlyMap<string, number | null>): string {
   const others = {
     standby: `standby: ${plain(lease.holder ?? 'another node')} runs the monitors`,
     unknown: 'the store of the lease fails: see "lease store failed" in the log of the node',
@@ -56,10 +62,11 @@ export function monitorRows({ monitors, lease, webhooks }: ShownMonitors): strin
     plain(monitor.name),
     statusText(monitor),
     minuteOf(monitor.since),
+    ...(shares ? [percent(shares.get(monitor.id) ?? null)] : []),
     monitor.last === null ? '' : `${monitor.last.timings.total.toFixed(1)} ms`,
     monitor.status === 'up' && monitor.failing !== true ? '' : plain(monitor.reason),
   ]);
-  return [...note, columns(['id', 'name', 'status', 'since', 'last check', 'details'], rows)].join('\n');
+  return [...note, columns(['id', 'name', 'status', 'since', ...(shares ? ['uptime 24h'] : []), 'last check', 'details'], rows)].join('\n');
 }
 
 function statusText({ status, failing, maintenance, pause }: ShownMonitor): string {
@@ -84,14 +91,15 @@ function showCommand(): Command {
       const monitor = await monitorOf(client, id);
       const from = flags.since && canonicalTime(flags.since);
       const recorded = from === undefined ? undefined : await resultsOf(client, id, from);
-      if (flags.json) return printJson({ ...monitor, ...recorded });
+      const history = await unlessRejected(uptimeOf(client, id, { from: from ?? '-24h' }));
+      if (flags.json) return printJson({ ...monitor, uptime: history?.uptime, ...recorded });
       const head = `${style.strong(plain(monitor.name))} ${statusText(monitor)} since ${minuteOf(monitor.since)}: ${plain(monitor.reason)}`;
       const results = recorded?.results ?? (monitor.last === null ? [] : [monitor.last]);
       const missed =
         recorded?.missed.map(({ from: first, checks, reason }) => `${momentOf(first)}: ${checks} missed, ${plain(reason)}`) ?? [];
       const rows = results.map((result) => [momentOf(result.scheduled_at), ...resultCells(result)]);
       const table = rows.length === 0 ? 'no results' : columns(['scheduled', ...resultHeads], rows);
-      process.stdout.write(`${[head, plain(monitor.url), '', table, ...missed].join('\n')}\n`);
+      process.stdout.write(`${[head, plain(monitor.url), ...(history ? uptimeLines(history) : []), '', table, ...missed].join('\n')}\n`);
     });
 }
 

@@ -19,12 +19,16 @@ export function startMonitor(options: NodeOptions): Promise<MonitorNode> {
     const { monitor: settings } = options.configuration;
     assert(settings !== undefined, 'a configuration in monitor mode has monitors');
     const exports = prepareExports(options.configuration);
-    const data = { folder: resolve(settings.data_dir), nodeId: settings.node_id, firstNeeded: exports.firstNeeded };
+    let firstUnsummarized = (): number => 0;
+    const firstNeeded = () => Math.min(exports.firstNeeded(), firstUnsummarized());
+    const data = { folder: resolve(settings.data_dir), nodeId: settings.node_id, firstNeeded };
     const { node, configure, serve, reportReady } = await runner.open(data);
     const startedAt = Math.floor(node.world.clock.now());
     await configure();
 
-    const { lease } = await setupMonitors(node, settings, startedAt);
+    const monitoring = await setupMonitors(node, settings, startedAt);
+    const { lease } = monitoring;
+    firstUnsummarized = monitoring.firstNeeded;
     setupExports(node, exports);
     node.metrics(withoutLogHead);
 

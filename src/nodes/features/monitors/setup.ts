@@ -5,6 +5,7 @@ import type { LeaseStatus } from '../../../leases/lease-keeper.ts';
 import { openValueStore } from '../../../leases/open-lease-store.ts';
 import type { Notifier } from '../../../notifications/notifier.ts';
 import { concurrentChecksWithinFileLimit } from '../../../platform/file-limit.ts';
+import { followUptime, type UptimeHistory } from '../../../uptime/history.ts';
 import { reportLateChecks } from '../../late-checks.ts';
 import type { Node } from '../../node.ts';
 import type { DatabaseMonitors } from './database-monitors.ts';
@@ -22,11 +23,17 @@ import { monitorRoutes } from './routes.ts';
 import type { Secrets } from './scheduled-monitors.ts';
 import { shareValues } from './shared-values.ts';
 import { logMonitors } from './status-changes.ts';
+import { createUptime } from './uptime.ts';
+import { uptimeRoutes } from './uptime-routes.ts';
 
 type MonitorSection = NonNullable<Configuration['monitor']>;
 
 /** `startedAt`: before the monitors of the configuration were defined. */
-export async function setupMonitors(node: Node, settings: MonitorSection, startedAt: number): Promise<Pick<MonitorAccess, 'lease'>> {
+export async function setupMonitors(
+  node: Node,
+  settings: MonitorSection,
+  startedAt: number,
+): Promise<Pick<MonitorAccess, 'lease'> & Pick<UptimeHistory, 'firstNeeded'>> {
   const { engine, world, logger } = node;
   let keeper: DatacenterLease | undefined;
   let notifier: Notifier | undefined;
@@ -46,6 +53,11 @@ export async function setupMonitors(node: Node, settings: MonitorSection, starte
     });
   });
   node.onChange(logMonitors(engine.state.monitors, startedAt, logger));
+
+  const history = followUptime({ ...world, folder: node.folder, warn: (details, message) => logger.warn(details, message) });
+  node.onStop(history.stop);
+  const uptime = createUptime(history, world.clock);
+  node.routes((api, context) => uptimeRoutes(api, context, uptime));
 
   const secrets: Secrets = { get: (digest) => node.secrets.current.get(digest) ?? database?.secrets().get(digest) };
   const maxConcurrent = concurrentChecksWithinFileLimit(settings.max_concurrent, logger);
@@ -84,7 +96,7 @@ export async function setupMonitors(node: Node, settings: MonitorSection, starte
     await polled;
     notifier = sendNotifications(node, { lease: keeper, datacenter: settings.datacenter, isInMaintenance });
   });
-  return { lease };
+  return { lease, firstNeeded: history.firstNeeded };
 }
 
 /** Undefined: all monitors are in the configuration. */

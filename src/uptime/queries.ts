@@ -1,0 +1,133 @@
+/**
+ * Reads periods of the history: the summaries of days, then those of the hours since, then the open hours. Each query is a generator that
+ * yields after each summary, and takes what it needs of the open hours before that. Nothing after `now` is counted.
+ */
+import { hoursKeptMs, type UptimeHistory } from './history.ts';
+import { timelinesBefore } from './open-hours.ts';
+import { copyPeriod, dayMs, floorTo, hourMs, type Period, type Timeline } from './timeline.ts';
+import { addTimings, noTimings, type Timings } from './timings.ts';
+
+export type HistoryView = Pick<UptimeHistory, 'open' | 'files'>;
+
+/** The stored periods that overlap one, in order. `needsHours`: whether a day is read as hours. */
+function summariesIn({ open }: HistoryView, [from, to]: Period, needsHours = (_day: number) => false): Period[] {
+  const periods: Period[] = [];
+  const end = Math.min(to, open.from);
+  for (let day = floorTo(from, dayMs); day < end; day += dayMs) {
+    if (day + dayMs <= open.from && !needsHours(day)) periods.push([day, day + dayMs]);
+    else {
+      for (let hour = Math.max(day, floorTo(from, hourMs)); hour < Math.min(end, day + dayMs); hour += hourMs)
+        periods.push([hour, hour + hourMs]);
+    }
+  }
+  return periods;
+}
+
+/** The timelines of some monitors. They are complete in the period, and may reach beyond it. */
+export function* readTimelines(
+  history: HistoryView,
+  ids: readonly string[],
+  [from, to]: Period,
+  now: number,
+): Generator<undefined, Map<string, Timeline>> {
+  const { open, files } = history;
+  const openPeriod: Period = [open.from, Math.min(to, now)];
+  const timelineOf = timelinesBefore(open, openPeriod[1]);
+  const newest = ids.map((id) => (open.tracks.has(id) && open.from < to ? timelineOf(open.tracks.get(id)!) : []));
+  const timelines = new Map(ids.map((id): [string, Timeline] => [id, []]));
+  for (const period of summariesIn(history, [from, to])) {
+    for (const [id, part] of files.read(period, 'timelines', ids.length === 1 ? ids[0] : undefined)) {
+      const timeline = timelines.get(id);
+      if (timeline !== undefined) copyPeriod(timeline, part, period);
+    }
+    yield;
+  }
+  for (const [index, id] of ids.entries()) copyPeriod(timelines.get(id)!, newest[index]!, openPeriod);
+  return timelines;
+}
+
+/** The times that divide a period into equal steps, with its beginning and its end. */
+export function edgesOf([from, to]: Period, steps: number): number[] {
+  return Array.from({ length: steps + 1 }, (_, index) => from + Math.round(((to - from) * index) / steps));
+}
+
+/** Milliseconds in each state but "no data". */
+export type Durations = Record<'u' | 's' | 'd' | 'm', number>;
+
+/** For each step between the edges. */
+export function durationsOf(timeline: Timeline, edges: readonly number[]): Durations[] {
+  const steps = edges.slice(1).map((): Durations => ({ u: 0, s: 0, d: 0, m: 0 }));
+  let step = 0;
+  for (let index = 0; index + 1 < timeline.length; index++) {
+    const [from, state] = timeline[index]!;
+    if (state === '-') continue;
+    const to = timeline[index + 1]![0];
+    for (; step < steps.length; step++) {
+      steps[step]![state] += Math.max(0, Math.min(to, edges[step + 1]!) - Math.max(from, edges[step]!));
+      if (edges[step + 1]! >= to) break;
+    }
+  }
+  return steps;
+}
+
+/** The timings of the whole period and of each step: of all hours that it touches, or of all days where the hours are deleted. */
+export function* readTimings(
+  history: HistoryView,
+  id: string,
+  edges: readonly number[],
+): Generator<undefined, { readonly total: Timings; readonly steps: readonly Timings[] }> {
+  const { open, files } = history;
+  const whole: Period = [edges[0]!, edges.at(-1)!];
+  const [total, steps] = [noTimings(), edges.slice(1).map(noTimings)];
+  function add([from, to]: Period, timings: Timings): void {
+    if (from < whole[1] && to > whole[0]) addTimings(total, timings);
+    for (let step = 0; step < steps.length; step++) if (from < edges[step + 1]! && to > edges[step]!) addTimings(steps[step]!, timings);
+  }
+  for (const [hour, timings] of open.tracks.get(id)?.timings ?? []) add([hour, hour + hourMs], timings);
+  const needsHours = (day: number) => day >= open.from - hoursKeptMs && edges.some((edge) => edge > day && edge < day + dayMs);
+  for (const period of summariesIn(history, whole, needsHours)) {
+    for (const [, timings] of files.read(period, 'timings', id)) add(period, timings);
+    yield;
+  }
+  return { total, steps };
+}
+
+export interface Incident {
+  readonly start: number;
+  /** null: it continues. */
+  end: number | null;
+  readonly state: 's' | 'd';
+  readonly cause: string;
+}
+
+/** An incident continues across a gap up to this length, such as a restart. */
+const gapMsMax = 300_000;
+
+function incidentsIn(timeline: Timeline, now: number): Incident[] {
+  const incidents: Incident[] = [];
+  let current: Incident | undefined;
+  for (const [index, [start, state, cause = '']] of timeline.entries()) {
+    const end = timeline[index + 1]?.[0] ?? now;
+    if (state === '-' && end - start <= gapMsMax) continue;
+    if (state !== 's' && state !== 'd') current = undefined;
+    else if (current?.state === state) current.end = end;
+    else {
+      current = { start, end, state, cause };
+      incidents.push(current);
+    }
+  }
+  if (current !== undefined) current.end = null;
+  return incidents;
+}
+
+/** The incidents that overlap the period, oldest first. Their start and end may be outside it. */
+export function* readIncidents(history: HistoryView, id: string, [from, to]: Period, now: number): Generator<undefined, Incident[]> {
+  for (let marginMs = dayMs; ; marginMs *= 8) {
+    const read: Period = [Math.max(0, from - marginMs), Math.min(now, to + marginMs)];
+    const timeline = (yield* readTimelines(history, [id], read, now)).get(id)!;
+    const incidents = incidentsIn(timeline, now).filter(({ start, end }) => start < to && (end ?? now) > from);
+    const mayBeginEarlier = read[0] > 0 && (incidents[0]?.start ?? Infinity) <= read[0] + gapMsMax;
+    const mayEndLater = read[1] < now && incidents.length > 0 && (incidents.at(-1)!.end ?? now) >= read[1] - gapMsMax;
+    if (!mayBeginEarlier && !mayEndLater) return incidents;
+  }
+}
