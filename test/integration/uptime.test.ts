@@ -108,12 +108,13 @@ describe('the history of a month', () => {
     const [from, to] = period.map((time) => new Date(time).toISOString());
     const read = async () =>
       ((await (await get(`/monitors/shop/uptime?from=${from}&to=${to}`)).json()) as { seconds: typeof expected }).seconds;
-    await until(async () => (await read()).up === expected.up);
+    await until(async () => (await read()).up === expected.up, { pause: 250 });
     assert.deepEqual(await read(), expected);
     for (const path of ['/uptime?from=-400d', '/uptime?steps=0', '/uptime?from=-1h&to=-2h'])
       assert.equal((await get(path)).status, 400, path);
     assert.equal((await get('/monitors/other/incidents')).status, 404);
 
+    await node.stop('the open hours are stored');
     const file = createWriteStream(join(monitorFolder(test), 'backup.tar.gz'));
     await writeBackup({ folder, version: '1.2.3', now: new Date(), write: async (bytes) => file.write(bytes), onProgress: () => {} });
     await finished(file.end());
