@@ -9,6 +9,7 @@ import { PeerNotices } from './parts/peers.tsx';
 import { type HistorySource, RequestError } from './sources/history-source.ts';
 import { openNode } from './sources/node-source.ts';
 import { Entrance } from './views/entrance.tsx';
+import { MonitorPage } from './views/monitor.tsx';
 import { MonitorsPage } from './views/monitors.tsx';
 import { OpenFile } from './views/open-file.tsx';
 import { OverviewPage } from './views/overview.tsx';
@@ -92,9 +93,9 @@ interface OpenedProps {
 
 function Opened({ source, onFile, onClose }: OpenedProps) {
   const [address, open] = useAddress(source);
-  const { revision, isConnected } = useRevision(source);
+  const { revision, refresh, isConnected } = useRevision(source);
   const period = usePeriod(source, revision);
-  const dashboard: Dashboard = { source, address, revision, period, open };
+  const dashboard: Dashboard = { source, address, revision, refresh, period, open };
   const { live, node } = source;
   const isServed = location.protocol !== 'file:';
   const pages = pagesOf(source);
@@ -137,7 +138,7 @@ function Opened({ source, onFile, onClose }: OpenedProps) {
           <Failure error={{ message: 'Cannot read the moment in the URL, so this page shows the newest state', remedy: address.problem }} />
         )}
         <PeerNotices />
-        <View address={shown} />
+        <View address={shown} source={source} />
       </main>
       {live?.mode !== 'monitor' && <TimeDock />}
     </DashboardContext.Provider>
@@ -156,14 +157,14 @@ const pagesOf = ({ live }: HistorySource): readonly [PageName, ...PageName[]] =>
 
 type PageName = readonly [page: Page, text: string];
 
-function View({ address: { page, service = '' } }: { readonly address: PageAddress }) {
+function View({ address: { page, service = '', monitor }, source: { live } }: Pick<Dashboard, 'address' | 'source'>) {
   switch (page) {
     case 'service':
       return <ServicePage key={service} name={service} />;
     case 'timeline':
       return <TimelinePage />;
     case 'monitors':
-      return <MonitorsPage />;
+      return monitor === undefined || live === undefined ? <MonitorsPage /> : <MonitorPage key={monitor} id={monitor} node={live} />;
     case 'publishers':
       return <PublishersPage />;
     case 'what-if':
@@ -200,7 +201,7 @@ function useAddress(source: HistorySource): readonly [PageAddress, Dashboard['op
 }
 
 /** Rises after each change, at most a few times a second, and from time to time without one. */
-function useRevision({ live }: HistorySource): { readonly revision: number; readonly isConnected: boolean } {
+function useRevision({ live }: HistorySource): Pick<Dashboard, 'revision' | 'refresh'> & { readonly isConnected: boolean } {
   const [revision, setRevision] = useState(0);
   const [isConnected, setConnected] = useState(true);
   useEffect(() => {
@@ -224,5 +225,5 @@ function useRevision({ live }: HistorySource): { readonly revision: number; read
       end();
     };
   }, [live]);
-  return { revision, isConnected };
+  return { revision, refresh: () => setRevision((before) => before + 1), isConnected };
 }

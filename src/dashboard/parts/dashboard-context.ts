@@ -10,6 +10,8 @@ export interface Dashboard {
   readonly address: PageAddress;
   /** Rises with each change of the node. Constant for recordings. */
   readonly revision: number;
+  /** Raises the revision, after a change that the stream does not report. */
+  readonly refresh: () => void;
   readonly period: Period;
   /** `isPassing`: one of many moments in a row, which the browser's history need not contain. */
   readonly open: (address: Partial<PageAddress>, isPassing?: boolean) => void;

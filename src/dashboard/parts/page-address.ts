@@ -5,6 +5,7 @@
  *     #/                                            overview, live
  *     #/timeline?at=2026-12-23T03:12:07.500Z        timeline, at that moment
  *     #/services/app.example.com?client=192.0.2.7   a service, and the answer for that client
+ *     #/monitors/shop?period=7d                     a monitor, with its last week
  */
 import { parseTime, restorePlus } from '../../history/parse-moment.ts';
 
@@ -18,6 +19,10 @@ export interface PageAddress {
   /** Milliseconds since 1970. Undefined: now. */
   readonly at?: number | undefined;
   readonly client?: string | undefined;
+  /** The monitor that is shown; the period and the search of the pages of monitors. */
+  readonly monitor?: string | undefined;
+  readonly period?: string | undefined;
+  readonly search?: string | undefined;
   /** Why the moment of the URL is not shown. */
   readonly problem?: string | undefined;
 }
@@ -30,20 +35,24 @@ export function parseAddress(fragment: string, now: number): PageAddress {
   const shared = {
     at: 'at' in time && time.at !== now ? time.at : undefined,
     client: parameters.get('client') ?? undefined,
+    ...Object.fromEntries([...parameters].filter(([name]) => name === 'period' || name === 'search')),
     ...('problem' in time && { problem: time.problem }),
   };
   const [first = '', name = ''] = path.split('/');
   if (first === 'services' && name !== '') return { page: 'service', service: decoded(name), ...shared };
+  if (first === 'monitors' && name !== '') return { page: 'monitors', monitor: decoded(name), ...shared };
   return { page: pages.find((page) => page === first) ?? 'overview', ...shared };
 }
 
-export function addressText({ page, service = '', at, client }: PageAddress): string {
+export function addressText({ page, service = '', monitor, at, client, period, search }: PageAddress): string {
   const path = page === 'service' ? `services/${encodeURIComponent(service)}` : page === 'overview' ? '' : page;
   const parameters = new URLSearchParams();
   if (at !== undefined) parameters.set('at', new Date(at).toISOString());
   if (client !== undefined && page === 'service') parameters.set('client', client);
+  if (period) parameters.set('period', period);
+  if (search) parameters.set('search', search);
   const query = parameters.toString().replaceAll('%3A', ':');
-  return `#/${path}${query === '' ? '' : `?${query}`}`;
+  return `#/${path}${monitor === undefined ? '' : `/${encodeURIComponent(monitor)}`}${query === '' ? '' : `?${query}`}`;
 }
 
 function decoded(text: string): string {

@@ -1,136 +1,116 @@
-/** The monitors of a monitor node: those with problems first, with the phases of their last check. */
-import { useState } from 'preact/hooks';
+/** The monitors of a monitor node: problems first, then by group, each with its history and uptime. */
+import { useMemo, useState } from 'preact/hooks';
+import { uptimeText } from '../../history/uptime-strip.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
-import { Failure } from '../parts/elements.tsx';
+import { Failure, PageLink } from '../parts/elements.tsx';
 import { useLoaded } from '../parts/loaded.ts';
-import { type Mark, StatusMark } from '../parts/marks.tsx';
-import { clockText, countText, dayText } from '../parts/time-text.ts';
+import { ConditionMark, conditionText, leaseTexts, msText, PeriodChoice, Strip, useUptimePeriod } from '../parts/monitor-elements.tsx';
+import { conditionOf, type Monitor, type MonitorList, monitorsHeadline, runsChecks, sectionsOf } from '../parts/monitor-list.ts';
 
-/** As `GET /api/v1/monitors` returns them. */
-interface Monitors {
-  readonly monitors: readonly Monitor[];
-  readonly lease: { readonly state: 'holder' | 'unconfirmed' | 'standby' | 'unknown'; readonly holder?: string };
-  readonly webhooks: readonly { readonly name: string; readonly waiting: number; readonly error: string | null }[];
+/** As `GET /api/v1/uptime` returns it. */
+interface Uptimes {
+  readonly from: string;
+  readonly to: string;
+  readonly monitors: readonly { readonly id: string; readonly uptime: number | null; readonly strip: string }[];
 }
 
-interface Monitor {
-  readonly id: string;
-  readonly name: string;
-  readonly url: string;
-  readonly status: string;
-  readonly since: string;
-  readonly reason: string;
-  readonly maintenance: boolean;
-  readonly last: { readonly timings: Timings } | null;
-}
+type History = Uptimes['monitors'][number] & Pick<Uptimes, 'from' | 'to'>;
 
-type Timings = Readonly<Record<(typeof phases)[number] | 'total', number | null>>;
-
-const phases = ['dns', 'connect', 'tls', 'first_byte', 'transfer'] as const;
 const rowsAtOnce = 100;
-const barPx = 120;
-
-/** The worst first. */
-const marks: Readonly<Record<string, Mark>> = { down: 'critical', degraded: 'warning', unknown: 'unknown', up: 'fine' };
-const rankOf = ({ status }: Monitor) => Object.keys(marks).indexOf(status);
+/** The history of all monitors costs the node more than their statuses, and changes slowly. */
+const revisionsPerHistory = 3;
 
 export function MonitorsPage() {
-  const { source, revision } = useDashboard();
-  const { value, error } = useLoaded(async () => source.live?.request<Monitors>('GET', '/monitors'), 'monitors', [revision]);
+  const { source, revision, address, open } = useDashboard();
+  const { query } = useUptimePeriod();
+  const { value, error } = useLoaded(async () => source.live?.request<MonitorList>('GET', '/monitors'), 'monitors', [revision]);
+  const uptimes = useLoaded(async () => source.live?.request<Uptimes>('GET', `/uptime?${query}`), query, [
+    Math.floor(revision / revisionsPerHistory),
+  ]);
+  const histories = useMemo(() => {
+    const { from = '', to = '', monitors = [] } = uptimes.value ?? {};
+    return new Map(monitors.map((history) => [history.id, { ...history, from, to }]));
+  }, [uptimes.value]);
   const [rows, setRows] = useState(rowsAtOnce);
   if (value === undefined) return error === undefined ? <p class="loading">Loading</p> : <Failure error={error} />;
   const { monitors, lease, webhooks } = value;
-  const sorted = [...monitors].sort((a, b) => rankOf(a) - rankOf(b) || (a.name < b.name ? -1 : 1));
-  const slowest = monitors.reduce((longest, { last }) => Math.max(longest, last?.timings.total ?? 0), 1);
+  const isCurrent = error === undefined && runsChecks(lease);
+  const { search = '' } = address;
+  const sections = sectionsOf(monitors, isCurrent, search);
+  let found = 0;
   return (
     <>
       <section class="summary">
-        <h1>{headline(monitors)}</h1>
-        <p>{leaseTexts[lease.state](lease.holder)}</p>
+        <h1>{isCurrent ? monitorsHeadline(monitors) : lease.state === 'standby' ? 'This node is a standby' : 'No current statuses'}</h1>
+        <p class="of">{error?.message ?? leaseTexts[lease.state](lease.holder)}</p>
         {webhooks.map(
           ({ name, error: problem }) =>
             problem !== null && <Failure key={name} error={{ message: `Notifications to ${name} fail`, remedy: problem }} />,
         )}
+        {error === undefined && uptimes.error !== undefined && <Failure error={uptimes.error} />}
+        <div class="tools">
+          <input
+            type="search"
+            aria-label="Search"
+            placeholder="Search name, URL, group, label or status"
+            value={search}
+            onInput={({ currentTarget }) => open({ search: currentTarget.value }, true)}
+          />
+          <PeriodChoice />
+        </div>
       </section>
-      <section>
-        <table>
-          <thead>
-            <tr>
-              <th scope="col">Monitor</th>
-              <th scope="col">Reason</th>
-              <th scope="col">Since</th>
-              <th scope="col">Last check</th>
-            </tr>
-          </thead>
-          <tbody>
-            {sorted.slice(0, rows).map((monitor) => (
-              <MonitorRow key={monitor.id} monitor={monitor} slowest={slowest} />
-            ))}
-          </tbody>
-        </table>
-        {sorted.length > rows && (
-          <button type="button" class="more" onClick={() => setRows(rows + rowsAtOnce)}>
-            Show more of {sorted.length.toLocaleString('en')}
-          </button>
-        )}
-      </section>
+      {sections.map(({ title, monitors: members }, index) => {
+        const shown = members.slice(0, Math.max(0, rows - found));
+        found += members.length;
+        if (shown.length === 0) return null;
+        return (
+          <section key={index} class="monitors" aria-label={title}>
+            <h2>
+              {title} <small>{members.length.toLocaleString('en')}</small>
+            </h2>
+            <ul>
+              {shown.map((monitor) => (
+                <MonitorRow key={monitor.id} monitor={monitor} isCurrent={isCurrent} history={histories.get(monitor.id)} />
+              ))}
+            </ul>
+          </section>
+        );
+      })}
+      {found === 0 && monitors.length > 0 && <p class="more">No monitor matches the search.</p>}
+      {found > rows && (
+        <button type="button" class="more" onClick={() => setRows(rows + rowsAtOnce)}>
+          Show more of {found.toLocaleString('en')}
+        </button>
+      )}
     </>
   );
 }
 
-/**
- *     monitors               headline
- *     none                   No monitors are defined
- *     some down or degraded  2 monitors with a problem
- *     some without a result  3 monitors not checked yet
- *     all up                 5 monitors, all up
- */
-function headline(monitors: readonly Monitor[]): string {
-  const count = (...statuses: readonly string[]) => monitors.filter(({ status }) => statuses.includes(status)).length;
-  const [wrong, unknown] = [count('down', 'degraded'), count('unknown')];
-  if (monitors.length === 0) return 'No monitors are defined';
-  if (wrong > 0) return `${countText(wrong, 'monitor')} with a problem`;
-  return unknown > 0 ? `${countText(unknown, 'monitor')} not checked yet` : `${countText(monitors.length, 'monitor')}, all up`;
+interface MonitorRowProps {
+  readonly monitor: Monitor;
+  readonly isCurrent: boolean;
+  /** Undefined: not loaded yet. */
+  readonly history: History | undefined;
 }
 
-const leaseTexts: Readonly<Record<Monitors['lease']['state'], (holder: string | undefined) => string>> = {
-  holder: () => 'This node runs the checks.',
-  unconfirmed: () => 'This node runs the checks. The lease store is unreachable.',
-  standby: (holder) => `${holder ?? 'Another node'} runs the checks, and this one is its standby.`,
-  unknown: () => 'The lease store is unreachable, so this node runs no checks.',
-};
-
-function MonitorRow({ monitor, slowest }: { readonly monitor: Monitor; readonly slowest: number }) {
-  const { name, url, status, since, reason, maintenance, last } = monitor;
-  const at = Date.parse(since);
+function MonitorRow({ monitor, isCurrent, history }: MonitorRowProps) {
+  const { source, address } = useDashboard();
+  const { id, name, url, last } = monitor;
+  const condition = conditionOf(monitor, isCurrent);
   return (
-    <tr>
-      <th scope="row">
-        <StatusMark of={marks[status] ?? 'unknown'} label={status} />
-        <b>{name}</b> {name !== url && <small>{url}</small>}
-      </th>
-      <td data-label="Reason">
-        {reason} {maintenance && <small>maintenance, no notifications</small>}
-      </td>
-      <td data-label="Since">{`${dayText(at)} ${clockText(at)}`}</td>
-      <td data-label="Last check">{last !== null && <PhaseBar timings={last.timings} slowest={slowest} />}</td>
-    </tr>
-  );
-}
-
-/** Each phase as a part of the bar, from name resolution to the last byte. */
-function PhaseBar({ timings, slowest }: { readonly timings: Timings; readonly slowest: number }) {
-  let x = 0;
-  return (
-    <span class="phase-bar" title={phases.map((phase) => `${phase.replace('_', ' ')} ${timings[phase]?.toFixed(1) ?? '0'} ms`).join(', ')}>
-      <svg width={barPx} height="8" aria-hidden="true">
-        {phases.map((phase, index) => {
-          const width = ((timings[phase] ?? 0) / slowest) * barPx;
-          x += width;
-          return <rect key={phase} x={x - width} width={width} height="8" opacity={1 - index * 0.17} />;
-        })}
-      </svg>{' '}
-      {(timings.total ?? 0).toFixed(0)} ms
-    </span>
+    <li class={condition}>
+      <ConditionMark of={condition} />
+      <p class="name">
+        <PageLink to={{ page: 'monitors', monitor: id, period: address.period }} text={name} /> {name !== url && <small>{url}</small>}
+      </p>
+      {history !== undefined && <Strip {...history} />}
+      <span class="uptime" title="Uptime in the period">
+        {history !== undefined && uptimeText(history.uptime)}
+      </span>
+      <small class="took" title="Duration of the newest check">
+        {isCurrent && last?.ok && last.timings.total > 0 && msText(last.timings.total)}
+      </small>
+      {condition !== 'up' && <p class="reason">{conditionText(monitor, condition, source.now())}</p>}
+    </li>
   );
 }

@@ -11,6 +11,7 @@ describe('the address of a page', () => {
     const addresses: readonly (readonly [string, PageAddress])[] = [
       ['#/', { page: 'overview', at: undefined, client: undefined }],
       ['#/timeline?at=2026-12-23T03:12:07.500Z', { page: 'timeline', at, client: undefined }],
+      ['#/monitors/shop?period=7d', { page: 'monitors', monitor: 'shop', period: '7d', at: undefined, client: undefined }],
       ['#/services/app.example.com', { page: 'service', service: 'app.example.com', at: undefined, client: undefined }],
       [
         '#/services/*.example.com?at=2026-12-23T03:12:07.500Z&client=2001:db8::7',
