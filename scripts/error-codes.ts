@@ -192,7 +192,7 @@ export const chapters: readonly Chapter[] = [
   },
   {
     title: 'Listeners',
-    note: 'A code begins with the listener: `dns`, `api`, `metrics`, `key-sync`, `traefik` or `gossip`, as in `dns-address-in-use`.',
+    note: 'A code begins with the listener: `dns`, `api`, `metrics`, `key-sync`, `traefik`, `status-page` or `gossip`, as in `dns-address-in-use`.',
     codes: {
       '*-listen-address-invalid': [
         'The setting is not an address and a port',

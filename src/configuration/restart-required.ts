@@ -61,6 +61,7 @@ export const restartRequired = {
     'monitor.max_concurrent',
     'monitor.lease',
     'monitor.data_dir',
+    'monitor.status_page',
     'postgres',
     'etcd',
     'api.enabled',

@@ -129,7 +129,7 @@ export interface HttpListener {
 /** Starts an HTTP or HTTPS server on `host:port`. Port 0 selects a free port. Rejects with a `ListenError`. */
 export async function openHttpListener(
   server: Pick<HttpServer, 'closeAllConnections'> & Server,
-  listener: 'metrics' | 'key-sync' | 'traefik',
+  listener: 'metrics' | 'key-sync' | 'traefik' | 'status-page',
   listenAddress: string,
 ): Promise<HttpListener> {
   const address = parseListenAddress(listenAddress);
@@ -189,6 +189,12 @@ const servers = {
     name: 'the publisher for Traefik',
     setting: 'publishers.traefik.address',
     examples: '127.0.0.1:8081, [::1]:8081 or :8081',
+    conflict: '`ss -lntp` shows it',
+  },
+  'status-page': {
+    name: 'the status page',
+    setting: 'monitor.status_page.address',
+    examples: '127.0.0.1:8082, [::1]:8082 or :8082',
     conflict: '`ss -lntp` shows it',
   },
   gossip: {

@@ -40,6 +40,7 @@ const files = {
   servers: 'test/integration/server-attacks.test.ts',
   services: 'test/unit/commands/discovered-domains.test.ts',
   share: 'test/unit/projections/added-servers.test.ts',
+  statusPage: 'test/integration/status-page.test.ts',
   stream: 'test/unit/api/routes/stream.test.ts',
   tokens: 'test/unit/api/http/tokens.test.ts',
   transfers: 'test/integration/publishers/nameserver-failures.test.ts',
@@ -327,6 +328,16 @@ export const threatModel: Evidence<keyof typeof files> = {
       {
         claim: 'Endless informational responses (`100 Continue`) do not occupy the node: the check fails after 16',
         tests: { monitors: ['endless informational responses end the check early'] },
+      },
+    ],
+    'A visitor of the status page': [
+      {
+        claim: 'Reads only names, groups, statuses and history of public monitors, and reaches no API',
+        tests: { statusPage: ['shows chosen monitors only, without URL, error or markup of users'] },
+      },
+      {
+        claim: 'Cannot make the node compute the page more often than every 10 s',
+        tests: { statusPage: ['reads the status once in 10 s, and responds with 503 while it is not current'] },
       },
     ],
     'A vantage point, or its token': [

@@ -47,6 +47,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'platform',
   ],
   history: ['dns', 'engine', 'geography', 'log', 'commands', 'projections', 'events', 'platform'],
+  'status-page': ['history', 'events', 'platform'],
   dashboard: ['compatibility', 'history', 'log', 'projections', 'events'],
   configuration: ['compatibility', 'dns', 'engine', 'geography', 'identity', 'commands', 'projections', 'events', 'platform'],
   api: [
@@ -72,6 +73,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
   ],
   nodes: [
     'uptime',
+    'status-page',
     'labels',
     'peers',
     'backup',

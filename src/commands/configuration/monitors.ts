@@ -10,10 +10,12 @@ import { cronProblem, extraCheckMsMax, intervalMsOf } from '../../projections/sc
 import { tlsSettings } from './connections.ts';
 import { type ConfigurationPath, type ConfigurationProblem, error, repeated, warning } from './problem.ts';
 import { pushProblems } from './push-monitors.ts';
+import { statusPageProblems } from './status-page.ts';
 
 export function* monitorNodeProblems(configuration: Configuration): Iterable<ConfigurationProblem> {
   const { mode, monitor, postgres } = configuration;
   if (mode !== 'monitor') return;
+  yield* statusPageProblems(configuration);
   if (configuration.compatibility !== undefined)
     yield warning(['compatibility'], 'ignored: that release had no monitor nodes', 'remove it');
   if ((monitor?.monitors ?? []).length === 0 && monitor?.from_database !== true) {

@@ -45,13 +45,16 @@ export function ConditionMark({ of }: { readonly of: Condition }) {
   return <StatusMark of={marks[of]} label={of} />;
 }
 
+const capitalized = (text: string) => text.charAt(0).toUpperCase() + text.slice(1);
+
 /** The condition with its reason, as a sentence. */
 export function conditionText({ since, status, reason, pause, last }: Monitor, condition: Condition, now: number): string {
   if (condition === 'stale') return last === null ? 'Not checked here' : `Last checked here ${dateText(last.started_at)}`;
-  if (pause) return `Paused by ${pause.by} until ${momentText(Date.parse(pause.until), now)}: ${pause.reason}`;
+  if (pause)
+    return `Paused${pause.by === null ? '' : ` by ${pause.by}`} until ${momentText(Date.parse(pause.until), now)}: ${pause.reason}`;
   if (condition === 'maintenance') return `In maintenance, without notifications: ${reason}`;
-  if (condition === 'failing') return `The newest check failed: ${last?.error}`;
-  const lasting = `${status[0]?.toUpperCase()}${status.slice(1)} for ${durationText(Math.max(1_000, now - Date.parse(since)))}`;
+  if (condition === 'failing') return capitalized(reason);
+  const lasting = `${capitalized(status)} for ${durationText(Math.max(1_000, now - Date.parse(since)))}`;
   return status === 'up' ? lasting : `${lasting}: ${reason.replace(/^checks (?:failed:|succeed, but) /, '')}`;
 }
 

@@ -23,7 +23,7 @@ export interface Monitor {
   readonly since: string;
   readonly reason: string;
   readonly maintenance: boolean;
-  readonly pause: { readonly reason: string; readonly until: string; readonly by: string } | null;
+  readonly pause: { readonly reason: string; readonly until: string; readonly by: string | null } | null;
   readonly last: (Result & { readonly started_at: string }) | null;
 }
 

@@ -38,6 +38,12 @@ interface Incident {
   readonly cause: string;
 }
 
+interface IncidentList {
+  /** Newest first. */
+  readonly incidents: readonly Incident[];
+  readonly total: number;
+}
+
 const incidentsMax = 50;
 const dayMs = 86_400_000;
 
@@ -50,7 +56,7 @@ export function MonitorPage({ id, node }: { readonly id: string; readonly node: 
     () =>
       Promise.all([
         node.request<Uptime>('GET', `${path}/uptime?${query}`),
-        node.request<{ readonly incidents: readonly Incident[] }>('GET', `${path}/incidents?from=-${period}`),
+        node.request<IncidentList>('GET', `${path}/incidents?from=-${period}`),
       ]),
     query,
     [revision],
@@ -61,7 +67,7 @@ export function MonitorPage({ id, node }: { readonly id: string; readonly node: 
   const { name, group, url, lease, labels = {} } = monitor;
   const condition = conditionOf(monitor, error === undefined && runsChecks(lease));
   const failure = error ?? past.error;
-  const [uptime, { incidents } = { incidents: undefined }] = past.value ?? [];
+  const [uptime, incidents] = past.value ?? [];
   return (
     <>
       <section class={`summary monitor ${condition}`}>
@@ -94,7 +100,7 @@ export function MonitorPage({ id, node }: { readonly id: string; readonly node: 
         )}
       </section>
       {uptime !== undefined && <PhaseChart uptime={uptime} />}
-      {incidents !== undefined && <Incidents incidents={incidents} now={node.now()} />}
+      {incidents !== undefined && <Incidents {...incidents} now={node.now()} />}
     </>
   );
 }
@@ -126,7 +132,8 @@ function Figures({ uptime, expiresAt, now }: { readonly uptime: Uptime; readonly
     ['95th percentile', response !== null && msText(response.p95)],
     [
       `Certificate, until ${expiresAt?.slice(0, 10)}`,
-      expiresAt !== null && (leftMs <= 0 ? 'expired' : leftMs < dayMs ? durationText(leftMs) : countText(Math.floor(leftMs / dayMs), 'day')),
+      expiresAt !== null &&
+        (leftMs <= 0 ? 'expired' : leftMs < dayMs ? durationText(leftMs) : countText(Math.floor(leftMs / dayMs), 'day')),
     ],
   ] as const;
   return (
@@ -147,7 +154,8 @@ function Figures({ uptime, expiresAt, now }: { readonly uptime: Uptime; readonly
 /** A stacked bar for each step, below the same step of the strip. */
 function PhaseChart({ uptime }: { readonly uptime: Uptime }) {
   const { steps } = uptime;
-  const sumOf = (of: Phases | null, count: number = phases.length) => phases.slice(0, count).reduce((sum, name) => sum + (of?.[name] ?? 0), 0);
+  const sumOf = (of: Phases | null, count: number = phases.length) =>
+    phases.slice(0, count).reduce((sum, name) => sum + (of?.[name] ?? 0), 0);
   const highest = Math.max(...steps.map((step) => sumOf(step.phases_ms)));
   if (highest <= 0) return null;
   const used = phases.filter((phase) => steps.some((step) => step.phases_ms?.[phase]));
@@ -155,6 +163,7 @@ function PhaseChart({ uptime }: { readonly uptime: Uptime }) {
     <section>
       <header class="section">
         <h2>Response time by phase</h2>
+        <p>means of whole hours or days</p>
         <p class="legend">
           {used.map((phase) => (
             <span key={phase} class={phase}>
@@ -164,7 +173,13 @@ function PhaseChart({ uptime }: { readonly uptime: Uptime }) {
         </p>
       </header>
       <small>{msText(highest)}</small>
-      <svg class="phase-chart" viewBox={`0 0 ${steps.length} 100`} preserveAspectRatio="none" role="img" aria-label="Response time by phase">
+      <svg
+        class="phase-chart"
+        viewBox={`0 0 ${steps.length} 100`}
+        preserveAspectRatio="none"
+        role="img"
+        aria-label="Response time by phase"
+      >
         {steps.map(({ from, phases_ms: ms }, x) => (
           <g key={x}>
             <title>{[dateText(from), ...used.map((phase) => `${phaseNames[phase]} ${msText(ms?.[phase] ?? 0)}`)].join('\n')}</title>
@@ -180,8 +195,8 @@ function PhaseChart({ uptime }: { readonly uptime: Uptime }) {
   );
 }
 
-function Incidents({ incidents, now }: { readonly incidents: readonly Incident[]; readonly now: number }) {
-  const newest = [...incidents].sort((a, b) => Date.parse(b.start) - Date.parse(a.start)).slice(0, incidentsMax);
+function Incidents({ incidents, total, now }: IncidentList & { readonly now: number }) {
+  const newest = incidents.slice(0, incidentsMax);
   return (
     <section class="incidents" aria-label="Incidents">
       <h2>Incidents</h2>
@@ -199,7 +214,7 @@ function Incidents({ incidents, now }: { readonly incidents: readonly Incident[]
           </li>
         ))}
       </ul>
-      {incidents.length > incidentsMax && <p class="more">{`The newest ${incidentsMax} of ${countText(incidents.length, 'incident')}`}</p>}
+      {total > incidentsMax && <p class="more">{`The newest ${incidentsMax} of ${countText(total, 'incident')}`}</p>}
     </section>
   );
 }

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { duration, httpHeaders } from '../values/scalars.ts';
 import { namedConnectionFields } from './connection.ts';
-import { concurrentChecks, httpUrl, path } from './fields.ts';
+import { concurrentChecks, httpUrl, listenAddress, path } from './fields.ts';
 import { monitorLabels, monitorSettings, monitorsMax } from './monitor.ts';
 import { lease } from './stores.ts';
 
@@ -22,6 +22,17 @@ export const monitor = z.strictObject({
   max_concurrent: concurrentChecks,
   /** The lease that allows one node of the datacenter at a time to run the monitors. */
   lease: lease.prefault({}),
+  /** A public page with the monitors that have `public: true`, and their badges. Default: none. */
+  status_page: z
+    .strictObject({
+      /** TCP listen address. It serves nothing else, and requires no token. */
+      address: listenAddress,
+      /** Heading of the page. Default: `Status`. */
+      title: z.string().min(1).max(100).optional(),
+      /** Ids of rows of `api_monitors` that the page shows too. */
+      database_monitors: z.array(z.int().nonnegative()).min(1).max(monitorsMax).optional(),
+    })
+    .optional(),
   /** Folder of the log and the secrets. */
   data_dir: path.default('/var/lib/opengslb/monitor'),
 });

@@ -58,6 +58,8 @@ export const monitorSettings = z.strictObject({
   labels: monitorLabels.optional(),
   /** Heading under which the dashboard and the status page show the monitor. Default: none. */
   group: z.string().min(1).max(100).optional(),
+  /** Whether the status page shows its name, group, status and history to everyone. Default: no. */
+  public: z.boolean().optional(),
   /**
    * URL to check: `https://shop.example.com/health`, `tcp://192.0.2.7:5432`, `tls://mail.example.com:993`, `icmp://192.0.2.7`,
    * `dns://192.0.2.53/example.com?type=MX`, `grpc://host:port/service`, `wss://chat.example.com/`, `smtp://mail.example.com:587`.

@@ -70,7 +70,7 @@ const listSchema = z.strictObject({
   webhooks: z.array(webhookSchema),
   generated_at: timestamp,
 });
-const oneSchema = monitorSchema.extend({ settings: monitorSettings, generated_at: timestamp });
+const oneSchema = monitorSchema.extend({ settings: monitorSettings, lease: leaseSchema, generated_at: timestamp });
 const idPath = z.strictObject({ id: z.string().min(1) });
 
 const resultsQuery = z.strictObject({
@@ -147,7 +147,7 @@ export function monitorRoutes(api: Api, context: RouteContext, access: MonitorAc
   const oneRoute = { summary: 'Get a monitor with its settings', params: idPath, querystring: noQuery, response: responses(oneSchema) };
   api.get('/monitors/:id', { config: viewerAccess, schema: oneRoute }, ({ params: { id } }) => {
     const monitor = monitorOf(id);
-    return { ...encode(id, monitor), settings: monitor.settings, generated_at: generatedAt() };
+    return { ...encode(id, monitor), settings: monitor.settings, lease: encodeLease(access.lease()), generated_at: generatedAt() };
   });
 
   const runRoute = {

@@ -25,6 +25,7 @@ import { shareValues } from './shared-values.ts';
 import { logMonitors } from './status-changes.ts';
 import { createUptime } from './uptime.ts';
 import { uptimeRoutes } from './uptime-routes.ts';
+import { setupStatusPage } from './status-page.ts';
 
 type MonitorSection = NonNullable<Configuration['monitor']>;
 
@@ -71,6 +72,8 @@ export async function setupMonitors(
   node.onStop(() => shared.stop());
   const pauses = sharePauses(shared, engine, world.clock);
   const pushed = sharePushMonitors(shared, { engine, clock: world.clock, logger, lease });
+
+  if (settings.status_page !== undefined) await setupStatusPage(node, settings.status_page, { lease, isInMaintenance, uptime });
 
   const testWebhook = async (name: string) => notifier?.test(name);
   node.routes((api, context) =>

@@ -32,6 +32,11 @@ describe('problems of monitors', () => {
       { monitor: { datacenter: 'va', from_database: true }, postgres },
       'monitor.datacenter: expected the id of a row of the table datacenters',
     ],
+    [
+      'a page with rows of no database',
+      { monitor: { monitors: [monitor()], status_page: { address: ':8082', database_monitors: [1] } } },
+      'monitor.status_page.database_monitors: no monitors are loaded from a database',
+    ],
     ['no etcd', { monitor: { monitors: [monitor()], lease: { store: 'etcd' } } }, 'monitor.lease.store: there is no section etcd'],
     ['equal ids', { monitor: { monitors: [monitor(), monitor()] } }, 'monitor.monitors.1.id: there are two monitors with the id shop'],
     [
@@ -92,4 +97,11 @@ describe('problems of monitors', () => {
   for (const [name, input, problem] of table) {
     it(name, () => assert.deepEqual(problemsOf(input), problem === undefined ? [] : [`error ${problem}`]));
   }
+  it('warns of a public monitor without a page, and of a page without one', () => {
+    assert.deepEqual(problemsOf(one({ public: true })), ['warning monitor.monitors.0.public: has no effect without a status page']);
+    const monitors = [monitor()];
+    assert.deepEqual(problemsOf({ monitor: { monitors, status_page: { address: ':8082' } } }), [
+      'warning monitor.status_page: shows no monitor',
+    ]);
+  });
 });
