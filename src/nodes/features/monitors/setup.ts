@@ -23,9 +23,9 @@ import { monitorRoutes } from './routes.ts';
 import type { Secrets } from './scheduled-monitors.ts';
 import { shareValues } from './shared-values.ts';
 import { logMonitors } from './status-changes.ts';
+import { setupStatusPage } from './status-page.ts';
 import { createUptime } from './uptime.ts';
 import { uptimeRoutes } from './uptime-routes.ts';
-import { setupStatusPage } from './status-page.ts';
 
 type MonitorSection = NonNullable<Configuration['monitor']>;
 
