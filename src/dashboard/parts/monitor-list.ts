@@ -61,7 +61,7 @@ export function conditionOf({ status, failing, pause, maintenance }: Monitor, is
 }
 
 const problems: readonly Condition[] = ['down', 'failing', 'degraded'];
-export const isProblem = (condition: Condition): boolean => problems.includes(condition);
+const isProblem = (condition: Condition): boolean => problems.includes(condition);
 
 /** `2 down, 1 failing, 37 up`, or `40 monitors, all up`. */
 export function monitorsHeadline(monitors: readonly Monitor[]): string {
