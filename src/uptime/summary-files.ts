@@ -170,10 +170,11 @@ function readLines(path: string, part: keyof Parts, id: string | undefined): str
     const offsets = bytesAt(4 + 4 * first, 4 + 4 * (id === undefined ? buckets : 1));
     const [from, to] = [offsets.readUInt32BE(), offsets.readUInt32BE(offsets.length - 4)];
     // Consecutive parts are one valid gzip stream.
-    const lines = gunzipSync(bytesAt(from, to - from))
-      .toString()
-      .split('\n');
-    return lines.filter((line) => (id === undefined ? line !== '' : line.startsWith(`${id} `)));
+    const text = gunzipSync(bytesAt(from, to - from));
+    if (id === undefined) return text.toString().split('\n').slice(0, -1);
+    let start = text.indexOf(`${id} `);
+    while (start > 0 && text[start - 1] !== 0x0a) start = text.indexOf(`${id} `, start + 1);
+    return start < 0 ? [] : [text.toString('utf8', start, text.indexOf('\n', start))];
   } finally {
     closeSync(file);
   }
