@@ -3,7 +3,7 @@
  * of `api.allowed_networks` can also read the API.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
-import type { FastifyRequest } from 'fastify';
+import type { IncomingMessage } from 'node:http';
 import { z } from 'zod';
 import { allowList, clientAddress } from '../../../api/http/allowed-networks.ts';
 import { ApiError } from '../../../api/http/errors.ts';
@@ -35,7 +35,7 @@ export function pushRoutes(api: Api, { engine, access, clock }: RouteContext, { 
   const rates = createRateLimiter(clock);
 
   /** The response does not show whether the id or the token is wrong. Only rejected calls have a rate limit: jobs share addresses. */
-  function authorize({ socket, headers }: FastifyRequest, { id, token }: z.output<typeof path>): MonitorSettings {
+  function authorize({ socket, headers }: IncomingMessage, { id, token }: z.output<typeof path>): MonitorSettings {
     const settings = engine.state.monitors.get(id)?.settings;
     const { allowed_networks: networks, trust_proxy_headers: trustsProxy } = access();
     const client = clientAddress(socket.remoteAddress ?? '', headers['x-forwarded-for']?.toString(), trustsProxy, allowList(networks));
@@ -70,7 +70,7 @@ export function pushRoutes(api: Api, { engine, access, clock }: RouteContext, { 
         schema: { summary, params, querystring, response },
         async handler(request) {
           const { signal = '0', ...names } = request.params as z.output<typeof path> & { readonly signal?: string };
-          await takeCall(authorize(request, names), signal === 'start' || signal === 'fail' ? signal : Number(signal));
+          await takeCall(authorize(request.raw, names), signal === 'start' || signal === 'fail' ? signal : Number(signal));
           return { stored: true };
         },
       });
