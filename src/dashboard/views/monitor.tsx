@@ -131,7 +131,7 @@ function Figures({ uptime, expiresAt, now }: { readonly uptime: Uptime; readonly
     ['Median response', response !== null && msText(response.p50)],
     ['95th percentile', response !== null && msText(response.p95)],
     [
-      `Certificate, until ${expiresAt?.slice(0, 10)}`,
+      `Certificate, ${expiresAt?.slice(0, 10)}`,
       expiresAt !== null &&
         (leftMs <= 0 ? 'expired' : leftMs < dayMs ? durationText(leftMs) : countText(Math.floor(leftMs / dayMs), 'day')),
     ],
