@@ -57,41 +57,6 @@ describe('the dashboard', withBrowser, () => {
 
   const headline = (page: Page) => page.getByRole('heading', { level: 1 });
 
-  test('of a monitor node shows problems first, finds a monitor, checks it and pauses it', async (context) => {
-    const web = await startCheckedServer(context);
-    const fast = { url: web.url, interval: '1s', group: 'Web', success_threshold: 1 };
-    const monitors = [
-      { ...fast, id: 'shop', name: '<b>Shop</b>', public: true },
-      { ...fast, id: 'pay', expected_body: 'paid', failure_threshold: 1 },
-    ];
-    const monitor = { monitors, status_page: { address: '127.0.0.1:0' } };
-    const node = await runMonitor(context, monitorFolder(context), { monitor, api: { enabled: true, address: '127.0.0.1:0' } });
-    await until('both are checked twice', () => web.requests.length > 4);
-    const { page, errors } = await openPage(browser, `http://127.0.0.1:${node.apiPort}/`);
-    await headline(page).getByText('1 down, 1 up').waitFor();
-    await page
-      .getByRole('region', { name: 'Problems' })
-      .getByRole('img', { name: /History:.*down/ })
-      .waitFor();
-    await page.getByRole('region', { name: 'Web' }).getByText('100 %').waitFor();
-    await page.getByRole('searchbox').fill('pay');
-    await page.getByRole('link', { name: '<b>Shop</b>' }).waitFor({ state: 'detached' });
-    await page.getByRole('link', { name: 'pay' }).click();
-    await page.getByRole('region', { name: 'Incidents' }).getByText('ongoing').waitFor();
-    await page.getByRole('button', { name: 'Check now' }).click();
-    await page.getByRole('status').getByText('Failed after').waitFor();
-    await page.getByRole('button', { name: 'Pause' }).click();
-    await page.getByLabel('Reason').fill('deployment');
-    await page.getByRole('button', { name: 'Pause monitor' }).click();
-    await page.getByText(/^Paused by local until .*: deployment/).waitFor();
-    await page.getByRole('button', { name: 'Resume' }).click();
-    await page.getByText(/^Down for/).waitFor();
-    await page.goto(`http://127.0.0.1:${node.lines.find(({ msg }) => msg === 'status page listening')?.port}/`);
-    await page.getByText('<b>Shop</b>').waitFor();
-    assert.deepEqual(errors, []);
-    await page.close();
-  });
-
   test('shows a failed server within a second, and any earlier moment', async () => {
     const { page, errors, hosts } = await openPage(browser, home());
     await headline(page).getByText('The service answers with healthy servers').waitFor();
@@ -279,6 +244,41 @@ describe('the dashboard', withBrowser, () => {
     // A page that only a running node has.
     await page.goto(`${home()}#/publishers`);
     await page.getByRole('link', { name: 'Overview' }).and(page.locator('[aria-current=page]')).waitFor();
+  });
+
+  test('of a monitor node shows problems first, finds a monitor, checks it and pauses it', async (context) => {
+    const web = await startCheckedServer(context);
+    const fast = { url: web.url, interval: '1s', group: 'Web', success_threshold: 1 };
+    const monitors = [
+      { ...fast, id: 'shop', name: '<b>Shop</b>', public: true },
+      { ...fast, id: 'pay', expected_body: 'paid', failure_threshold: 1 },
+    ];
+    const monitor = { monitors, status_page: { address: '127.0.0.1:0' } };
+    const node = await runMonitor(context, monitorFolder(context), { monitor, api: { enabled: true, address: '127.0.0.1:0' } });
+    await until('both are checked twice', () => web.requests.length > 4);
+    const { page, errors } = await openPage(browser, `http://127.0.0.1:${node.apiPort}/`);
+    await headline(page).getByText('1 down, 1 up').waitFor();
+    await page
+      .getByRole('region', { name: 'Problems' })
+      .getByRole('img', { name: /History:.*down/ })
+      .waitFor();
+    await page.getByRole('region', { name: 'Web' }).getByText('100 %').waitFor();
+    await page.getByRole('searchbox').fill('pay');
+    await page.getByRole('link', { name: '<b>Shop</b>' }).waitFor({ state: 'detached' });
+    await page.getByRole('link', { name: 'pay' }).click();
+    await page.getByRole('region', { name: 'Incidents' }).getByText('ongoing').waitFor();
+    await page.getByRole('button', { name: 'Check now' }).click();
+    await page.getByRole('status').getByText('Failed after').waitFor();
+    await page.getByRole('button', { name: 'Pause' }).click();
+    await page.getByLabel('Reason').fill('deployment');
+    await page.getByRole('button', { name: 'Pause monitor' }).click();
+    await page.getByText(/^Paused by local until .*: deployment/).waitFor();
+    await page.getByRole('button', { name: 'Resume' }).click();
+    await page.getByText(/^Down for/).waitFor();
+    await page.goto(`http://127.0.0.1:${node.lines.find(({ msg }) => msg === 'status page listening')?.port}/`);
+    await page.getByText('<b>Shop</b>').waitFor();
+    assert.deepEqual(errors, []);
+    await page.close();
   });
 });
 
