@@ -84,6 +84,10 @@ export function wrongStatus(status: number, expected: CheckTarget['expectedStatu
 const isSearch = ({ subject, comparison }: Condition) => subject.kind === 'body' && comparison === 'contains';
 const mebibytes = (bytes: number) => `${bytes / 1_048_576} MiB`;
 
+/** In another charset, text that is not ASCII has other bytes, so its absence proves nothing. A pattern can name it by an escape. */
+const needsUtf8 = ({ isNegated, comparison, text }: Condition) =>
+  isNegated && (/\P{ASCII}/u.test(text) || (comparison === 'matches' && /\\[xpP]/.test(text)));
+
 function evaluateBody(conditions: readonly Condition[], hasBody: boolean): BodyEvaluation {
   const { transferBytesMax, keptBytesMax } = checkLimits;
   const searching = new Map(conditions.filter(isSearch).map((condition) => [condition, searchBody(condition.value, transferBytesMax)]));
@@ -91,7 +95,16 @@ function evaluateBody(conditions: readonly Condition[], hasBody: boolean): BodyE
   const chunks: Buffer[] = [];
   let bytes = 0;
   let forbidden: Condition | undefined;
+  const validator = conditions.some(needsUtf8) ? new TextDecoder('utf-8', { fatal: true }) : undefined;
+  let isUtf8 = true;
 
+  const validate = (chunk?: Buffer) => {
+    try {
+      if (isUtf8) validator?.decode(chunk, { stream: chunk !== undefined });
+    } catch {
+      isUtf8 = false;
+    }
+  };
   const searchFailure = (condition: Condition, problem: string | null) => {
     if (!searching.has(condition)) return null;
     const isCut = bytes > transferBytesMax;
@@ -103,6 +116,7 @@ function evaluateBody(conditions: readonly Condition[], hasBody: boolean): BodyE
     take(chunk) {
       if (keepsText && bytes < keptBytesMax) chunks.push(chunk.subarray(0, keptBytesMax - bytes));
       bytes += chunk.length;
+      validate(chunk);
       for (const [condition, search] of searching) {
         if (search(chunk) !== 'found') continue;
         searching.delete(condition);
@@ -112,12 +126,14 @@ function evaluateBody(conditions: readonly Condition[], hasBody: boolean): BodyE
     },
     finish(problem) {
       if (forbidden !== undefined) return `body contains ${quoted(forbidden.value)}`;
+      validate();
       const cut = bytes > keptBytesMax ? longerThan(keptBytesMax) : problem;
       const body: KeptBody = { text: keepsText ? new TextDecoder().decode(Buffer.concat(chunks)) : '', cut };
       for (const condition of conditions) {
         const failure = isSearch(condition) ? searchFailure(condition, problem) : keptFailure(condition, body);
         if (failure !== null) return failure;
         if (!hasBody) return undecided(condition, 'a response to HEAD has no body');
+        if (!isUtf8 && needsUtf8(condition)) return undecided(condition, 'the body is not valid UTF-8; name its charset in Content-Type');
       }
       return null;
     },
@@ -146,12 +162,14 @@ function keptFailure(condition: Condition, body: KeptBody): string | null {
     });
   }
   if (cut !== null) return undecided(condition, cut);
-  if (subject.kind !== 'json') return compareAll(condition, [text.trim()]);
+  if (subject.kind !== 'json') return guarded(condition, () => compareAll(condition, [text.trim()]));
   try {
     body.json ??= JSON.parse(text) as JSONValue;
   } catch {
     return unmet(condition, `a body that is not JSON: ${quoted(text)}`);
   }
+  const literals = subject.path.match(/"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[\w.+]+/g) ?? [];
+  if (literals.some((literal) => isRounded(numberOf(literal)))) return undecided(condition, rounded);
   return guarded(condition, () => compareAll(condition, compilePath(subject.path).query(body.json).values()));
 }
 
@@ -162,31 +180,52 @@ function compareAll(condition: Condition, values: readonly JSONValue[]): string 
   const wrong = values.find((found) => compare(condition, found) === isNegated);
   if (wrong === undefined) return null;
   if (subject.kind === 'header' && subject.name === 'set-cookie') return unmet(condition, 'a cookie, which is not shown');
+  if (isRounded(wrong)) return unmet(condition, `about ${wrong}`);
   return unmet(condition, typeof wrong === 'string' ? quoted(wrong) : shortened(JSON.stringify(wrong), checkLimits.quotedCharactersMax));
 }
 
-const textOf = (value: JSONValue) => (typeof value === 'string' ? value : JSON.stringify(value));
+const rounded = 'numbers of 2^53 and above are rounded';
+const isRounded = (value: unknown) => typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER;
+
+/** Throws if the text would have rounded digits, and the condition could depend on them. */
+function textOf(found: JSONValue, { comparison, value }: Condition): string {
+  if (typeof found === 'string') return found;
+  if (comparison !== 'matches' && !/\d/.test(value)) return JSON.stringify(found);
+  return JSON.stringify(found, (_, each: unknown) => {
+    if (isRounded(each)) throw new Error(rounded);
+    return each;
+  });
+}
+
+/** Has the sign of `found - value`; NaN unless both are numbers. Rounding keeps the order, so only a tie needs the digits. Throws if they are lost. */
+function difference(found: JSONValue, value: string): number {
+  const number = typeof found === 'number' ? found : typeof found === 'string' ? numberOf(found) : Number.NaN;
+  if (number !== numberOf(value) || !isRounded(number)) return number - numberOf(value);
+  if (typeof found !== 'string' || /[.e]/i.test(found + value)) throw new Error(rounded);
+  return Number(BigInt(found) - BigInt(value));
+}
 
 /** Values are compared as text, so `true` equals `"true"`; a number of JSON also equals its other spellings. */
-function compare({ comparison, value }: Condition, found: JSONValue): boolean {
-  const equals = (each: JSONValue) => (typeof each === 'number' ? each === numberOf(value) : textOf(each) === value);
+function compare(condition: Condition, found: JSONValue): boolean {
+  const { comparison, value } = condition;
+  const equals = (each: JSONValue) => (typeof each === 'number' ? difference(each, value) === 0 : textOf(each, condition) === value);
   switch (comparison) {
     case 'exists':
       return true;
     case 'equals':
       return equals(found);
     case 'contains':
-      return Array.isArray(found) ? found.some(equals) : textOf(found).includes(value);
+      return Array.isArray(found) ? found.some(equals) : textOf(found, condition).includes(value);
     case 'matches':
-      return compilePattern(value).test(textOf(found));
+      return compilePattern(value).test(textOf(found, condition));
     case '<':
-      return numberOf(textOf(found)) < numberOf(value);
+      return difference(found, value) < 0;
     case '<=':
-      return numberOf(textOf(found)) <= numberOf(value);
+      return difference(found, value) <= 0;
     case '>':
-      return numberOf(textOf(found)) > numberOf(value);
+      return difference(found, value) > 0;
     case '>=':
-      return numberOf(textOf(found)) >= numberOf(value);
+      return difference(found, value) >= 0;
     default:
       return assertNever(comparison);
   }

@@ -2,6 +2,7 @@
  * Reads text from the body of an HTTP response, and searches it. A compressed body is decompressed first, because some servers compress
  * without being asked, and text in another charset becomes UTF-8. The limit applies to the decompressed text, so that a small response cannot cost much memory.
  */
+import { isAscii } from 'node:buffer';
 import type { IncomingMessage } from 'node:http';
 import type { Transform } from 'node:stream';
 import { createBrotliDecompress, createGunzip, createInflate, createInflateRaw } from 'node:zlib';
@@ -26,7 +27,7 @@ const unsupportedCoding = /zstd|compress$|,/;
 export function readText(response: IncomingMessage, take: (chunk: Buffer) => boolean, done: (problem: string | null) => void): void {
   const coding = response.headers['content-encoding']?.trim().toLowerCase() ?? '';
   const createDecoder = Object.hasOwn(decoders, coding) ? decoders[coding] : undefined;
-  const toUtf8 = converterOf(response);
+  const toUtf8 = converterOf(response.headers['content-type']);
   let decoder: Transform | undefined;
   let isDone = false;
 
@@ -36,10 +37,12 @@ export function readText(response: IncomingMessage, take: (chunk: Buffer) => boo
     if (decoder !== undefined) response.unpipe(decoder);
     decoder?.destroy();
     response.off('data', read).resume();
+    const held = toUtf8(Buffer.alloc(0), true);
+    if (held.length > 0) take(held);
     done(problem);
   };
   const read = (chunk: Buffer) => {
-    if (!isDone && !take(toUtf8(chunk))) end(null);
+    if (!isDone && !take(toUtf8(chunk, false))) end(null);
   };
 
   response.once('end', () => decoder === undefined && end(unsupportedCoding.test(coding) ? `cannot decode ${quoted(coding)}` : null));
@@ -56,16 +59,53 @@ export function readText(response: IncomingMessage, take: (chunk: Buffer) => boo
   });
 }
 
-/** Converts chunks from the charset of the Content-Type. Without one that is known, they stay as they are. */
-function converterOf({ headers }: IncomingMessage): (chunk: Buffer) => Buffer {
-  const [, charset = 'utf-8'] = /;\s*charset\s*=\s*["']?([^\s;"']+)/i.exec(headers['content-type'] ?? '') ?? [];
-  try {
-    const text = new TextDecoder(charset);
-    if (text.encoding !== 'utf-8') return (chunk) => Buffer.from(text.decode(chunk, { stream: true }));
-  } catch {
-    // No such charset.
+/** Converts chunks to UTF-8. Until the charset is known, ASCII passes and other bytes are held back. */
+function converterOf(contentType = 'text/html'): (chunk: Buffer, isLast: boolean) => Buffer {
+  let head = Buffer.alloc(0);
+  let passed = 0;
+  let convert: ((chunk: Buffer) => Buffer) | undefined;
+  return (chunk, isLast) => {
+    if (convert !== undefined) return convert(chunk);
+    const start = head.length === 0 ? chunk : Buffer.concat([head, chunk]);
+    const charset = charsetOf(contentType, start.toString('latin1', 0, prescanBytes)) ?? (isLast ? 'utf-8' : undefined);
+    if (charset === undefined) {
+      head = Buffer.from(start);
+      if (!isAscii(head)) return Buffer.alloc(0);
+      passed = head.length;
+      return chunk;
+    }
+    const text = charset === 'utf-8' ? undefined : new TextDecoder(charset);
+    convert = (bytes) => (text === undefined ? bytes : Buffer.from(text.decode(bytes, { stream: true })));
+    return convert(start.subarray(passed));
+  };
+}
+
+const prescanBytes = 1_024;
+const byteOrderMarks = [
+  ['\xef\xbb\xbf', 'utf-8'],
+  ['\xff\xfe', 'utf-16le'],
+  ['\xfe\xff', 'utf-16be'],
+] as const;
+
+/** In the order of browsers: byte order mark, Content-Type, `<meta>` of HTML. Undefined: more than `head` is needed. */
+function charsetOf(contentType: string, head: string): string | undefined {
+  for (const [mark, charset] of byteOrderMarks) {
+    if (head.startsWith(mark)) return charset;
+    if (mark.startsWith(head)) return undefined;
   }
-  return (chunk) => chunk;
+  const declared = knownCharset(/;\s*charset\s*=\s*["']?([^\s;"']+)/i.exec(contentType)?.[1]);
+  if (declared !== undefined || !/html/i.test(contentType)) return declared ?? 'utf-8';
+  const meta = knownCharset(/<meta\s[^>]*?\bcharset\s*=\s*["']?([\w.:-]+)[\s"';/>]/i.exec(head.replace(/<!--.*?(?:-->|$)/gs, ''))?.[1]);
+  // A tag that could be read as ASCII is not in UTF-16.
+  return meta?.replace(/^utf-16.*/, 'utf-8') ?? (head.length < prescanBytes ? undefined : 'utf-8');
+}
+
+function knownCharset(label: string | undefined): string | undefined {
+  try {
+    return label === undefined ? undefined : new TextDecoder(label).encoding;
+  } catch {
+    return undefined;
+  }
 }
 
 type SearchResult = 'found' | 'incomplete' | 'not-found';

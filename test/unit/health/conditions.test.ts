@@ -112,3 +112,21 @@ test('rejects sentences with a wrong form', () => {
   ];
   for (const [sentence, problem] of rows) assert.match(parseCondition(sentence) as string, problem);
 });
+
+test('large integers are compared exactly, or not at all', () => {
+  const text = '{"id":9007199254740993,"s":"9007199254740993","ids":[9007199254740993]}';
+  for (const holds of ['$.s > 9007199254740992', '$.s <= 9007199254740993', '$.id > 5', '$.id != 5', '$.id exists', '$ contains ids'])
+    assert.equal(failureOf(holds, text), null);
+  assert.equal(failureOf('body > 9007199254740992', '9007199254740993'), null);
+  assert.equal(failureOf('$.s <= 9007199254740992', text), 'expected $.s <= 9007199254740992, found "9007199254740993"');
+  assert.equal(failureOf('$.id == 5', text), 'expected $.id == 5, found about 9007199254740992');
+  for (const uncertain of [
+    '$.id == 9007199254740992',
+    '$.id <= 9007199254740992',
+    '$.id matches 2$',
+    '$.ids contains 9007199254740992',
+    '$ does not contain 993',
+    '$.ids[?@ == 9007199254740992] exists',
+  ])
+    assert.equal(failureOf(uncertain, text), `cannot check ${uncertain}: numbers of 2^53 and above are rounded`);
+});
