@@ -86,6 +86,11 @@ function replaceSettings({ from }: OpenHours, track: Track, settings: MonitorSet
   }
   if (settings?.url !== track.settings?.url) changeFrom(track.results, [at, '-']);
   if (settings === null) endPause(track, at);
+  else if (isPush(settings) && (track.results.at(-1)?.[0] ?? 0) > at && track.results.at(-1)?.[1] === '-') {
+    // The newest result still stands, and its end follows the new deadline.
+    track.results.pop();
+    changeFrom(track.results, [Math.max(at, validUntil(settings, track.newest)), '-']);
+  }
   track.settings = settings;
 }
 
