@@ -26,6 +26,9 @@ export function isWithoutResources(reason: string | null, address = ''): boolean
   return Object.values<string>(withoutResources).includes(reason) || (reason === withoutRoute.EADDRNOTAVAIL && isIPv4(address));
 }
 
+/** Before TLS 1.3, a missing client certificate has no alert of its own. */
+const handshakeFailure = 'the server rejected the TLS handshake: it may require client_cert_path, or another TLS version or cipher';
+
 const sentences: Readonly<Record<string, string>> = {
   // Connection errors.
   ...connectionRejected,
@@ -70,7 +73,9 @@ const sentences: Readonly<Record<string, string>> = {
   ERR_SSL_HTTP_REQUEST: 'the port does not use TLS',
   ERR_SSL_UNSUPPORTED_PROTOCOL: 'no TLS version in common',
   ERR_SSL_TLSV1_ALERT_PROTOCOL_VERSION: 'no TLS version in common',
-  ERR_SSL_SSLV3_ALERT_HANDSHAKE_FAILURE: 'the server rejected the TLS handshake',
+  ERR_SSL_SSLV3_ALERT_HANDSHAKE_FAILURE: handshakeFailure,
+  // Its name since OpenSSL 3.2.
+  'ERR_SSL_SSL/TLS_ALERT_HANDSHAKE_FAILURE': handshakeFailure,
   ERR_SSL_TLSV1_UNRECOGNIZED_NAME: 'the server rejected the TLS server name',
   ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED: 'the server requires a client certificate',
   // Response errors.

@@ -41,6 +41,8 @@ test('a server that requires a client certificate receives the configured one', 
   const own = { clientCertPath: fixture('valid.crt'), clientKeyPath: fixture('valid.key'), verifyTls: false };
   assert.equal((await check(context, options, own)).error, null);
   assert.equal((await check(context, options, { verifyTls: false })).error, 'the server requires a client certificate');
+  const { error } = await check(context, { ...options, maxVersion: 'TLSv1.2' }, { verifyTls: false });
+  assert.match(error ?? '', /rejected the TLS handshake: it may require client_cert_path/);
 });
 
 test('the server name can differ from the Host header', async (context) => {
