@@ -105,6 +105,13 @@ export const monitorResumed = defineEvent({
   data: z.strictObject({ monitor: id }),
 });
 
+export const monitorOutdated = defineEvent({
+  type: 'monitor.outdated',
+  code: 83,
+  meaning: 'Another node has held the lease since the newest result of a monitor. Its status is unknown until the next one.',
+  data: z.strictObject({ monitor: id }),
+});
+
 export const leaseGained = defineEvent({
   type: 'lease.gained',
   code: 74,

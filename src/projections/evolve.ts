@@ -215,6 +215,7 @@ function fold(state: State, event: Event): Services {
     case 'monitor.missed':
     case 'monitor.paused':
     case 'monitor.resumed':
+    case 'monitor.outdated':
       evolveMonitors(state.monitors, event);
       return none;
     case 'lease.gained':

@@ -19,6 +19,7 @@
  * The status at a moment is the first that applies. Only the counted ones have thresholds:
  *
  *     results are overdue, or checks cannot run (`monitor-gaps.ts`)   unknown
+ *     another node has held the lease since the newest result         unknown
  *     counted as down                                                 down
  *     down by the date of the certificate (`certificate-date.ts`)     down
  *     counted as unknown                                              unknown
@@ -26,7 +27,7 @@
  *     counted as degraded, by other warnings than that date           degraded
  *     otherwise                                                       up
  *
- * A changed URL begins anew. So does a result under another lease token if other nodes may have run the checks for long:
+ * A changed URL and `monitor.outdated` begin anew. So does a result under another lease token if other nodes may have run the checks for long:
  *
  *     lease token   since the first scheduled time without a result   counts
  *     same          any                                               continue
@@ -97,7 +98,7 @@ interface Latest extends Pick<MonitorStatus, 'status' | 'since'> {
 export type Monitors = Map<string, MonitorState>;
 
 type MonitorEvent = EventOf<
-  'monitor.defined' | 'monitor.removed' | 'monitor.checked' | 'monitor.missed' | 'monitor.paused' | 'monitor.resumed'
+  'monitor.defined' | 'monitor.removed' | 'monitor.checked' | 'monitor.missed' | 'monitor.paused' | 'monitor.resumed' | 'monitor.outdated'
 >;
 
 /** Events about unknown monitors are ignored: a check may end after its monitor was removed. */
@@ -112,6 +113,7 @@ export function evolveMonitors(monitors: Monitors, event: MonitorEvent): void {
   if (monitor === undefined) return;
   if (event.type === 'monitor.removed') monitors.delete(id);
   else if (event.type === 'monitor.paused' || event.type === 'monitor.resumed') monitors.set(id, withPause(monitor, event));
+  else if (event.type === 'monitor.outdated') monitors.set(id, outdated(monitor, event.at));
   else monitors.set(id, event.type === 'monitor.checked' ? checked(monitor, event) : missed(monitor, event));
 }
 
@@ -137,6 +139,15 @@ function withPause({ pause: _earlier, ...monitor }: MonitorState, event: EventOf
   return { ...monitor, pause: { reason: event.data.reason, until: event.data.until, by: event.actor?.name ?? null } };
 }
 
+function outdated(monitor: MonitorState, at: number): MonitorState {
+  return withLatest(monitor, { ...monitor, availability: unknownSince(at), speed: unknownSince(at) }, at, expiryOf(monitor), null);
+}
+
+/** Whether it has results, but none since `monitor.outdated`. */
+export function isOutdated({ last, availability: { status, run, reason } }: MonitorState): boolean {
+  return last !== null && status === 'unknown' && run === 0 && reason === null;
+}
+
 function missed(monitor: MonitorState, { data, at }: EventOf<'monitor.missed'>): MonitorState {
   const after = { ...monitor, scheduledUntil: Math.max(monitor.scheduledUntil, data.to), missed: monitor.missed + data.checks };
   return withLatest(monitor, after, at, expiryOf(monitor), countNotRun(monitor.latest?.notRun ?? null, data));
@@ -156,10 +167,10 @@ export function expiryOf({ latest, last }: MonitorState): number | null {
 
 function checked(monitor: MonitorState, event: EventOf<'monitor.checked'>): MonitorState {
   const { monitor: _id, response: _response, ...last } = event.data;
-  const isOutdated = isInterrupted(monitor, last);
+  const beginsAnew = isOutdated(monitor) || isInterrupted(monitor, last);
   const { error, warning } = evaluate(monitor.settings, last);
-  const availability = isOutdated ? unknownSince(event.at) : monitor.availability;
-  const speed = isOutdated ? unknownSince(event.at) : monitor.speed;
+  const availability = beginsAnew ? unknownSince(event.at) : monitor.availability;
+  const speed = beginsAnew ? unknownSince(event.at) : monitor.speed;
   const after = {
     ...monitor,
     availability: counted(availability, error, event, monitor.settings),
@@ -168,7 +179,7 @@ function checked(monitor: MonitorState, event: EventOf<'monitor.checked'>): Moni
     lastPosition: event.position,
     scheduledUntil: Math.max(monitor.scheduledUntil, last.scheduledAt),
   };
-  const expiresAt = last.certificateExpiresAt ?? (last.ok || isOutdated ? null : expiryOf(monitor));
+  const expiresAt = last.certificateExpiresAt ?? (last.ok || beginsAnew ? null : expiryOf(monitor));
   return withLatest(monitor, after, event.at, expiresAt, null);
 }
 
@@ -265,6 +276,7 @@ function decideStatus(monitor: MonitorState, expiresAt: number | null, notRun: N
   const { since, decidedBy: causes, reason } = availability;
   const basis = 'results';
   if (last === null) return { status: 'unknown', since, causes, basis, reason: 'not checked yet' };
+  if (isOutdated(monitor)) return { status: 'unknown', since, causes, basis, reason: 'not checked since another node held the lease' };
   if (availability.status === 'unhealthy') return { status: 'down', since, causes, basis, reason: `checks failed: ${reason}` };
   const date = certificateProblem(settings, last, expiresAt, now);
   if (date?.status === 'down') return { ...date, causes: [lastPosition], basis: 'certificate' };

@@ -538,6 +538,7 @@ const facts: { readonly [T in EventType]: fc.Arbitrary<NewEventOf<T>['data']> } 
   'monitor.checked': record({ monitor: monitorId, ...monitorResult, response: fc.option(response) }),
   'monitor.missed': record({ monitor: monitorId, from: moment, to: moment, checks: fc.integer({ min: 1 }), reason: sentence(200) }),
   'monitor.paused': record({ monitor: monitorId, reason: sentence(500), until: moment }),
+  'monitor.outdated': record({ monitor: monitorId }),
   'monitor.resumed': record({ monitor: monitorId }),
   'lease.gained': record({ lease: sentence(200), token: fencingToken, beganAt: moment }),
   'export.gap': record({

@@ -60,3 +60,7 @@ export function monitorPaused(words: Partial<DataOf<'monitor.paused'>> = {}): Ne
 export function monitorResumed(id: string = shop): NewEventOf<'monitor.resumed'> {
   return { type: 'monitor.resumed', data: { monitor: id } };
 }
+
+export function monitorOutdated(): NewEventOf<'monitor.outdated'> {
+  return { type: 'monitor.outdated', data: { monitor: shop } };
+}

@@ -166,6 +166,8 @@ export function describeEvent(event: Event): string {
       return `monitor ${event.data.monitor} paused until ${formatTime(event.data.until)}${by}: ${event.data.reason}`;
     case 'monitor.resumed':
       return `monitor ${event.data.monitor} resumed${by}`;
+    case 'monitor.outdated':
+      return `monitor ${event.data.monitor} is unknown: another node has held the lease`;
     case 'lease.gained':
       return `lease ${event.data.lease} acquired (token ${event.data.token})`;
     case 'lease.lost':

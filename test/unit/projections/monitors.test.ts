@@ -10,6 +10,7 @@ import {
   monitorChecked,
   monitorDefined,
   monitorMissed,
+  monitorOutdated,
   monitorPaused,
   monitorRemoved,
   monitorResumed,
@@ -165,6 +166,15 @@ describe('events of monitors', () => {
       assert.equal(statusAfter(defined, failed, failed, failed, monitorChecked('ok', words)).status, afterSuccess);
     });
   }
+
+  it('is unknown after another holder, and counts anew', () => {
+    const events = [monitorDefined(), failed, failed, failed, monitorOutdated()];
+    const { status, since, reason, failing } = statusAfter(...events);
+    assert.deepEqual([status, since, reason, failing], ['unknown', 5_000, 'not checked since another node held the lease', false]);
+    assert.equal(statusAfter(...events, ok).status, 'up');
+    assert.equal(statusAfter(...events, failed).status, 'unknown');
+    assert.equal(statusAfter(...events, failed, failed, failed).status, 'down');
+  });
 
   it('keeps the status when settings change, but not when the URL changes', () => {
     assert.equal(statusAfter(monitorDefined(), ok, monitorDefined({ interval: '5s' })).status, 'up');

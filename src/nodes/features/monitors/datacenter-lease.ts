@@ -1,8 +1,9 @@
 /** The lease that allows one node of a datacenter at a time to run the monitors. */
 import type { Configuration } from '../../../events/settings/configuration.ts';
 import type { LeaseKeeper, LeaseSource } from '../../../leases/lease-keeper.ts';
-import { datacenterLease } from '../../../leases/lease-store.ts';
+import { datacenterLease, type LeaseAnswer } from '../../../leases/lease-store.ts';
 import { leaseStoreOf } from '../../../leases/open-lease-store.ts';
+import { isOutdated } from '../../../projections/monitors.ts';
 import type { Node } from '../../node.ts';
 import { openNodeLeases } from '../leases/node-leases.ts';
 import type { RunnerTerm } from './runner.ts';
@@ -11,6 +12,11 @@ export interface DatacenterLease extends LeaseKeeper {
   /** The note of a holder for its successors: see `LeaseStore`. */
   readonly readNote: () => Promise<string | undefined>;
   readonly writeNote: (text: string) => Promise<boolean>;
+}
+
+/** Since the own term with `lastToken`. Only PostgreSQL counts its tokens, which shows a term that this node did not see. */
+export function hadOtherHolder({ isHolder, term }: LeaseAnswer, lastToken: number | undefined, store: string): boolean {
+  return !isHolder || (store === 'postgres' && lastToken !== undefined && term.token > lastToken + 1);
 }
 
 /** Resolves after the first answer of the store, or when it is unreachable. `onTerm` is called when a term begins or ends. */
@@ -24,11 +30,18 @@ export async function holdDatacenterLease(
   const leaseSettings = { ...node.configuration, ...settings.lease };
   const leases = openNodeLeases(node, leaseSettings);
   let othersUntil = leaseStoreOf(leaseSettings) === 'local' ? 0 : startedAt;
+  let lastToken = node.engine.state.leases.get(lease)?.token;
   const store: LeaseSource = {
     release: (term) => leases.store.release(term),
     async acquire(request) {
       const answer = await leases.store.acquire(request);
       if (!answer.isHolder) othersUntil = node.world.clock.now();
+      if (hadOtherHolder(answer, lastToken, leaseStoreOf(leaseSettings))) {
+        for (const [monitor, state] of node.engine.state.monitors) {
+          if (state.last !== null && !isOutdated(state)) node.engine.observe({ type: 'monitor.outdated', data: { monitor } });
+        }
+      }
+      if (answer.isHolder) lastToken = answer.term.token;
       return answer;
     },
   };

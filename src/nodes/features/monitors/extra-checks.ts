@@ -5,14 +5,15 @@
  *     it has no result                                    all that would wait for over 30 s     soon
  *     a scheduled time has passed without a result        rare ones, when a term begins         soon
  *     its newest result contradicts the status            rare ones, when a term begins         soon
+ *     another node has held the lease since that result   rare ones, when a term begins         soon
  *     a check was too late                                rare ones                             soon
  *     a check could not run                               rare ones                             after 1 min
  *     a result contradicts the status (`retries.ts`)      all with `retry_interval`             after it
  *                                                         other rare ones                       after 1 min
  *     the date of its certificate changes the status      rare ones                             then
  *
- * Checks that run soon start 10 ms apart. The first two rows do not apply to monitors that another node may have run: it has stored their
- * results, and this node would double them.
+ * Checks that run soon start 10 ms apart. The first row applies only to rare monitors if another node may have run them: it has stored
+ * their results.
  */
 import type { MonitorSettings } from '../../../events/settings/monitor.ts';
 import { durationMs } from '../../../events/values/duration.ts';
@@ -85,13 +86,12 @@ export function createExtraChecks(clock: Pick<Clock, 'now'>): ExtraChecks {
       const { newest, definedAt, settings } = job.monitor;
       const expiresAt = newest?.certificateExpiresAt ?? null;
       if (newest !== null && expiresAt !== null && job.dateAt === 0) job.dateAt = nextDateCheck(settings, expiresAt, newest.at);
-      const isOwn = definedAt >= othersUntil;
       if (newest === null) {
-        if (isOwn) checkSoon(job);
+        if (definedAt >= othersUntil || isRare(job.monitor, clock.now())) checkSoon(job);
         return;
       }
       const isOutdated = newest.at + waitMs(job.monitor, newest.at) <= job.doneUntil || (job.dateAt > 0 && job.dateAt <= job.doneUntil);
-      if ((isOutdated ? isOwn : !newest.isConfirmed) && isRare(job.monitor, clock.now())) checkSoon(job);
+      if ((isOutdated || !newest.isConfirmed) && isRare(job.monitor, clock.now())) checkSoon(job);
     },
     afterDelay(job) {
       if (isRare(job.monitor, clock.now())) checkSoon(job);

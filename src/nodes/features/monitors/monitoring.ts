@@ -57,7 +57,7 @@ function afterMonitorsChanged(assign: () => void): Listener {
   return ({ cause }) => {
     if (isDue || !('event' in cause)) return;
     const { type } = cause.event;
-    if (type !== 'monitor.defined' && type !== 'monitor.removed') return;
+    if (type !== 'monitor.defined' && type !== 'monitor.removed' && type !== 'monitor.outdated') return;
     isDue = true;
     queueMicrotask(() => {
       isDue = false;

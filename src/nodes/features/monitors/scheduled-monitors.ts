@@ -4,16 +4,19 @@ import type { MonitorSettings } from '../../../events/settings/monitor.ts';
 import { isPush } from '../../../events/settings/push-monitor.ts';
 import type { CheckTarget } from '../../../health/check.ts';
 import { monitorTarget } from '../../../health/monitor-target.ts';
-import { expiryOf, type Monitors } from '../../../projections/monitors.ts';
+import { expiryOf, isOutdated, type Monitors, type Tally } from '../../../projections/monitors.ts';
 import { intervalMsOf, type Schedule, scheduleOf } from '../../../projections/schedule.ts';
 import type { ScheduledMonitor } from './runner.ts';
 
 /** From digest to plaintext. */
 export type Secrets = Pick<ReadonlyMap<string, string>, 'get'>;
 
-/** Returns the current list. Unchanged monitors are the same objects as in the last call. */
+/** Returns the current list. Monitors are the same objects as in the last call, unless they changed or became outdated. */
 export function scheduledMonitors(monitors: Monitors, secrets: Secrets): () => readonly ScheduledMonitor[] {
-  let before = new Map<string, { readonly settings: MonitorSettings; readonly scheduled: ScheduledMonitor }>();
+  let before = new Map<
+    string,
+    { readonly settings: MonitorSettings; readonly availability: Tally; readonly scheduled: ScheduledMonitor }
+  >();
   return () => {
     const schedules = createSchedules();
     const now: typeof before = new Map();
@@ -21,16 +24,26 @@ export function scheduledMonitors(monitors: Monitors, secrets: Secrets): () => r
       const { settings, definedAt, scheduledUntil, last, availability } = monitor;
       if (isPush(settings)) continue;
       const known = before.get(id);
-      if (known?.settings === settings && known.scheduled.target !== undefined) {
+      const outdatedAt = isOutdated(monitor) ? availability.since : 0;
+      if (
+        known?.settings === settings &&
+        known.scheduled.target !== undefined &&
+        (outdatedAt === 0 || known.availability === availability)
+      ) {
         now.set(id, known);
         continue;
       }
       const target = targetOf(settings, secrets);
-      const timing = { schedule: schedules(settings), intervalMs: intervalMsOf(settings), doneUntil: Math.max(definedAt, scheduledUntil) };
+      const timing = {
+        schedule: schedules(settings),
+        intervalMs: intervalMsOf(settings),
+        doneUntil: Math.max(definedAt, scheduledUntil, outdatedAt),
+      };
       const isConfirmed = availability.status === (availability.ok ? 'healthy' : 'unhealthy');
       const newest = last === null ? null : { at: last.scheduledAt, isConfirmed, certificateExpiresAt: expiryOf(monitor) };
       now.set(id, {
         settings,
+        availability,
         scheduled: { id, settings, target, ...timing, definedAt, newest, passes: last?.ok === true, availability: availability.status },
       });
     }

@@ -99,7 +99,16 @@ describe('extra checks', () => {
     ['checks new monitors soon, one after the other', { monitors: [daily('a'), daily('b')] }, ['a 1 ok', 'b 11 ok']],
     ['adds none shortly before a scheduled check', { monitors: [daily('a', {}, { cron: '30 0 0 * * *' })] }, ['a 30000 ok']],
     ['adds none after a restart', { monitors: [daily('a', { newest: checked })] }, []],
-    ['adds none after a takeover', { monitors: [daily('a')], term: { othersUntil: begin + 1 } }, []],
+    [
+      'checks rare monitors after a takeover',
+      { monitors: [daily('a'), daily('b')], term: { othersUntil: begin + 1 } },
+      ['a 1 ok', 'b 11 ok'],
+    ],
+    [
+      'leaves frequent ones after a takeover',
+      { monitors: [daily('a', {}, { cron: '*/4 * * * *' })], term: { othersUntil: begin + 1 }, until: minuteMs },
+      [],
+    ],
     [
       'adds one if the timeout is as long as the interval',
       { monitors: [daily('a', {}, { cron: undefined, interval: '24h', timeout: '24h' })], until: 1_000 },
@@ -115,9 +124,9 @@ describe('extra checks', () => {
     ['continues to confirm after a restart', { monitors: [daily('a', { newest: { ...checked, isConfirmed: false } })] }, ['a 1 ok']],
     ['replaces an outdated result', { monitors: [daily('a', { newest: { ...checked, at: begin - dayMs } })] }, ['a 1 ok']],
     [
-      'leaves an outdated result that another node may have replaced',
+      'replaces an outdated result after a takeover',
       { monitors: [daily('a', { newest: { ...checked, at: begin - dayMs } })], term: { othersUntil: begin + 1 } },
-      [],
+      ['a 1 ok'],
     ],
     [
       'follows a check that was too late',
