@@ -29,5 +29,6 @@ async function send(word: string, flags: NodeFlags, body?: Parameters<typeof set
   const { client, shown } = await activeMonitors(await nodesOf(flags));
   const answer = await setPause(client, idOf(word, shown), body);
   if (flags.json) return printJson(answer);
-  process.stdout.write(`${plain(answer.id)} is ${answer.pause === null ? 'not paused' : `paused until ${momentOf(answer.pause.until)}`}\n`);
+  const resumed = shown.monitors.some(({ id, pause }) => id === answer.id && pause) ? 'is no longer paused' : 'was not paused';
+  process.stdout.write(`${plain(answer.id)} ${answer.pause === null ? resumed : `is paused until ${momentOf(answer.pause.until)}`}\n`);
 }

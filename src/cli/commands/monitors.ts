@@ -46,16 +46,21 @@ function listCommand(): Command {
   });
 }
 
-/** Also shown by `opengslb status`. `shares`: the uptime in the last 24 hours by id. */
-export function monitorRows({ monitors, lease, webhooks }: ShownMonitors, shares?: ReadonlyMap<string, number | null>): string {
+/** Empty: this node runs the monitors. */
+function leaseNote(lease: ShownMonitors['lease']): string[] {
   const others = {
     standby: `standby: ${plain(lease.holder ?? 'another node')} runs the monitors`,
     unknown: 'the store of the lease fails: see "lease store failed" in the log of the node',
   };
+  return Object.hasOwn(others, lease.state) ? [style.odd(others[lease.state as keyof typeof others])] : [];
+}
+
+/** Also shown by `opengslb status`. `shares`: the uptime in the last 24 hours by id. */
+export function monitorRows({ monitors, lease, webhooks }: ShownMonitors, shares?: ReadonlyMap<string, number | null>): string {
   const failing = webhooks.flatMap(({ name, waiting, error }) => {
     return error === null ? [] : [style.bad(`webhook ${plain(name)} fails, ${waiting} changes wait: ${plain(error)}`)];
   });
-  const note = [...(Object.hasOwn(others, lease.state) ? [style.odd(others[lease.state as keyof typeof others])] : []), ...failing];
+  const note = [...leaseNote(lease), ...failing];
   if (monitors.length === 0) return [...note, 'no monitors'].join('\n');
   const rows = monitors.map((monitor) => [
     plain(monitor.id),
@@ -99,7 +104,8 @@ function showCommand(): Command {
         recorded?.missed.map(({ from: first, checks, reason }) => `${momentOf(first)}: ${checks} missed, ${plain(reason)}`) ?? [];
       const rows = results.map((result) => [momentOf(result.scheduled_at), ...resultCells(result)]);
       const table = rows.length === 0 ? 'no results' : columns(['scheduled', ...resultHeads], rows);
-      process.stdout.write(`${[head, plain(monitor.url), ...(history ? uptimeLines(history) : []), '', table, ...missed].join('\n')}\n`);
+      const lines = [...leaseNote(shown.lease), head, plain(monitor.url), ...(history ? uptimeLines(history) : []), '', table, ...missed];
+      process.stdout.write(`${lines.join('\n')}\n`);
     });
 }
 

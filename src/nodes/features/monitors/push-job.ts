@@ -29,6 +29,8 @@ export const job = z.object({
   /** Those that the active node has not recorded yet, oldest first. Their times are unique. */
   pending: z.array(result),
   last: result.nullable(),
+  /** The one before `pending`. */
+  recorded: result.optional(),
 });
 export type Job = z.output<typeof job>;
 
@@ -87,7 +89,7 @@ export function afterDeadline(before: Job, settings: MonitorSettings, outages: r
     runningSince === null
       ? `no call by ${formatTime(at)}`
       : `the job started at ${formatTime(runningSince)} and did not end by ${formatTime(at)}`;
-  const doubt = outage ? `; calls from ${formatTime(outage.from)} to ${formatTime(outage.to)} may have been lost in an outage` : '';
+  const doubt = outage ? `; calls to a node that was unavailable until ${formatTime(outage.to)} may have been lost` : '';
   // The failure stands for these due times. A running job may still end, and has a duration then.
   const to = runningSince === null ? now - graceMsOf(settings) : now;
   const lastDue =

@@ -1,7 +1,7 @@
 /**
  * Push monitors. Any node stores a call in the store of the lease. The holder of the lease adds a failure there when a deadline passes,
- * so a call and its deadline cannot both win, and records the results as events. A new holder records the newest result once more: it
- * may not have the status yet.
+ * so a call and its deadline cannot both win, and records the results as events. A new holder records the newest result of its
+ * predecessor once more: without it, a failure would continue an incident of its own earlier term.
  *
  * Nodes also store when they last were able to take calls. A hole in that time is an outage (`push-job.ts`).
  */
@@ -108,8 +108,11 @@ export function sharePushMonitors(shared: SharedValues, { engine, clock, logger,
     known.set(settings.id, stored);
     const { pending, last } = stored;
     if (pending.length > 0 && last !== null) {
-      record(monitor, term, pending);
-      await jobs.update(settings.id, (newest) => newest && { ...newest, pending: newest.pending.filter(({ at }) => at > last.at) });
+      record(monitor, term, stored.recorded ? [stored.recorded, ...pending] : pending);
+      await jobs.update(
+        settings.id,
+        (newest) => newest && { ...newest, recorded: last, pending: newest.pending.filter(({ at }) => at > last.at) },
+      );
       return;
     }
     const { outage: lost, extendedTo } = deadlineOf(stored, settings, outages);

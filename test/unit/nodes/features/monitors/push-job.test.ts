@@ -81,7 +81,7 @@ test('names the cause of each failure, and keeps the duration of a late end', ()
       'the job ended with exit code 3',
       'the job started at 00:40 and did not end by 00:50',
       900_000,
-      'no call by 02:05; calls from 01:50 to 01:56 may have been lost in an outage',
+      'no call by 02:05; calls to a node that was unavailable until 01:56 may have been lost',
     ],
   );
 });
