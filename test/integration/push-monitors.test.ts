@@ -75,7 +75,8 @@ describe('push monitors', { concurrency: true, timeout: 60_000 }, () => {
   test('report a call that was due while the node was stopped, and name the outage', async (context) => {
     const [folder, monitors] = [monitorFolder(context), [job('backup', { interval: '1s', grace: '2s' })]];
     const first = await runMonitor(context, folder, { api, monitor: { monitors } });
-    assert.equal(await call(first, '/'), 200);
+    assert.equal(await call(first, '/'), 400);
+    assert.equal(await call(first), 200);
     const calledAt = Date.now();
     await first.stop('restart');
     await until('the deadline has passed', () => Date.now() > calledAt + 3_000);

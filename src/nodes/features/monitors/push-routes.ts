@@ -22,8 +22,9 @@ export interface PushAccess {
 }
 
 const path = z.strictObject({ id: z.string(), token: z.string().describe('`token` of the monitor.') });
+/** A slash at the end is rejected: it is what `$URL/$code` gives if the variable is not set. */
 const signalPath = path.extend({
-  signal: z.string().regex(/^(?:start|fail|1?\d?\d|2[0-4]\d|25[0-5])?$/, 'expected start, fail, or an exit code from 0 to 255'),
+  signal: z.string().regex(/^(?:start|fail|1?\d?\d|2[0-4]\d|25[0-5])$/, 'expected start, fail, or an exit code from 0 to 255'),
 });
 /** `?status=down`, as other products take it, must not count as a success. */
 const querystring = z.strictObject({}, 'expected none: end the path with /start, /fail or an exit code');
@@ -69,8 +70,8 @@ export function pushRoutes(api: Api, { engine, access, clock }: RouteContext, { 
         config: { access: 'open' },
         schema: { summary, params, querystring, response },
         async handler(request) {
-          const { signal, ...names } = request.params as z.output<typeof path> & { readonly signal?: string };
-          await takeCall(authorize(request.raw, names), signal === 'start' || signal === 'fail' ? signal : Number(signal || 0));
+          const { signal = '0', ...names } = request.params as z.output<typeof path> & { readonly signal?: string };
+          await takeCall(authorize(request.raw, names), signal === 'start' || signal === 'fail' ? signal : Number(signal));
           return { stored: true };
         },
       });
