@@ -28,15 +28,15 @@ export interface BackupOptions {
   readonly onProgress: (share: number) => void;
 }
 
-const openHoursName = 'uptime/v1/open';
+const openHoursNames = ['uptime/v1/open', 'uptime/v1/others/open'];
 const attemptsMax = 10;
 /** Minimum size of an entry with events, except for the last one. */
 const entryBytesMin = 1024 * 1024;
 
 /** Returns the result of reading the written bytes. */
 export async function writeBackup({ folder, version, now, write, onProgress }: BackupOptions): Promise<BackupContents> {
-  // First, because it must be ahead of neither the log nor the summaries. The node replaces summaries that are ahead of it.
-  const openHours = await unlessMissing(readFile(join(folder, openHoursName)));
+  // First, because they must be ahead of neither the log nor the summaries. The node replaces summaries that are ahead of them.
+  const openHours = await Promise.all(openHoursNames.map((name) => unlessMissing(readFile(join(folder, name)))));
   const { log, secrets } = await openWithSecrets(folder);
   try {
     const stored = log.stored();
@@ -58,8 +58,8 @@ export async function writeBackup({ folder, version, now, write, onProgress }: B
       yield* secrets;
       yield* fileAt(folder, 'lease-notes.json');
       yield* fileAt(folder, 'lease-values.json');
-      if (openHours !== undefined) yield { name: openHoursName, bytes: openHours };
-      for await (const entry of filesBelow(folder, 'uptime')) if (entry.name !== openHoursName) yield entry;
+      for (const [index, bytes] of openHours.entries()) if (bytes !== undefined) yield { name: openHoursNames[index]!, bytes };
+      for await (const entry of filesBelow(folder, 'uptime')) if (!openHoursNames.includes(entry.name)) yield entry;
       yield* eventEntries(stored);
       for await (const { name, bytes } of filesBelow(folder, 'security')) yield { name, bytes: linesUpTo(Buffer.from(bytes), end) };
     }

@@ -8,7 +8,8 @@ import type { EventLog } from '../log/log.ts';
 import type { Clock } from '../platform/clock.ts';
 import type { Warn } from '../platform/logger.ts';
 import { runInSlices } from '../platform/run-in-slices.ts';
-import { closeBefore, evolveOpenHours, graceMs, type OpenHours, timelinesBefore } from './open-hours.ts';
+import type { Holders } from './holders.ts';
+import { closeBefore, endResults, evolveOpenHours, graceMs, type OpenHours, timelinesBefore } from './open-hours.ts';
 import { openSummaryFiles, type Progress, type Summary, type SummaryFiles } from './summary-files.ts';
 import { copyPeriod, dayMs, floorTo, hourMs, type Period } from './timeline.ts';
 import { addTimings, noTimings } from './timings.ts';
@@ -32,6 +33,8 @@ export interface HistoryOptions {
   readonly folder: string;
   readonly clock: Clock;
   readonly warn: Warn;
+  /** Is told the terms of this node. Default: there is no other node. */
+  readonly holders?: Pick<Holders, 'addOwn' | 'gained'>;
 }
 
 /** Summaries of hours are deleted after this time; those of days are kept. */
@@ -40,7 +43,7 @@ export const hoursKeptMs = 8 * dayMs;
 const silenceMsMax = 366 * dayMs;
 const intervalMs = 5_000;
 
-export function followUptime({ log, folder, clock, warn }: HistoryOptions): UptimeHistory {
+export function followUptime({ log, folder, clock, warn, holders }: HistoryOptions): UptimeHistory {
   const files = openSummaryFiles(folder, warn);
   const stored = files.readOpen();
   const open = stored?.open ?? { from: files.periods().reduce((end, [, to]) => Math.max(end, to), 0), tracks: new Map() };
@@ -67,19 +70,11 @@ export function followUptime({ log, folder, clock, warn }: HistoryOptions): Upti
   }
 
   async function closeHours({ at }: Event): Promise<void> {
-    const end = floorTo(at - graceMs, hourMs);
-    if (open.tracks.size === 0) closeBefore(open, end);
-    while (open.from < end && !isStopping) {
-      const to = open.from + hourMs;
-      await files.write([open.from, to], await runInSlices(summaryOfHour(open)));
-      if (to % dayMs === 0) await files.write([to - dayMs, to], await runInSlices(summaryOfDay(files, to - dayMs)));
-      closeBefore(open, to % dayMs === 0 && end - to > silenceMsMax ? floorTo(end - silenceMsMax, dayMs) : to);
-    }
+    await storeHoursBefore(open, files, floorTo(at - graceMs, hourMs), () => isStopping);
     // Once a day is enough for the older part of a long log.
     if (storedPosition > 0 && log.synced.at - at > hourMs && open.from % dayMs !== 0) return;
     await store();
-    const isExpired = ([from, to]: Period) => to - from === hourMs && to <= floorTo(open.from - hoursKeptMs, dayMs);
-    for (const period of files.periods().filter(isExpired)) files.remove(period);
+    removeExpiredHours(open, files);
   }
 
   async function readLog(): Promise<void> {
@@ -91,6 +86,9 @@ export function followUptime({ log, folder, clock, warn }: HistoryOptions): Upti
         if (event.position <= progress.position || event.at <= knownUntil) continue;
         if (event.at >= open.from + hourMs + graceMs) await closeHours(event);
         if (isStopping) return;
+        const takenAt = event.type === 'lease.gained' ? await holders?.gained(event.data) : undefined;
+        if (takenAt !== undefined) endResults(open, takenAt);
+        if (event.type === 'log.checkpoint') for (const term of event.data.leases ?? []) holders?.addOwn(term);
         evolveOpenHours(open, event);
         progress = { position: event.position, at: event.at };
         // Retention by size does not wait for readers, but keeps everything from the newest checkpoint on.
@@ -130,6 +128,22 @@ export function followUptime({ log, folder, clock, warn }: HistoryOptions): Upti
       if (progress.position > storedPosition) await store().catch(report);
     },
   };
+}
+
+/** Replaces the open hours before `end` by summaries. */
+export async function storeHoursBefore(open: OpenHours, files: SummaryFiles, end: number, isStopping: () => boolean): Promise<void> {
+  if (open.tracks.size === 0) closeBefore(open, end);
+  while (open.from < end && !isStopping()) {
+    const to = open.from + hourMs;
+    await files.write([open.from, to], await runInSlices(summaryOfHour(open)));
+    if (to % dayMs === 0) await files.write([to - dayMs, to], await runInSlices(summaryOfDay(files, to - dayMs)));
+    closeBefore(open, to % dayMs === 0 && end - to > silenceMsMax ? floorTo(end - silenceMsMax, dayMs) : to);
+  }
+}
+
+export function removeExpiredHours(open: OpenHours, files: SummaryFiles): void {
+  const isExpired = ([from, to]: Period) => to - from === hourMs && to <= floorTo(open.from - hoursKeptMs, dayMs);
+  for (const period of files.periods().filter(isExpired)) files.remove(period);
 }
 
 /** Of the first open hour. */

@@ -7,13 +7,13 @@
  *     between the scheduled time of a result and the next one     up, degraded or down, as `evaluate` decides for that result
  *     any other                                                   no data
  *
- * Thresholds do not apply. A result also ends with the next result, a missed check, a new URL, and the removal of its monitor.
+ * Thresholds do not apply. A result also ends with the next result, a missed check, a new URL, the removal of its monitor, and a takeover.
  */
 import type { Event, EventOf } from '../events/event.ts';
 import type { MonitorSettings } from '../events/settings/monitor.ts';
 import { graceMsOf, isPush } from '../events/settings/push-monitor.ts';
 import { durationMs } from '../events/values/duration.ts';
-import { evaluate } from '../projections/monitors.ts';
+import { evaluate, type MonitorResult } from '../projections/monitors.ts';
 import { cronSchedule, intervalMsOf, type Schedule, scheduleOf } from '../projections/schedule.ts';
 import { changeFrom, copyPeriod, floorTo, hourMs, type Period, type Timeline, withMaintenance } from './timeline.ts';
 import { addResult, noTimings, type Timings } from './timings.ts';
@@ -51,7 +51,7 @@ export function evolveOpenHours(open: OpenHours, event: Event): void {
 function evolveTrack(open: OpenHours, track: Track | undefined, event: Event): void {
   const { type, data, at } = event;
   if (track === undefined || track.settings === null) return;
-  if (type === 'monitor.checked') checked(open, track, track.settings, event);
+  if (type === 'monitor.checked') checked(open, track, track.settings, data, at);
   else if (type === 'monitor.missed' && data.from > track.newest) changeFrom(track.results, [data.from, '-']);
   else if (type === 'monitor.removed') replaceSettings(open, track, null, at);
   else if (type === 'monitor.resumed') endPause(track, at);
@@ -65,6 +65,24 @@ function define(open: OpenHours, settings: MonitorSettings, at: number): void {
   const track = open.tracks.get(settings.id);
   if (track !== undefined) replaceSettings(open, track, settings, at);
   else open.tracks.set(settings.id, { settings, results: [], newest: 0, windowsSince: at, pause: null, ended: [], timings: [] });
+}
+
+/** For a history without a log: these are all monitors from `at` on. */
+export function defineAll(open: OpenHours, monitors: readonly MonitorSettings[], at: number): void {
+  const ids = new Set(monitors.map(({ id }) => id));
+  for (const [id, track] of open.tracks) if (!ids.has(id)) replaceSettings(open, track, null, at);
+  for (const settings of monitors) if (open.tracks.get(settings.id)?.settings !== settings) define(open, settings, at);
+}
+
+/** For a history without a log. */
+export function addCheck(open: OpenHours, result: MonitorResult & { readonly monitor: string }): void {
+  const track = open.tracks.get(result.monitor);
+  if (track?.settings) checked(open, track, track.settings, result, result.scheduledAt);
+}
+
+/** Another node took over at that time. */
+export function endResults({ tracks }: OpenHours, at: number): void {
+  for (const { results } of tracks.values()) changeFrom(results, [at, '-']);
 }
 
 /** The log may begin with a checkpoint. */
@@ -99,7 +117,7 @@ function endPause(track: Track, at: number): void {
   track.pause = null;
 }
 
-function checked({ from }: OpenHours, track: Track, settings: MonitorSettings, { data, at }: EventOf<'monitor.checked'>): void {
+function checked({ from }: OpenHours, track: Track, settings: MonitorSettings, data: MonitorResult, at: number): void {
   const { scheduledAt } = data;
   const { error, warning } = evaluate(settings, data);
   if (scheduledAt >= track.newest) {

@@ -1,16 +1,25 @@
 /**
  * Reads periods of the history: the summaries of days, then those of the hours since, then the open hours. Each query is a generator that
  * yields after each summary, and takes what it needs of the open hours before that. Nothing after `now` is counted.
+ *
+ * While another node held the lease, its history replaces that of this node, except for maintenance.
  */
 import { hoursKeptMs, type UptimeHistory } from './history.ts';
+import type { Holders } from './holders.ts';
 import { timelinesBefore } from './open-hours.ts';
-import { copyPeriod, dayMs, floorTo, hourMs, type Period, type Timeline } from './timeline.ts';
+import { copyPeriod, dayMs, floorTo, hourMs, type Period, type Timeline, withMaintenance } from './timeline.ts';
 import { addTimings, noTimings, type Timings } from './timings.ts';
 
-export type HistoryView = Pick<UptimeHistory, 'open' | 'files'>;
+type OneHistory = Pick<UptimeHistory, 'open' | 'files'>;
+
+export interface HistoryView extends OneHistory {
+  readonly holders?: Pick<Holders, 'others'>;
+  /** Undefined: the time of other nodes has no data. */
+  readonly others?: OneHistory | undefined;
+}
 
 /** The stored periods that overlap one, in order. `needsHours`: whether a day is read as hours. */
-function summariesIn({ open }: HistoryView, [from, to]: Period, needsHours = (_day: number) => false): Period[] {
+function summariesIn({ open }: OneHistory, [from, to]: Period, needsHours = (_day: number) => false): Period[] {
   const periods: Period[] = [];
   const end = Math.min(to, open.from);
   for (let day = floorTo(from, dayMs); day < end; day += dayMs) {
@@ -26,6 +35,35 @@ function summariesIn({ open }: HistoryView, [from, to]: Period, needsHours = (_d
 /** The timelines of some monitors. They are complete in the period, and may reach beyond it. */
 export function* readTimelines(
   history: HistoryView,
+  ids: readonly string[],
+  [from, to]: Period,
+  now: number,
+): Generator<undefined, Map<string, Timeline>> {
+  const tenures = history.holders?.others().filter((tenure) => tenure.from < to && tenure.to > from) ?? [];
+  const timelines = yield* timelinesOf(history, ids, [from, to], now);
+  if (tenures.length === 0) return timelines;
+  const ofTenures: Period = [Math.max(from, tenures[0]!.from), Math.min(to, tenures.at(-1)!.to)];
+  const others = history.others && (yield* timelinesOf(history.others, ids, ofTenures, now));
+  let count = 0;
+  for (const [id, own] of timelines) {
+    const maintenance = own.flatMap(([at, state], index): Period[] => (state === 'm' ? [[at, own[index + 1]?.[0] ?? now]] : []));
+    const timeline: Timeline = [];
+    let done = 0;
+    for (const tenure of tenures) {
+      const period: Period = [tenure.from, tenure.to];
+      copyPeriod(timeline, own, [done, tenure.from]);
+      copyPeriod(timeline, withMaintenance(others?.get(id) ?? [], maintenance, period), period);
+      done = tenure.to;
+    }
+    copyPeriod(timeline, own, [done, Infinity]);
+    timelines.set(id, timeline);
+    if (++count % 100 === 0) yield;
+  }
+  return timelines;
+}
+
+function* timelinesOf(
+  history: OneHistory,
   ids: readonly string[],
   [from, to]: Period,
   now: number,
@@ -76,18 +114,19 @@ export function* readTimings(
   id: string,
   edges: readonly number[],
 ): Generator<undefined, { readonly total: Timings; readonly steps: readonly Timings[] }> {
-  const { open, files } = history;
   const whole: Period = [edges[0]!, edges.at(-1)!];
   const [total, steps] = [noTimings(), edges.slice(1).map(noTimings)];
   function add([from, to]: Period, timings: Timings): void {
     if (from < whole[1] && to > whole[0]) addTimings(total, timings);
     for (let step = 0; step < steps.length; step++) if (from < edges[step + 1]! && to > edges[step]!) addTimings(steps[step]!, timings);
   }
-  for (const [hour, timings] of open.tracks.get(id)?.timings ?? []) add([hour, hour + hourMs], timings);
-  const needsHours = (day: number) => day >= open.from - hoursKeptMs && edges.some((edge) => edge > day && edge < day + dayMs);
-  for (const period of summariesIn(history, whole, needsHours)) {
-    for (const [, timings] of files.read(period, 'timings', id)) add(period, timings);
-    yield;
+  for (const { open, files } of history.others === undefined ? [history] : [history, history.others]) {
+    for (const [hour, timings] of open.tracks.get(id)?.timings ?? []) add([hour, hour + hourMs], timings);
+    const needsHours = (day: number) => day >= open.from - hoursKeptMs && edges.some((edge) => edge > day && edge < day + dayMs);
+    for (const period of summariesIn({ open, files }, whole, needsHours)) {
+      for (const [, timings] of files.read(period, 'timings', id)) add(period, timings);
+      yield;
+    }
   }
   return { total, steps };
 }

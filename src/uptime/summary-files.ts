@@ -3,6 +3,8 @@
  *
  *     2026-12-26T14.hour, 2026-12-26.day   a summary: timelines and timings of all monitors in that hour or day in UTC
  *     open                                 the open hours and the position in the log that they include; JSON lines in gzip
+ *     others/                              the same for the time of other nodes (`others-history.ts`)
+ *     holders                              see `holders.ts`
  *
  * A summary is a hash table, so that one monitor is read without the others: the number of buckets, the offsets of their parts and of the
  * end (32 bits each, big-endian), and the parts. First come the timelines of all buckets, then their timings. A part is gzip, which has a
@@ -52,8 +54,8 @@ export interface SummaryFiles {
 const monitorsPerBucket = 64;
 
 /** `dataFolder`: the data directory. Creates nothing before the first write. */
-export function openSummaryFiles(dataFolder: string, warn: Warn): SummaryFiles {
-  const folder = join(dataFolder, 'uptime', 'v1');
+export function openSummaryFiles(dataFolder: string, warn: Warn, subfolder = ''): SummaryFiles {
+  const folder = join(dataFolder, 'uptime', 'v1', subfolder);
   const openPath = join(folder, 'open');
   const pathOf = ([from, to]: Period) =>
     join(folder, to - from === dayMs ? `${formatTime(from).slice(0, 10)}.day` : `${formatTime(from).slice(0, 13)}.hour`);

@@ -4,7 +4,7 @@ import { durationText } from '../../events/values/duration.ts';
 import { activeMonitors, idOf } from '../client/monitors.ts';
 import { incidentsOf, listUptime, type PeriodQuery, type ShownUptime, uptimeOf } from '../client/uptime.ts';
 import { momentText, nodeMoment } from '../terminal/moment-flag.ts';
-import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../terminal/node-flags.ts';
+import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../terminal/node-flags.ts';
 import { nodesOf } from '../terminal/node-selection.ts';
 import { columns, minuteOf, momentOf, plain, style } from '../terminal/table.ts';
 
@@ -20,6 +20,13 @@ function withPeriod(command: Command): Command {
 }
 
 const periodOf = ({ since, until }: PeriodFlags): PeriodQuery => ({ from: nodeMoment(since), to: nodeMoment(until, 'end') });
+
+async function nodeWithHistory(flags: NodeFlags): ReturnType<typeof activeMonitors> {
+  const found = await activeMonitors(await nodesOf(flags));
+  const { state, holder = 'another node' } = found.shown.lease;
+  if (state === 'standby') warn(`this node is a standby, and without PostgreSQL it knows only its own checks; ${plain(holder)} is active`);
+  return found;
+}
 
 /** Rounded down, so that any time down shows. */
 export function percent(share: number | null): string {
@@ -46,7 +53,7 @@ export function uptimeCommand(): Command {
   return withPeriod(commandWith('uptime', 'Show uptime and response times', ...examples))
     .argument('[monitor]', 'monitor id, or its name')
     .action(async (word: string | undefined, flags: PeriodFlags) => {
-      const { client, shown } = await activeMonitors(await nodesOf(flags));
+      const { client, shown } = await nodeWithHistory(flags);
       if (word !== undefined) {
         const one = await uptimeOf(client, idOf(word, shown), periodOf(flags));
         return flags.json ? printJson(one) : void process.stdout.write(`${uptimeLines(one).join('\n')}\n`);
@@ -65,7 +72,7 @@ export function incidentsCommand(): Command {
   return withPeriod(commandWith('incidents', 'List the incidents of a monitor', 'opengslb monitors incidents shop --since 7d'))
     .argument('<monitor>', 'monitor id, or its name')
     .action(async (word: string, flags: PeriodFlags) => {
-      const { client, shown } = await activeMonitors(await nodesOf(flags));
+      const { client, shown } = await nodeWithHistory(flags);
       const found = await incidentsOf(client, idOf(word, shown), periodOf(flags));
       if (flags.json) return printJson(found);
       const rows = found.incidents.map(({ start, end, status, cause }) => [

@@ -79,6 +79,6 @@ export function openNodeLeases(node: LeasingNode, settings: LeaseSettings): Node
 }
 
 /** Unique even if two nodes have the same name: both would hold the lease. */
-function holderName({ world: { log }, redactionKey }: LeasingNode): string {
+export function holderName({ world: { log }, redactionKey }: LeasingNode): string {
   return `${log.node} (${createHash('sha256').update(redactionKey).digest('hex').slice(0, 8)})`;
 }

@@ -5,7 +5,7 @@ import type { LeaseStatus } from '../../../leases/lease-keeper.ts';
 import { openValueStore } from '../../../leases/open-lease-store.ts';
 import type { Notifier } from '../../../notifications/notifier.ts';
 import { concurrentChecksWithinFileLimit } from '../../../platform/file-limit.ts';
-import { followUptime, type UptimeHistory } from '../../../uptime/history.ts';
+import type { UptimeHistory } from '../../../uptime/history.ts';
 import { reportLateChecks } from '../../late-checks.ts';
 import type { Node } from '../../node.ts';
 import type { DatabaseMonitors } from './database-monitors.ts';
@@ -25,6 +25,7 @@ import { shareValues } from './shared-values.ts';
 import { logMonitors } from './status-changes.ts';
 import { setupStatusPage } from './status-page.ts';
 import { createUptime } from './uptime.ts';
+import { followDatacenterUptime } from './uptime-history.ts';
 import { uptimeRoutes } from './uptime-routes.ts';
 
 type MonitorSection = NonNullable<Configuration['monitor']>;
@@ -55,11 +56,6 @@ export async function setupMonitors(
   });
   node.onChange(logMonitors(engine.state.monitors, startedAt, logger));
 
-  const history = followUptime({ ...world, folder: node.folder, warn: (details, message) => logger.warn(details, message) });
-  node.onStop(history.stop);
-  const uptime = createUptime(history, world.clock);
-  node.routes((api, context) => uptimeRoutes(api, context, uptime));
-
   const secrets: Secrets = { get: (digest) => node.secrets.current.get(digest) ?? database?.secrets().get(digest) };
   const maxConcurrent = concurrentChecksWithinFileLimit(settings.max_concurrent, logger);
   const { runner, runNow, assign } = prepareMonitoring(node, { maxConcurrent, secrets, checkStarted });
@@ -72,6 +68,11 @@ export async function setupMonitors(
   node.onStop(() => shared.stop());
   const pauses = sharePauses(shared, engine, world.clock);
   const pushed = sharePushMonitors(shared, { engine, clock: world.clock, logger, lease });
+
+  const history = followDatacenterUptime(node, settings, shared);
+  node.onStop(history.stop);
+  const uptime = createUptime(history, world.clock);
+  node.routes((api, context) => uptimeRoutes(api, context, uptime));
 
   if (settings.status_page !== undefined) await setupStatusPage(node, settings.status_page, { lease, isInMaintenance, uptime });
 
@@ -92,10 +93,12 @@ export async function setupMonitors(
     const polled = shared.poll(() => pauses.poll().finally(pushed.poll));
     keeper = await holdDatacenterLease(node, settings, startedAt, (term) => {
       runner.setTerm(term);
+      history.poll(term);
       if (term !== undefined) database?.reloadIfFailed();
     });
     // Before the lease is released: the results of running checks still count.
     node.onStop(() => runner.stop());
+    history.poll();
     await polled;
     notifier = sendNotifications(node, { lease: keeper, datacenter: settings.datacenter, isInMaintenance });
   });

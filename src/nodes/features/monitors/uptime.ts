@@ -4,7 +4,15 @@ import { formatTime } from '../../../events/format-time.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import type { UptimeHistory } from '../../../uptime/history.ts';
-import { type Durations, durationsOf, edgesOf, readIncidents, readTimelines, readTimings } from '../../../uptime/queries.ts';
+import {
+  type Durations,
+  durationsOf,
+  edgesOf,
+  type HistoryView,
+  readIncidents,
+  readTimelines,
+  readTimings,
+} from '../../../uptime/queries.ts';
 import type { Period } from '../../../uptime/timeline.ts';
 import { percentileMs, phaseMeansMs, type Timings } from '../../../uptime/timings.ts';
 
@@ -66,7 +74,7 @@ const incidentsMax = 1_000;
 /** A query waits until so many events are read. With more, as after an upgrade, the time that is not read yet has no data. */
 const backlogMax = 20_000;
 
-export function createUptime(history: UptimeHistory, clock: Pick<Clock, 'now'>): Uptime {
+export function createUptime(history: UptimeHistory & HistoryView, clock: Pick<Clock, 'now'>): Uptime {
   async function run<T>(query: (now: number) => Generator<undefined, T>, pause: Pause = () => new Promise(setImmediate)): Promise<T> {
     if (history.backlog() <= backlogMax) await history.catchUp();
     const steps = query(clock.now());
