@@ -207,8 +207,8 @@ function emptiedDomains({ discovered, registry }: State, removals: readonly NewE
  *     healthy            any                             no
  *     unknown            unknown                         yes
  *     unknown            any other                       no: the state of the other family may exclude it (`answers.ts`)
- *     any other          healthy, stale or unknown       yes
- *     any other          unhealthy or draining           no
+ *     any other          healthy or stale                yes
+ *     any other          any other                       no
  *
  * Other regions do not count: some clients may not receive their servers, and the other family may be down there.
  */
@@ -216,7 +216,7 @@ function othersAnswer(state: State, server: Server, removals: readonly NewEvent[
   const regions = state.configuration?.domains.get(server.service)?.regions;
   const { status } = effectiveStatusOf(state, server);
   if (regions === undefined || status === 'healthy') return false;
-  const sufficient: readonly EffectiveStatus['status'][] = status === 'unknown' ? ['unknown'] : ['healthy', 'stale', 'unknown'];
+  const sufficient: readonly EffectiveStatus['status'][] = status === 'unknown' ? ['unknown'] : ['healthy', 'stale'];
   const isRemoved = ({ address }: Server) =>
     address === server.address || removals.some(({ data }) => 'address' in data && data.address === address);
   const ofService = [...serversOf(state.registry, server.service)].filter(({ region }) => regions.includes(region));
