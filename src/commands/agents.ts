@@ -205,10 +205,12 @@ function emptiedDomains({ discovered, registry }: State, removals: readonly NewE
  *
  *     the server         another address in its region   removed without a preview
  *     healthy            any                             no
+ *     draining           healthy                         yes
+ *     draining           any other                       no: a draining server answers where a stale one does not
  *     unknown            unknown                         yes
  *     unknown            any other                       no: the state of the other family may exclude it (`answers.ts`)
- *     any other          healthy or stale                yes
- *     any other          any other                       no
+ *     any other          healthy, stale or unknown       yes
+ *     any other          unhealthy or draining           no
  *
  * Other regions do not count: some clients may not receive their servers, and the other family may be down there.
  */
@@ -216,7 +218,8 @@ function othersAnswer(state: State, server: Server, removals: readonly NewEvent[
   const regions = state.configuration?.domains.get(server.service)?.regions;
   const { status } = effectiveStatusOf(state, server);
   if (regions === undefined || status === 'healthy') return false;
-  const sufficient: readonly EffectiveStatus['status'][] = status === 'unknown' ? ['unknown'] : ['healthy', 'stale'];
+  const sufficient: readonly EffectiveStatus['status'][] =
+    status === 'draining' ? ['healthy'] : status === 'unknown' ? ['unknown'] : ['healthy', 'stale', 'unknown'];
   const isRemoved = ({ address }: Server) =>
     address === server.address || removals.some(({ data }) => 'address' in data && data.address === address);
   const ofService = [...serversOf(state.registry, server.service)].filter(({ region }) => regions.includes(region));

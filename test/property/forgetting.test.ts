@@ -51,7 +51,7 @@ test('removing the servers of stale agents keeps a healthy server and an answer'
     }
   });
   fc.assert(property, triesAtLeast(100));
-  // Its stale servers are draining, and the others of their family are not checked yet.
+  // The servers of one agent are draining, and the others of their family are stale.
   fc.assert(property, { seed: 1859748227, path: '68', numRuns: 1 });
   context.diagnostic(`${removed} removed`);
   assert.ok(removed > 50, 'some servers are removed');
