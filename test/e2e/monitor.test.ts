@@ -124,7 +124,8 @@ describe('monitor nodes', { skip: postgresMissing, timeout: 240_000 }, () => {
     for (const line of lines) {
       const { code, stdout, stderr } = await runProgram(...line.split(' ').slice(1), '--api', `http://127.0.0.1:${port}`);
       assert.equal(code, 0, `${line}\n${stderr}`);
-      assert.match(stdout, / ms\b|accepted|paused/, line);
+      const expected = { uptime: /100 ?%/, incidents: /no incidents/ }[line.split(' ')[2]] ?? / ms\b|accepted|paused/;
+      assert.match(stdout, expected, `${line}\n${stdout}`);
     }
 
     assert.equal(await stop(node, 'SIGTERM'), 0);
