@@ -1,5 +1,5 @@
 /**
- * What the labels of a server mean on this overwatch, with its settings and the labels of other hosts. The document for Traefik and the
+ * The routes from the labels of a server on this overwatch, with its settings and the labels of other hosts. The document for Traefik and the
  * status of the agent both use it.
  *
  *     a router                                                          result
@@ -26,9 +26,9 @@ import { type LabelRouter, type LabelRouters, labelRoutersOf, mayCertify } from 
 import { type LabelProblem, labelProblem, type Options } from './label-table.ts';
 import { conditionFor, parentsOf } from './rule.ts';
 
-/** What a router of labels means for one domain. */
+/** A router of labels, for one domain. */
 export interface Route extends Omit<LabelRouter, 'name' | 'rule' | 'port' | 'middlewares'> {
-  /** What requests must match besides the name; true: nothing. */
+  /** The condition on requests besides the name; true: none. */
   readonly condition: string | true;
   /** Whether it is for the names below that of the domain. */
   readonly isBelow: boolean;

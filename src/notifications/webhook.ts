@@ -132,7 +132,7 @@ export function createWebhook(initial: WebhookSettings, world: WebhookWorld): We
   };
 }
 
-/** What all templates are made from, for both kinds of messages. */
+/** The input of all templates, for both kinds of messages. */
 function viewsOf(message: Message | CauseMessage, link: string | undefined) {
   const bound = <M>({ json, alertmanager, summary }: Templates<M>, linked: M) => ({
     json: () => json(linked),

@@ -50,7 +50,7 @@ export interface CheckSettings extends RequestSettings {
   readonly intervalMs: number;
 }
 
-/** What a response must meet besides its status; see `health/conditions.ts`. */
+/** Conditions on a response besides its status; see `health/conditions.ts`. */
 export interface Conditions {
   readonly expectedBody?: string;
   readonly expectedJson?: Readonly<Record<string, string>>;

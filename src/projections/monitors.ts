@@ -87,7 +87,7 @@ export function activePause({ pause }: Pick<MonitorState, 'pause'>, now: number)
   return pause !== undefined && pause.until > now ? pause : undefined;
 }
 
-/** What the status needs besides the counts, as of the newest event. */
+/** The inputs of the status besides the counts, as of the newest event. */
 interface Latest extends Pick<MonitorStatus, 'status' | 'since'> {
   /** Kept while checks fail without a certificate. */
   readonly certificateExpiresAt: number | null;
@@ -249,7 +249,7 @@ export interface MonitorStatus {
   readonly reason: string;
   /** Positions of the results that caused it. */
   readonly causes: readonly number[];
-  /** What decided it: the counted results, the date of the certificate, or a gap. */
+  /** Its source: the counted results, the date of the certificate, or a gap. */
   readonly basis: 'results' | 'certificate' | 'overdue' | 'blocked';
   /** The newest check failed, but too few did for the status down. */
   readonly failing: boolean;

@@ -1,4 +1,4 @@
-/** What the list of monitors and the page of one monitor share. */
+/** Elements of both the list of monitors and the page of one monitor. */
 import { stripHeight, stripRuns } from '../../history/uptime-strip.ts';
 import { useDashboard } from './dashboard-context.ts';
 import { type Mark, StatusMark } from './marks.tsx';

@@ -1,4 +1,4 @@
-/** What an operator can do with a monitor: check it now, pause it, and resume it. */
+/** The actions on a monitor: check now, pause, and resume. */
 import { useState } from 'preact/hooks';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure } from '../parts/elements.tsx';

@@ -19,7 +19,7 @@ export const deployedServiceLabel = 'opengslb-deployment-service';
 export interface DerivedName {
   /** Undefined: it has none. */
   readonly name: string | undefined;
-  /** What overwatches compare. */
+  /** Overwatches compare this. */
   readonly source?: LabelledBackend['derived'];
   /** Why it has not the name of its base. */
   readonly problem?: LabelProblem;

@@ -1,4 +1,4 @@
-/** What the nodes of a datacenter share through the store of their lease: JSON values by monitor, which every node polls. */
+/** JSON values by monitor, which the nodes of a datacenter share through the store of their lease. Every node polls them. */
 import type { z } from 'zod';
 import { ApiError } from '../../../api/http/errors.ts';
 import { describeError } from '../../../errors/program-error.ts';
