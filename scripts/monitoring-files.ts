@@ -16,9 +16,10 @@ const tableHead = '| alert | severity | condition |\n|---|---|---|\n';
 /** The content of each generated file, by its path. */
 export function monitoringFiles(): Readonly<Record<string, string>> {
   const rules = { groups: [{ name: 'opengslb', rules: alerts.map(ruleOf) }] };
-  const rows = alerts.map(({ name, severity, expression, for: duration }) => {
+  const rows = alerts.map((alert) => {
+    const { name, severity, expression, for: duration } = alert;
     const condition = `\`${expression}\`${duration === undefined ? '' : ` for ${duration}`}`;
-    return `| [${alertPrefix}${name}](runbooks/${runbookOf({ name })}) | ${severity} | ${condition} |\n`;
+    return `| [${alertPrefix}${name}](runbooks/${runbookOf(alert)}) | ${severity} | ${condition} |\n`;
   });
   const text = readFileSync(new URL(`../${document}`, import.meta.url), 'utf8');
   const [before = '', after = ''] = text.split(tableHead);

@@ -125,7 +125,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} cannot fetch the DNSSEC keys of {{ $labels.peer }}"
-          runbook: docs/runbooks/key-sync-fails.md
+          runbook: docs/runbooks/peer-unreachable.md
       - alert: OpengslbKeyRejected
         expr: increase(opengslb_dnssec_keys_rejected_total[10m]) > 0
         labels:

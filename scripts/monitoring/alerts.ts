@@ -1,5 +1,5 @@
 /**
- * The alerts of config/monitoring/alerts.yaml. Each has a runbook of the same name in docs/runbooks/, and an example of series that
+ * The alerts of config/monitoring/alerts.yaml. Each has a runbook in docs/runbooks/, and an example of series that
  * make it fire.
  */
 
@@ -16,6 +16,8 @@ export interface Alert {
   readonly for?: string;
   /** `$service` is replaced by this label. */
   readonly summary: string;
+  /** The alert whose runbook this one shares. Default: it has its own. */
+  readonly sharesRunbookOf?: string;
   /** Series that make the alert fire, with a value for each minute. The first one has the labels of the alert. */
   readonly fires: Readonly<Record<string, string>>;
   /** Similar series for which it does not fire. */
@@ -178,6 +180,7 @@ export const alerts: readonly Alert[] = [
     expression: 'time() - opengslb_dnssec_key_sync_last_success_timestamp_seconds > 7200',
     for: '10m',
     summary: '$instance cannot fetch the DNSSEC keys of $peer',
+    sharesRunbookOf: 'PeerUnreachable',
     fires: { [series('dnssec_key_sync_last_success_timestamp_seconds', 'peer="ow-2"')]: '0x150' },
     quiet: { [series('dnssec_key_sync_last_success_timestamp_seconds', 'peer="ow-2"')]: '0+60x150' },
     evaluatedAt: '145m',
@@ -264,8 +267,8 @@ export const alerts: readonly Alert[] = [
 export const alertPrefix = 'Opengslb';
 
 /** `NoHealthyServer`: `no-healthy-server.md`. */
-export function runbookOf({ name }: Pick<Alert, 'name'>): string {
-  return `${name.replace(/(?!^)[A-Z]/g, '-$&').toLowerCase()}.md`;
+export function runbookOf({ name, sharesRunbookOf }: Alert): string {
+  return `${(sharesRunbookOf ?? name).replace(/(?!^)[A-Z]/g, '-$&').toLowerCase()}.md`;
 }
 
 /** The rule as Prometheus reads it. */

@@ -32,7 +32,7 @@ test('rules and panels use existing metrics and labels', () => {
 });
 
 test('each alert has a runbook, and each runbook an alert', () => {
-  assert.deepEqual(readdirSync('docs/runbooks').sort(), alerts.map(runbookOf).sort());
+  assert.deepEqual(readdirSync('docs/runbooks').sort(), [...new Set(alerts.map(runbookOf))].sort());
 });
 
 /** Why the command line would reject a command; undefined: it accepts its words. */
