@@ -3,7 +3,7 @@
 #     opengslb monitor --config config/monitor.yaml
 #     opengslb monitors list
 #
-# Requires no variables. For several nodes per datacenter, results in PostgreSQL, or monitors from a database, see docs/monitors.md.
+# Requires no variables. docs/monitors.md describes the installation, also with several nodes per datacenter.
 
 mode: monitor
 

@@ -22,7 +22,7 @@ const statusOf = ({ level, event }: CauseChange) => (event === 'test' ? 'test' :
 const outageMsOf = ({ level, outage, before }: CauseChange) =>
   level > 0 || before === undefined ? null : Math.max(0, before.seen.at - outage);
 
-/** Described in docs/notifications.md. Fields are added, and never changed or removed. */
+/** Described in docs/reference/notifications.md. Fields are added, and never changed or removed. */
 function json(message: CauseMessage): object {
   const { overwatch, sentAt, causes } = message;
   return {

@@ -35,7 +35,7 @@ function outageMsOf({ status, since, before }: DescribedChange): number | null {
   return status !== 'up' || ended === undefined || ended.status === 'up' ? null : Math.max(0, since - ended.since);
 }
 
-/** Described in docs/notifications.md. Fields are added, and never changed or removed. */
+/** Described in docs/reference/notifications.md. Fields are added, and never changed or removed. */
 function json(message: Message): object {
   const { datacenter, sentAt, changes } = message;
   return {

@@ -19,7 +19,7 @@ import { inOwnNetwork } from './network-namespaces.ts';
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const limitMs = 400_000;
 const toleranceMs = 5;
-/** Eight polls of 200 ms and a report interval of 1 s, as described in docs/agents.md, and time for the next 100 answers. */
+/** Eight polls of 200 ms and a report interval of 1 s, as described in docs/reference/routing.md, and time for the next 100 answers. */
 const changedWithinMs = 8 * 200 + 1_000 + 10_000;
 
 const missing = missingForDelays();

@@ -20,7 +20,7 @@ import { freePort } from './overwatch-process.ts';
 const monitors = 10;
 const intervalMs = 1_000;
 const ttlMs = 3_000;
-/** As docs/leases.md documents it. */
+/** As docs/reference/peers.md documents it. */
 const gapMsMax = 1.1 * ttlMs + 2 * intervalMs;
 /** For the response times of a busy machine. */
 const toleranceMs = 1_500;

@@ -117,8 +117,10 @@ describe('monitor nodes', { skip: postgresMissing, timeout: 240_000 }, () => {
     const node = startMonitorProcess(context, ['--config', path]);
     await until('the server is checked', () => web.requests[0]);
 
-    const document = await readFile(new URL('../../docs/monitors.md', import.meta.url), 'utf8');
-    const examples = [...withAllBelow(await programTree()).flatMap(exampleLines), ...document.split('\n')];
+    const pages = await Promise.all(
+      ['monitors', 'uptime'].map((page) => readFile(new URL(`../../docs/${page}.md`, import.meta.url), 'utf8')),
+    );
+    const examples = [...withAllBelow(await programTree()).flatMap(exampleLines), ...pages.join('').split('\n')];
     const lines = new Set(examples.filter((line) => line.startsWith('opengslb monitors ')));
     assert.ok(lines.size >= 5, [...lines].join('\n'));
     for (const line of lines) {

@@ -276,15 +276,21 @@ describe('the pages about the installation', () => {
           assert(new X509Certificate(await readFile(machine.at('etc/opengslb/api.crt'))).checkIP('192.0.2.54'));
         },
     });
-    await prove('docs/monitor-nodes.md', {
+    await prove('docs/monitors.md', {
+      'opengslb monitor --config config/monitor.yaml': async () => {}, // this file starts the node below
+      'opengslb monitors show shop --since 1h': provedIn('monitor.test.ts'),
+      'opengslb monitors run shop': provedIn('monitor.test.ts'),
+      'opengslb monitors pause shop --for 10m --reason deployment': provedIn('monitor.test.ts'),
+      'opengslb monitors resume shop': provedIn('monitor.test.ts'),
       'sudo cp "$(npm root --global)/opengslb/config/monitor.yaml" /etc/opengslb/monitor.yaml': machine.type,
       'sudo cp "$(npm root --global)/opengslb/config/systemd/opengslb-monitor.service" /etc/systemd/system/': machine.type,
       'sudo systemctl enable --now opengslb-monitor': async () => {
         assert(existsSync(machine.at('etc/systemd/system/opengslb-monitor.service')));
         monitorApi = await startMonitor(context, machine);
       },
-      'opengslb monitors list': async (line) => assert.match(await machine.type(`${line} --api ${monitorApi}`), /mail-certificate/),
+      'opengslb monitors list': provedIn('monitor.test.ts'),
     });
+    assert.match(await machine.type(`opengslb monitors list --api ${monitorApi}`), /mail-certificate/);
     await prove('docs/docker.md', {
       'export OPENGSLB_ADMIN_TOKEN=$(openssl rand -hex 24)': machine.type,
       'export OPENGSLB_APP_TOKEN=$(openssl rand -hex 24) OPENGSLB_GOSSIP_KEY=$(openssl rand -base64 32)': machine.type,

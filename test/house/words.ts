@@ -1,8 +1,8 @@
-/** One term for one idea: rejects words that the glossary replaces, in names, messages, comments and documents. */
+/** One term for one idea: rejects words that the standard terms replace, in names, messages, comments and documents. */
 import type { Complaint } from './source.ts';
 import type { TextFile } from './texts.ts';
 
-/** The rejected word, and the term of `docs/glossary.md` to use. Words with an ordinary meaning as well are left to readers. */
+/** The rejected word, and the term of `docs/concepts.md` to use. Words with an ordinary meaning as well are left to readers. */
 export const terms: Readonly<Record<string, string>> = {
   beats: 'heartbeats',
   bleeds: 'weight reductions',

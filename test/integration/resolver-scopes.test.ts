@@ -1,4 +1,4 @@
-/** What real resolvers share between clients of different regions: the table in docs/routing-by-location.md. */
+/** What real resolvers share between clients of different regions: the table in docs/reference/routing.md. */
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

@@ -53,8 +53,9 @@ export async function startReceiver(context: Pick<TestContext, 'after'>): Promis
   return receiver;
 }
 
-/** The code for receivers in docs/notifications.md. */
-const [, code = ''] = /^```js\n(.*?)^```$/ms.exec(readFileSync(new URL('../../docs/notifications.md', import.meta.url), 'utf8')) ?? [];
+/** The code for receivers in docs/reference/notifications.md. */
+const [, code = ''] =
+  /^```js\n(.*?)^```$/ms.exec(readFileSync(new URL('../../docs/reference/notifications.md', import.meta.url), 'utf8')) ?? [];
 const { isGenuine } = await import(`data:text/javascript,${encodeURIComponent(code)}`);
 
 export function isSigned({ headers, text }: Received, secret: string, now: number): boolean {

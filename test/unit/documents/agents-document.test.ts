@@ -1,13 +1,13 @@
-/** `docs/agents.md`: its configurations are valid, and it explains every reason of a rejected agent. */
+/** The pages about agents have valid configurations, and explain every reason of a rejected agent. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { configurationProblems } from '../../../src/commands/configuration/validate.ts';
 import { agentRejectionReasons } from '../../../src/events/agents.ts';
+import { read } from '../../house/source.ts';
 import { configurationOf } from '../../support/given.ts';
 
-const text = readFileSync(new URL('../../../docs/agents.md', import.meta.url), 'utf8');
+const text = ['agents', 'reference/agents', 'reference/drains'].map((page) => read(`docs/${page}.md`)).join('');
 
 test('has valid configurations', () => {
   const examples = [...text.matchAll(/^```yaml\n(.*?)^```$/gms)].map(([, yaml = '']) => yaml);

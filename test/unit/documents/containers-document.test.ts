@@ -1,16 +1,16 @@
-/** `docs/containers.md`: its configurations are valid, and its labelled container becomes the backend that it describes. */
+/** The pages about containers have valid configurations, and their labelled container becomes the backend that they describe. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { configurationProblems } from '../../../src/commands/configuration/validate.ts';
 import { routesOf } from '../../../src/discovery/docker/container-routes.ts';
 import type { AgentSettings } from '../../../src/nodes/agent/agent-settings.ts';
 import { discoverBackends } from '../../../src/nodes/agent/discovered-backends.ts';
+import { read } from '../../house/source.ts';
 import { configurationOf } from '../../support/given.ts';
 
-const text = readFileSync(new URL('../../../docs/containers.md', import.meta.url), 'utf8');
-const [agent, compose, routed, shared, reserved, restarts, ...others] = [...text.matchAll(/^```yaml\n(.*?)^```$/gms)].map(([, yaml = '']) =>
+const text = read('docs/containers.md') + read('docs/reference/containers.md');
+const [agent, compose, routed, shared, restarts, reserved, ...others] = [...text.matchAll(/^```yaml\n(.*?)^```$/gms)].map(([, yaml = '']) =>
   parse(yaml.replaceAll(/\$\{\w+_KEY\}/g, Buffer.alloc(32, 1).toString('base64')).replaceAll(/\$\{\w+\}/g, 'a token of enough length')),
 );
 

@@ -1,15 +1,15 @@
-/** `docs/notifications.md`: its configuration is valid, and its example has the fields of real messages. */
+/** The pages about notifications: the configuration is valid, and the examples have the fields of real messages. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { configurationProblems } from '../../../src/commands/configuration/validate.ts';
 import { causeTemplates } from '../../../src/notifications/cause-templates.ts';
 import { templates } from '../../../src/notifications/templates.ts';
+import { read } from '../../house/source.ts';
 import { at, configurationOf, stateOf } from '../../support/given.ts';
 import { monitor, monitorChecked, monitorDefined, shop } from '../../support/given-monitors.ts';
 
-const text = readFileSync(new URL('../../../docs/notifications.md', import.meta.url), 'utf8');
+const text = read('docs/notifications.md') + read('docs/reference/notifications.md');
 const block = (language: string) => new RegExp(`^\`\`\`${language}\\n(.*?)^\`\`\`$`, 'ms').exec(text)?.[1] ?? '';
 
 test('shows a valid configuration', () => {

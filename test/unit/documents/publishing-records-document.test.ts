@@ -1,13 +1,13 @@
-/** `docs/publishing-records.md`: its configuration is valid, and its example is a real ownership record. */
+/** The pages about published records: the configuration is valid, and the example is a real ownership record. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { configurationProblems } from '../../../src/commands/configuration/validate.ts';
 import { ownershipName, ownershipText } from '../../../src/publishers/records/ownership.ts';
+import { read } from '../../house/source.ts';
 import { a, app, oneDomain } from '../../support/given.ts';
 
-const text = readFileSync(new URL('../../../docs/publishing-records.md', import.meta.url), 'utf8');
+const text = read('docs/publishing-records.md') + read('docs/reference/publishers.md');
 const block = (language: string) => new RegExp(`^\`\`\`${language}\\n(.*?)^\`\`\`$`, 'ms').exec(text)?.[1] ?? '';
 
 test('shows a valid configuration', () => {
