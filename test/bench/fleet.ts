@@ -13,7 +13,7 @@
 import { networkInterfaces } from 'node:os';
 import { setTimeout } from 'node:timers/promises';
 import { initialValidation } from '../../src/nodes/install/overwatch-files.ts';
-import { buildCommit, checkout, type Program, previousRelease } from '../releases/programs.ts';
+import { buildCommit, checkout, type Program, secondRelease } from '../releases/programs.ts';
 import { median } from './dns/results.ts';
 import { found } from './dns/tools.ts';
 import * as fleet from './fleet/configurations.ts';
@@ -40,7 +40,7 @@ if (process.getuid?.() !== 0 || Object.keys(networkInterfaces()).join() !== 'lo'
   fail('it changes the firewall of its own network namespace. Run "npm run bench -- fleet" as root, on Linux.');
 for (const program of ['gdnsd', 'nginx', 'nft', 'setpriv']) if (found(program) === undefined) fail(`${program} is not installed`);
 
-const release = parts.has('start') || parts.has('agent') ? await buildCommit(previousRelease) : checkout;
+const release = parts.has('start') || parts.has('agent') ? await buildCommit(secondRelease) : checkout;
 
 /** Cells by row, in the order of the sizes. */
 const rows = new Map<string, string[]>();
@@ -88,7 +88,7 @@ async function compareStarts(servers: number): Promise<void> {
   }
   const [gdnsd = 0, before = 0, own = 0] = Object.values(times).map(median);
   report('first answer: gdnsd', seconds(gdnsd));
-  report(`first answer: release ${previousRelease}`, seconds(before));
+  report(`first answer: release ${secondRelease}`, seconds(before));
   report('first answer: opengslb (ratio to the release)', beside(own, before, seconds));
 }
 
@@ -131,5 +131,5 @@ await withProgram(fleet.prepareNginx, async (nginx) => {
   if (rows.size > 0) printTable();
   if (!parts.has('agent')) return;
   const [before, own] = [await agentMiB(release), await agentMiB(checkout)];
-  console.log(`\nResident memory of an agent: ${beside(own, before, whole('MiB'))}; release ${previousRelease}: ${whole('MiB')(before)}.`);
+  console.log(`\nResident memory of an agent: ${beside(own, before, whole('MiB'))}; release ${secondRelease}: ${whole('MiB')(before)}.`);
 });

@@ -172,7 +172,7 @@ describe('the pages about the installation', () => {
 
     await prove('docs/deployment.md', {
       'npm pack': provedIn('../installation/package.test.ts'),
-      'sudo npm install --global --ignore-scripts ./opengslb-0.2.0.tgz': install, // itself tested in test/installation
+      'sudo npm install --global --ignore-scripts ./opengslb-0.3.0.tgz': install, // itself tested in test/installation
       'sudo install -d /etc/opengslb': (line) => Promise.all(machines.map((machine) => machine.type(line))),
       'for name in ADMIN APP; do echo "OPENGSLB_${name}_TOKEN=$(openssl rand -hex 24)"; done | sudo install -m 0600 /dev/stdin /etc/opengslb/environment':
         first.type,
@@ -305,7 +305,7 @@ describe('the pages about the installation', () => {
         provedIn('monitor.test.ts'),
     });
     await prove('docs/upgrading.md', {
-      'sudo npm install --global --ignore-scripts ./opengslb-0.2.0.tgz': install,
+      'sudo npm install --global --ignore-scripts ./opengslb-0.3.0.tgz': install,
       'opengslb config validate /etc/opengslb/config.yaml': machine.type,
       'sudo opengslb backup before-upgrade.tar.gz': (line) => machine.type(`${line} --config /etc/opengslb/config.yaml`),
       [`sudo systemctl restart ${unit}`]: async () => {

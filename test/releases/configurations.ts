@@ -11,13 +11,25 @@ export const nearest = 'near.shop.test';
 export const tokens = { admin: 'admin-token-of-the-tests', tool: 'tool-token-of-the-tests', agent: 'agent-token-of-the-tests' };
 export const gossipKeys = [Buffer.alloc(32, 1).toString('base64'), Buffer.alloc(32, 2).toString('base64')] as const;
 
-const nodes = ['overwatch-1', 'overwatch-2', 'agent-1', 'agent-2', 'agent-3', 'monitor'] as const;
+/** Those after `monitor` have files of their own: see `fleet-data.ts` and `uptime-data.ts`. */
+const nodes = [
+  'overwatch-1',
+  'overwatch-2',
+  'agent-1',
+  'agent-2',
+  'agent-3',
+  'monitor',
+  'overwatch-3',
+  'overwatch-4',
+  'agent-4',
+  'monitor-2',
+] as const;
 const listeners = ['api', 'metrics', 'dns', 'gossip', 'keySync', 'traefik', 'web', 'closed'] as const;
 export type NodeName = (typeof nodes)[number];
 export type Listener = (typeof listeners)[number];
 
 /** One for each test file, so that they can run at the same time. */
-export const siteNumbers = { data: 1, interface: 2, declared: 3, upgrade: 4, firstRelease: 5 } as const;
+export const siteNumbers = { data: 1, interface: 2, declared: 3, upgrade: 4, firstRelease: 5, secondRelease: 6 } as const;
 
 export const portOf = (site: number, node: NodeName, listener: Listener): number =>
   14_000 + site * 100 + nodes.indexOf(node) * 10 + listeners.indexOf(listener);

@@ -47,7 +47,10 @@ export async function changeByApi(site: Site): Promise<void> {
   await change(site, node, 'POST', '/dnssec/rotate', { zone: 'rotating.test' });
 }
 
-/** Whether the program has a command. The first release has no monitors, bundles, publishers, PostgreSQL or changes of domains. */
+/**
+ * Whether the program has a command. The first release has no monitors, bundles, publishers, PostgreSQL or changes of domains,
+ * and the second no `init`, intent, backups, traffic or uptime.
+ */
 export async function hasCommand(site: Site, program: Program, name: string): Promise<boolean> {
   return new RegExp(`^ +${name} `, 'm').test(await site.run(program, '--help'));
 }

@@ -18,8 +18,11 @@ export interface Program {
 
 export const checkout: Program = { root: fileURLToPath(new URL('../..', import.meta.url)) };
 
-/** The commit from which the rolling upgrade starts, and the only one whose agents enroll in another way. */
-export const previousRelease = '075815ea';
+/** The commit from which the rolling upgrade starts. */
+export const previousRelease = '03d424bb';
+/** Its peers exchange commands instead of intent. */
+export const secondRelease = '075815ea';
+/** Its agents enroll in another way. */
 export const firstRelease = '5d6005b';
 
 /** `name`: a path below `src`, without its extension. */

@@ -50,8 +50,16 @@ export async function servedInterface(site: Site, program: Program): Promise<Int
       (await site.get<{ monitors: { status: string }[] }>('monitor', '/monitors')).monitors.map((one) => one.status);
     await becomes(async () => (await statuses()).sort(), ['down', 'up']);
   }
-  const outputs = [...(await responseLines(site, nodes)), ...(await commandOutputLines(site, program, nodes)), ...(await eventLines(site))];
-  return { ...(await routesAndMetrics(site, nodes)), outputs };
+  const outputs = [
+    ...(await responseLines(site, nodes, requests)),
+    ...(await commandOutputLines(site, program, nodes)),
+    ...(await eventLines(site)),
+  ];
+  const { routes = [], metrics = [] } = await routesAndMetrics(site, nodes);
+  if (!(await hasCommand(site, program, 'undo'))) return { routes, metrics, outputs };
+  // These change the site, so they follow everything that earlier releases recorded.
+  outputs.push(...(await responseLines(site, nodes, intentRequests)), ...(await outputLines(site, program, intentCommands)));
+  return { routes, metrics: [...metrics, ...(await metricLines(site, 'overwatch-1'))], outputs };
 }
 
 interface Schema {
@@ -147,14 +155,13 @@ function valueLines(place: string, value: unknown): readonly string[] {
 }
 
 type Request = readonly [method: string, path: string, body?: object | undefined, token?: string];
+const reads = (...paths: readonly string[]) => paths.map((path): Request => ['GET', path]);
 
 /** Routes about the past are missing, because their content depends on timing. The OpenAPI document has their fields. */
-const requests: readonly Request[] = [
-  ...['/ready', '/version', '/identity', '/services', '/overrides', '/domains', '/regions', '/servers'].map(
-    (path): Request => ['GET', path],
-  ),
-  ...['/health/servers', '/health/regions', '/overwatch/backends', '/overwatch/agents/agent-1'].map((path): Request => ['GET', path]),
-  ...['/geo/mappings', '/geo/test?ip=127.9.0.1', '/gossip/keys', '/dnssec/ds', '/dnssec/keys'].map((path): Request => ['GET', path]),
+const overwatchRequests: readonly Request[] = [
+  ...reads('/ready', '/version', '/identity', '/services', '/overrides', '/domains', '/regions', '/servers'),
+  ...reads('/health/servers', '/health/regions', '/overwatch/backends', '/overwatch/agents/agent-1'),
+  ...reads('/geo/mappings', '/geo/test?ip=127.9.0.1', '/gossip/keys', '/dnssec/ds', '/dnssec/keys'),
   ...[app, database, nearest, 'empty.shop.test', 'missing.shop.test'].map((name): Request => ['GET', `/services/${name}/answers`]),
   ['GET', `/services/${app}/servers`],
   ['GET', '/overrides', undefined, 'wrong-token'],
@@ -166,7 +173,34 @@ const requests: readonly Request[] = [
   ['POST', '/config/reload'],
 ];
 
-async function responseLines(site: Site, nodes: readonly NodeName[]): Promise<readonly string[]> {
+type Requests = Partial<Record<NodeName, readonly Request[]>>;
+
+const requests: Requests = { 'overwatch-1': overwatchRequests, monitor: reads('/monitors', '/monitors/open', '/monitors/closed/results') };
+
+/** What came with shared intent, in 0.2.0. */
+const intentRequests: Requests = {
+  'overwatch-1': [
+    ['POST', '/regions/east/drain', { services: [nearest], reason: 'power work', expires_in: '1d' }],
+    ['PUT', `/domains/${app}/shift`, { to: '127.0.1.4', steps: [10, 100], every: '1h', reason: 'canary' }],
+    ['POST', '/acme/challenges/_acme-challenge.shop.test', { value: 'proof' }],
+    ...reads('/drains', '/shifts', '/acme/challenges', '/records', '/features'),
+  ],
+  monitor: [
+    ['POST', '/monitors/open/pause', { reason: 'deployment', duration: '1h' }],
+    ...reads('/monitors/open/uptime?steps=1', '/monitors/closed/incidents'),
+    ['POST', '/monitors/open/resume'],
+  ],
+};
+
+const intentCommands = [
+  ...['records set note.shop.test TXT hello', 'changes', 'undo --dry-run', 'shift list', 'acme list'].map(
+    (line) => `${line} --context one`,
+  ),
+  'backup node.tar.gz --config overwatch-1.yaml',
+  'restore node.tar.gz --dry-run --data-dir restored',
+];
+
+async function responseLines(site: Site, nodes: readonly NodeName[], byNode: Requests): Promise<readonly string[]> {
   const lines: string[] = [];
   async function send(node: NodeName, [method, path, body, token]: Request): Promise<void> {
     const response = await site.request<{ error?: string } | undefined>(node, method, path, body, token);
@@ -175,9 +209,7 @@ async function responseLines(site: Site, nodes: readonly NodeName[]): Promise<re
     const place = `${kindOf(node)} ${method} ${path} ${response.status}`;
     lines.push(place, ...valueLines(`${place} `, response.body));
   }
-  for (const request of requests) await send('overwatch-1', request);
-  if (nodes.includes('monitor'))
-    for (const path of ['/monitors', '/monitors/open', '/monitors/closed/results']) await send('monitor', ['GET', path]);
+  for (const node of nodes) for (const request of byNode[node] ?? []) await send(node, request);
   return lines;
 }
 
@@ -191,6 +223,10 @@ async function commandOutputLines(site: Site, program: Program, nodes: readonly 
     'context list',
     ...(nodes.includes('monitor') ? ['monitors list --context monitor'] : []),
   ];
+  return outputLines(site, program, commands);
+}
+
+async function outputLines(site: Site, program: Program, commands: readonly string[]): Promise<readonly string[]> {
   const lines: string[] = [];
   for (const command of commands) {
     const { code, stdout } = await site.attempt(program, `${command} --json`);

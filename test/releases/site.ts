@@ -17,6 +17,7 @@ import { type Question, query } from './query.ts';
 export interface Site {
   readonly folder: string;
   readonly webPort: number;
+  port(node: NodeName, listener: Listener): number;
   url(node: NodeName, listener: Listener): string;
   /** Writes a file below the folder. */
   write(path: string, text: string): void;
@@ -26,8 +27,8 @@ export interface Site {
   setVariable(name: string, value: string): void;
   /** Sets the clocks of the processes that start from now on. */
   setClock(at: number): void;
-  /** Resolves when the node is ready. */
-  start(program: Program, node: NodeName): Promise<void>;
+  /** Resolves when the node is ready. `isReady`: for a node that has neither metrics nor an API without TLS. */
+  start(program: Program, node: NodeName, isReady?: () => Promise<boolean>): Promise<void>;
   stop(node: NodeName, signal?: NodeJS.Signals): Promise<void>;
   /** The log output of the latest start. */
   output(node: NodeName): string;
@@ -65,20 +66,24 @@ export async function openSite(site: number): Promise<Site> {
     return spawn(process.execPath, [...loader, moduleOf(program, 'cli/main'), ...args], { ...options, stdio: ['ignore', 'pipe', 'pipe'] });
   }
 
-  async function start(program: Program, node: NodeName): Promise<void> {
+  async function respondsAsReady(node: NodeName): Promise<boolean> {
+    // A monitor node without its database is live, but not ready.
+    const path = node === 'monitor' ? 'live' : 'ready';
+    const ready = node.startsWith('agent') ? `${url(node, 'metrics')}/metrics` : `${url(node, 'api')}/api/v1/${path}`;
+    return (await fetch(ready).catch(() => undefined))?.ok === true;
+  }
+
+  async function start(program: Program, node: NodeName, isReady = () => respondsAsReady(node)): Promise<void> {
     const started = { child: launch(program, [node.replace(/-\d$/, ''), '--config', `${node}.yaml`]), output: '' };
     nodes.set(node, started);
     for (const stream of [started.child.stdout, started.child.stderr])
       stream?.setEncoding('utf8').on('data', (text: string) => {
         started.output += text;
       });
-    // A monitor node without its database is live, but not ready.
-    const path = node === 'monitor' ? 'live' : 'ready';
-    const ready = node.startsWith('agent') ? `${url(node, 'metrics')}/metrics` : `${url(node, 'api')}/api/v1/${path}`;
     await until(`${node} is ready`, async () => {
       assert.equal(started.child.exitCode, null, `${node} did not start: ${started.output}`);
       await pause(100);
-      return (await fetch(ready).catch(() => undefined))?.ok || undefined;
+      return isReady();
     });
   }
 
@@ -111,6 +116,7 @@ export async function openSite(site: number): Promise<Site> {
   return {
     folder,
     webPort,
+    port: (node, listener) => portOf(site, node, listener),
     url,
     write,
     start,
@@ -143,6 +149,15 @@ export async function openSite(site: number): Promise<Site> {
       rmSync(folder, { recursive: true });
     },
   };
+}
+
+export const dayMs = 86_400_000;
+
+/** The values of some fields of each row, as sorted lines. A field may be a path, such as `actor.name`. */
+export function linesOf(rows: unknown, ...fields: readonly string[]): readonly string[] {
+  const valueAt = (row: unknown, field: string) =>
+    field.split('.').reduce((value, key) => (value as Record<string, unknown> | null | undefined)?.[key], row);
+  return (rows as readonly unknown[]).map((row) => fields.map((field) => valueAt(row, field) ?? '-').join(' | ')).sort();
 }
 
 /** Waits until `read` returns the expected value. Fails with the last value after two minutes. */

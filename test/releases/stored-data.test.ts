@@ -7,11 +7,13 @@ import { describe, type TestContext, test } from 'node:test';
 import { type PostgresServer, postgresMissing, startPostgres } from '../support/postgres-server.ts';
 import { app, gossipKeys, siteNumbers } from './configurations.ts';
 import { restore, tableLines } from './database.ts';
+import { assertFleetKept, type Fleet } from './fleet-data.ts';
 import { answers, isEnrolled } from './operations.ts';
 import { checkout } from './programs.ts';
 import { assertKept, type Release, recordedLines, releases } from './recorded-releases.ts';
-import { becomes, openSite, type Site } from './site.ts';
-import { dayMs, eventsIn, headOf, identityOf, monitorResults, overwatchFacts } from './stored-data.ts';
+import { becomes, dayMs, openSite, type Site } from './site.ts';
+import { eventsIn, headOf, identityOf, monitorResults, overwatchFacts } from './stored-data.ts';
+import { assertUptimeKept, type Uptime } from './uptime-data.ts';
 
 async function unpack(context: TestContext, release: Release, daysLater: number): Promise<Site> {
   const site = await openSite(siteNumbers.data);
@@ -125,6 +127,12 @@ for (const release of releases) {
         await site.run(checkout, `config validate ${file} --no-host`);
       }
     });
+
+    if (facts.fleet !== undefined)
+      test('has nodes of init and join with their intent, traffic, uptime and backups', async (context) => {
+        const site = await unpack(context, release, 1);
+        await Promise.all([assertFleetKept(site, facts.fleet as Fleet), assertUptimeKept(site, facts.uptime as Uptime)]);
+      });
 
     if (recordedLines(release, 'tables').length === 0) return;
     test('has a database that is still written and read, with the tables of a new one', { skip: postgresMissing }, async (context) => {

@@ -3,13 +3,14 @@ import assert from 'node:assert/strict';
 import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { app, database, gossipKeys, type NodeName, nearest } from './configurations.ts';
+import { makeFleet } from './fleet-data.ts';
 import { answers, change, changeByApi, failOver, hasCommand, isEnrolled } from './operations.ts';
 import type { Program } from './programs.ts';
 import type { Recording } from './recorded-releases.ts';
-import { becomes, type Site } from './site.ts';
+import { becomes, dayMs, linesOf, type Site } from './site.ts';
+import { makeUptime } from './uptime-data.ts';
 
 const node = 'overwatch-1';
-export const dayMs = 86_400_000;
 /** A node takes a snapshot at its stop after a thousand events. */
 const eventsForSnapshot = 1_100;
 
@@ -20,7 +21,7 @@ type Rows = readonly Readonly<Record<string, unknown>>[];
 export async function overwatchFacts(site: Site): Promise<Facts> {
   const rows = async (path: string, list: string, ...fields: readonly string[]) => {
     const body = await site.get<Record<string, Rows>>(node, path);
-    return body[list]?.map((row) => fields.map((field) => row[field] ?? '-').join(' | ')).sort();
+    return linesOf(body[list], ...fields);
   };
   const servers = await rows(`/services/${app}/servers`, 'servers', 'source', 'address', 'port', 'region', 'weight');
   return {
@@ -42,7 +43,7 @@ export async function overwatchFacts(site: Site): Promise<Facts> {
       'created_at',
       'expires_at',
     ),
-    serversByApi: servers?.filter((server) => server.startsWith('api')),
+    serversByApi: servers.filter((server) => server.startsWith('api')),
     networks: await rows('/geo/mappings', 'mappings', 'cidr', 'region', 'source', 'comment'),
     gossipKeys: await rows('/gossip/keys', 'keys', 'fingerprint', 'primary'),
     pins: await rows('/overwatch/agents', 'agents', 'agent_id', 'fingerprint', 'first_seen'),
@@ -74,6 +75,10 @@ export const identityOf = async (site: Site, program: Program): Promise<string> 
 export async function makeData(site: Site, program: Program, postgres: string | undefined): Promise<Omit<Recording, 'commit'>> {
   const agents: readonly NodeName[] = ['agent-1', 'agent-2', 'agent-3'];
   const hasMonitors = postgres !== undefined;
+  const ownNodes = (await hasCommand(site, program, 'init')) && {
+    fleet: await makeFleet(site, program),
+    uptime: await makeUptime(site, program),
+  };
   // The URL is a variable in the files, because the database has another port when they are opened.
   site.setVariable('DATABASE', postgres ?? '');
   for (const one of [node, ...agents, ...(hasMonitors ? (['monitor'] as const) : [])] as const)
@@ -144,5 +149,5 @@ export async function makeData(site: Site, program: Program, postgres: string | 
   );
   assert(existsSync(snapshots) && readdirSync(snapshots).length > 0, 'the overwatch took no snapshot');
   const log = { events: events.length, head: await headOf(site, program, node), identity: await identityOf(site, program) };
-  return { stoppedAt, facts: { overwatch: facts, ...log, ...monitor } };
+  return { stoppedAt, facts: { overwatch: facts, ...log, ...monitor, ...ownNodes } };
 }
