@@ -10,9 +10,9 @@ import { readdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
 import type { z } from 'zod';
-import { restartRequired } from '../src/configuration/restart-required.ts';
 import { configuration } from '../src/events/settings/configuration.ts';
 import { backendCheck, healthCheck } from '../src/events/settings/health-check.ts';
+import { restartRequired } from '../src/inputs/configuration/restart-required.ts';
 import { laterSettings, notes, ownSettings, similarSections } from './configuration-notes.ts';
 import { type SourceField, schemaComments } from './schema-comments.ts';
 

@@ -6,9 +6,15 @@
 
 import { type FastifyReply, fastify } from 'fastify';
 import { serializerCompiler, validatorCompiler, type ZodTypeProvider } from 'fastify-type-provider-zod';
-import { formatTime } from '../events/format-time.ts';
+import { formatTime } from '../base/format-time.ts';
+import { probeRoutes } from '../nodes/features/checks/probe-routes.ts';
+import { configurationRoutes } from '../nodes/features/configuration/reload-routes.ts';
+import { eventRoutes } from '../nodes/features/events/routes.ts';
+import { streamPath, streamRoutes } from '../nodes/features/events/stream-routes.ts';
+import { nodeRoutes } from '../nodes/features/node/routes.ts';
 import type { Clock } from '../platform/clock.ts';
 import { limitConnections } from '../platform/connection-limit.ts';
+import { addChangeHeaders } from './execute-command.ts';
 import { authenticateRequests } from './http/authentication.ts';
 import { acceptOldParameters, returnOldWords } from './http/compatibility.ts';
 import { dashboardPages } from './http/dashboard-pages.ts';
@@ -18,14 +24,8 @@ import { limitReadTime } from './http/rate-limit.ts';
 import type { Api } from './http/server.ts';
 import { followRenewals, readTls, type TlsPaths } from './http/server.ts';
 import { closeAfterIgnoredUpgrades, requestsUpgradedOn } from './http/upgrades.ts';
-import { configurationRoutes } from './routes/configuration.ts';
-import { eventRoutes } from './routes/events.ts';
-import { addChangeHeaders } from './routes/execute-command.ts';
-import { nodeRoutes } from './routes/node.ts';
-import { collectRoutes, openapiRoutes } from './routes/openapi.ts';
-import { probeRoutes } from './routes/probes.ts';
-import type { RouteContext, Routes } from './routes/route-context.ts';
-import { streamPath, streamRoutes } from './routes/stream.ts';
+import { collectRoutes, openapiRoutes } from './openapi.ts';
+import type { RouteContext, Routes } from './route-context.ts';
 import { createLogScans } from './stream/log-scans.ts';
 
 export interface ApiOptions extends Omit<RouteContext, 'scans' | 'routes' | 'generatedAt'> {

@@ -17,58 +17,58 @@ type Load = () => Promise<Command>;
 
 const groups: Readonly<Record<string, Readonly<Record<string, Load>>>> = {
   'Set up:': {
-    init: async () => (await import('./commands/init.ts')).initCommand(),
-    invite: async () => (await import('./commands/invite.ts')).inviteCommand(),
-    join: async () => (await import('./commands/join.ts')).joinCommand(),
-    peers: async () => (await import('./commands/peers.ts')).peersCommand(),
+    init: async () => (await import('./commands/set-up/init.ts')).initCommand(),
+    invite: async () => (await import('./commands/set-up/invite.ts')).inviteCommand(),
+    join: async () => (await import('./commands/set-up/join.ts')).joinCommand(),
+    peers: async () => (await import('./commands/set-up/peers.ts')).peersCommand(),
   },
   'Run:': {
-    overwatch: async () => (await import('./commands/overwatch.ts')).overwatchCommand(),
-    agent: async () => (await import('./commands/agent.ts')).agentCommand(),
-    monitor: async () => (await import('./commands/monitor.ts')).monitorCommand(),
-    demo: async () => (await import('./commands/demo.ts')).demoCommand(),
-    config: async () => (await import('./commands/config.ts')).configCommand(),
+    overwatch: async () => (await import('./commands/run/overwatch.ts')).overwatchCommand(),
+    agent: async () => (await import('./commands/run/agent.ts')).agentCommand(),
+    monitor: async () => (await import('./commands/run/monitor.ts')).monitorCommand(),
+    demo: async () => (await import('./commands/demo/demo.ts')).demoCommand(),
+    config: async () => (await import('./commands/set-up/config.ts')).configCommand(),
   },
   'Inspect running nodes:': {
-    status: async () => (await import('./commands/status.ts')).statusCommand(),
-    explain: async () => (await import('./commands/explain.ts')).explainCommand(),
-    traffic: async () => (await import('./commands/traffic.ts')).trafficCommand(),
-    readiness: async () => (await import('./commands/readiness.ts')).readinessCommand(),
-    state: async () => (await import('./commands/state.ts')).stateCommand(),
-    diff: async () => (await import('./commands/diff.ts')).diffCommand(),
-    changes: async () => (await import('./commands/changes.ts')).changesCommand(),
-    monitors: async () => (await import('./commands/monitors.ts')).monitorsCommand(),
-    publishers: async () => (await import('./commands/publishers.ts')).publishersCommand(),
-    events: async () => (await import('./commands/events.ts')).eventsCommand(),
+    status: async () => (await import('./commands/inspect/status.ts')).statusCommand(),
+    explain: async () => (await import('./commands/inspect/explain.ts')).explainCommand(),
+    traffic: async () => (await import('./commands/inspect/traffic.ts')).trafficCommand(),
+    readiness: async () => (await import('./commands/inspect/readiness.ts')).readinessCommand(),
+    state: async () => (await import('./commands/inspect/state.ts')).stateCommand(),
+    diff: async () => (await import('./commands/inspect/diff.ts')).diffCommand(),
+    changes: async () => (await import('./commands/inspect/changes.ts')).changesCommand(),
+    monitors: async () => (await import('./commands/inspect/monitors.ts')).monitorsCommand(),
+    publishers: async () => (await import('./commands/inspect/publishers.ts')).publishersCommand(),
+    events: async () => (await import('./commands/inspect/events.ts')).eventsCommand(),
   },
   'Change running nodes:': {
-    drain: async () => (await import('./commands/drain.ts')).drainCommand(),
-    shift: async () => (await import('./commands/shift.ts')).shiftCommand(),
-    agents: async () => (await import('./commands/agents.ts')).agentsCommand(),
-    overrides: async () => (await import('./commands/overrides.ts')).overridesCommand(),
-    servers: async () => (await import('./commands/servers.ts')).serversCommand(),
-    domains: async () => (await import('./commands/domains.ts')).domainsCommand(),
-    regions: async () => (await import('./commands/domains.ts')).regionsCommand(),
-    records: async () => (await import('./commands/records.ts')).recordsCommand(),
-    acme: async () => (await import('./commands/acme.ts')).acmeCommand(),
-    apply: async () => (await import('./commands/apply.ts')).applyCommand(),
-    geo: async () => (await import('./commands/geo.ts')).geoCommand(),
-    undo: async () => (await import('./commands/changes.ts')).undoCommand(),
-    sync: async () => (await import('./commands/sync.ts')).syncCommand(),
-    dnssec: async () => (await import('./commands/dnssec.ts')).dnssecCommand(),
-    'gossip-key': async () => (await import('./commands/gossip-key.ts')).gossipKeyCommand(),
+    drain: async () => (await import('./commands/change/drain.ts')).drainCommand(),
+    shift: async () => (await import('./commands/change/shift.ts')).shiftCommand(),
+    agents: async () => (await import('./commands/change/agents.ts')).agentsCommand(),
+    overrides: async () => (await import('./commands/change/overrides.ts')).overridesCommand(),
+    servers: async () => (await import('./commands/change/servers.ts')).serversCommand(),
+    domains: async () => (await import('./commands/change/domains.ts')).domainsCommand(),
+    regions: async () => (await import('./commands/change/domains.ts')).regionsCommand(),
+    records: async () => (await import('./commands/change/records.ts')).recordsCommand(),
+    acme: async () => (await import('./commands/change/acme.ts')).acmeCommand(),
+    apply: async () => (await import('./commands/change/apply.ts')).applyCommand(),
+    geo: async () => (await import('./commands/change/geo.ts')).geoCommand(),
+    undo: async () => (await import('./commands/inspect/changes.ts')).undoCommand(),
+    sync: async () => (await import('./commands/change/sync.ts')).syncCommand(),
+    dnssec: async () => (await import('./commands/change/dnssec.ts')).dnssecCommand(),
+    'gossip-key': async () => (await import('./commands/change/gossip-key.ts')).gossipKeyCommand(),
   },
   'This host:': {
-    backup: async () => (await import('./commands/backup.ts')).backupCommand(),
-    restore: async () => (await import('./commands/backup.ts')).restoreCommand(),
-    deploy: async () => (await import('./commands/deploy.ts')).deployCommand(),
-    service: async () => (await import('./commands/service.ts')).serviceCommand(),
+    backup: async () => (await import('./commands/logs/backup.ts')).backupCommand(),
+    restore: async () => (await import('./commands/logs/backup.ts')).restoreCommand(),
+    deploy: async () => (await import('./commands/run/deploy.ts')).deployCommand(),
+    service: async () => (await import('./commands/set-up/service.ts')).serviceCommand(),
   },
   'Analyze logs:': {
-    bundle: async () => (await import('./commands/bundle.ts')).bundleCommand(),
-    replay: async () => (await import('./commands/replay.ts')).replayCommand(),
-    log: async () => (await import('./commands/log.ts')).logCommand(),
-    simulate: async () => (await import('./commands/simulate.ts')).simulateCommand(),
+    bundle: async () => (await import('./commands/logs/bundle.ts')).bundleCommand(),
+    replay: async () => (await import('./commands/logs/replay.ts')).replayCommand(),
+    log: async () => (await import('./commands/logs/log.ts')).logCommand(),
+    simulate: async () => (await import('./commands/logs/simulate.ts')).simulateCommand(),
   },
   'This client:': {
     context: async () => (await import('./terminal/context.ts')).contextCommand(),
@@ -95,7 +95,7 @@ export async function program(args: readonly string[] = []): Promise<Command> {
     .addHelpText('after', `${example}${exitCodesHelp}`)
     .action(async (options: { readonly mode?: string; readonly config?: string }) => {
       if (options.mode === undefined && options.config === undefined) root.help({ error: true });
-      const { runNode, defaultConfiguration } = await import('./commands/run-node.ts');
+      const { runNode, defaultConfiguration } = await import('./commands/run/run-node.ts');
       await runNode({ config: options.config ?? defaultConfiguration, mode: options.mode });
     });
   const isNeeded = neededFor(args);
@@ -145,7 +145,7 @@ function rejectUnknownCommands(command: Command): void {
   command.allowExcessArguments().hook('preAction', async (parent, current) => {
     const [word] = current.args;
     if (current !== parent || word === undefined) return;
-    const { closestMatch } = await import('../events/closest-match.ts');
+    const { closestMatch } = await import('../base/closest-match.ts');
     const closest = closestMatch(
       word,
       parent.commands.map((child) => child.name()),

@@ -1,18 +1,18 @@
 /** The commands of a node, and the two possible decisions: events, or a rejection with a remedy. */
 
+import type { Heartbeat, LabelledBackend } from '../events/agents/heartbeats.ts';
 import type { Actor, DataOf, NewEvent } from '../events/event.ts';
-import type { Heartbeat, LabelledBackend } from '../events/heartbeats.ts';
-import type { IntentChange, IntentEntry } from '../events/intent.ts';
+import type { IntentChange, IntentEntry } from '../events/intent/intent.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import type { HealthCheck } from '../events/settings/health-check.ts';
 import type { MonitorSettings } from '../events/settings/monitor.ts';
 import type { StaticRecord } from '../events/settings/zones.ts';
-import type { GeoDatabase } from '../projections/geo-mappings.ts';
-import type { Authority } from '../projections/overrides.ts';
-import type { ChangeChallenges } from './challenge-commands.ts';
-import type { KeyCommand } from './key-commands.ts';
-import type { AbortShift, DrainRegion, EndShift, StartShift, UndrainRegion } from './move-commands.ts';
+import type { GeoDatabase } from '../projections/clients/geo-mappings.ts';
+import type { Authority } from '../projections/overrides/overrides.ts';
+import type { ChangeChallenges } from './intent/challenge-commands.ts';
+import type { KeyCommand } from './keys/key-commands.ts';
 import type { RejectionReason } from './rejection-reasons.ts';
+import type { AbortShift, DrainRegion, EndShift, StartShift, UndrainRegion } from './traffic-moves/move-commands.ts';
 
 /** Applies a configuration. The first one is applied at the start. */
 export interface ApplyConfiguration {

@@ -4,29 +4,29 @@
  */
 
 import { createHash } from 'node:crypto';
+import { runSteps, type Steps } from '../base/steps.ts';
 import type { IdempotencyKey, NewEvent } from '../events/event.ts';
-import type { IntentEntry } from '../events/intent.ts';
+import type { IntentEntry } from '../events/intent/intent.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
+import type { QueryMix } from '../projections/clients/query-mix.ts';
 import { type ExecutedCommand, scopedKey } from '../projections/executed-commands.ts';
+import { allZones } from '../projections/intent/serials.ts';
 import type { AnswerChange } from '../projections/preview.ts';
-import type { QueryMix } from '../projections/query-mix.ts';
-import { allZones } from '../projections/serials.ts';
-import { isPreviewed } from '../projections/server-order.ts';
+import { isPreviewed } from '../projections/servers/server-order.ts';
 import type { State } from '../projections/state.ts';
-import { runSteps, type Steps } from '../projections/steps.ts';
-import { agentLeft, forgetAgent, pinAgent, removeAgent, replaceAgentToken, revokeAgent, rotateAgent } from './agents.ts';
-import { applyConfiguration } from './apply-configuration.ts';
-import { fileEntries } from './apply-file.ts';
-import { challengeEntries } from './challenges.ts';
+import { agentLeft, forgetAgent, pinAgent, removeAgent, replaceAgentToken, revokeAgent, rotateAgent } from './agents/agents.ts';
+import { receiveClaims } from './agents/claims.ts';
+import { cordonAgent, uncordonAgent } from './agents/cordons.ts';
 import { takeCheckpoint } from './checkpoint.ts';
-import { receiveClaims } from './claims.ts';
+import { recordGeoDatabase, removeGeoMapping, setGeoMapping } from './clients/geo-mappings.ts';
 import { type Command, type CommandEnvelope, type Decision, isRejection, type Rejection } from './command.ts';
-import { cordonAgent, uncordonAgent } from './cordons.ts';
-import { removeUnusedDomains } from './discovered-domains.ts';
-import { recordDnsNames } from './dns-names.ts';
-import { recordGeoDatabase, removeGeoMapping, setGeoMapping } from './geo-mappings.ts';
-import { recordGossipKey } from './gossip-keys.ts';
+import { applyConfiguration } from './configuration/apply-configuration.ts';
+import { fileEntries } from './configuration/apply-file.ts';
+import { removeUnusedDomains } from './configuration/discovered-domains.ts';
+import { recordEntries } from './configuration/records.ts';
+import { changeAtRunTime } from './configuration/runtime-changes.ts';
 import { guard } from './guard.ts';
+import { challengeEntries } from './intent/challenges.ts';
 import {
   beyondLimit,
   changeEvent,
@@ -37,17 +37,10 @@ import {
   resumeIntent,
   serialEntry,
   undoEntries,
-} from './intent.ts';
-import { entriesFor } from './intent-entries.ts';
-import type { Configured } from './intent-values.ts';
-import { defineMonitors } from './monitors.ts';
-import { attestAnswers, recordPrimaries, startNode, stopNode } from './node.ts';
-import { clearOverride, setOverride } from './overrides.ts';
-import { recordEntries } from './records.ts';
-import { drainEntries, undrainEntries } from './region-drains.ts';
-import { changeAtRunTime } from './runtime-changes.ts';
-import { deregisterServer, registerServer, updateServer } from './servers.ts';
-import { abortEntries, endShiftEntries, shiftEntries } from './shifts.ts';
+} from './intent/intent.ts';
+import { entriesFor } from './intent/intent-entries.ts';
+import type { Configured } from './intent/intent-values.ts';
+import { recordGossipKey } from './keys/gossip-keys.ts';
 import {
   abortRotation,
   addFirstKeys,
@@ -57,7 +50,14 @@ import {
   removeRetiredKey,
   removeZoneKeys,
   startRotation,
-} from './zone-keys.ts';
+} from './keys/zone-keys.ts';
+import { defineMonitors } from './monitors/monitors.ts';
+import { attestAnswers, recordPrimaries, startNode, stopNode } from './node/node.ts';
+import { clearOverride, setOverride } from './overrides/overrides.ts';
+import { recordDnsNames } from './servers/dns-names.ts';
+import { deregisterServer, registerServer, updateServer } from './servers/servers.ts';
+import { drainEntries, undrainEntries } from './traffic-moves/region-drains.ts';
+import { abortEntries, endShiftEntries, shiftEntries } from './traffic-moves/shifts.ts';
 
 /** The events to append, the positions of an earlier execution, or a rejection. */
 export type CommandDecision = { readonly facts: readonly NewEvent[] } | { readonly executed: ExecutedCommand } | Rejection;

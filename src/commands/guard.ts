@@ -11,14 +11,15 @@
  * The recent queries are an argument, as time and random numbers are elsewhere: they are not in the log. Rejected commands leave no event,
  * and the events of an accepted one do not depend on the queries, so a replay needs none.
  */
+
+import type { Steps } from '../base/steps.ts';
 import { affects, type NewEvent } from '../events/event.ts';
-import { type Candidate, candidatesWithin, isFailing } from '../projections/answers.ts';
-import { type ClientView, clientViewsOf, everyone } from '../projections/client-views.ts';
+import { type Candidate, candidatesWithin, isFailing } from '../projections/answers/answers.ts';
+import { type ClientView, clientViewsOf, everyone } from '../projections/clients/client-views.ts';
+import { createShift, type QueryMix, type Shift } from '../projections/clients/query-mix.ts';
 import { type AnswerChange, answerChange, stateAfter } from '../projections/preview.ts';
-import { createShift, type QueryMix, type Shift } from '../projections/query-mix.ts';
 import type { State } from '../projections/state.ts';
-import type { Steps } from '../projections/steps.ts';
-import { completed } from '../projections/traffic-moves.ts';
+import { completed } from '../projections/traffic-moves/traffic-moves.ts';
 import type { Rejection } from './command.ts';
 
 /** Shares of fewer queries say little. */

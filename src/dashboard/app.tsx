@@ -1,6 +1,6 @@
 /** Opens a source, and follows its changes and the address of the page. */
 import { useCallback, useEffect, useRef, useState } from 'preact/hooks';
-import { describeError } from '../errors/program-error.ts';
+import { describeError } from '../base/program-error.ts';
 import { type Dashboard, DashboardContext } from './parts/dashboard-context.ts';
 import { Failure } from './parts/elements.tsx';
 import { usePeriod } from './parts/loaded.ts';

@@ -1,8 +1,8 @@
 /** Outcomes of commands that do not depend on the command: rejections by the engine, and the events of a repeated command. */
 import type { Rejection } from '../commands/command.ts';
 import type { Event } from '../events/event.ts';
-import { type EventLog, LogError } from '../log/log.ts';
 import type { ExecutedCommand } from '../projections/executed-commands.ts';
+import { type EventLog, LogError } from './log/log.ts';
 
 /** Result of a command. `events` are in the log, synced; `repeated`: the same command was executed before. */
 export type Outcome = { readonly events: readonly Event[]; readonly repeated: boolean } | Rejection;

@@ -15,11 +15,11 @@
 import { type CommandEnvelope, isRejection } from '../commands/command.ts';
 import { decide } from '../commands/decide.ts';
 import type { Event, NewEvent, NewEventOf } from '../events/event.ts';
-import { LogError } from '../log/log.ts';
 import { backoffMs } from '../platform/backoff.ts';
-import { isRepetition } from '../projections/repetition.ts';
+import { isRepetition } from '../projections/health/repetition.ts';
 import type { State } from '../projections/state.ts';
 import { type Outcome, unavailable } from './command-outcomes.ts';
+import { LogError } from './log/log.ts';
 import type { World } from './world.ts';
 
 /** Delay before the log is reopened after a disk failure. */

@@ -1,14 +1,15 @@
 /** Decides a command without appending its events, and previews them. Each answer is computed once, in the guard if that runs. */
+
+import type { Steps } from '../base/steps.ts';
 import { type CommandEnvelope, isRejection, type Rejection } from '../commands/command.ts';
 import { decideInSteps } from '../commands/decide.ts';
 import { areAboutClients, shiftIn } from '../commands/guard.ts';
 import type { NewEvent } from '../events/event.ts';
+import type { QueryMix, Shift } from '../projections/clients/query-mix.ts';
 import { type AnswerChange, isSeen, preview } from '../projections/preview.ts';
-import type { QueryMix, Shift } from '../projections/query-mix.ts';
-import { isPreviewed } from '../projections/server-order.ts';
+import { isPreviewed } from '../projections/servers/server-order.ts';
 import type { State } from '../projections/state.ts';
-import type { Steps } from '../projections/steps.ts';
-import { completed } from '../projections/traffic-moves.ts';
+import { completed } from '../projections/traffic-moves/traffic-moves.ts';
 
 export interface DryRun {
   readonly newEvents: readonly NewEvent[];

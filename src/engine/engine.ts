@@ -18,21 +18,21 @@
 
 import assert from 'node:assert/strict';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { runSteps } from '../base/steps.ts';
 import { type CommandEnvelope, isRejection, type Rejection } from '../commands/command.ts';
 import { decide, decideInSteps, isObservation } from '../commands/decide.ts';
 import type { Event, NewEvent, NewEventOf } from '../events/event.ts';
-import { type EventSource, LogError } from '../log/log.ts';
 import { runInSlices } from '../platform/run-in-slices.ts';
 import { earliestDeadline } from '../projections/deadlines.ts';
-import { changesNothing } from '../projections/repetition.ts';
+import { changesNothing } from '../projections/health/repetition.ts';
 import { initialState, type State } from '../projections/state.ts';
-import { runSteps } from '../projections/steps.ts';
 import { createBatchLimit } from './batch-limit.ts';
 import { type Outcome, repeatOf, stopping, tooMany, unavailable } from './command-outcomes.ts';
 import { createDiskFailure } from './disk-failure.ts';
 import { type DryRun, dryRunInSteps } from './dry-run.ts';
 import { createHeldResults } from './held-results.ts';
 import { isLarge } from './large-commands.ts';
+import { type EventSource, LogError } from './log/log.ts';
 import { createPublishedFold, type Listener } from './published-fold.ts';
 import type { World } from './world.ts';
 

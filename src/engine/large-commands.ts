@@ -1,6 +1,6 @@
 /** The commands that the engine decides in steps, so that the event loop runs meanwhile. */
 import type { Command } from '../commands/command.ts';
-import { subjectsIn } from '../projections/intent.ts';
+import { subjectsIn } from '../projections/intent/intent.ts';
 import type { State } from '../projections/state.ts';
 
 /** Commands about this many names take tenths of a second or longer to decide. */

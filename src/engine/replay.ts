@@ -4,8 +4,6 @@
  */
 
 import type { Event } from '../events/event.ts';
-import type { EventSource } from '../log/log.ts';
-import { openMemoryLog } from '../log/memory-log.ts';
 import { virtualClock } from '../platform/clock.ts';
 import { digest } from '../projections/digest.ts';
 import {
@@ -16,9 +14,11 @@ import {
   summarize,
   type TimelineEntry,
 } from '../projections/explain/timeline.ts';
-import { beginComparison, compareRecorded, type RecomputedPeriod } from '../projections/recorded-answers.ts';
+import { beginComparison, compareRecorded, type RecomputedPeriod } from '../projections/node/recorded-answers.ts';
 import { initialState, type State } from '../projections/state.ts';
 import { createEngine, type Listener } from './engine.ts';
+import type { EventSource } from './log/log.ts';
+import { openMemoryLog } from './log/memory-log.ts';
 
 export interface ReplayReport {
   readonly node: string;

@@ -8,14 +8,14 @@
  *     always kept          the newest checkpoint and everything after it; and everything while the disk fails
  */
 import { AssertionError } from 'node:assert';
+import { bytesOf } from '../base/values/byte-size.ts';
+import { durationMs } from '../base/values/duration.ts';
 import { type CommandEnvelope, isRejection } from '../commands/command.ts';
-import { bytesOf } from '../events/values/byte-size.ts';
-import { durationMs } from '../events/values/duration.ts';
-import type { EventLog, LogStart } from '../log/log.ts';
 import type { Clock } from '../platform/clock.ts';
 import type { Warn } from '../platform/logger.ts';
 import type { State } from '../projections/state.ts';
 import type { Engine, Listener } from './engine.ts';
+import type { EventLog, LogStart } from './log/log.ts';
 
 const dayMs = 86_400_000;
 const intervalMsDefault = 60_000;

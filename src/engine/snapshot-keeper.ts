@@ -2,10 +2,11 @@
  * Takes snapshots after a number of events, and at an orderly stop if that shortens the next start, but only between turns of the engine,
  * when state and log end at the same position. A failed snapshot only logs a warning.
  */
-import type { EventLog } from '../log/log.ts';
+
 import type { Warn } from '../platform/logger.ts';
 import type { State } from '../projections/state.ts';
 import type { Listener } from './engine.ts';
+import type { EventLog } from './log/log.ts';
 import type { SnapshotFolder } from './snapshots.ts';
 
 /** Applying a hundred thousand events takes a fraction of a second. */

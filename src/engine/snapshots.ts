@@ -13,13 +13,13 @@ import { mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promis
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { z } from 'zod';
-import { bytesOf } from '../events/values/byte-size.ts';
-import { sha256, timestamp } from '../events/values/scalars.ts';
-import type { EventLog, LogEnd } from '../log/log.ts';
+import { bytesOf } from '../base/values/byte-size.ts';
+import { sha256, timestamp } from '../base/values/scalars.ts';
 import type { Warn } from '../platform/logger.ts';
 import { foldVersion } from '../projections/fold-version.ts';
 import { decodeState, encodeInPieces } from '../projections/snapshot.ts';
 import type { State } from '../projections/state.ts';
+import type { EventLog, LogEnd } from './log/log.ts';
 
 /** The newest ones are always kept: if one of them is damaged, the other can still be used. */
 const snapshotsMin = 2;

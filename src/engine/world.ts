@@ -2,9 +2,10 @@
  * The environment of the engine: clock, random number source and log. A live node, the simulator and replay differ
  * only in this.
  */
-import type { EventLog } from '../log/log.ts';
+
 import type { Clock, RandomSource } from '../platform/clock.ts';
-import type { QueryMix } from '../projections/query-mix.ts';
+import type { QueryMix } from '../projections/clients/query-mix.ts';
+import type { EventLog } from './log/log.ts';
 
 export interface World {
   readonly clock: Clock;

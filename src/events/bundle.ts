@@ -7,8 +7,8 @@
  *     {"end":...}                   number of events and digest of the final state: without it, the file is incomplete
  */
 import { z } from 'zod';
-import { geoDatabaseFields } from './geo.ts';
-import { sha256, timestamp } from './values/scalars.ts';
+import { sha256, timestamp } from '../base/values/scalars.ts';
+import { geoDatabaseFields } from './clients/geo.ts';
 
 const count = z.int().nonnegative();
 

@@ -9,24 +9,24 @@
  */
 
 import { z } from 'zod';
-import { agentPinned, mark } from './agents.ts';
+import { address, agentName, network, serviceName, sha256, timestamp } from '../base/values/scalars.ts';
+import { agentPinned, mark } from './agents/agents.ts';
+import { claimedBackend, claims, labelsChanged } from './agents/heartbeats.ts';
+import { geoDatabaseFields, mappingFields } from './clients/geo.ts';
+import { domainChanged, recordChange, regionChanged } from './configuration/runtime-changes.ts';
 import { defineEvent } from './define-event.ts';
-import { dnsNameFields } from './dns-names.ts';
-import { drainMeasured } from './drain-decay.ts';
 import { actor } from './envelope-parts.ts';
 import { firstCheckpoint } from './first-release.ts';
-import { geoDatabaseFields, mappingFields } from './geo.ts';
-import { validationRecorded, voteRecorded } from './health.ts';
-import { claimedBackend, claims, labelsChanged } from './heartbeats.ts';
-import { intentChange } from './intent.ts';
-import { keyParts, keyStages } from './keys.ts';
-import { leaseGained, monitorChecked, monitorDefined, monitorPaused } from './monitors.ts';
-import { overrideSet } from './overrides.ts';
-import { domainChanged, recordChange, regionChanged } from './runtime-changes.ts';
-import { serverRegistered } from './servers.ts';
+import { validationRecorded, voteRecorded } from './health/health.ts';
+import { intentChange } from './intent/intent.ts';
+import { keyParts, keyStages } from './keys/keys.ts';
+import { leaseGained, monitorChecked, monitorDefined, monitorPaused } from './monitors/monitors.ts';
+import { overrideSet } from './overrides/overrides.ts';
+import { dnsNameFields } from './servers/dns-names.ts';
+import { serverRegistered } from './servers/servers.ts';
 import { configuration } from './settings/configuration.ts';
-import { abortFields, drainFields, shiftFields } from './traffic-moves.ts';
-import { address, agentName, network, serviceName, sha256, timestamp } from './values/scalars.ts';
+import { drainMeasured } from './traffic-moves/drain-decay.ts';
+import { abortFields, drainFields, shiftFields } from './traffic-moves/traffic-moves.ts';
 
 const position = z.int().positive();
 const eventPosition = z.strictObject({ position, at: timestamp });

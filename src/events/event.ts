@@ -13,22 +13,28 @@ import {
   agentRevoked,
   agentRotated,
   agentUncordoned,
-} from './agents.ts';
+} from './agents/agents.ts';
+import { containerRestarted, drainEnded, drainStarted, heartbeatReceived, labelsChanged } from './agents/heartbeats.ts';
 import { logCheckpoint } from './checkpoint.ts';
-import { configurationApplied } from './configuration.ts';
+import { geoDatabaseLoaded, geoMappingRemoved, geoMappingSet } from './clients/geo.ts';
+import { latencyReported } from './clients/latency.ts';
+import { configurationApplied } from './configuration/configuration.ts';
+import { domainDiscovered, domainRemoved } from './configuration/domains.ts';
+import {
+  configurationChanged,
+  domainChanged,
+  domainReset,
+  domainSuspended,
+  regionChanged,
+  regionReset,
+  regionSuspended,
+} from './configuration/runtime-changes.ts';
 import type { EventDefinition } from './define-event.ts';
-import { dnsNameResolved } from './dns-names.ts';
-import { domainDiscovered, domainRemoved } from './domains.ts';
-import { drainMeasured } from './drain-decay.ts';
 import type { Actor, IdempotencyKey } from './envelope-parts.ts';
-import { exportGap } from './exports.ts';
-import { geoDatabaseLoaded, geoMappingRemoved, geoMappingSet } from './geo.ts';
-import { gossipKeyRotated } from './gossip-keys.ts';
-import { validationRecorded, voteRecorded } from './health.ts';
-import { containerRestarted, drainEnded, drainStarted, heartbeatReceived, labelsChanged } from './heartbeats.ts';
-import { intentChanged, intentMerged } from './intent.ts';
-import { keyGenerated, keyImported, keyRefused, keyRemoved, keyStageEntered } from './keys.ts';
-import { latencyReported } from './latency.ts';
+import { validationRecorded, voteRecorded } from './health/health.ts';
+import { intentChanged, intentMerged } from './intent/intent.ts';
+import { gossipKeyRotated } from './keys/gossip-keys.ts';
+import { keyGenerated, keyImported, keyRefused, keyRemoved, keyStageEntered } from './keys/keys.ts';
 import {
   leaseGained,
   leaseLost,
@@ -39,24 +45,18 @@ import {
   monitorPaused,
   monitorRemoved,
   monitorResumed,
-} from './monitors.ts';
-import { clockStepped, logGap, nodeAttested, nodeStalled, nodeStarted, nodeStopped, primariesRecorded } from './node.ts';
-import { overrideCleared, overrideSet } from './overrides.ts';
-import { recordsPublished } from './publishers.ts';
-import {
-  configurationChanged,
-  domainChanged,
-  domainReset,
-  domainSuspended,
-  regionChanged,
-  regionReset,
-  regionSuspended,
-} from './runtime-changes.ts';
-import { serverDeregistered, serverRegistered, serverUpdated } from './servers.ts';
-import { regionDrained, regionUndrained, shiftAborted, shiftEnded, shiftStarted } from './traffic-moves.ts';
+} from './monitors/monitors.ts';
+import { exportGap } from './node/exports.ts';
+import { clockStepped, logGap, nodeAttested, nodeStalled, nodeStarted, nodeStopped, primariesRecorded } from './node/node.ts';
+import { recordsPublished } from './node/publishers.ts';
+import { overrideCleared, overrideSet } from './overrides/overrides.ts';
+import { dnsNameResolved } from './servers/dns-names.ts';
+import { serverDeregistered, serverRegistered, serverUpdated } from './servers/servers.ts';
+import { drainMeasured } from './traffic-moves/drain-decay.ts';
+import { regionDrained, regionUndrained, shiftAborted, shiftEnded, shiftStarted } from './traffic-moves/traffic-moves.ts';
 
 export { type Actor, actor, type IdempotencyKey, idempotencyKey } from './envelope-parts.ts';
-export type { Vote } from './health.ts';
+export type { Vote } from './health/health.ts';
 
 /** How a node treats the events of one type. */
 interface Treatment extends EventDefinition {

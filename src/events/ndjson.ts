@@ -4,10 +4,10 @@
  * Parsing never throws, because a line may have any origin: it returns the content of the line or an error message.
  */
 import { z } from 'zod';
+import { sha256, timestamp } from '../base/values/scalars.ts';
 import { type BundleEnd, type BundleHeader, bundleEnd, bundleHeader } from './bundle.ts';
 import { actor, catalogue, type Envelope, type Event, idempotencyKey } from './event.ts';
 import { type QuickCheck, quickCheck } from './quick-check.ts';
-import { sha256, timestamp } from './values/scalars.ts';
 import { type EventVersion, earlierLayoutOf, openCatalogue, type Versions } from './versions.ts';
 
 /** Maximum number of characters in one line: the configuration or state of a node with some hundred thousand names. */

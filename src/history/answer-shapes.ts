@@ -3,12 +3,12 @@
  * validated.
  */
 import { z } from 'zod';
-import { formatTime } from '../events/format-time.ts';
-import { families } from '../projections/address-family.ts';
-import { answeringBeyondLimit, type FamilyAnswer, type ServiceAnswer, tiers } from '../projections/answers.ts';
-import { regionAnswersOf, shownFamilies } from '../projections/client-answers.ts';
-import { type EffectiveStatus, healthStatuses, statusSources } from '../projections/effective-status.ts';
+import { formatTime } from '../base/format-time.ts';
+import { families } from '../projections/answers/address-family.ts';
+import { answeringBeyondLimit, type FamilyAnswer, type ServiceAnswer, tiers } from '../projections/answers/answers.ts';
+import { regionAnswersOf, shownFamilies } from '../projections/answers/client-answers.ts';
 import { type AnswerSet, answerAddressesMax } from '../projections/routing/answer-variants.ts';
+import { type EffectiveStatus, healthStatuses, statusSources } from '../projections/servers/effective-status.ts';
 
 /** A timestamp, RFC 3339 in UTC. */
 export const timestamp = z.iso.datetime({ precision: 3 });

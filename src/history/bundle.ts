@@ -1,7 +1,8 @@
 /** Opens a bundle, or an NDJSON export, without a file system: the dashboard reads the file that a user selects, or that a page contains. */
+
+import { type EventLines, eventLines } from '../engine/log/event-lines.ts';
+import type { LogStart } from '../engine/log/log.ts';
 import type { BundleHeader } from '../events/bundle.ts';
-import { type EventLines, eventLines } from '../log/event-lines.ts';
-import type { LogStart } from '../log/log.ts';
 
 export interface Bundle extends EventLines {
   /** Undefined: the file is an export. */

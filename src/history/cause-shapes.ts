@@ -1,6 +1,6 @@
 /** Causes as JSON, for the API. */
 import { z } from 'zod';
-import { formatTime } from '../events/format-time.ts';
+import { formatTime } from '../base/format-time.ts';
 import { type Cause, causeEvents, namesMax } from '../projections/causes/causes.ts';
 import { causeKinds } from '../projections/causes/factors.ts';
 import { timestamp } from './answer-shapes.ts';

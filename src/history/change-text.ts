@@ -1,5 +1,5 @@
 /** Changes of operators in words, for the command line and the dashboard. The texts contain those of users, unescaped. */
-import { durationText } from '../events/values/duration.ts';
+import { durationText } from '../base/values/duration.ts';
 import { recordsText } from './record-text.ts';
 
 export interface ShownConfirmation {
@@ -31,7 +31,7 @@ export function confirmationText({ node, status, reason }: ShownConfirmation): s
   return `${status} on ${node}${reason === undefined ? '' : ` (${reason})`}`;
 }
 
-/** As the API returns it. `commands/intent-values.ts` describes the values. */
+/** As the API returns it. `commands/intent/intent-values.ts` describes the values. */
 export interface ShownEntry {
   readonly section: string;
   readonly name: string;

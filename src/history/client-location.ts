@@ -1,14 +1,14 @@
 /** The region of a client address, and what assigns it: a network, a place or the default. */
 import ipaddr from 'ipaddr.js';
 import { z } from 'zod';
+import { type AddressBits, addressBits, networkText } from '../base/network-bits.ts';
+import { canonicalAddress, canonicalNetwork } from '../base/values/scalars.ts';
 import { type ClientAddress, type ClientLocation, locateClient as locateQuery } from '../dns/authority/client-address.ts';
-import { canonicalAddress, canonicalNetwork } from '../events/values/scalars.ts';
-import { placeOf } from '../geography/databases.ts';
-import type { Geography } from '../geography/geography.ts';
-import { type Assignment, type Place, placeAssigner } from '../projections/client-places.ts';
+import { placeOf } from '../dns/geography/databases.ts';
+import type { Geography } from '../dns/geography/geography.ts';
+import { type Assignment, type Place, placeAssigner } from '../projections/clients/client-places.ts';
+import { clientRegionsOf, mappingFor } from '../projections/clients/geo-mappings.ts';
 import { clientLatencyOf } from '../projections/explain/client-latency.ts';
-import { clientRegionsOf, mappingFor } from '../projections/geo-mappings.ts';
-import { type AddressBits, addressBits, networkText } from '../projections/network-bits.ts';
 import type { State } from '../projections/state.ts';
 
 export const clientLocationSchema = z.strictObject({

@@ -3,14 +3,15 @@
  * answer. Tested with generated logs. Rare exceptions are an agent's claim that a drain hides, and votes without a majority that began the
  * minute after which this overwatch decides alone.
  */
-import type { ServiceAnswer } from '../projections/answers.ts';
-import { isValidationEnabled } from '../projections/checks.ts';
-import { claimOn } from '../projections/claims.ts';
-import { observedStatusOf } from '../projections/effective-status.ts';
-import { healthOf } from '../projections/health.ts';
-import type { Server } from '../projections/registry.ts';
+
+import { claimOn } from '../projections/agents/claims.ts';
+import type { ServiceAnswer } from '../projections/answers/answers.ts';
+import { isValidationEnabled } from '../projections/health/checks.ts';
+import { healthOf } from '../projections/health/health.ts';
+import { isPassing, withVotedChecks } from '../projections/health/votes.ts';
+import { observedStatusOf } from '../projections/servers/effective-status.ts';
+import type { Server } from '../projections/servers/registry.ts';
 import type { State } from '../projections/state.ts';
-import { isPassing, withVotedChecks } from '../projections/votes.ts';
 
 /** In the order of the log. */
 export function decidingEvents(state: State, { candidates }: ServiceAnswer): number[] {

@@ -3,15 +3,15 @@
  * a check that was repeated with the same result is no difference.
  */
 import { z } from 'zod';
-import { formatTime } from '../events/format-time.ts';
+import { formatTime } from '../base/format-time.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
-import { agentStatuses, agentStatusOf } from '../projections/agent-status.ts';
-import { answerOf } from '../projections/answers.ts';
-import { servicesOf } from '../projections/configuration.ts';
-import { effectiveStatusOf, healthStatuses, statusSources } from '../projections/effective-status.ts';
-import { endpointText, targetText } from '../projections/endpoint.ts';
+import { agentStatuses, agentStatusOf } from '../projections/agents/agent-status.ts';
+import { answerOf } from '../projections/answers/answers.ts';
+import { servicesOf } from '../projections/configuration/configuration.ts';
 import { shown } from '../projections/explain/timeline.ts';
-import { allServers } from '../projections/registry.ts';
+import { effectiveStatusOf, healthStatuses, statusSources } from '../projections/servers/effective-status.ts';
+import { endpointText, targetText } from '../projections/servers/endpoint.ts';
+import { allServers } from '../projections/servers/registry.ts';
 import type { State } from '../projections/state.ts';
 import { shownAnswerSchema, timestamp } from './answer-shapes.ts';
 import { notRunningField } from './not-running.ts';

@@ -3,25 +3,25 @@
  * or excluded. The API, the command line and the dashboard show this explanation.
  */
 import { z } from 'zod';
+import { formatTime } from '../base/format-time.ts';
+import { canonicalNetwork } from '../base/values/scalars.ts';
 import { answerSetFor } from '../dns/authority/client-answer-set.ts';
-import { formatTime } from '../events/format-time.ts';
+import { identityOfAll } from '../dns/geography/databases.ts';
+import type { Geography } from '../dns/geography/geography.ts';
 import type { Domain } from '../events/settings/domains.ts';
-import { canonicalNetwork } from '../events/values/scalars.ts';
-import { identityOfAll } from '../geography/databases.ts';
-import type { Geography } from '../geography/geography.ts';
-import { type Family, families } from '../projections/address-family.ts';
-import { answerOf, type Candidate, type ServiceAnswer } from '../projections/answers.ts';
-import { inactiveRegionsOf, unavailableRegionsOf } from '../projections/client-answers.ts';
-import { clientViewFor } from '../projections/client-views.ts';
-import type { ActiveConfiguration } from '../projections/configuration.ts';
-import { dnsAnswerOf } from '../projections/dns-answer.ts';
+import { type Family, families } from '../projections/answers/address-family.ts';
+import { answerOf, type Candidate, type ServiceAnswer } from '../projections/answers/answers.ts';
+import { inactiveRegionsOf, unavailableRegionsOf } from '../projections/answers/client-answers.ts';
+import { dnsAnswerOf } from '../projections/answers/dns-answer.ts';
+import { answerKeptSeconds } from '../projections/answers/record-ttls.ts';
+import { clientViewFor } from '../projections/clients/client-views.ts';
+import { clientRegionsOf } from '../projections/clients/geo-mappings.ts';
+import type { ActiveConfiguration } from '../projections/configuration/configuration.ts';
 import { explainCandidate, isSelected, isStandby } from '../projections/explain/candidates.ts';
 import { explainClientAnswer } from '../projections/explain/client-answer.ts';
 import { clientLatencyOf } from '../projections/explain/client-latency.ts';
 import { explainStages, routingStages } from '../projections/explain/routing-stages.ts';
 import { claimedStatuses, overruledClaimOf } from '../projections/explain/statuses.ts';
-import { clientRegionsOf } from '../projections/geo-mappings.ts';
-import { answerKeptSeconds } from '../projections/record-ttls.ts';
 import { type AnswerSet, type AnswerVariant, contentsOf, variantAt } from '../projections/routing/answer-variants.ts';
 import { variantForClient } from '../projections/routing/sticky.ts';
 import type { State } from '../projections/state.ts';

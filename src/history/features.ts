@@ -1,6 +1,6 @@
 /** Which optional parts of the product an overwatch uses, so that the dashboard offers no empty page. */
 import { z } from 'zod';
-import { membersOf } from '../projections/peers.ts';
+import { membersOf } from '../projections/intent/peers.ts';
 import type { State } from '../projections/state.ts';
 
 export const featuresSchema = z.strictObject({

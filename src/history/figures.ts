@@ -3,10 +3,10 @@
  * the next event that a running node records is then its start, as in `not-running.ts`.
  */
 import { z } from 'zod';
-import { formatTime } from '../events/format-time.ts';
-import { effectiveStatusOf } from '../projections/effective-status.ts';
+import { formatTime } from '../base/format-time.ts';
 import { advance, evolve, provesRunning } from '../projections/evolve.ts';
-import { allServers } from '../projections/registry.ts';
+import { effectiveStatusOf } from '../projections/servers/effective-status.ts';
+import { allServers } from '../projections/servers/registry.ts';
 import type { State } from '../projections/state.ts';
 import { timestamp } from './answer-shapes.ts';
 import { type PastStateOptions, type StateSource, stateAt } from './past-state.ts';

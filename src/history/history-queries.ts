@@ -1,23 +1,24 @@
 /** Questions about any moment of a log, answered from its events. The API and the command line ask the same ones. */
-import type { Databases } from '../geography/databases.ts';
-import { createGeography } from '../geography/geography.ts';
+
+import { runSteps } from '../base/steps.ts';
+import type { Databases } from '../dns/geography/databases.ts';
+import { createGeography } from '../dns/geography/geography.ts';
 import { causesOf } from '../projections/causes/causes.ts';
 import type { State } from '../projections/state.ts';
-import { runSteps } from '../projections/steps.ts';
-import { type AvailabilityRecord, recordBetween } from './availability-record.ts';
+import { type AvailabilityRecord, recordBetween } from './availability/availability-record.ts';
 import { type ComparedState, comparedStateOf, type Differences, differencesBetween } from './differences.ts';
 import { type ExplainedClient, type Explanation, explainService } from './explanation.ts';
 import { figuresBetween, type PastFigures } from './figures.ts';
-import type { Moment } from './moment.ts';
+import type { Moment } from './moments/moment.ts';
 import { notRunningAt } from './not-running.ts';
 import { type Overview, type OverviewOptions, overviewOf } from './overview.ts';
 import { type StateSource, stateAt } from './past-state.ts';
 import { type PastTimeline, type TimelineOptions, timelineBetween } from './past-timeline.ts';
-import { policyOf, type Settings } from './policy-settings.ts';
 import { type RecomputedOptions, recomputedAt } from './recomputed.ts';
 import { type RegionSummaries, regionSummariesOf } from './region-summaries.ts';
-import { whatIf } from './what-if.ts';
-import { encodeWhatIf, type WhatIfResult } from './what-if-result.ts';
+import { policyOf, type Settings } from './what-if/policy-settings.ts';
+import { whatIf } from './what-if/what-if.ts';
+import { encodeWhatIf, type WhatIfResult } from './what-if/what-if-result.ts';
 
 /** All reject with `log-dropped` if the events of a moment were deleted. */
 export interface HistoryQueries {

@@ -2,17 +2,17 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { parentPort, workerData } from 'node:worker_threads';
+import type { Databases } from '../dns/geography/databases.ts';
+import { codec } from '../engine/log/batch-codec.ts';
+import { LogError, type StoredLog } from '../engine/log/log.ts';
+import { unpack } from '../engine/log/packed-records.ts';
+import { openStoredLog } from '../engine/log/stored-log.ts';
 import { openSnapshotFolder } from '../engine/snapshots.ts';
-import type { Databases } from '../geography/databases.ts';
-import { codec } from '../log/batch-codec.ts';
-import { LogError, type StoredLog } from '../log/log.ts';
-import { unpack } from '../log/packed-records.ts';
-import { openStoredLog } from '../log/stored-log.ts';
 import { version } from '../platform/version.ts';
 import { createHistoryQueries, type HistoryQueries } from './history-queries.ts';
 import { nearestSnapshot } from './nearest-snapshot.ts';
 import type { HistoryRequest, SnapshotPlace, ThreadMessage, ThreadReply } from './open-history.ts';
-import { SettingError } from './policy-settings.ts';
+import { SettingError } from './what-if/policy-settings.ts';
 
 assert(parentPort !== null, 'runs only as a worker thread');
 const port = parentPort;

@@ -1,7 +1,8 @@
 /** The newest snapshot before a moment, for `stateAt`. */
+
+import type { EventLog } from '../engine/log/log.ts';
 import type { SnapshotFolder } from '../engine/snapshots.ts';
-import type { EventLog } from '../log/log.ts';
-import { isAfter } from './moment.ts';
+import { isAfter } from './moments/moment.ts';
 import type { PastStateOptions } from './past-state.ts';
 
 export function nearestSnapshot(snapshots: SnapshotFolder, log: EventLog): NonNullable<PastStateOptions['restore']> {

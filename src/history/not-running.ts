@@ -3,8 +3,8 @@
  * After a crash, the exact end is unknown, and the time of the last event is used.
  */
 import { z } from 'zod';
-import { formatTime } from '../events/format-time.ts';
-import type { EventSource } from '../log/log.ts';
+import { formatTime } from '../base/format-time.ts';
+import type { EventSource } from '../engine/log/log.ts';
 import { provesRunning } from '../projections/evolve.ts';
 import type { State } from '../projections/state.ts';
 import { timestamp } from './answer-shapes.ts';

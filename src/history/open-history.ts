@@ -12,12 +12,12 @@
  */
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
-import type { Databases } from '../geography/databases.ts';
-import { deletedEvents, type EventLog, LogError, type LogErrorCode, type StoredLog } from '../log/log.ts';
-import { type PackedRecord, pack } from '../log/packed-records.ts';
+import type { Databases } from '../dns/geography/databases.ts';
+import { deletedEvents, type EventLog, LogError, type LogErrorCode, type StoredLog } from '../engine/log/log.ts';
+import { type PackedRecord, pack } from '../engine/log/packed-records.ts';
 import { workerUrl } from '../platform/worker-url.ts';
 import type { HistoryQueries } from './history-queries.ts';
-import { SettingError } from './policy-settings.ts';
+import { SettingError } from './what-if/policy-settings.ts';
 
 /** A state of 100,000 names takes some hundred megabytes. */
 const memoryMebibytes = 2_048;

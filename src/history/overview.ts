@@ -3,19 +3,19 @@
  * command `opengslb state` and the dashboard show it.
  */
 import { z } from 'zod';
-import { formatTime } from '../events/format-time.ts';
-import { agentStatuses, agentStatusOf } from '../projections/agent-status.ts';
-import { answerOf, type ServiceAnswer } from '../projections/answers.ts';
+import { formatTime } from '../base/format-time.ts';
+import { runSteps } from '../base/steps.ts';
+import { agentStatuses, agentStatusOf } from '../projections/agents/agent-status.ts';
+import { answerOf, type ServiceAnswer } from '../projections/answers/answers.ts';
+import { dnsAnswerOf } from '../projections/answers/dns-answer.ts';
 import { type Cause, type Causes, causesOf, namesMax } from '../projections/causes/causes.ts';
 import { groupsOf } from '../projections/causes/failed-servers.ts';
-import { servicesOf } from '../projections/configuration.ts';
-import { dnsAnswerOf } from '../projections/dns-answer.ts';
+import { servicesOf } from '../projections/configuration/configuration.ts';
+import { suspendedChanges } from '../projections/configuration/runtime-changes.ts';
 import { isSelected } from '../projections/explain/candidates.ts';
-import { originOfOverride } from '../projections/override-origin.ts';
-import { serversOf } from '../projections/registry.ts';
-import { suspendedChanges } from '../projections/runtime-changes.ts';
+import { originOfOverride } from '../projections/overrides/override-origin.ts';
+import { serversOf } from '../projections/servers/registry.ts';
 import type { State } from '../projections/state.ts';
-import { runSteps } from '../projections/steps.ts';
 import { encodeFamilies, encodeStatus, familiesSchema, statusSchema, timestamp } from './answer-shapes.ts';
 import { causeSchema, encodeCause } from './cause-shapes.ts';
 import { notRunningField } from './not-running.ts';

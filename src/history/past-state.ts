@@ -6,11 +6,12 @@
  *     a time                           all up to it            that time, with the deadlines that expired until then
  *     a time after the end of the log  all                     that of the last event; of a running node: that time
  */
+
+import { deletedEvents, type EventLog, type EventSource } from '../engine/log/log.ts';
 import type { Event } from '../events/event.ts';
-import { deletedEvents, type EventLog, type EventSource } from '../log/log.ts';
 import { advance, evolve } from '../projections/evolve.ts';
 import { initialState, type State } from '../projections/state.ts';
-import { isAfter, type Moment, momentName } from './moment.ts';
+import { isAfter, type Moment, momentName } from './moments/moment.ts';
 
 export interface PastStateOptions {
   /** The state of a snapshot at or before the moment. Default: none, so that all events are applied. */

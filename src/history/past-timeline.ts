@@ -3,9 +3,9 @@
  * of the node. The state at the beginning is that of the log, so the first change is compared with the answer that clients received before.
  */
 import { z } from 'zod';
+import { formatTime } from '../base/format-time.ts';
+import { durationText } from '../base/values/duration.ts';
 import { type Event, serviceOf } from '../events/event.ts';
-import { formatTime } from '../events/format-time.ts';
-import { durationText } from '../events/values/duration.ts';
 import { advanceOnce, evolve } from '../projections/evolve.ts';
 import { describeEvent } from '../projections/explain/events.ts';
 import {
@@ -18,7 +18,7 @@ import {
 } from '../projections/explain/timeline.ts';
 import { shownAnswerSchema, timestamp } from './answer-shapes.ts';
 import { type ChangeGroups, changeGroups, groupOf } from './change-groups.ts';
-import { isAfter, type Moment } from './moment.ts';
+import { isAfter, type Moment } from './moments/moment.ts';
 import { notRunningAt, notRunningField } from './not-running.ts';
 import { type StateSource, stateAt } from './past-state.ts';
 import { encodePeriods, periodStartOf, type RecomputedOptions, recomputedBetween, recomputedPeriodsSchema } from './recomputed.ts';

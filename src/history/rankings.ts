@@ -2,11 +2,12 @@
  * How bad the problems of each service are. The overview needs that of all services to count and order them, but few of their answers.
  * A node keeps the rankings until a service changes, so that a request computes only the answers that it lists.
  */
-import { answerOf, type ServiceAnswer } from '../projections/answers.ts';
-import { activeFallbackOf, shownFamilies, unavailableRegionsOf } from '../projections/client-answers.ts';
-import { servicesOf } from '../projections/configuration.ts';
+
+import type { Steps } from '../base/steps.ts';
+import { answerOf, type ServiceAnswer } from '../projections/answers/answers.ts';
+import { activeFallbackOf, shownFamilies, unavailableRegionsOf } from '../projections/answers/client-answers.ts';
+import { servicesOf } from '../projections/configuration/configuration.ts';
 import type { State } from '../projections/state.ts';
-import type { Steps } from '../projections/steps.ts';
 import { moveProblems, problemsOf, type ServiceProblem } from './service-problems.ts';
 import { onlyRepeatDrains, severities } from './severities.ts';
 

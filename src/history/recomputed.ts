@@ -1,12 +1,18 @@
 /**
  * Whether answers of the past are recomputed: this release derives other ones from the events than the node recorded at the time. The
- * rules are in `projections/recorded-answers.ts`. The comparison reads the period again, so it is skipped if this version gave the answers
+ * rules are in `projections/node/recorded-answers.ts`. The comparison reads the period again, so it is skipped if this version gave the answers
  * and the last digest does not contradict that.
  */
 import { z } from 'zod';
-import { formatTime } from '../events/format-time.ts';
+import { formatTime } from '../base/format-time.ts';
 import { evolve } from '../projections/evolve.ts';
-import { beginComparison, compareRecorded, digestDelayMsMax, hasAnswers, type RecomputedPeriod } from '../projections/recorded-answers.ts';
+import {
+  beginComparison,
+  compareRecorded,
+  digestDelayMsMax,
+  hasAnswers,
+  type RecomputedPeriod,
+} from '../projections/node/recorded-answers.ts';
 import { initialState, type State } from '../projections/state.ts';
 import { timestamp } from './answer-shapes.ts';
 import { type PastStateOptions, type StateSource, stateAt } from './past-state.ts';

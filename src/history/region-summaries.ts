@@ -13,14 +13,14 @@
  *     otherwise                                   none                  unknown
  */
 import { z } from 'zod';
-import { formatTime } from '../events/format-time.ts';
+import { formatTime } from '../base/format-time.ts';
+import type { Steps } from '../base/steps.ts';
 import type { Causes } from '../projections/causes/causes.ts';
-import { type EffectiveStatus, effectiveStatusOf, healthStatuses } from '../projections/effective-status.ts';
-import { getOrCreate } from '../projections/endpoint.ts';
-import { serversOf } from '../projections/registry.ts';
+import { type EffectiveStatus, effectiveStatusOf, healthStatuses } from '../projections/servers/effective-status.ts';
+import { getOrCreate } from '../projections/servers/endpoint.ts';
+import { serversOf } from '../projections/servers/registry.ts';
 import type { State } from '../projections/state.ts';
-import type { Steps } from '../projections/steps.ts';
-import { allServices, drainOn, keptShare, type RegionDrain } from '../projections/traffic-moves.ts';
+import { allServices, drainOn, keptShare, type RegionDrain } from '../projections/traffic-moves/traffic-moves.ts';
 import { timestamp } from './answer-shapes.ts';
 import { causeSchema, encodeCause } from './cause-shapes.ts';
 import { notRunningField } from './not-running.ts';

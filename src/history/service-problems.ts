@@ -12,15 +12,15 @@
  *     notice     a shift, or a gradual drain or return, moves clients
  *     notice     a person, a tool or an agent took a server out, or an override keeps it in
  */
-import { type Candidate, isFailing, type ServiceAnswer, type Tier } from '../projections/answers.ts';
+import { type Candidate, isFailing, type ServiceAnswer, type Tier } from '../projections/answers/answers.ts';
+import { activeFallbackOf, inactiveRegionsOf, shownFamilies, unavailableRegionsOf } from '../projections/answers/client-answers.ts';
 import { isManual } from '../projections/causes/failed-servers.ts';
-import { activeFallbackOf, inactiveRegionsOf, shownFamilies, unavailableRegionsOf } from '../projections/client-answers.ts';
-import type { EffectiveStatus } from '../projections/effective-status.ts';
-import { endpointText, getOrCreate } from '../projections/endpoint.ts';
 import { isSelected } from '../projections/explain/candidates.ts';
 import { shiftTargetText } from '../projections/explain/traffic-moves.ts';
+import type { EffectiveStatus } from '../projections/servers/effective-status.ts';
+import { endpointText, getOrCreate } from '../projections/servers/endpoint.ts';
 import type { State } from '../projections/state.ts';
-import { drainOn, keptSharesOf, percentAt } from '../projections/traffic-moves.ts';
+import { drainOn, keptSharesOf, percentAt } from '../projections/traffic-moves/traffic-moves.ts';
 import type { Severity } from './severities.ts';
 
 export interface ServiceProblem {

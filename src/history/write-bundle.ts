@@ -6,24 +6,24 @@
  *     complete    as they were written    verifiable                 the same as that of the log at this position
  *     redacted    with pseudonyms         none                       its own
  */
-import { ProgramError } from '../errors/program-error.ts';
+import { ProgramError } from '../base/program-error.ts';
+import type { Batch, EventLog, StoredBatch } from '../engine/log/log.ts';
+import { createRedactor } from '../engine/log/redact.ts';
 import { logCheckpoint } from '../events/checkpoint.ts';
 import type { Envelope, Event, EventOf } from '../events/event.ts';
 import { batchLine, eventToLine, readStoredLine, upcast } from '../events/ndjson.ts';
-import type { Batch, EventLog, StoredBatch } from '../log/log.ts';
-import { createRedactor } from '../log/redact.ts';
 import { checkpointOf } from '../projections/checkpoint.ts';
 import { digestInSteps } from '../projections/digest.ts';
 import { evolve } from '../projections/evolve.ts';
 import { initialState, type State } from '../projections/state.ts';
-import { isAfter, type Moment, newestMoment } from './moment.ts';
+import { isAfter, type Moment, newestMoment } from './moments/moment.ts';
 import { type PastStateOptions, type StateSource, stateAt } from './past-state.ts';
 
 export interface BundleOptions extends PastStateOptions {
   /** The first and last moment. Batches are never divided. Default: the whole log. */
   readonly from?: Moment | undefined;
   readonly to?: Moment | undefined;
-  /** Replaces names, addresses, keys and free text by pseudonyms (`log/redact.ts`). */
+  /** Replaces names, addresses, keys and free text by pseudonyms (`engine/log/redact.ts`). */
   readonly redact: boolean;
   /** The version of this program. */
   readonly version: string;

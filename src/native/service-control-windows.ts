@@ -4,7 +4,7 @@
  * https://learn.microsoft.com/windows/win32/services/service-programs
  */
 import koffi from 'koffi';
-import { ProgramError } from '../errors/program-error.ts';
+import { ProgramError } from '../base/program-error.ts';
 import { callInThread } from './call-in-thread.ts';
 
 const library = koffi.load('advapi32.dll');

@@ -1,13 +1,14 @@
 /** The first commands of every start, also in a simulation. */
+
+import { CodedError } from '../base/program-error.ts';
 import type { CommandEnvelope } from '../commands/command.ts';
 import { isRejection } from '../commands/command.ts';
-import { logReplaced, replacedIn } from '../configuration/reload.ts';
 import type { Engine } from '../engine/engine.ts';
-import { CodedError } from '../errors/program-error.ts';
 import type { Event } from '../events/event.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
+import { logReplaced, replacedIn } from '../inputs/configuration/reload.ts';
 import type { Logger } from '../platform/logger.ts';
-import { allServers } from '../projections/registry.ts';
+import { allServers } from '../projections/servers/registry.ts';
 import { reportExcludedServers } from './upgrade.ts';
 
 /** Applies the configuration, and records the start: required before any answer or check. `checkedDigest`: as in the command. */

@@ -1,13 +1,13 @@
 /** Reports late checks of an overwatch or a monitor node in the API and the metrics. */
 import { z } from 'zod';
 import { noQuery, routeSchema, viewerAccess } from '../api/http/shapes.ts';
-import type { Routes } from '../api/routes/route-context.ts';
+import type { Routes } from '../api/route-context.ts';
+import { durationText } from '../base/values/duration.ts';
 import type { Listener } from '../engine/engine.ts';
-import { durationText } from '../events/values/duration.ts';
-import { fileLimitRemedy } from '../health/capacity.ts';
-import { type Delay, lateMsMin, reportedMs } from '../health/lateness.ts';
 import { timestamp } from '../history/answer-shapes.ts';
-import { delayCauses, delayMetric } from '../metrics/check-delays.ts';
+import { fileLimitRemedy } from '../inputs/health/scheduling/capacity.ts';
+import { type Delay, lateMsMin, reportedMs } from '../inputs/health/scheduling/lateness.ts';
+import { delayCauses, delayMetric } from '../outputs/metrics/check-delays.ts';
 import type { Clock } from '../platform/clock.ts';
 import type { Node } from './node.ts';
 

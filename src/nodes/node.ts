@@ -3,14 +3,14 @@
  * registers its listeners, routes, metrics and work with it. A feature that needs another one takes it as an argument. `node-runner.ts`
  * implements this.
  */
-import type { Readiness, Routes } from '../api/routes/route-context.ts';
-import type { ActiveSecrets } from '../configuration/reload.ts';
+import type { Readiness, Routes } from '../api/route-context.ts';
 import type { RecentQueries } from '../dns/server/recent-queries.ts';
 import type { Engine, Listener } from '../engine/engine.ts';
 import type { World } from '../engine/world.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import type { SnapshotPlace } from '../history/open-history.ts';
-import type { RegisterMetrics } from '../metrics/metrics.ts';
+import type { ActiveSecrets } from '../inputs/configuration/reload.ts';
+import type { RegisterMetrics } from '../outputs/metrics/metrics.ts';
 import type { Closer } from '../platform/close-all.ts';
 import type { Logger } from '../platform/logger.ts';
 

@@ -3,15 +3,15 @@
  * its snapshots, retention and stall detection.
  */
 import { join } from 'node:path';
+import { formatTime } from '../base/format-time.ts';
 import { createRecentQueries, type RecentQueries } from '../dns/server/recent-queries.ts';
 import { createEngine, type Engine, type Listener } from '../engine/engine.ts';
+import type { EventLog } from '../engine/log/log.ts';
 import { createRetention } from '../engine/retention.ts';
 import { createSnapshotKeeper } from '../engine/snapshot-keeper.ts';
 import { openSnapshotFolder } from '../engine/snapshots.ts';
 import type { World } from '../engine/world.ts';
-import { formatTime } from '../events/format-time.ts';
 import type { SnapshotPlace } from '../history/open-history.ts';
-import type { EventLog } from '../log/log.ts';
 import { type ClockStep, detectStalls, systemClock } from '../platform/clock.ts';
 import type { Closer } from '../platform/close-all.ts';
 import type { Logger, Warn } from '../platform/logger.ts';

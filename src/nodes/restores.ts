@@ -1,6 +1,7 @@
 /** Lets a running node take over a backup that `opengslb restore` has staged: it stops, exchanges its data, and starts in the same process. */
 import { mkdirSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { describeError } from '../base/program-error.ts';
 import {
   applyRestore,
   changeState,
@@ -11,8 +12,7 @@ import {
   restoresIn,
   revertRestore,
   type StagedRestore,
-} from '../backup/staged-restore.ts';
-import { describeError } from '../errors/program-error.ts';
+} from '../engine/backup/staged-restore.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import type { Logger } from '../platform/logger.ts';
 

@@ -6,8 +6,8 @@ import type { AccessSettings } from '../api/http/authentication.ts';
 import { builtDashboard } from '../api/http/dashboard-pages.ts';
 import { listenApi } from '../api/http/server.ts';
 import { createRecentChanges } from '../api/stream/changes.ts';
-import type { ActiveSecrets } from '../configuration/reload.ts';
-import type { ActiveConfiguration } from '../projections/configuration.ts';
+import type { ActiveSecrets } from '../inputs/configuration/reload.ts';
+import type { ActiveConfiguration } from '../projections/configuration/configuration.ts';
 import type { State } from '../projections/state.ts';
 import type { Node } from './node.ts';
 

@@ -2,20 +2,21 @@
  * The first start after an upgrade. It keeps the primaries of a log of release 5d6005b, which recorded none, and reports what is different
  * now: answers, servers that the configuration no longer allows, and the words of the API.
  */
-import { serverNetworkProblem } from '../commands/server-networks.ts';
-import { compatibilityVariable, oldRelease } from '../compatibility/mode.ts';
+
+import { compatibilityVariable, oldRelease } from '../base/compatibility/mode.ts';
+import { serverNetworkProblem } from '../commands/servers/server-networks.ts';
+import type { EventLog } from '../engine/log/log.ts';
 import { createPublishedFold, type Listener } from '../engine/published-fold.ts';
 import type { NewEvent } from '../events/event.ts';
 import { firstCheckpoint, firstConfigurationApplied } from '../events/first-release.ts';
-import type { EventLog } from '../log/log.ts';
 import type { Logger } from '../platform/logger.ts';
-import type { Family } from '../projections/address-family.ts';
-import { answerOf } from '../projections/answers.ts';
-import { endpointText } from '../projections/endpoint.ts';
-import { delaysFailback, failBack } from '../projections/failover-state.ts';
-import { evolvePrimaries, primariesOf, type RecordedPrimary } from '../projections/primaries.ts';
-import { hasAnswers, mayBeFirstRelease } from '../projections/recorded-answers.ts';
-import { type Server, serverOf } from '../projections/registry.ts';
+import type { Family } from '../projections/answers/address-family.ts';
+import { answerOf } from '../projections/answers/answers.ts';
+import { delaysFailback, failBack } from '../projections/answers/failover-state.ts';
+import { evolvePrimaries, primariesOf, type RecordedPrimary } from '../projections/answers/primaries.ts';
+import { hasAnswers, mayBeFirstRelease } from '../projections/node/recorded-answers.ts';
+import { endpointText } from '../projections/servers/endpoint.ts';
+import { type Server, serverOf } from '../projections/servers/registry.ts';
 import { initialState, type State } from '../projections/state.ts';
 
 export interface UpgradeOptions {

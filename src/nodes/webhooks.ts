@@ -3,11 +3,11 @@ import { z } from 'zod';
 import { ApiError, shortened } from '../api/http/errors.ts';
 import type { Api } from '../api/http/server.ts';
 import { noQuery, operatorAccess, responses, routeSchema, viewerAccess } from '../api/http/shapes.ts';
-import { restoreSecrets, withSecrets } from '../configuration/secrets.ts';
 import { type Configuration, configuration } from '../events/settings/configuration.ts';
-import type { Exposition, Sample } from '../metrics/exposition.ts';
-import type { NotifiedWebhook, Notifier } from '../notifications/notifier.ts';
-import type { WebhookSettings } from '../notifications/webhook.ts';
+import { restoreSecrets, withSecrets } from '../inputs/configuration/secrets.ts';
+import type { Exposition, Sample } from '../outputs/metrics/exposition.ts';
+import type { NotifiedWebhook, Notifier } from '../outputs/notifications/notifier.ts';
+import type { WebhookSettings } from '../outputs/notifications/webhook.ts';
 import type { Node } from './node.ts';
 
 /** The webhooks of the active configuration, with their secrets. */

@@ -5,9 +5,9 @@
 import { createRequire } from 'node:module';
 import type { JSONPathEnvironment, JSONPathQuery } from 'json-p3';
 import type { RE2JS } from 're2js';
+import { type Condition, jsonEquals, parseCondition } from '../base/values/condition.ts';
 import type { ConditionSettings } from '../events/settings/conditions.ts';
 import { partLists } from '../events/settings/secret-paths.ts';
-import { type Condition, jsonEquals, parseCondition } from '../events/values/condition.ts';
 
 const require = createRequire(import.meta.url);
 

@@ -7,8 +7,8 @@ import type { Server as HttpServer } from 'node:http';
 import { isIP, type Server } from 'node:net';
 import { type NetworkInterfaceInfo, networkInterfaces } from 'node:os';
 import ipaddr from 'ipaddr.js';
-import { CodedError } from '../errors/program-error.ts';
-import { joinHostPort, splitHostPort } from '../events/values/host-port.ts';
+import { CodedError } from '../base/program-error.ts';
+import { joinHostPort, splitHostPort } from '../base/values/host-port.ts';
 import { errorCode } from './error-code.ts';
 
 export interface ListenAddress {

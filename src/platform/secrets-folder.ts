@@ -6,7 +6,7 @@
 import { randomBytes } from 'node:crypto';
 import { closeSync, constants, existsSync, fstatSync, lstatSync, openSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { CodedError } from '../errors/program-error.ts';
+import { CodedError } from '../base/program-error.ts';
 import { checkedMode, modeRemedy } from './file-modes.ts';
 import { makeSyncedFolder, replaceSynced } from './synced-files.ts';
 

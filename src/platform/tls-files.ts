@@ -5,7 +5,7 @@
 import { X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
-import { CodedError, describeError } from '../errors/program-error.ts';
+import { CodedError, describeError } from '../base/program-error.ts';
 
 export interface TlsFilePaths {
   readonly caPath?: string;

@@ -5,23 +5,23 @@
  */
 
 import type { DataOf, EventOf } from '../events/event.ts';
-import type { Liveness } from './agent-status.ts';
-import { type AgentClaimState, backendKey } from './claims.ts';
-import { activeConfigurationOf } from './configuration.ts';
-import { endpointText, getOrCreate } from './endpoint.ts';
-import { type BackendHealth, unknownReach } from './health.ts';
-import { allEntries, changesOf, mergeInto, noHistory } from './intent.ts';
-import type { ZoneKey } from './key-rotation.ts';
-import type { Tally } from './monitors.ts';
-import { type Override, overrideKey } from './overrides.ts';
+import type { Liveness } from './agents/agent-status.ts';
+import { type AgentClaimState, backendKey } from './agents/claims.ts';
+import { evolvePrimaries, primariesOf } from './answers/primaries.ts';
+import { noCachedRecords } from './answers/record-ttls.ts';
+import { activeConfigurationOf } from './configuration/configuration.ts';
+import { completeConfiguration, noChanges } from './configuration/runtime-changes.ts';
+import { type BackendHealth, unknownReach } from './health/health.ts';
+import { allEntries, changesOf, mergeInto, noHistory } from './intent/intent.ts';
+import type { ZoneKey } from './keys/key-rotation.ts';
+import type { Tally } from './monitors/monitors.ts';
+import { type Override, overrideKey } from './overrides/overrides.ts';
 import { setPendingDeadlines } from './pending-deadlines.ts';
-import { evolvePrimaries, primariesOf } from './primaries.ts';
-import { noCachedRecords } from './record-ttls.ts';
-import { allServers, registryOf, type Server } from './registry.ts';
 import { groupBy } from './routing/group-by.ts';
-import { completeConfiguration, noChanges } from './runtime-changes.ts';
+import { endpointText, getOrCreate } from './servers/endpoint.ts';
+import { allServers, registryOf, type Server } from './servers/registry.ts';
 import type { State } from './state.ts';
-import { allServices } from './traffic-moves.ts';
+import { allServices } from './traffic-moves/traffic-moves.ts';
 
 type Data = DataOf<'log.checkpoint'>;
 /** The position and time of the event, references to earlier events, and derived fields have no section. */

@@ -4,10 +4,10 @@
  */
 
 import { createHash, type Hash } from 'node:crypto';
-import { endpointText } from './endpoint.ts';
-import { allEntries, subjectKey } from './intent.ts';
-import { type Registry, type Server, serversOf } from './registry.ts';
-import { hasChanges } from './runtime-changes.ts';
+import { hasChanges } from './configuration/runtime-changes.ts';
+import { allEntries, subjectKey } from './intent/intent.ts';
+import { endpointText } from './servers/endpoint.ts';
+import { type Registry, type Server, serversOf } from './servers/registry.ts';
 import type { State } from './state.ts';
 
 /**

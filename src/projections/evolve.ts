@@ -5,23 +5,14 @@
  */
 
 import assert from 'node:assert/strict';
+import { assertNever } from '../base/assert-never.ts';
 import type { DataOf, Event, EventOf } from '../events/event.ts';
-import { familyOf } from './address-family.ts';
-import { evolveAgentDrain, forgetAgentDrain } from './agent-drains.ts';
-import { extendDuringStall } from './agent-status.ts';
-import { assertNever } from './assert-never.ts';
-import { evolveCheckpoint } from './checkpoint.ts';
-import { thresholdsOf } from './checks.ts';
-import { evolveRestarted, servicesOfAgent } from './claims.ts';
-import { type ActiveConfiguration, servicesChanged } from './configuration.ts';
-import { evolveLabels } from './container-labels.ts';
-import { isUnconfirmed } from './container-servers.ts';
-import { evolveCordons } from './cordons.ts';
-import { type Deadline, dueAt, takeDue } from './deadlines.ts';
-import { evolveDiscovered, removeConfigured, updateUse, withDiscovered } from './discovered-domains.ts';
-import { evolveDnsNames, removeUnusedNames } from './dns-names.ts';
-import { evolveMeasuredDrains, removeDrainsOfRemoved } from './drain-decay.ts';
-import { isUpWithoutAgent } from './effective-status.ts';
+import { evolveAgentDrain, forgetAgentDrain } from './agents/agent-drains.ts';
+import { extendDuringStall } from './agents/agent-status.ts';
+import { evolveRestarted, servicesOfAgent } from './agents/claims.ts';
+import { evolveLabels } from './agents/container-labels.ts';
+import { isUnconfirmed } from './agents/container-servers.ts';
+import { evolveCordons } from './agents/cordons.ts';
 import {
   evolveAgentLeft,
   evolveHeartbeats,
@@ -30,29 +21,38 @@ import {
   expireAgent,
   removePin,
   stepAgentWeight,
-} from './evolve-agents.ts';
-import { evolveIntent } from './evolve-intent.ts';
+} from './agents/evolve-agents.ts';
+import { familyOf } from './answers/address-family.ts';
+import { awaitsCheck, updateFailoverState } from './answers/failover-state.ts';
+import { updateLatencySelection } from './answers/latency-selection.ts';
+import { evolvePrimaries } from './answers/primaries.ts';
+import { cachedUntilAfter } from './answers/record-ttls.ts';
+import { evolveCheckpoint } from './checkpoint.ts';
+import { evolveGeoMappings, servicesByRegion } from './clients/geo-mappings.ts';
+import { applyConfigurationToLatencies, evolveLatencies, removeLatenciesOf } from './clients/latencies.ts';
+import { type ActiveConfiguration, servicesChanged } from './configuration/configuration.ts';
+import { evolveDiscovered, removeConfigured, updateUse, withDiscovered } from './configuration/discovered-domains.ts';
+import { type ConfigurationChange, configurationAfter } from './configuration/runtime-changes.ts';
+import { type Deadline, dueAt, takeDue } from './deadlines.ts';
 import { evolveExecutedCommands, removeExecutedCommand } from './executed-commands.ts';
-import { awaitsCheck, updateFailoverState } from './failover-state.ts';
-import { evolveFamilyChecks, evolveFamilyServices, hasFamily } from './family-failures.ts';
-import { evolveGeoMappings, servicesByRegion } from './geo-mappings.ts';
-import { evolveHealth, forgetHealth, healthOf } from './health.ts';
-import { supersedeEntries } from './intent-subjects.ts';
-import { evolveKeys, setKeyDeadlines } from './key-rotation.ts';
-import { applyConfigurationToLatencies, evolveLatencies, removeLatenciesOf } from './latencies.ts';
-import { updateLatencySelection } from './latency-selection.ts';
-import { evolveLeases } from './leases.ts';
-import { evolveMonitors } from './monitors.ts';
-import { endOverridesOfOthers, evolveOverrides, expireOverride } from './overrides.ts';
-import { evolvePrimaries } from './primaries.ts';
-import { cachedUntilAfter } from './record-ttls.ts';
-import { evolveRegistry, type Server, serverOf, serversOf } from './registry.ts';
-import { evolveFirstCheck, replaceInFailoverState } from './replaced-servers.ts';
-import { type ConfigurationChange, configurationAfter } from './runtime-changes.ts';
-import { evolveServerLatencies, forgetServerLatency, latencySettingsOf } from './server-latencies.ts';
+import { thresholdsOf } from './health/checks.ts';
+import { evolveFamilyChecks, evolveFamilyServices, hasFamily } from './health/family-failures.ts';
+import { evolveHealth, forgetHealth, healthOf } from './health/health.ts';
+import { evolveServerLatencies, forgetServerLatency, latencySettingsOf } from './health/server-latencies.ts';
+import { evolveVotes, hasVantagePoints } from './health/votes.ts';
+import { evolveIntent } from './intent/evolve-intent.ts';
+import { supersedeEntries } from './intent/intent-subjects.ts';
+import { evolveKeys, setKeyDeadlines } from './keys/key-rotation.ts';
+import { evolveMonitors } from './monitors/monitors.ts';
+import { evolveLeases } from './node/leases.ts';
+import { endOverridesOfOthers, evolveOverrides, expireOverride } from './overrides/overrides.ts';
+import { evolveDnsNames, removeUnusedNames } from './servers/dns-names.ts';
+import { isUpWithoutAgent } from './servers/effective-status.ts';
+import { evolveRegistry, type Server, serverOf, serversOf } from './servers/registry.ts';
+import { evolveFirstCheck, replaceInFailoverState } from './servers/replaced-servers.ts';
 import type { State } from './state.ts';
-import { evolveRegionDrains, evolveShifts, stepDrain, stepShift } from './traffic-moves.ts';
-import { evolveVotes, hasVantagePoints } from './votes.ts';
+import { evolveMeasuredDrains, removeDrainsOfRemoved } from './traffic-moves/drain-decay.ts';
+import { evolveRegionDrains, evolveShifts, stepDrain, stepShift } from './traffic-moves/traffic-moves.ts';
 
 type Target = Pick<DataOf<'override.set'>, 'service' | 'address' | 'port'>;
 

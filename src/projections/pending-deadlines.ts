@@ -1,8 +1,8 @@
 /** Recreates the deadlines from the projections, for a state that was restored from a snapshot or a checkpoint. */
 import { type DeadlineKind, deadlineKinds, forgetDeadlines, setDeadline } from './deadlines.ts';
-import { keyDueAt } from './key-rotation.ts';
+import { keyDueAt } from './keys/key-rotation.ts';
 import type { State } from './state.ts';
-import { allDrains, drainDueAt, drainName, shiftDueAt } from './traffic-moves.ts';
+import { allDrains, drainDueAt, drainName, shiftDueAt } from './traffic-moves/traffic-moves.ts';
 
 /** Cancels all earlier deadlines. */
 export function setPendingDeadlines(state: State): void {

@@ -1,19 +1,19 @@
 /** Previews the effect of events on answers, on a copy of the affected services. */
 
+import { assertNever } from '../base/assert-never.ts';
 import { affects, type Event, type NewEvent } from '../events/event.ts';
-import { answerText } from './answer-text.ts';
-import { answerOf, type ServiceAnswer } from './answers.ts';
-import { assertNever } from './assert-never.ts';
-import { claimedServers } from './claims.ts';
+import { claimedServers } from './agents/claims.ts';
+import { answerText } from './answers/answer-text.ts';
+import { answerOf, type ServiceAnswer } from './answers/answers.ts';
+import { servicesByRegion } from './clients/geo-mappings.ts';
 import { noDeadlines } from './deadlines.ts';
 import { evolve, servicesChangedBy } from './evolve.ts';
-import { servicesByRegion } from './geo-mappings.ts';
-import type { BackendHealth } from './health.ts';
-import { copyOfIntent } from './intent.ts';
-import { copyOfServers, serversOf } from './registry.ts';
-import { positionedServices } from './server-order.ts';
+import type { BackendHealth } from './health/health.ts';
+import { copyOfIntent } from './intent/intent.ts';
+import { copyOfServers, serversOf } from './servers/registry.ts';
+import { positionedServices } from './servers/server-order.ts';
 import type { State } from './state.ts';
-import { servicesOfDrain } from './traffic-moves.ts';
+import { servicesOfDrain } from './traffic-moves/traffic-moves.ts';
 
 /** The answer of a service without and with the events; undefined if the configuration does not contain the service. */
 export interface AnswerChange {

@@ -5,10 +5,10 @@
  * is trusted: the caller verifies a hash first.
  */
 import { Decoder, Encoder, ExtensionCodec } from '@msgpack/msgpack';
-import { activeConfigurationOf } from './configuration.ts';
+import { activeConfigurationOf } from './configuration/configuration.ts';
+import { completeConfiguration } from './configuration/runtime-changes.ts';
 import { setPendingDeadlines } from './pending-deadlines.ts';
-import { putServer, type Registry, type Server, serversOf } from './registry.ts';
-import { completeConfiguration } from './runtime-changes.ts';
+import { putServer, type Registry, type Server, serversOf } from './servers/registry.ts';
 import { initialState, type State } from './state.ts';
 
 /** Map entries per piece: a few milliseconds of work. */

@@ -3,33 +3,33 @@
  * time give the same state (I3).
  */
 
-import type { Family } from './address-family.ts';
-import type { AgentDrains } from './agent-drains.ts';
-import type { Livenesses } from './agent-status.ts';
-import type { Claims } from './claims.ts';
-import type { ActiveConfiguration } from './configuration.ts';
-import type { ContainerLabels } from './container-labels.ts';
-import type { Cordons } from './cordons.ts';
+import type { AgentDrains } from './agents/agent-drains.ts';
+import type { Livenesses } from './agents/agent-status.ts';
+import type { Claims } from './agents/claims.ts';
+import type { ContainerLabels } from './agents/container-labels.ts';
+import type { Cordons } from './agents/cordons.ts';
+import type { Trust } from './agents/trust.ts';
+import type { WeightReductions } from './agents/weight-reduction.ts';
+import type { Family } from './answers/address-family.ts';
+import { type CachedUntil, noCachedRecords } from './answers/record-ttls.ts';
+import type { GeoDatabase, GeoMappings } from './clients/geo-mappings.ts';
+import type { Latencies } from './clients/latencies.ts';
+import type { ActiveConfiguration } from './configuration/configuration.ts';
+import type { DiscoveredDomains } from './configuration/discovered-domains.ts';
+import { noChanges, type RuntimeChanges } from './configuration/runtime-changes.ts';
 import { type Deadlines, noDeadlines } from './deadlines.ts';
-import type { DiscoveredDomains } from './discovered-domains.ts';
-import type { DnsNames } from './dns-names.ts';
-import type { MeasuredDrains } from './drain-decay.ts';
 import type { ExecutedCommands } from './executed-commands.ts';
-import type { GeoDatabase, GeoMappings } from './geo-mappings.ts';
-import { type Health, type Reach, unknownReach } from './health.ts';
-import { type ChangeHistory, type Intent, noHistory } from './intent.ts';
-import type { Keys } from './key-rotation.ts';
-import type { Latencies } from './latencies.ts';
-import type { OwnTerms } from './leases.ts';
-import type { Monitors } from './monitors.ts';
-import type { Overrides } from './overrides.ts';
-import { type CachedUntil, noCachedRecords } from './record-ttls.ts';
-import type { Registry } from './registry.ts';
-import { noChanges, type RuntimeChanges } from './runtime-changes.ts';
-import type { ServerLatencies } from './server-latencies.ts';
-import type { RegionDrains, Shifts } from './traffic-moves.ts';
-import type { Trust } from './trust.ts';
-import type { WeightReductions } from './weight-reduction.ts';
+import { type Health, type Reach, unknownReach } from './health/health.ts';
+import type { ServerLatencies } from './health/server-latencies.ts';
+import { type ChangeHistory, type Intent, noHistory } from './intent/intent.ts';
+import type { Keys } from './keys/key-rotation.ts';
+import type { Monitors } from './monitors/monitors.ts';
+import type { OwnTerms } from './node/leases.ts';
+import type { Overrides } from './overrides/overrides.ts';
+import type { DnsNames } from './servers/dns-names.ts';
+import type { Registry } from './servers/registry.ts';
+import type { MeasuredDrains } from './traffic-moves/drain-decay.ts';
+import type { RegionDrains, Shifts } from './traffic-moves/traffic-moves.ts';
 
 /** The last checkpoint event. */
 interface LastCheckpoint {

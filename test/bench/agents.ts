@@ -16,7 +16,7 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { decode, encode } from 'dns-packet';
-import { openLevelLog } from '../../src/log/level-log.ts';
+import { openLevelLog } from '../../src/engine/log/level-log.ts';
 import { acknowledgment, startOverwatchProcess } from '../e2e/overwatch-process.ts';
 import { benchAgents, benchToken, timedAgents, timedService } from './load/agent-names.ts';
 import { costOf } from './load/child.ts';

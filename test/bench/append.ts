@@ -14,10 +14,10 @@ import { join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
 import { type CommandEnvelope, isRejection } from '../../src/commands/command.ts';
 import { createEngine, type Listener, syncWithinMs } from '../../src/engine/engine.ts';
+import { openLevelLog, openLevelStore } from '../../src/engine/log/level-log.ts';
+import { keyOf } from '../../src/engine/log/level-records.ts';
 import type { NewEvent } from '../../src/events/event.ts';
 import { configuration } from '../../src/events/settings/configuration.ts';
-import { openLevelLog, openLevelStore } from '../../src/log/level-log.ts';
-import { keyOf } from '../../src/log/level-records.ts';
 import { systemClock } from '../../src/platform/clock.ts';
 
 const rounds = Number(process.env.BENCH_ROUNDS ?? 5);

@@ -6,13 +6,13 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createEngine } from '../../src/engine/engine.ts';
+import { openLevelLog } from '../../src/engine/log/level-log.ts';
 import { snapshotEvery } from '../../src/engine/snapshot-keeper.ts';
 import { openSnapshotFolder } from '../../src/engine/snapshots.ts';
 import type { NewEvent } from '../../src/events/event.ts';
 import { configuration } from '../../src/events/settings/configuration.ts';
-import { openLevelLog } from '../../src/log/level-log.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
-import { configurationDigest } from '../../src/projections/configuration.ts';
+import { configurationDigest } from '../../src/projections/configuration/configuration.ts';
 import { digest } from '../../src/projections/digest.ts';
 import { encodeInPieces } from '../../src/projections/snapshot.ts';
 

@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { decode, encode } from 'dns-packet';
 import { WebSocket } from 'ws';
-import { unsignedAcknowledgment } from '../../src/commands/configuration/validate.ts';
+import { unsignedAcknowledgment } from '../../src/commands/settings/validate.ts';
 import { checkout } from '../releases/programs.ts';
 import { found } from './dns/tools.ts';
 import { type Command, gdnsdCommand, ports, prepareNode, zone } from './fleet/configurations.ts';

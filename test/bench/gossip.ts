@@ -3,11 +3,11 @@
  * members is simulated with virtual time, and each message is encoded. Each agent sends heartbeats to each overwatch, and the complete list
  * of its services with a change. The headers of IP, UDP and TCP are included. What a host sends is also what it receives.
  */
-import { timingPresets } from '../../src/gossip/swim/timing.ts';
-import { keyRing, nonceBytes, parseKey } from '../../src/gossip/wire/key-ring.ts';
-import type { Message } from '../../src/gossip/wire/messages.ts';
-import { encodeDatagram, encodeStream } from '../../src/gossip/wire/wire.ts';
-import { type Claims, encodeAuthenticated } from '../../src/identity/agent-messages.ts';
+import { timingPresets } from '../../src/cluster/gossip/swim/timing.ts';
+import { keyRing, nonceBytes, parseKey } from '../../src/cluster/gossip/wire/key-ring.ts';
+import type { Message } from '../../src/cluster/gossip/wire/messages.ts';
+import { encodeDatagram, encodeStream } from '../../src/cluster/gossip/wire/wire.ts';
+import { type Claims, encodeAuthenticated } from '../../src/cluster/identity/agent-messages.ts';
 import { createCluster, type SimulatedMember } from '../simulation/gossip/cluster.ts';
 
 const [hosts, services, replicas, settledMs, measuredMs] = [100, 1_000, 3, 60_000, 60_000] as const;

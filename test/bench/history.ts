@@ -7,14 +7,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { createEngine } from '../../src/engine/engine.ts';
+import { openLevelLog } from '../../src/engine/log/level-log.ts';
 import { createSnapshotKeeper } from '../../src/engine/snapshot-keeper.ts';
 import { openSnapshotFolder } from '../../src/engine/snapshots.ts';
 import type { NewEvent } from '../../src/events/event.ts';
 import { configuration } from '../../src/events/settings/configuration.ts';
 import { openHistory } from '../../src/history/open-history.ts';
-import { openLevelLog } from '../../src/log/level-log.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
-import { configurationDigest } from '../../src/projections/configuration.ts';
+import { configurationDigest } from '../../src/projections/configuration/configuration.ts';
 
 const events = Number(process.env.BENCH_EVENTS ?? 1_000_000);
 const serviceCount = Number(process.env.BENCH_SERVICES ?? 10_000);

@@ -5,8 +5,8 @@
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { openLevelLog } from '../../src/engine/log/level-log.ts';
 import type { NewEvent } from '../../src/events/event.ts';
-import { openLevelLog } from '../../src/log/level-log.ts';
 
 const results = 200_000;
 

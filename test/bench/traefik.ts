@@ -3,9 +3,9 @@
  * `JSON.stringify` of the same document in the same run.
  */
 import type { Event } from '../../src/events/event.ts';
+import { createDocumentBuilder } from '../../src/outputs/publishers/traefik/document-builder.ts';
 import { evolve } from '../../src/projections/evolve.ts';
 import type { State } from '../../src/projections/state.ts';
-import { createDocumentBuilder } from '../../src/publishers/traefik/document-builder.ts';
 import { at, configurationOf, configured, overridden, registered, stateOf } from '../support/given.ts';
 
 const [hosts, services, replicas, rounds] = [100, 1_000, 3, 200] as const;

@@ -2,13 +2,13 @@
 import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { openMemoryLog } from '../../src/log/memory-log.ts';
-import { createUptime } from '../../src/nodes/features/monitors/uptime.ts';
+import { openMemoryLog } from '../../src/engine/log/memory-log.ts';
+import { followUptime } from '../../src/history/uptime/history.ts';
+import { createUptime } from '../../src/history/uptime/monitor-uptime.ts';
+import { openSummaryFiles } from '../../src/history/uptime/summary-files.ts';
+import { dayMs, type Timeline } from '../../src/history/uptime/timeline.ts';
+import { addResult, noTimings } from '../../src/history/uptime/timings.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
-import { followUptime } from '../../src/uptime/history.ts';
-import { openSummaryFiles } from '../../src/uptime/summary-files.ts';
-import { dayMs, type Timeline } from '../../src/uptime/timeline.ts';
-import { addResult, noTimings } from '../../src/uptime/timings.ts';
 import { monitorChecked } from '../support/given-monitors.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'opengslb-uptime-'));

@@ -10,7 +10,7 @@ import { connect, createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { openOverwatchIdentity } from '../../src/identity/node-identity.ts';
+import { openOverwatchIdentity } from '../../src/cluster/identity/node-identity.ts';
 import { requestAgentKeys, requestAgentStatus } from '../../src/nodes/agent/control-socket.ts';
 import { makeKey } from '../support/gossip-members.ts';
 import { until } from '../support/until.ts';

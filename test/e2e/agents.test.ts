@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { after, before, describe, test } from 'node:test';
-import { createClient } from '../../src/demo/client.ts';
-import { createClientLog, isRequest } from '../../src/demo/client-log.ts';
+import { createClient } from '../../src/cli/demo/client.ts';
+import { createClientLog, isRequest } from '../../src/cli/demo/client-log.ts';
 import { requestAgentStatus } from '../../src/nodes/agent/control-socket.ts';
 import { systemClock } from '../../src/platform/clock.ts';
 import { until } from '../support/until.ts';

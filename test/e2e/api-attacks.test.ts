@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import { Worker } from 'node:worker_threads';
-import { openLevelLog } from '../../src/log/level-log.ts';
+import { openLevelLog } from '../../src/engine/log/level-log.ts';
 import { workerUrl } from '../../src/platform/worker-url.ts';
 import type { AttackCounts, AttackSettings } from '../support/api-attack-thread.ts';
 import { a, checked, times } from '../support/given.ts';

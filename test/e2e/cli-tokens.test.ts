@@ -4,7 +4,7 @@ import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { unsignedAcknowledgment } from '../../src/commands/configuration/validate.ts';
+import { unsignedAcknowledgment } from '../../src/commands/settings/validate.ts';
 import { repository } from '../house/source.ts';
 import { until } from '../support/until.ts';
 import { type Operator, operatorAt, writeSettings } from './operator.ts';

@@ -5,11 +5,11 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Lookup } from '../../src/demo/latency/clients.ts';
-import { serversOf } from '../../src/demo/latency/configurations.ts';
-import type { Site } from '../../src/demo/latency/delaying-router.ts';
-import { type MeasuredLatencies, openLatencyEnvironment } from '../../src/demo/latency/environment.ts';
-import { type Place, pathOfMap, places, type RegionName, regionNames, regions } from '../../src/demo/latency/places.ts';
+import type { Lookup } from '../../src/cli/demo/latency/clients.ts';
+import { serversOf } from '../../src/cli/demo/latency/configurations.ts';
+import type { Site } from '../../src/cli/demo/latency/delaying-router.ts';
+import { type MeasuredLatencies, openLatencyEnvironment } from '../../src/cli/demo/latency/environment.ts';
+import { type Place, pathOfMap, places, type RegionName, regionNames, regions } from '../../src/cli/demo/latency/places.ts';
 import { until } from '../support/until.ts';
 import { program } from './overwatch-process.ts';
 

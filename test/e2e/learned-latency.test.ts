@@ -10,9 +10,9 @@ import { execFile } from 'node:child_process';
 import { before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { missingForDelays } from '../../src/demo/latency/own-network.ts';
-import { nearestTo } from '../../src/demo/latency/place-table.ts';
-import { places, regionNames } from '../../src/demo/latency/places.ts';
+import { missingForDelays } from '../../src/cli/demo/latency/own-network.ts';
+import { nearestTo } from '../../src/cli/demo/latency/place-table.ts';
+import { places, regionNames } from '../../src/cli/demo/latency/places.ts';
 import type { LearnedSeen } from './learned-latency-in-namespaces.ts';
 import { inOwnNetwork } from './network-namespaces.ts';
 

@@ -10,8 +10,8 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { startGossip } from '../../src/gossip/host/start-gossip.ts';
-import { readMetadata, writeMetadata } from '../../src/identity/member-metadata.ts';
+import { startGossip } from '../../src/cluster/gossip/host/start-gossip.ts';
+import { readMetadata, writeMetadata } from '../../src/cluster/identity/member-metadata.ts';
 import { until } from '../support/until.ts';
 import { api, freePort, program, type RunningOverwatch, resolve, startOverwatchProcess, startWebServer } from './overwatch-process.ts';
 

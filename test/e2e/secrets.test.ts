@@ -10,7 +10,7 @@ import { request } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { makeCertificate } from '../../src/identity/certificate.ts';
+import { makeCertificate } from '../../src/cluster/identity/certificate.ts';
 import { until } from '../support/until.ts';
 import { freePort, type RunningOverwatch, runProgram, startOverwatchProcess } from './overwatch-process.ts';
 

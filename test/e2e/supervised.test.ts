@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { readConfiguration } from '../../src/configuration/read.ts';
+import { readConfiguration } from '../../src/inputs/configuration/read.ts';
 import { openSupervisorSocket, type SupervisorSocket } from '../support/supervisor-socket.ts';
 import { until } from '../support/until.ts';
 import { startMonitorProcess, stop } from './monitor-process.ts';

@@ -6,8 +6,8 @@ import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { unsignedAcknowledgment } from '../../src/commands/configuration/validate.ts';
-import { identityOfConfiguration } from '../../src/configuration/overwatch-fingerprint.ts';
+import { unsignedAcknowledgment } from '../../src/commands/settings/validate.ts';
+import { identityOfConfiguration } from '../../src/inputs/configuration/overwatch-fingerprint.ts';
 import { freePort, type RunningOverwatch, type StartOptions, startOverwatchProcess } from './overwatch-process.ts';
 
 export interface Member {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { formatTime } from '../../src/events/format-time.ts';
+import { formatTime } from '../../src/base/format-time.ts';
 import { until } from '../support/until.ts';
 import { freePort, makeFolder, resolve, runProgram, startOverwatchProcess, startWebServer } from './overwatch-process.ts';
 

@@ -8,7 +8,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { unsignedAcknowledgment } from '../../src/commands/configuration/validate.ts';
+import { unsignedAcknowledgment } from '../../src/commands/settings/validate.ts';
 import { algorithms } from '../support/routing.ts';
 import { until } from '../support/until.ts';
 import { type DnsClient, type DnsSnapshot, dnsClientOf, type Question, questionText } from './dns-snapshot.ts';

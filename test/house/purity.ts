@@ -7,15 +7,14 @@ import { type Complaint, lineOf, type Rule, type Source, walk } from './source.t
 
 /** Folders whose files are pure, but for the files that are named. */
 const pureFolders: Readonly<Record<string, readonly string[]>> = {
-  'src/compatibility/': [],
-  'src/errors/': [],
+  'src/base/': [],
   'src/events/': [],
   'src/projections/': [],
   'src/commands/': [],
-  'src/gossip/wire/': [],
+  'src/cluster/gossip/wire/': [],
   // Its logarithms need not be the same on every machine: no fold depends on them.
-  'src/gossip/swim/': ['timing'],
-  'src/log/': [
+  'src/cluster/gossip/swim/': ['timing'],
+  'src/engine/log/': [
     'level-files',
     'level-log',
     'level-records',
@@ -37,7 +36,7 @@ const pureFolders: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** The parts of identity that neither read a certificate's dates nor sign. */
-const pureIdentity = /^src\/identity\/(agent-messages|limits|rejections|wire-fields)\.ts$/;
+const pureIdentity = /^src\/cluster\/identity\/(agent-messages|limits|rejections|wire-fields)\.ts$/;
 
 function isPure(path: string): boolean {
   const folder = Object.keys(pureFolders).find((each) => path.startsWith(each));
@@ -46,7 +45,7 @@ function isPure(path: string): boolean {
 }
 
 /** Logs are read and written asynchronously; whether a log is pure otherwise decides whether replay can use it. */
-const mayPromise = (path: string) => path.startsWith('src/log/') && !path.endsWith('-codec.ts');
+const mayPromise = (path: string) => path.startsWith('src/engine/log/') && !path.endsWith('-codec.ts');
 
 /** What each builtin module may be asked for in a pure file; a module that is not here may not be imported. */
 const pureBuiltins: Readonly<Record<string, readonly string[] | 'everything'>> = {

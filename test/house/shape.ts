@@ -55,7 +55,7 @@ export const exportsHaveNames: Rule = (sources) =>
     return complaints;
   });
 
-const errorForm = 'src/errors/program-error.ts';
+const errorForm = 'src/base/program-error.ts';
 
 export const errorsHaveOneForm: Rule = (sources) =>
   sources

@@ -181,7 +181,7 @@ describe('the tarball', () => {
       'config/minimal.yaml',
       'replay-fixtures/outage.ndjson',
       'docs/cli.md',
-      'dist/deployment/services.d.ts',
+      'dist/cli/deployment/services.d.ts',
       'dist/bundles/licenses.txt',
     ];
     const services = ['opengslb-agent.service', 'opengslb-overwatch.service', 'opengslb-overwatch.service.d/notify-reload.conf'];
@@ -189,7 +189,7 @@ describe('the tarball', () => {
     for (const path of [...needed, ...units]) assert(files.includes(path), path);
     assert.deepEqual(
       files.filter((path) => /^(src|test|scripts)\/|(^|\/)\.|\.map$|\.ts$/.test(path)),
-      ['dist/deployment/services.d.ts'],
+      ['dist/cli/deployment/services.d.ts'],
     );
   });
 

@@ -7,9 +7,9 @@ import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { type Claims, encodeAuthenticated, encodePlain } from '../../src/identity/agent-messages.ts';
-import { makeCertificate } from '../../src/identity/certificate.ts';
-import { type AcceptedEnrollment, createEnrollment, createHello } from '../../src/identity/handshake.ts';
+import { type Claims, encodeAuthenticated, encodePlain } from '../../src/cluster/identity/agent-messages.ts';
+import { makeCertificate } from '../../src/cluster/identity/certificate.ts';
+import { type AcceptedEnrollment, createEnrollment, createHello } from '../../src/cluster/identity/handshake.ts';
 import { api } from '../e2e/overwatch-process.ts';
 import {
   type AttackedOverwatch,

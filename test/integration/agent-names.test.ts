@@ -7,7 +7,7 @@ import type { Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 import { after, before, it } from 'node:test';
-import type { Message, NodeRecord } from '../../src/gossip/wire/messages.ts';
+import type { Message, NodeRecord } from '../../src/cluster/gossip/wire/messages.ts';
 import { api, freePort } from '../e2e/overwatch-process.ts';
 import {
   type AgentPlace,

@@ -1,8 +1,8 @@
 /** Gossip keys over the API, with a real gossip member. */
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
+import type { GossipKeyView } from '../../src/cluster/gossip/host/gossip.ts';
 import type { EventOf } from '../../src/events/event.ts';
-import type { GossipKeyView } from '../../src/gossip/host/gossip.ts';
 import { a, oneDomain, unchecked } from '../support/given.ts';
 import { makeKey, startTestMember } from '../support/gossip-members.ts';
 import { assertError, type RunningApi, runApi } from '../support/running-api.ts';

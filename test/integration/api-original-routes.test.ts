@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { writeMetadata } from '../../src/identity/member-metadata.ts';
+import { writeMetadata } from '../../src/cluster/identity/member-metadata.ts';
 import { a, app, b, checked, oneDomain, order, server_networks, settingOverride } from '../support/given.ts';
 import { isErrorShaped, type RunOptions, runApi } from '../support/running-api.ts';
 import { until } from '../support/until.ts';

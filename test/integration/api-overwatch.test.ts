@@ -11,7 +11,7 @@ import { after, before, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { pino } from 'pino';
 import { stringify } from 'yaml';
-import { readConfiguration } from '../../src/configuration/read.ts';
+import { readConfiguration } from '../../src/inputs/configuration/read.ts';
 import { type Overwatch, startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { app } from '../support/given.ts';
 

@@ -7,13 +7,13 @@ import { after, before, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { recordedMoment } from '../../src/cli/terminal/past.ts';
+import { importLog } from '../../src/engine/log/import.ts';
+import { openReplaySource } from '../../src/engine/log/offline-log.ts';
+import { verifyLog } from '../../src/engine/log/verify.ts';
 import { replay } from '../../src/engine/replay.ts';
-import { isAfter } from '../../src/history/moment.ts';
+import { isAfter } from '../../src/history/moments/moment.ts';
 import { stateAt } from '../../src/history/past-state.ts';
 import { bundleText } from '../../src/history/write-bundle.ts';
-import { importLog } from '../../src/log/import.ts';
-import { openReplaySource } from '../../src/log/offline-log.ts';
-import { verifyLog } from '../../src/log/verify.ts';
 
 const fixture = fileURLToPath(new URL('../../replay-fixtures/agents.ndjson', import.meta.url));
 const first = 100;

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { createSecureServer, createServer, type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo, Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import type { CheckTarget } from '../../src/health/check.ts';
+import type { CheckTarget } from '../../src/inputs/health/check.ts';
 import { answerWith, ok, target, tcpServer } from './check-servers.ts';
 import { run } from './run-check.ts';
 

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { brotliCompressSync, deflateRawSync, deflateSync, gzipSync } from 'node:zlib';
 import fc from 'fast-check';
-import type { CheckTarget } from '../../src/health/check.ts';
+import type { CheckTarget } from '../../src/inputs/health/check.ts';
 import { version } from '../../src/platform/version.ts';
 import { answerWith, ok, target, tcpServer } from './check-servers.ts';
 import { run } from './run-check.ts';

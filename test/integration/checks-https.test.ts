@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import type { CheckTarget } from '../../src/health/check.ts';
-import { createChecks } from '../../src/health/check-kinds.ts';
+import type { CheckTarget } from '../../src/inputs/health/check.ts';
+import { createChecks } from '../../src/inputs/health/checks/check-kinds.ts';
 import { answerWith, type certificates, ok, target, tcpServer, tlsServer } from './check-servers.ts';
 import { run } from './run-check.ts';
 

@@ -1,7 +1,7 @@
 /** The PROXY protocol header, which some servers require before anything else. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { CheckTarget } from '../../src/health/check.ts';
+import type { CheckTarget } from '../../src/inputs/health/check.ts';
 import { ok, target, tcpServer } from './check-servers.ts';
 import { run } from './run-check.ts';
 

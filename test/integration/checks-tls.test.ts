@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { TlsOptions } from 'node:tls';
 import { fileURLToPath } from 'node:url';
-import type { CheckTarget } from '../../src/health/check.ts';
-import { createChecks } from '../../src/health/check-kinds.ts';
-import { createTlsContexts } from '../../src/health/tls-contexts.ts';
+import type { CheckTarget } from '../../src/inputs/health/check.ts';
+import { createChecks } from '../../src/inputs/health/checks/check-kinds.ts';
+import { createTlsContexts } from '../../src/inputs/health/connection/tls-contexts.ts';
 import { answerWith, certificates, ok, target, tlsServer } from './check-servers.ts';
 import { run } from './run-check.ts';
 

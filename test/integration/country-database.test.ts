@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { it } from 'node:test';
 import { pino } from 'pino';
 import { stringify } from 'yaml';
-import { readConfiguration } from '../../src/configuration/read.ts';
+import { readConfiguration } from '../../src/inputs/configuration/read.ts';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { app } from '../support/given.ts';
 import { mmdbFile } from '../support/mmdb-file.ts';

@@ -3,10 +3,10 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { readConfiguration } from '../../src/configuration/read.ts';
-import { configurationText } from '../../src/demo/configuration.ts';
-import { openEnvironment } from '../../src/demo/environment.ts';
-import { servers, ttlSeconds } from '../../src/demo/servers.ts';
+import { configurationText } from '../../src/cli/demo/configuration.ts';
+import { openEnvironment } from '../../src/cli/demo/environment.ts';
+import { servers, ttlSeconds } from '../../src/cli/demo/servers.ts';
+import { readConfiguration } from '../../src/inputs/configuration/read.ts';
 import { systemClock } from '../../src/platform/clock.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'opengslb-environment-'));

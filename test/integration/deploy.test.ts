@@ -5,7 +5,7 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import type { Deployment, Service } from '../../src/deployment/services.ts';
+import type { Deployment, Service } from '../../src/cli/deployment/services.ts';
 import { collectOutput, program } from '../e2e/overwatch-process.ts';
 import { type DockerEngine, engineMissing, startDockerEngine } from '../support/docker-engine.ts';
 import { until } from '../support/until.ts';

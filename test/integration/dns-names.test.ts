@@ -8,7 +8,7 @@ import { pino } from 'pino';
 import { createAddressLookups } from '../../src/dns/resolution/address-lookup.ts';
 import { resolutionLimits } from '../../src/dns/resolution/limits.ts';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
-import { serversIn, serversOf } from '../../src/projections/registry.ts';
+import { serversIn, serversOf } from '../../src/projections/servers/registry.ts';
 import { app, configurationOf } from '../support/given.ts';
 import { type NameAnswers, startRecursiveResolver } from '../support/recursive-resolver.ts';
 import { until } from '../support/until.ts';

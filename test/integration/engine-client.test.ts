@@ -9,9 +9,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { z } from 'zod';
-import { lockDeployment } from '../../src/deployment/deployment-lock.ts';
-import { createEngineClient, engineLimits } from '../../src/discovery/docker/engine-client.ts';
-import { streamOf } from '../../src/discovery/docker/execute.ts';
+import { lockDeployment } from '../../src/cli/deployment/deployment-lock.ts';
+import { createEngineClient, engineLimits } from '../../src/inputs/discovery/docker/engine-client.ts';
+import { streamOf } from '../../src/inputs/discovery/docker/execute.ts';
 
 function socketPath(context: TestContext): string {
   const folder = mkdtempSync(join(tmpdir(), 'opengslb-engine-'));

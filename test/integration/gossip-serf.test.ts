@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { suspicionLimits, timingPresets } from '../../src/gossip/swim/timing.ts';
+import { suspicionLimits, timingPresets } from '../../src/cluster/gossip/swim/timing.ts';
 import { failuresOf, gossipWaiting, makeKey, startTestMember, type TestMember } from '../support/gossip-members.ts';
 import { until } from '../support/until.ts';
 import { type SerfAgent, serfEvent, serfLeaveIntent, serfMissing, serfVersions, startSerf } from './serf-agent.ts';

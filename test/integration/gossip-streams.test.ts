@@ -2,15 +2,15 @@
 import assert from 'node:assert/strict';
 import { type AddressInfo, connect } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
-import { createStreams, type Streams } from '../../src/gossip/transport/streams.ts';
+import { createStreams, type Streams } from '../../src/cluster/gossip/transport/streams.ts';
 import {
   createTransportCounts,
   type TransportCounts,
   type TransportLimits,
   transportLimits,
-} from '../../src/gossip/transport/transport-limits.ts';
-import { keyRing, parseKey } from '../../src/gossip/wire/key-ring.ts';
-import type { Message } from '../../src/gossip/wire/messages.ts';
+} from '../../src/cluster/gossip/transport/transport-limits.ts';
+import { keyRing, parseKey } from '../../src/cluster/gossip/wire/key-ring.ts';
+import type { Message } from '../../src/cluster/gossip/wire/messages.ts';
 import { gossipWaiting, makeKey } from '../support/gossip-members.ts';
 import { until } from '../support/until.ts';
 

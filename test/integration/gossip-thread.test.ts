@@ -1,12 +1,12 @@
 /** Failures of the gossip thread: a crash is reported as an error, and no request waits forever. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Gossip } from '../../src/gossip/host/gossip.ts';
-import { openGossipClient, openThreadChannel } from '../../src/gossip/host/gossip-client.ts';
-import type { MemberSettings } from '../../src/gossip/host/gossip-commands.ts';
-import { ownVsn } from '../../src/gossip/swim/swim-interface.ts';
-import { timingPresets } from '../../src/gossip/swim/timing.ts';
-import { transportLimits } from '../../src/gossip/transport/transport-limits.ts';
+import type { Gossip } from '../../src/cluster/gossip/host/gossip.ts';
+import { openGossipClient, openThreadChannel } from '../../src/cluster/gossip/host/gossip-client.ts';
+import type { MemberSettings } from '../../src/cluster/gossip/host/gossip-commands.ts';
+import { ownVsn } from '../../src/cluster/gossip/swim/swim-interface.ts';
+import { timingPresets } from '../../src/cluster/gossip/swim/timing.ts';
+import { transportLimits } from '../../src/cluster/gossip/transport/transport-limits.ts';
 import { gossipWaiting, makeKey, startTestMember } from '../support/gossip-members.ts';
 import { until } from '../support/until.ts';
 

@@ -7,8 +7,8 @@ import { createSocket } from 'node:dgram';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { after, describe, it } from 'node:test';
-import type { GossipOptions } from '../../src/gossip/host/gossip.ts';
-import { startGossip } from '../../src/gossip/host/start-gossip.ts';
+import type { GossipOptions } from '../../src/cluster/gossip/host/gossip.ts';
+import { startGossip } from '../../src/cluster/gossip/host/start-gossip.ts';
 import { failuresOf, gossipWaiting, makeKey, startTestMember, type TestMember } from '../support/gossip-members.ts';
 import { until } from '../support/until.ts';
 

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import type { TestContext } from 'node:test';
-import type { Gossip } from '../../src/gossip/host/gossip.ts';
-import { startGossip } from '../../src/gossip/host/start-gossip.ts';
+import type { Gossip } from '../../src/cluster/gossip/host/gossip.ts';
+import { startGossip } from '../../src/cluster/gossip/host/start-gossip.ts';
 import {
   type AgentMessage,
   type Claims,
@@ -18,10 +18,10 @@ import {
   type Mark,
   type MessageOf,
   type Rotation,
-} from '../../src/identity/agent-messages.ts';
-import { makeCertificate, type OwnCertificate } from '../../src/identity/certificate.ts';
-import { createEnrollment, createHello, verifyAcceptance } from '../../src/identity/handshake.ts';
-import { memberNameOf, writeMetadata } from '../../src/identity/member-metadata.ts';
+} from '../../src/cluster/identity/agent-messages.ts';
+import { makeCertificate, type OwnCertificate } from '../../src/cluster/identity/certificate.ts';
+import { createEnrollment, createHello, verifyAcceptance } from '../../src/cluster/identity/handshake.ts';
+import { memberNameOf, writeMetadata } from '../../src/cluster/identity/member-metadata.ts';
 import { until } from '../support/until.ts';
 
 export const gossipKey = Buffer.alloc(32, 7).toString('base64');

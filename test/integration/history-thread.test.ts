@@ -4,11 +4,11 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { openLevelLog } from '../../src/engine/log/level-log.ts';
+import type { EventLog } from '../../src/engine/log/log.ts';
 import { openSnapshotFolder } from '../../src/engine/snapshots.ts';
 import { type History, openHistory } from '../../src/history/open-history.ts';
 import { stateAt } from '../../src/history/past-state.ts';
-import { openLevelLog } from '../../src/log/level-log.ts';
-import type { EventLog } from '../../src/log/log.ts';
 import { version } from '../../src/platform/version.ts';
 import { a, app, checked, configured, oneDomain } from '../support/given.ts';
 

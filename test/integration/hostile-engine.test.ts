@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { pino } from 'pino';
-import { engineLimits } from '../../src/discovery/docker/engine-client.ts';
+import { engineLimits } from '../../src/inputs/discovery/docker/engine-client.ts';
 import { openAgentContainers } from '../../src/nodes/agent/agent-containers.ts';
 import type { AgentSettings } from '../../src/nodes/agent/agent-settings.ts';
 import { virtualClock } from '../../src/platform/clock.ts';

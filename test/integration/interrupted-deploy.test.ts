@@ -4,12 +4,12 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { applySteps } from '../../src/deployment/apply-steps.ts';
-import { type DefinedDeployment, parseDeployment } from '../../src/deployment/definition.ts';
-import { readExisting } from '../../src/deployment/engine-state.ts';
-import { planSteps } from '../../src/deployment/plan.ts';
-import type { Service } from '../../src/deployment/services.ts';
-import { createEngineClient, type EngineClient } from '../../src/discovery/docker/engine-client.ts';
+import { applySteps } from '../../src/cli/deployment/apply-steps.ts';
+import { type DefinedDeployment, parseDeployment } from '../../src/cli/deployment/definition.ts';
+import { readExisting } from '../../src/cli/deployment/engine-state.ts';
+import { planSteps } from '../../src/cli/deployment/plan.ts';
+import type { Service } from '../../src/cli/deployment/services.ts';
+import { createEngineClient, type EngineClient } from '../../src/inputs/discovery/docker/engine-client.ts';
 import { type DockerEngine, engineMissing, startDockerEngine } from '../support/docker-engine.ts';
 
 /** After this number of changes, no request is sent any more. `died` resolves then. */

@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
 import { withNewFile } from '../../src/cli/terminal/new-file.ts';
-import { importLog } from '../../src/log/import.ts';
-import { verifyLog } from '../../src/log/verify.ts';
+import { importLog } from '../../src/engine/log/import.ts';
+import { verifyLog } from '../../src/engine/log/verify.ts';
 import { canMount, smallDisk } from '../torture/small-disk.ts';
 
 const fixture = 'replay-fixtures/outage.ndjson';
@@ -79,7 +79,7 @@ test('a failed import leaves no log, also in a mount point', async () => {
 
 for (const signal of ['SIGINT', 'SIGKILL']) {
   test(`an import leaves no log after ${signal}`, async () => {
-    assert.equal(runWith('log/import', `tested.importLog('${fixture}', target, () => ${interrupt(signal)})`).signal, signal);
+    assert.equal(runWith('engine/log/import', `tested.importLog('${fixture}', target, () => ${interrupt(signal)})`).signal, signal);
     if (signal !== 'SIGKILL') assert.deepEqual(readdirSync(target), []);
     await assertImportCanBeRepeated();
   });
@@ -95,7 +95,7 @@ test('an import does not replace a log that was created meanwhile', async () => 
 
 test('the copy of a log is removed after a signal and after an early exit', async () => {
   await importLog(fixture, target);
-  assert.equal(runWith('log/offline-log', `tested.withStoppedLog(target, () => ${interrupt('SIGINT')})`).signal, 'SIGINT');
-  assert.equal(runWith('log/offline-log', 'tested.withStoppedLog(target, () => process.exit(7))').status, 7);
+  assert.equal(runWith('engine/log/offline-log', `tested.withStoppedLog(target, () => ${interrupt('SIGINT')})`).signal, 'SIGINT');
+  assert.equal(runWith('engine/log/offline-log', 'tested.withStoppedLog(target, () => process.exit(7))').status, 7);
   assert.deepEqual(readdirSync(folder), ['target']);
 });

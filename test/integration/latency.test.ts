@@ -5,9 +5,9 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { addressAt, type Path, type Site, startDelayingRouter } from '../../src/demo/latency/delaying-router.ts';
+import { addressAt, type Path, type Site, startDelayingRouter } from '../../src/cli/demo/latency/delaying-router.ts';
 import { configuration } from '../../src/events/settings/configuration.ts';
-import { startLatencyCollector } from '../../src/latency/latency-collector.ts';
+import { startLatencyCollector } from '../../src/inputs/latency/latency-collector.ts';
 import { systemClock } from '../../src/platform/clock.ts';
 import { whyNoRouter } from './why-no-router.ts';
 

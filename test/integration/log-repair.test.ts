@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { ClassicLevel } from 'classic-level';
-import { linkOf, type StoredRecord } from '../../src/log/hash-chain.ts';
-import { openLevelLog } from '../../src/log/level-log.ts';
-import type { EventLog } from '../../src/log/log.ts';
-import { unpack } from '../../src/log/packed-records.ts';
-import { type RepairReport, repairLog } from '../../src/log/repair.ts';
-import { verifyLog } from '../../src/log/verify.ts';
+import { linkOf, type StoredRecord } from '../../src/engine/log/hash-chain.ts';
+import { openLevelLog } from '../../src/engine/log/level-log.ts';
+import type { EventLog } from '../../src/engine/log/log.ts';
+import { unpack } from '../../src/engine/log/packed-records.ts';
+import { type RepairReport, repairLog } from '../../src/engine/log/repair.ts';
+import { verifyLog } from '../../src/engine/log/verify.ts';
 import { initialState } from '../../src/projections/state.ts';
 import { a, overridden, restated, started } from '../support/given.ts';
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { checkLimits } from '../../src/health/check.ts';
+import { checkLimits } from '../../src/inputs/health/check.ts';
 import { answerWith, type certificates, closedPort, target, tcpServer, tlsServer } from './check-servers.ts';
 import { run } from './run-check.ts';
 import { runMonitor } from './run-monitor.ts';

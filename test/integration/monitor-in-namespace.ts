@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import type { FullResult } from '../../src/health/check.ts';
+import type { FullResult } from '../../src/inputs/health/check.ts';
 import { startNameServer } from './name-server.ts';
 import { runMonitor } from './run-monitor.ts';
 

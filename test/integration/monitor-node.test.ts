@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { openLevelLog } from '../../src/log/level-log.ts';
+import { openLevelLog } from '../../src/engine/log/level-log.ts';
 import { monitorFolder, runMonitor, startCheckedServer } from '../support/running-monitor.ts';
 import { until } from '../support/until.ts';
 

@@ -8,7 +8,7 @@ import { createTableReaders } from '../../src/dns/server/table-readers.ts';
 import { startTableServer } from '../../src/dns/server/table-server.ts';
 import { zoneSet } from '../../src/dns/zones/zones.ts';
 import { systemClock } from '../../src/platform/clock.ts';
-import type { ServiceAnswer } from '../../src/projections/answers.ts';
+import type { ServiceAnswer } from '../../src/projections/answers/answers.ts';
 import { signedZones } from '../support/dnssec-keys.ts';
 import { exportZone } from '../support/zone-export.ts';
 import { configure, demoConfiguration, demoSerial, query } from '../unit/dns/authority/demo.ts';

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { z } from 'zod';
-import { overwatchPaths } from '../../src/identity/node-identity.ts';
-import { openIdentity, rotateIdentity } from '../../src/identity/own-certificate.ts';
-import { connectPeer } from '../../src/peers/client.ts';
-import { startPeerServer } from '../../src/peers/server.ts';
+import { overwatchPaths } from '../../src/cluster/identity/node-identity.ts';
+import { openIdentity, rotateIdentity } from '../../src/cluster/identity/own-certificate.ts';
+import { connectPeer } from '../../src/cluster/peers/client.ts';
+import { startPeerServer } from '../../src/cluster/peers/server.ts';
 import { newFolder, start } from './keys/node.ts';
 
 const echo = { path: '/v1/echo', request: z.string(), response: z.string(), requestBytesMax: 100, responseBytesMax: 100 };

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { promisify } from 'node:util';
-import { openPostgres } from '../../src/platform/postgres.ts';
+import { openPostgres } from '../../src/platform/postgres/postgres.ts';
 import { type PostgresServer, postgresMissing, postgresPath, startPostgres } from '../support/postgres-server.ts';
 import { missing } from '../support/unbound.ts';
 

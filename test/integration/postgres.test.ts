@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { inspect } from 'node:util';
-import { openPostgres, type Postgres, withTables } from '../../src/platform/postgres.ts';
-import type { PostgresErrorCode } from '../../src/platform/postgres-error.ts';
+import { openPostgres, type Postgres, withTables } from '../../src/platform/postgres/postgres.ts';
+import type { PostgresErrorCode } from '../../src/platform/postgres/postgres-error.ts';
 import { type PostgresServer, postgresMissing, startPostgres } from '../support/postgres-server.ts';
 
 const timeoutMs = 1_000;

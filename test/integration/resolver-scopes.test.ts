@@ -8,7 +8,7 @@ import { it } from 'node:test';
 import { promisify } from 'node:util';
 import { pino } from 'pino';
 import { stringify } from 'yaml';
-import { readConfiguration } from '../../src/configuration/read.ts';
+import { readConfiguration } from '../../src/inputs/configuration/read.ts';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { freePort } from '../e2e/overwatch-process.ts';
 import { endOf, missing, pathWithServers } from '../support/unbound.ts';

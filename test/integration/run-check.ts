@@ -1,10 +1,10 @@
 /** Runs one check on real sockets, and validates its result with the event schema and by its durations. */
 import assert from 'node:assert/strict';
-import { validationRecorded } from '../../src/events/health.ts';
-import { type CheckTarget, type FullResult, resultOf } from '../../src/health/check.ts';
-import { createChecks } from '../../src/health/check-kinds.ts';
-import { hasConditions } from '../../src/health/conditions.ts';
-import { createTlsContexts } from '../../src/health/tls-contexts.ts';
+import { validationRecorded } from '../../src/events/health/health.ts';
+import { type CheckTarget, type FullResult, resultOf } from '../../src/inputs/health/check.ts';
+import { createChecks } from '../../src/inputs/health/checks/check-kinds.ts';
+import { hasConditions } from '../../src/inputs/health/checks/conditions.ts';
+import { createTlsContexts } from '../../src/inputs/health/connection/tls-contexts.ts';
 import { certificates } from './check-servers.ts';
 
 const checks = createChecks(createTlsContexts(Object.values(certificates)));

@@ -1,11 +1,11 @@
 /** Runs the check of a monitor on real sockets, and validates its result with the event schema and by its phases. */
 import assert from 'node:assert/strict';
-import { monitorChecked } from '../../src/events/monitors.ts';
+import { monitorChecked } from '../../src/events/monitors/monitors.ts';
 import { monitorSettings } from '../../src/events/settings/monitor.ts';
-import type { FullResult } from '../../src/health/check.ts';
-import { createChecks } from '../../src/health/check-kinds.ts';
-import { monitorTarget } from '../../src/health/monitor-target.ts';
-import { createTlsContexts } from '../../src/health/tls-contexts.ts';
+import type { FullResult } from '../../src/inputs/health/check.ts';
+import { createChecks } from '../../src/inputs/health/checks/check-kinds.ts';
+import { createTlsContexts } from '../../src/inputs/health/connection/tls-contexts.ts';
+import { monitorTarget } from '../../src/inputs/health/monitor-target.ts';
 import { certificates } from './check-servers.ts';
 
 const checks = createChecks(createTlsContexts(Object.values(certificates)));

@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePort } from '../../src/demo/ports.ts';
-import { encodeMap } from '../../src/gossip/wire/msgpack.ts';
+import { freePort } from '../../src/cli/demo/ports.ts';
+import { encodeMap } from '../../src/cluster/gossip/wire/msgpack.ts';
 import { gossipWaiting } from '../support/gossip-members.ts';
 import { until } from '../support/until.ts';
 

@@ -4,12 +4,12 @@ import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
-import { hasToken } from '../../src/commands/claims.ts';
-import type { Peer, Peers } from '../../src/peers/operation.ts';
-import { openSharedSecrets } from '../../src/peers/shared-secrets.ts';
+import type { Peer, Peers } from '../../src/cluster/peers/operation.ts';
+import { openSharedSecrets } from '../../src/cluster/peers/shared-secrets.ts';
+import { hasToken } from '../../src/commands/agents/claims.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
-import { allEntries, changesOf } from '../../src/projections/intent.ts';
-import { sharedTokensOf } from '../../src/projections/shared-tokens.ts';
+import { sharedTokensOf } from '../../src/projections/agents/shared-tokens.ts';
+import { allEntries, changesOf } from '../../src/projections/intent/intent.ts';
 import { a, app, oneDomain, someone, unchecked } from '../support/given.ts';
 import { runApi } from '../support/running-api.ts';
 

@@ -5,8 +5,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { openReplaySource } from '../../src/engine/log/offline-log.ts';
 import { replay } from '../../src/engine/replay.ts';
-import { openReplaySource } from '../../src/log/offline-log.ts';
 
 let folder: string;
 before(() => {

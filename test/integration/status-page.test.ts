@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { listenStatusPage } from '../../src/outputs/status-page/listen.ts';
 import { systemClock } from '../../src/platform/clock.ts';
-import { listenStatusPage } from '../../src/status-page/listen.ts';
 import { monitorFolder, runMonitor, startCheckedServer } from '../support/running-monitor.ts';
 import { until } from '../support/until.ts';
 

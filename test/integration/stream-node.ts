@@ -2,7 +2,7 @@
  * A node in its own process, so that its memory can be measured from outside: `DIRECTORY EVENTS_PER_SECOND`. It continues the log in the
  * directory, records check results at this rate, and serves the event stream on the port that it prints. It ends with its parent.
  */
-import { openLevelLog } from '../../src/log/level-log.ts';
+import { openLevelLog } from '../../src/engine/log/level-log.ts';
 import { systemClock } from '../../src/platform/clock.ts';
 import { a, b, checked, oneDomain, unchecked } from '../support/given.ts';
 import { runStream } from '../support/running-stream.ts';

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import { createServer } from 'node:tls';
-import { connectTlsClient } from '../../src/health/tls-client.ts';
+import { connectTlsClient } from '../../src/inputs/health/connection/tls-client.ts';
 
 test('the name must be an alternative name, or the common name of a certificate without alternative DNS names', async (context) => {
   const rows: readonly (readonly [alternative: string, valid: readonly string[]])[] = [

@@ -2,8 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { agentRejectionReasons } from '../../src/events/agents.ts';
-import { canonicalAddress } from '../../src/events/values/scalars.ts';
+import { canonicalAddress } from '../../src/base/values/scalars.ts';
 import {
   type AgentMessage,
   decode,
@@ -13,10 +12,11 @@ import {
   isAuthenticated,
   type MessageOf,
   type MessageType,
-} from '../../src/identity/agent-messages.ts';
-import { readCertificate } from '../../src/identity/certificate.ts';
-import { decodeLegacy } from '../../src/identity/legacy-messages.ts';
-import { readMetadata } from '../../src/identity/member-metadata.ts';
+} from '../../src/cluster/identity/agent-messages.ts';
+import { readCertificate } from '../../src/cluster/identity/certificate.ts';
+import { decodeLegacy } from '../../src/cluster/identity/legacy-messages.ts';
+import { readMetadata } from '../../src/cluster/identity/member-metadata.ts';
+import { agentRejectionReasons } from '../../src/events/agents/agents.ts';
 import { tries, triesAtLeast } from '../support/tries.ts';
 
 const text = (leastBytes: number, mostBytes: number) =>

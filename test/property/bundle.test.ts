@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { eventLines } from '../../src/engine/log/event-lines.ts';
+import { openMemoryLog } from '../../src/engine/log/memory-log.ts';
 import { type ReplayReport, replay } from '../../src/engine/replay.ts';
 import type { NewEvent } from '../../src/events/event.ts';
 import { bundleText } from '../../src/history/write-bundle.ts';
-import { eventLines } from '../../src/log/event-lines.ts';
-import { openMemoryLog } from '../../src/log/memory-log.ts';
 import { at, configurationOf, configured, events, overridden, started } from '../support/given.ts';
 import { tries } from '../support/tries.ts';
 import { type Scenario, scenario, services } from './projections-scenario.ts';

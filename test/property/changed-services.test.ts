@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { applyConfiguration } from '../../src/commands/apply-configuration.ts';
+import { runSteps } from '../../src/base/steps.ts';
 import { isRejection } from '../../src/commands/command.ts';
+import { applyConfiguration } from '../../src/commands/configuration/apply-configuration.ts';
 import type { Event, NewEvent } from '../../src/events/event.ts';
-import { answerOf } from '../../src/projections/answers.ts';
+import { answerOf } from '../../src/projections/answers/answers.ts';
 import { evolve } from '../../src/projections/evolve.ts';
 import { preview } from '../../src/projections/preview.ts';
 import { initialState, type State } from '../../src/projections/state.ts';
-import { runSteps } from '../../src/projections/steps.ts';
 import { applying, configurationOf, unchecked } from '../support/given.ts';
 import { tries } from '../support/tries.ts';
 

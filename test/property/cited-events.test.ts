@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { createGeography } from '../../src/dns/geography/geography.ts';
 import type { Event } from '../../src/events/event.ts';
-import { createGeography } from '../../src/geography/geography.ts';
 import { explainService } from '../../src/history/explanation.ts';
-import { effectiveStatusOf } from '../../src/projections/effective-status.ts';
 import { advance, evolve } from '../../src/projections/evolve.ts';
-import { allServers, type Server } from '../../src/projections/registry.ts';
+import { effectiveStatusOf } from '../../src/projections/servers/effective-status.ts';
+import { allServers, type Server } from '../../src/projections/servers/registry.ts';
 import { initialState, type State } from '../../src/projections/state.ts';
 import { scenario, services } from './projections-scenario.ts';
 

@@ -6,13 +6,13 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import ipaddr from 'ipaddr.js';
+import { addressBits } from '../../src/base/network-bits.ts';
+import { canonicalNetwork } from '../../src/base/values/scalars.ts';
 import { locateClient } from '../../src/dns/authority/client-address.ts';
-import { canonicalNetwork } from '../../src/events/values/scalars.ts';
-import { clientMapOf, locate } from '../../src/geography/client-map.ts';
-import { placelessNetworks } from '../../src/geography/special-networks.ts';
+import { clientMapOf, locate } from '../../src/dns/geography/client-map.ts';
+import { placelessNetworks } from '../../src/dns/geography/special-networks.ts';
 import { queryFrom } from '../../src/history/client-location.ts';
-import { mappingFor } from '../../src/projections/geo-mappings.ts';
-import { addressBits } from '../../src/projections/network-bits.ts';
+import { mappingFor } from '../../src/projections/clients/geo-mappings.ts';
 import { tries } from '../support/tries.ts';
 import { clientRegions, clientsOf } from '../unit/dns/authority/demo.ts';
 

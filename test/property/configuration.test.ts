@@ -5,14 +5,14 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import fc from 'fast-check';
 import { isMap, isScalar, LineCounter, parseDocument, visit } from 'yaml';
-import { configurationProblems } from '../../src/commands/configuration/validate.ts';
-import { expand } from '../../src/configuration/environment.ts';
-import { ConfigurationError } from '../../src/configuration/problem.ts';
-import { readConfiguration } from '../../src/configuration/read.ts';
-import { closestMatch } from '../../src/events/closest-match.ts';
+import { closestMatch } from '../../src/base/closest-match.ts';
+import { configurationProblems } from '../../src/commands/settings/validate.ts';
 import { configuration as configurationSchema } from '../../src/events/settings/configuration.ts';
+import { expand } from '../../src/inputs/configuration/environment.ts';
+import { ConfigurationError } from '../../src/inputs/configuration/problem.ts';
+import { readConfiguration } from '../../src/inputs/configuration/read.ts';
 import { tries } from '../support/tries.ts';
-import { newFolder } from '../unit/configuration/folder.ts';
+import { newFolder } from '../unit/inputs/configuration/folder.ts';
 
 const environment = {
   A: 'a',

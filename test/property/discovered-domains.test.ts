@@ -8,10 +8,10 @@ import fc from 'fast-check';
 import type { Command } from '../../src/commands/command.ts';
 import { decide } from '../../src/commands/decide.ts';
 import type { Event, NewEvent } from '../../src/events/event.ts';
-import { answerOf } from '../../src/projections/answers.ts';
+import { answerOf } from '../../src/projections/answers/answers.ts';
 import { digest } from '../../src/projections/digest.ts';
 import { advance, evolve } from '../../src/projections/evolve.ts';
-import { allServers } from '../../src/projections/registry.ts';
+import { allServers } from '../../src/projections/servers/registry.ts';
 import { decodeState, encodeState } from '../../src/projections/snapshot.ts';
 import { initialState, type State } from '../../src/projections/state.ts';
 import {

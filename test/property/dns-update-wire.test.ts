@@ -7,7 +7,7 @@ import { nameOf } from '../../src/dns/protocol/names.ts';
 import { encodeRequest, opcodes, parseResponse } from '../../src/dns/update/message.ts';
 import { authenticate } from '../../src/dns/update/received-update.ts';
 import { responseVerifier, signRequest } from '../../src/dns/update/tsig.ts';
-import { createZoneContents } from '../../src/publishers/dns-update/zone-transfer.ts';
+import { createZoneContents } from '../../src/outputs/publishers/dns-update/zone-transfer.ts';
 import { tries } from '../support/tries.ts';
 
 const answers: Answer[] = [

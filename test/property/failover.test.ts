@@ -10,7 +10,7 @@ import { advance, evolve } from '../../src/projections/evolve.ts';
 import { initialState, type State } from '../../src/projections/state.ts';
 import { a, at, b, c, checked, configured, events, type Moment, oneDomain } from '../support/given.ts';
 import { tries } from '../support/tries.ts';
-import { answeredAt } from '../unit/projections/answered-at.ts';
+import { answeredAt } from '../unit/projections/answers/answered-at.ts';
 
 const servers = [a, b, c] as const;
 const intervalMs = 2_000;

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { forgetAgent } from '../../src/commands/agents.ts';
+import { forgetAgent } from '../../src/commands/agents/agents.ts';
 import type { Event, NewEvent } from '../../src/events/event.ts';
-import { families } from '../../src/projections/address-family.ts';
-import { answerOf, hasHealthyServer } from '../../src/projections/answers.ts';
+import { families } from '../../src/projections/answers/address-family.ts';
+import { answerOf, hasHealthyServer } from '../../src/projections/answers/answers.ts';
 import { advance, evolve } from '../../src/projections/evolve.ts';
 import { preview } from '../../src/projections/preview.ts';
 import { initialState } from '../../src/projections/state.ts';

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { addressBytes } from '../../src/gossip/swim/address.ts';
-import { createSwim, swimSettings } from '../../src/gossip/swim/swim.ts';
-import type { Input } from '../../src/gossip/swim/swim-interface.ts';
-import { packetBudget, partBytes, swimLimits } from '../../src/gossip/swim/swim-interface.ts';
-import { timingPresets } from '../../src/gossip/swim/timing.ts';
-import { encode, type Message, nodeStates } from '../../src/gossip/wire/messages.ts';
+import { addressBytes } from '../../src/cluster/gossip/swim/address.ts';
+import { createSwim, swimSettings } from '../../src/cluster/gossip/swim/swim.ts';
+import type { Input } from '../../src/cluster/gossip/swim/swim-interface.ts';
+import { packetBudget, partBytes, swimLimits } from '../../src/cluster/gossip/swim/swim-interface.ts';
+import { timingPresets } from '../../src/cluster/gossip/swim/timing.ts';
+import { encode, type Message, nodeStates } from '../../src/cluster/gossip/wire/messages.ts';
 import { tries } from '../support/tries.ts';
 import { drawsFrom } from '../torture/chance.ts';
 

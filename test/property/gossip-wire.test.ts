@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { compress, decompress } from '../../src/gossip/wire/lzw.ts';
-import { type Carrier, decode, encode, type Message, nodeStates } from '../../src/gossip/wire/messages.ts';
-import { readMap } from '../../src/gossip/wire/msgpack.ts';
-import { createStreamReader, decodeDatagram, encodeDatagram, encodeStream, type StreamResult } from '../../src/gossip/wire/wire.ts';
-import { rejectionMessages } from '../../src/gossip/wire/wire-limits.ts';
+import { compress, decompress } from '../../src/cluster/gossip/wire/lzw.ts';
+import { type Carrier, decode, encode, type Message, nodeStates } from '../../src/cluster/gossip/wire/messages.ts';
+import { readMap } from '../../src/cluster/gossip/wire/msgpack.ts';
+import { createStreamReader, decodeDatagram, encodeDatagram, encodeStream, type StreamResult } from '../../src/cluster/gossip/wire/wire.ts';
+import { rejectionMessages } from '../../src/cluster/gossip/wire/wire-limits.ts';
 import { tries } from '../support/tries.ts';
-import { compoundOf, compressOf, encrypted, frame, ring } from '../unit/gossip/wire/packets.ts';
+import { compoundOf, compressOf, encrypted, frame, ring } from '../unit/cluster/gossip/wire/packets.ts';
 
 const u32 = fc.oneof(fc.nat({ max: 300 }), fc.integer({ min: 0, max: 0xffff_ffff }), fc.constant(0xffff_ffff));
 const port = fc.integer({ min: 0, max: 65_535 });

@@ -9,7 +9,7 @@ import type { Command } from '../../src/commands/command.ts';
 import { decide } from '../../src/commands/decide.ts';
 import type { Event, NewEvent } from '../../src/events/event.ts';
 import { advance, evolve } from '../../src/projections/evolve.ts';
-import { keysOf, signingPlanOf, stepOfZone, successorOf } from '../../src/projections/key-rotation.ts';
+import { keysOf, signingPlanOf, stepOfZone, successorOf } from '../../src/projections/keys/key-rotation.ts';
 import type { State } from '../../src/projections/state.ts';
 import { app, at, configured, keyMade, oneDomain, order, publicKeyOf, stateOf } from '../support/given.ts';
 import { tries } from '../support/tries.ts';

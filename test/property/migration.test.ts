@@ -3,10 +3,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { migrateConfiguration } from '../../src/configuration/migration/migrate.ts';
-import { readConfiguration } from '../../src/configuration/read.ts';
+import { migrateConfiguration } from '../../src/inputs/configuration/migration/migrate.ts';
+import { readConfiguration } from '../../src/inputs/configuration/read.ts';
 import { tries } from '../support/tries.ts';
-import { newFolder } from '../unit/configuration/folder.ts';
+import { newFolder } from '../unit/inputs/configuration/folder.ts';
 
 const some = <T>(fields: { [K in keyof T]: fc.Arbitrary<T[K]> }) => fc.record(fields, { requiredKeys: [] });
 const one = fc.constantFrom;

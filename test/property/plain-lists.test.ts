@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { stringify } from 'yaml';
-import { plainYaml, treeWithPlainLists } from '../../src/configuration/plain-lists.ts';
-import type { Tree } from '../../src/configuration/tree.ts';
-import { treeOf, yamlTree } from '../../src/configuration/yaml-tree.ts';
+import type { Tree } from '../../src/inputs/configuration/tree.ts';
+import { plainYaml, treeWithPlainLists } from '../../src/inputs/configuration/yaml/plain-lists.ts';
+import { treeOf, yamlTree } from '../../src/inputs/configuration/yaml/yaml-tree.ts';
 import { tries } from '../support/tries.ts';
 
 /** All that later stages read from a tree, without locations. */

@@ -4,8 +4,8 @@
  * each other. Sometimes a day passes.
  */
 import fc from 'fast-check';
+import type { AgentClaims, Heartbeat } from '../../src/events/agents/heartbeats.ts';
 import type { Event, NewEvent } from '../../src/events/event.ts';
-import type { AgentClaims, Heartbeat } from '../../src/events/heartbeats.ts';
 import type { Configuration } from '../../src/events/settings/configuration.ts';
 import {
   applied,

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
+import { openMemoryLog } from '../../src/engine/log/memory-log.ts';
 import type { Event } from '../../src/events/event.ts';
 import { eventToLine, readLine } from '../../src/events/ndjson.ts';
-import { openMemoryLog } from '../../src/log/memory-log.ts';
-import { answersDigest, answerText } from '../../src/projections/answer-text.ts';
-import { answerOf } from '../../src/projections/answers.ts';
+import { answersDigest, answerText } from '../../src/projections/answers/answer-text.ts';
+import { answerOf } from '../../src/projections/answers/answers.ts';
 import { earliestDeadline } from '../../src/projections/deadlines.ts';
 import { digest } from '../../src/projections/digest.ts';
 import { advance, evolve } from '../../src/projections/evolve.ts';

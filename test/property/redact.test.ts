@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { codec } from '../../src/engine/log/batch-codec.ts';
+import { createRedactor } from '../../src/engine/log/redact.ts';
 import type { Envelope } from '../../src/events/event.ts';
 import { eventToLine } from '../../src/events/ndjson.ts';
-import { codec } from '../../src/log/batch-codec.ts';
-import { createRedactor } from '../../src/log/redact.ts';
 import { eventsArbitrary } from '../support/arbitraries.ts';
 import { tries } from '../support/tries.ts';
 

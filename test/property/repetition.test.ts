@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import fc from 'fast-check';
-import { answersDigest } from '../../src/projections/answer-text.ts';
+import { answersDigest } from '../../src/projections/answers/answer-text.ts';
 import { advance, evolve } from '../../src/projections/evolve.ts';
-import { isRepetition } from '../../src/projections/repetition.ts';
+import { isRepetition } from '../../src/projections/health/repetition.ts';
 import { initialState } from '../../src/projections/state.ts';
 import { a, at, checked, configured, oneDomain, stateOf, times } from '../support/given.ts';
 import { triesAtLeast } from '../support/tries.ts';

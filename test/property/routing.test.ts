@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { families } from '../../src/projections/address-family.ts';
-import { answerOf } from '../../src/projections/answers.ts';
-import { answerForRegion } from '../../src/projections/client-answers.ts';
+import { families } from '../../src/projections/answers/address-family.ts';
+import { answerOf } from '../../src/projections/answers/answers.ts';
+import { answerForRegion } from '../../src/projections/answers/client-answers.ts';
 import { advance } from '../../src/projections/evolve.ts';
 import { weightedAnswerSet } from '../../src/projections/routing/answer-variants.ts';
 import { variantForClient } from '../../src/projections/routing/sticky.ts';

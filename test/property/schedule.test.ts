@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import fc from 'fast-check';
-import { durationText } from '../../src/events/values/duration.ts';
-import { type Schedule, scheduleOf } from '../../src/projections/schedule.ts';
+import { durationText } from '../../src/base/values/duration.ts';
+import { type Schedule, scheduleOf } from '../../src/projections/monitors/schedule.ts';
 import { tries } from '../support/tries.ts';
 
 const dayMs = 86_400_000;

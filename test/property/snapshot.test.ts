@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import type { Event } from '../../src/events/event.ts';
-import { answersDigest } from '../../src/projections/answer-text.ts';
+import { answersDigest } from '../../src/projections/answers/answer-text.ts';
 import { digest } from '../../src/projections/digest.ts';
 import { advance, evolve } from '../../src/projections/evolve.ts';
 import { decodeState, encodeInPieces, encodeState } from '../../src/projections/snapshot.ts';

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import type { CheckTarget, Measured } from '../../src/health/check.ts';
-import { createHealthChecker, type ScheduledCheck } from '../../src/health/health-checker.ts';
+import type { CheckTarget, Measured } from '../../src/inputs/health/check.ts';
+import { createHealthChecker, type ScheduledCheck } from '../../src/inputs/health/health-checker.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
 import { everyCheck } from '../support/every-check.ts';
 import { tries } from '../support/tries.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { whatIf } from '../../src/history/what-if.ts';
+import { whatIf } from '../../src/history/what-if/what-if.ts';
 import { tries } from '../support/tries.ts';
 import { scenario } from './projections-scenario.ts';
 

@@ -47,7 +47,7 @@ async function settingLines(program: Program): Promise<readonly string[]> {
   const earlier = ['events/configuration', 'events/catalogue/configuration'];
   const { configuration } = await load<Schemas>(program, 'events/settings/configuration', ...earlier);
   const { healthCheck, backendCheck } = await load<Schemas>(program, 'events/settings/health-check', ...earlier);
-  const { oldSettings = {} } = await load<Aliases>(program, 'compatibility/old-inputs');
+  const { oldSettings = {} } = await load<Aliases>(program, 'base/compatibility/old-inputs', 'compatibility/old-inputs');
   const linesOf = (schema: z.ZodType | undefined, prefix: string) =>
     (schema === undefined ? [] : settingsOf(schema, new Map())).flatMap(({ path, type }) => {
       const values = [...type.matchAll(/`([^`]+)`/g)].map(([, value]) => `${prefix}${path} = ${value}`);

@@ -3,20 +3,20 @@
  * because they are part of several events: they may gain optional keys and values, which no stored event contains.
  */
 import { z } from 'zod';
-import { backupHeader } from '../../src/backup/backup-file.ts';
+import { termValue } from '../../src/cluster/leases/etcd-leases.ts';
+import { backupHeader } from '../../src/engine/backup/backup-file.ts';
 import { snapshotHeader } from '../../src/engine/snapshots.ts';
 import { bundleEnd, bundleHeader } from '../../src/events/bundle.ts';
+import { domainSettings, regionSettings } from '../../src/events/configuration/runtime-changes.ts';
 import type { EventDefinition } from '../../src/events/define-event.ts';
 import { actor, catalogue, idempotencyKey } from '../../src/events/event.ts';
-import { domainSettings, regionSettings } from '../../src/events/runtime-changes.ts';
 import { configuration } from '../../src/events/settings/configuration.ts';
 import { healthCheck } from '../../src/events/settings/health-check.ts';
 import { monitorSettings } from '../../src/events/settings/monitor.ts';
 import { type EventVersion, openCatalogue } from '../../src/events/versions.ts';
-import { termValue } from '../../src/leases/etcd-leases.ts';
 import { drainsSchema } from '../../src/nodes/agent/drains.ts';
 import { pinsSchema } from '../../src/nodes/agent/state-folder.ts';
-import { note } from '../../src/notifications/note.ts';
+import { note } from '../../src/outputs/notifications/note.ts';
 
 export type Layouts = Record<string, readonly string[]>;
 

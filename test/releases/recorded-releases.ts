@@ -33,14 +33,14 @@ export const releases: readonly Release[] = readdirSync(releasesFolder)
   });
 
 const addBeside = 'Keep it, and add the new one beside it.';
-const translate = 'If one field cannot carry both values, add an entry to src/compatibility/old-outputs.ts.';
+const translate = 'If one field cannot carry both values, add an entry to src/base/compatibility/old-outputs.ts.';
 
 /** The parts of an interface, each in a file `PART.txt`, with what to do instead of removing a line. */
 const remedies = {
-  commands: 'Keep the command, flag or choice. To rename a flag, add its old name as an alias to src/compatibility/old-inputs.ts.',
-  settings: 'Keep the setting or value. To rename a setting, add its old name as an alias to src/compatibility/old-inputs.ts.',
+  commands: 'Keep the command, flag or choice. To rename a flag, add its old name as an alias to src/base/compatibility/old-inputs.ts.',
+  settings: 'Keep the setting or value. To rename a setting, add its old name as an alias to src/base/compatibility/old-inputs.ts.',
   exports: addBeside,
-  routes: `${addBeside} To rename a parameter, add its old name as an alias to src/compatibility/old-inputs.ts. ${translate}`,
+  routes: `${addBeside} To rename a parameter, add its old name as an alias to src/base/compatibility/old-inputs.ts. ${translate}`,
   metrics: `${addBeside} Dashboards and alerts use the name, the type and the labels.`,
   outputs: `${addBeside} ${translate}`,
   tables: 'Keep the table and its columns: existing databases are not altered. Add a table for new data.',

@@ -1,14 +1,14 @@
 /** Simulated failures: every scenario of the package keeps the guarantees, and each guarantee is violated when the product is broken on purpose. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { readConfiguration } from '../../src/configuration/read.ts';
+import { type GuaranteeId, guarantees } from '../../src/cli/simulation/guarantees.ts';
+import type { SimulatedOverwatch } from '../../src/cli/simulation/overwatch.ts';
+import { readScenario, shippedScenarios } from '../../src/cli/simulation/read-scenario.ts';
+import { type Scenario, scenario as schema } from '../../src/cli/simulation/scenario.ts';
+import { type SimulationReport, simulate } from '../../src/cli/simulation/simulation.ts';
+import { exportLines } from '../../src/engine/log/export.ts';
 import { configuration as configurationSchema } from '../../src/events/settings/configuration.ts';
-import { exportLines } from '../../src/log/export.ts';
-import { type GuaranteeId, guarantees } from '../../src/simulation/guarantees.ts';
-import type { SimulatedOverwatch } from '../../src/simulation/overwatch.ts';
-import { readScenario, shippedScenarios } from '../../src/simulation/read-scenario.ts';
-import { type Scenario, scenario as schema } from '../../src/simulation/scenario.ts';
-import { type SimulationReport, simulate } from '../../src/simulation/simulation.ts';
+import { readConfiguration } from '../../src/inputs/configuration/read.ts';
 
 const configurationOf = (path: string) => readConfiguration({ path, environment: {}, hostProblems: () => [] }).configuration;
 const configuration = configurationOf('config/scenarios/configuration.yaml');

@@ -3,9 +3,9 @@
  * in which a family may be NODATA.
  */
 import fc from 'fast-check';
-import { type FamilyAnswer, nodataAnswer, type ServiceAnswer } from '../../src/projections/answers.ts';
+import { type FamilyAnswer, nodataAnswer, type ServiceAnswer } from '../../src/projections/answers/answers.ts';
+import { cnameUseOf } from '../../src/projections/answers/service-cnames.ts';
 import type { AnswerSet } from '../../src/projections/routing/answer-variants.ts';
-import { cnameUseOf } from '../../src/projections/service-cnames.ts';
 import { cookieOption, query, subnetOption } from '../unit/dns/authority/demo.ts';
 
 /** A family without servers sometimes has some, none of which is available: NODATA with another proof. */

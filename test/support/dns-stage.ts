@@ -13,7 +13,7 @@ import type { ZoneSet } from '../../src/dns/zones/zone.ts';
 import { zoneSet } from '../../src/dns/zones/zones.ts';
 import { systemClock } from '../../src/platform/clock.ts';
 import { workerUrl } from '../../src/platform/worker-url.ts';
-import type { ServiceAnswer } from '../../src/projections/answers.ts';
+import type { ServiceAnswer } from '../../src/projections/answers/answers.ts';
 import { type ClientSettings, cell, clientCells } from './dns-client-thread.ts';
 import { configurationOf } from './given.ts';
 

@@ -1,12 +1,12 @@
 /** A member that says it is an overwatch, with a certificate to that name, the gossip key, and the token of no service. */
 import { randomBytes } from 'node:crypto';
-import type { Gossip } from '../../src/gossip/host/gossip.ts';
-import { startGossip } from '../../src/gossip/host/start-gossip.ts';
-import { decode, encodeAuthenticated, encodePlain, type MessageOf, type MessageType } from '../../src/identity/agent-messages.ts';
-import { makeCertificate, readCertificate } from '../../src/identity/certificate.ts';
-import { createChallenge, type OverwatchIdentity } from '../../src/identity/handshake.ts';
-import { memberNameOf, writeMetadata } from '../../src/identity/member-metadata.ts';
-import { deriveSharedKey } from '../../src/identity/proofs.ts';
+import type { Gossip } from '../../src/cluster/gossip/host/gossip.ts';
+import { startGossip } from '../../src/cluster/gossip/host/start-gossip.ts';
+import { decode, encodeAuthenticated, encodePlain, type MessageOf, type MessageType } from '../../src/cluster/identity/agent-messages.ts';
+import { makeCertificate, readCertificate } from '../../src/cluster/identity/certificate.ts';
+import { createChallenge, type OverwatchIdentity } from '../../src/cluster/identity/handshake.ts';
+import { memberNameOf, writeMetadata } from '../../src/cluster/identity/member-metadata.ts';
+import { deriveSharedKey } from '../../src/cluster/identity/proofs.ts';
 
 export interface FalseOverwatch {
   readonly gossip: Gossip;

@@ -11,13 +11,13 @@ import type {
   CommandEnvelope,
   SetOverride,
 } from '../../src/commands/command.ts';
-import type { AgentRejectionReason } from '../../src/events/agents.ts';
+import type { AgentRejectionReason } from '../../src/events/agents/agents.ts';
+import type { AgentClaims, ClaimedBackend, Heartbeat, HostDescription, PredictivePolicy } from '../../src/events/agents/heartbeats.ts';
+import { domainSettings, regionSettings } from '../../src/events/configuration/runtime-changes.ts';
 import { type Actor, catalogue, type DataOf, type Event, type NewEvent, type NewEventOf } from '../../src/events/event.ts';
-import type { AgentClaims, ClaimedBackend, Heartbeat, HostDescription, PredictivePolicy } from '../../src/events/heartbeats.ts';
-import { domainSettings, regionSettings } from '../../src/events/runtime-changes.ts';
 import { type Configuration, configuration } from '../../src/events/settings/configuration.ts';
 import { checkpointOf } from '../../src/projections/checkpoint.ts';
-import { configurationDigest } from '../../src/projections/configuration.ts';
+import { configurationDigest } from '../../src/projections/configuration/configuration.ts';
 import { evolve } from '../../src/projections/evolve.ts';
 import { initialState, type State } from '../../src/projections/state.ts';
 

@@ -1,8 +1,8 @@
 /** Members of a real gossip on loopback, with everything that they were told kept for a test to look at. */
 import { randomBytes } from 'node:crypto';
-import type { Gossip, GossipOptions, JoinOutcome, MemberUpdate, UserMessage } from '../../src/gossip/host/gossip.ts';
-import { startGossip } from '../../src/gossip/host/start-gossip.ts';
-import type { Member } from '../../src/gossip/swim/swim-interface.ts';
+import type { Gossip, GossipOptions, JoinOutcome, MemberUpdate, UserMessage } from '../../src/cluster/gossip/host/gossip.ts';
+import { startGossip } from '../../src/cluster/gossip/host/start-gossip.ts';
+import type { Member } from '../../src/cluster/gossip/swim/swim-interface.ts';
 
 export const makeKey = () => randomBytes(32).toString('base64');
 

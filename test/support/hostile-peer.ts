@@ -7,9 +7,9 @@ import { randomBytes } from 'node:crypto';
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import { type KeyRing, keyRing, nonceBytes, parseKey } from '../../src/gossip/wire/key-ring.ts';
-import type { Message } from '../../src/gossip/wire/messages.ts';
-import { encodeDatagram, encodeStream } from '../../src/gossip/wire/wire.ts';
+import { type KeyRing, keyRing, nonceBytes, parseKey } from '../../src/cluster/gossip/wire/key-ring.ts';
+import type { Message } from '../../src/cluster/gossip/wire/messages.ts';
+import { encodeDatagram, encodeStream } from '../../src/cluster/gossip/wire/wire.ts';
 import {
   type Claims,
   type Decoded,
@@ -19,8 +19,8 @@ import {
   type Mark,
   type MessageOf,
   type MessageType,
-} from '../../src/identity/agent-messages.ts';
-import { makeCertificate, type OwnCertificate } from '../../src/identity/certificate.ts';
+} from '../../src/cluster/identity/agent-messages.ts';
+import { makeCertificate, type OwnCertificate } from '../../src/cluster/identity/certificate.ts';
 import {
   type AcceptedEnrollment,
   type AgentIdentity,
@@ -28,8 +28,8 @@ import {
   createHello,
   type PendingEnrollment,
   verifyAcceptance,
-} from '../../src/identity/handshake.ts';
-import { memberNameOf } from '../../src/identity/member-metadata.ts';
+} from '../../src/cluster/identity/handshake.ts';
+import { memberNameOf } from '../../src/cluster/identity/member-metadata.ts';
 import { type AttackedOverwatch, service, tokens } from './attacked-overwatch.ts';
 import { gossipWaiting, startTestMember, type TestMember } from './gossip-members.ts';
 import { until } from './until.ts';

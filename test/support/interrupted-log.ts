@@ -1,5 +1,5 @@
 /** A log with a restart of its node. */
-import { openMemoryLog } from '../../src/log/memory-log.ts';
+import { openMemoryLog } from '../../src/engine/log/memory-log.ts';
 import { a, applied, checked, configured, oneDomain, started } from './given.ts';
 
 /** The node does not run from 3,000 to 26,000. */

@@ -1,12 +1,12 @@
 /** Nodes that notify webhooks: with real leases, and time that a test moves. */
 import type { TestContext } from 'node:test';
+import { startLeaseKeeper } from '../../src/cluster/leases/lease-keeper.ts';
+import { createLocalLeases } from '../../src/cluster/leases/local-leases.ts';
 import type { NewEvent } from '../../src/events/event.ts';
-import { startLeaseKeeper } from '../../src/leases/lease-keeper.ts';
-import { createLocalLeases } from '../../src/leases/local-leases.ts';
-import { startNotifier } from '../../src/notifications/notifier.ts';
-import type { WebhookSettings } from '../../src/notifications/webhook.ts';
+import { startNotifier } from '../../src/outputs/notifications/notifier.ts';
+import type { WebhookSettings } from '../../src/outputs/notifications/webhook.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
-import { evolveMonitors, type MonitorState, type Monitors } from '../../src/projections/monitors.ts';
+import { evolveMonitors, type MonitorState, type Monitors } from '../../src/projections/monitors/monitors.ts';
 import { at, configurationOf, events } from './given.ts';
 import { monitorChecked, monitorDefined, monitorRemoved } from './given-monitors.ts';
 import { until } from './until.ts';

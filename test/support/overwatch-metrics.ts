@@ -1,13 +1,9 @@
 /** The metrics of an overwatch's features, without a node. Parts that a test does not give are idle, or left out. */
 
-import type { Agents } from '../../src/agent-sessions/agents.ts';
 import type { KeySync } from '../../src/dns/dnssec/key-sync/key-sync.ts';
 import type { Keys } from '../../src/dns/dnssec/keys/keys.ts';
 import type { DnsStatistics } from '../../src/dns/protocol/statistics.ts';
-import { delayMetric } from '../../src/metrics/check-delays.ts';
-import { gossipMetrics } from '../../src/metrics/gossip.ts';
-import type { Metrics, MetricsOptions } from '../../src/metrics/metrics.ts';
-import { createMetrics } from '../../src/metrics/metrics.ts';
+import type { Agents } from '../../src/inputs/agents/agents.ts';
 import { agentMetrics } from '../../src/nodes/features/agents/metrics.ts';
 import { logHeadMetrics } from '../../src/nodes/features/audit/metrics.ts';
 import { checkMetrics } from '../../src/nodes/features/checks/metrics.ts';
@@ -16,6 +12,10 @@ import { serverHealthMetrics } from '../../src/nodes/features/checks/status-metr
 import { dnsMetrics } from '../../src/nodes/features/dns/metrics.ts';
 import { keyMetrics } from '../../src/nodes/features/dnssec/metrics.ts';
 import { trafficMoveMetrics } from '../../src/nodes/features/traffic-moves/metrics.ts';
+import { delayMetric } from '../../src/outputs/metrics/check-delays.ts';
+import { gossipMetrics } from '../../src/outputs/metrics/gossip.ts';
+import type { Metrics, MetricsOptions } from '../../src/outputs/metrics/metrics.ts';
+import { createMetrics } from '../../src/outputs/metrics/metrics.ts';
 import type { Clock } from '../../src/platform/clock.ts';
 
 /** Of a node without keys or peers. */

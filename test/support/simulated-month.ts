@@ -4,12 +4,12 @@
  */
 import { hostname } from 'node:os';
 import { join } from 'node:path';
+import { datacenterLease } from '../../src/cluster/leases/lease-store.ts';
+import { openLevelLog } from '../../src/engine/log/level-log.ts';
+import type { EventLog } from '../../src/engine/log/log.ts';
 import type { NewEvent } from '../../src/events/event.ts';
 import type { MonitorSettings } from '../../src/events/settings/monitor.ts';
-import { datacenterLease } from '../../src/leases/lease-store.ts';
-import { openLevelLog } from '../../src/log/level-log.ts';
-import type { EventLog } from '../../src/log/log.ts';
-import { scheduleOf } from '../../src/projections/schedule.ts';
+import { scheduleOf } from '../../src/projections/monitors/schedule.ts';
 import { monitor, monitorChecked, monitorMissed } from './given-monitors.ts';
 
 export type TimedEvent = NewEvent & { readonly at: number };

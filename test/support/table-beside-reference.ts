@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import ipaddr from 'ipaddr.js';
+import type { Steps } from '../../src/base/steps.ts';
 import { createResponder } from '../../src/dns/authority/responder.ts';
 import { answer } from '../../src/dns/compiled/answer.ts';
 import type { AnswerTable } from '../../src/dns/compiled/answer-table.ts';
@@ -13,7 +14,6 @@ import { beginReading, createTableReader, endReading, type TableReader } from '.
 import { createTableVariantSelector, type TableVariantSelector } from '../../src/dns/compiled/table-variant-selector.ts';
 import { createTableWriter, type StepRunner, type TableWriter, type TableWriterOptions } from '../../src/dns/compiled/table-writer.ts';
 import { createServerCookies } from '../../src/dns/protocol/cookies.ts';
-import type { Steps } from '../../src/projections/steps.ts';
 import { createVariantSelector } from './variant-selector.ts';
 
 /** A source of chance that repeats itself. */

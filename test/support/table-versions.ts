@@ -1,6 +1,6 @@
 /** Answers that carry their version in every byte that can differ, so that a reader can tell a whole one from a torn one. */
 import { decode } from 'dns-packet';
-import type { ServiceAnswer } from '../../src/projections/answers.ts';
+import type { ServiceAnswer } from '../../src/projections/answers/answers.ts';
 import { query } from '../unit/dns/authority/demo.ts';
 
 export const serviceName = (service: number) => `s${service}.versions.example`;

@@ -1,12 +1,12 @@
 /** Builds the document for Traefik from nothing, as a reference for `document-builder.ts`. */
 
 import type { TraefikSettings } from '../../src/events/settings/traefik.ts';
+import type { TraefikDocument } from '../../src/outputs/publishers/traefik/document.ts';
+import { combine, routedDomains } from '../../src/outputs/publishers/traefik/document.ts';
+import { proxiesOf } from '../../src/outputs/publishers/traefik/proxies.ts';
+import { routedService } from '../../src/outputs/publishers/traefik/routed-service.ts';
+import { proxyDomains } from '../../src/projections/configuration/wildcards.ts';
 import type { State } from '../../src/projections/state.ts';
-import { proxyDomains } from '../../src/projections/wildcards.ts';
-import type { TraefikDocument } from '../../src/publishers/traefik/document.ts';
-import { combine, routedDomains } from '../../src/publishers/traefik/document.ts';
-import { proxiesOf } from '../../src/publishers/traefik/proxies.ts';
-import { routedService } from '../../src/publishers/traefik/routed-service.ts';
 
 export function traefikDocument(state: State, settings: TraefikSettings): TraefikDocument {
   const active = state.configuration;

@@ -1,13 +1,14 @@
 /** Drains and shifts for tests. Their events start at time 0 unless a test gives another time. */
+
+import { fromWire, toWire } from '../../src/cluster/peers/intent-protocol.ts';
 import type { Command } from '../../src/commands/command.ts';
 import { decide } from '../../src/commands/decide.ts';
-import type { DrainRegion, StartShift, UndrainRegion } from '../../src/commands/move-commands.ts';
+import type { DrainRegion, StartShift, UndrainRegion } from '../../src/commands/traffic-moves/move-commands.ts';
 import type { DataOf, NewEvent, NewEventOf } from '../../src/events/event.ts';
 import type { Configuration } from '../../src/events/settings/configuration.ts';
-import { fromWire, toWire } from '../../src/peers/intent-protocol.ts';
+import type { QueryMix } from '../../src/projections/clients/query-mix.ts';
 import { advance, evolve } from '../../src/projections/evolve.ts';
-import { allEntries, changesOf } from '../../src/projections/intent.ts';
-import type { QueryMix } from '../../src/projections/query-mix.ts';
+import { allEntries, changesOf } from '../../src/projections/intent/intent.ts';
 import type { State } from '../../src/projections/state.ts';
 import { a, app, at, b, c, configurationOf, configured, events, order, stateOf, unchecked } from './given.ts';
 

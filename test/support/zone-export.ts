@@ -2,14 +2,15 @@
  * Exports a zone as a master file (RFC 1035 section 5) for other nameservers and verifiers, with signatures and denials where the
  * zone is signed. Load-balanced names have their first answer variant, so two exports at one moment are equal.
  */
+
+import { assertNever } from '../../src/base/assert-never.ts';
 import { type AnswerSource, signatureRecords } from '../../src/dns/authority/records-at.ts';
 import { type ZoneContent, zoneContents } from '../../src/dns/authority/zone-contents.ts';
 import { types, typeText } from '../../src/dns/protocol/codes.ts';
 import { type Name, textOf } from '../../src/dns/protocol/names.ts';
 import type { RRset } from '../../src/dns/protocol/reply.ts';
 import type { Zone } from '../../src/dns/zones/zone.ts';
-import { families } from '../../src/projections/address-family.ts';
-import { assertNever } from '../../src/projections/assert-never.ts';
+import { families } from '../../src/projections/answers/address-family.ts';
 
 export function exportZone(zone: Zone, source: AnswerSource): string {
   const contents = [...zoneContents(zone, source, 'first')];

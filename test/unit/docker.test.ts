@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import { parse } from 'yaml';
-import { monitorConfiguration } from '../../src/configuration/monitor-environment.ts';
-import { readConfiguration } from '../../src/configuration/read.ts';
-import { agentTermsOf } from '../../src/projections/agent-terms.ts';
+import { monitorConfiguration } from '../../src/inputs/configuration/monitor-environment.ts';
+import { readConfiguration } from '../../src/inputs/configuration/read.ts';
+import { agentTermsOf } from '../../src/projections/agents/agent-terms.ts';
 import { read } from '../house/source.ts';
 
 interface Service {

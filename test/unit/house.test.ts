@@ -54,7 +54,7 @@ const house: Readonly<Record<string, House>> = {
       [{ 'src/log/a.ts': "throw Object.assign(new Error('a'), { remedy });" }, /a\.ts:1: use or extend ProgramError/],
     ],
     valid: {
-      'src/errors/program-error.ts': 'class ProgramError extends Error {}',
+      'src/base/program-error.ts': 'class ProgramError extends Error {}',
       'src/log/a.ts': "class A extends ProgramError {}\nthrow Object.assign(new Error('like a system error'), { code: 'EIO' });",
     },
   },
@@ -94,7 +94,7 @@ const house: Readonly<Record<string, House>> = {
     rule: packagesKeepToTheirRooms,
     violations: [
       [{ 'src/nodes/a.ts': "import koffi from 'koffi';" }, /a\.ts:1: koffi may be imported only in src\/native\//],
-      [{ 'src/log/memory-log.ts': "import { ClassicLevel } from 'classic-level';" }, /only in src\/log\/level-log\.ts/],
+      [{ 'src/engine/log/memory-log.ts': "import { ClassicLevel } from 'classic-level';" }, /only in src\/log\/level-log\.ts/],
       [{ 'src/nodes/a.ts': "import type { X } from '@fastify/websocket/types';" }, /@fastify\/websocket may be imported only/],
       [{ 'src/nodes/a.ts': "import x from 'left-pad';" }, /left-pad has no room/],
       [{ 'src/api/a.tsx': "import { h } from 'preact';" }, /preact may be imported only in src\/dashboard\//],
@@ -117,7 +117,7 @@ const house: Readonly<Record<string, House>> = {
       impure('\nexport const now = Date.now();', /a\.ts:2: Date has no place/),
       impure('export const now = performance.now();', /performance has no place/, 'src/commands/a.ts'),
       impure('export const key = process.env.KEY;', /process has no place/, 'src/events/a.ts'),
-      impure('setTimeout(() => {}, 1);', /setTimeout has no place/, 'src/gossip/swim/swim.ts'),
+      impure('setTimeout(() => {}, 1);', /setTimeout has no place/, 'src/cluster/gossip/swim/swim.ts'),
       impure('const { setInterval: every } = globalThis;', /globalThis has no place/),
       impure('queueMicrotask(() => {});', /queueMicrotask has no place/, 'src/dns/protocol/wire.ts'),
       impure("console.log('x');", /console has no place/),
@@ -130,11 +130,11 @@ const house: Readonly<Record<string, House>> = {
       impure("export const load = () => import('./b.ts');", /imports nothing while it runs/),
       impure('export const here = import.meta.url;', /import\.meta tells/),
       impure('export async function f() {}', /does not wait/),
-      impure('export interface A { f(): Promise<void> }', /does not wait/, 'src/log/batch-codec.ts'),
+      impure('export interface A { f(): Promise<void> }', /does not wait/, 'src/engine/log/batch-codec.ts'),
     ],
     valid: {
-      'src/log/level-log.ts': 'export const now = Date.now();',
-      'src/log/memory-log.ts': 'export async function f(): Promise<void> {}',
+      'src/engine/log/level-log.ts': 'export const now = Date.now();',
+      'src/engine/log/memory-log.ts': 'export async function f(): Promise<void> {}',
       'src/engine/engine.ts': 'export const now = Date.now();',
       'src/projections/a.ts': [
         "import { createHash } from 'node:crypto';",

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import type { ReadinessAnswer } from '../../src/nodes/features/readiness/shapes.ts';
+import type { ReadinessAnswer } from '../../src/api/operations/readiness.ts';
 import { machine } from '../e2e/network-namespaces.ts';
 import { until } from '../support/until.ts';
 import { nowMs, type Request, startClients } from './clients.ts';

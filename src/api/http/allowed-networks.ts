@@ -4,8 +4,8 @@
  */
 import type { IncomingMessage } from 'node:http';
 import ipaddr from 'ipaddr.js';
-import { hostOf } from '../../events/values/host-port.ts';
-import { addressBits, isWithin, networkBits, unmappedNetwork } from '../../projections/network-bits.ts';
+import { addressBits, isWithin, networkBits, unmappedNetwork } from '../../base/network-bits.ts';
+import { hostOf } from '../../base/values/host-port.ts';
 
 export type IsAllowed = (address: string) => boolean;
 

@@ -16,12 +16,12 @@
 import { createHash, randomUUID, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import type { FastifyRequest } from 'fastify';
-import { compatibilityHeader, noCompatibility } from '../../compatibility/mode.ts';
+import { compatibilityHeader, noCompatibility } from '../../base/compatibility/mode.ts';
 import type { Actor } from '../../events/event.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
-import type { Authority } from '../../projections/overrides.ts';
+import type { Authority } from '../../projections/overrides/overrides.ts';
 import { allowList, clientAddress, isForwarded, isLoopback } from './allowed-networks.ts';
 import { crossSiteError } from './cross-site.ts';
 import { ApiError } from './errors.ts';

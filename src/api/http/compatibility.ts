@@ -1,9 +1,9 @@
 /** Applies the tables of `compatibility/` to requests and responses. Routes and their schemas know only the current words. */
 import type { FastifyRequest } from 'fastify';
-import { compatibilityHeader, noCompatibility } from '../../compatibility/mode.ts';
-import { oldParameters } from '../../compatibility/old-inputs.ts';
-import { oldError, oldResponses } from '../../compatibility/old-outputs.ts';
-import { translateSchema, translateText } from '../../compatibility/translation.ts';
+import { compatibilityHeader, noCompatibility } from '../../base/compatibility/mode.ts';
+import { oldParameters } from '../../base/compatibility/old-inputs.ts';
+import { oldError, oldResponses } from '../../base/compatibility/old-outputs.ts';
+import { translateSchema, translateText } from '../../base/compatibility/translation.ts';
 import { ApiError } from './errors.ts';
 import type { Api } from './server.ts';
 

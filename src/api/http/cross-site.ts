@@ -13,7 +13,7 @@
  * With tokens configured, these rules do not apply: a browser sends a token only for a page that has it.
  */
 import { isIP } from 'node:net';
-import { hostOf } from '../../events/values/host-port.ts';
+import { hostOf } from '../../base/values/host-port.ts';
 import { ApiError, shortened } from './errors.ts';
 
 export interface BrowserRequest {

@@ -8,7 +8,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createSecureContext, type Server as TlsServer } from 'node:tls';
 import type { FastifyBaseLogger, FastifyInstance, RawServerDefault } from 'fastify';
 import type { ZodTypeProvider } from 'fastify-type-provider-zod';
-import { CodedError } from '../../errors/program-error.ts';
+import { CodedError } from '../../base/program-error.ts';
 import { type ListenAddress, listenAddressInvalid, listenError, openOnAddress, parseListenAddress } from '../../platform/listen.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { apiLimits } from './limits.ts';

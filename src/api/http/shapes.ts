@@ -1,13 +1,13 @@
 /** Schemas shared by requests and responses, and the roles that routes require. Those of answers are in `history/answer-shapes.ts`. */
 import type { FastifyRequest } from 'fastify';
 import { z } from 'zod';
-import { formatTime } from '../../events/format-time.ts';
-import { splitHostPort } from '../../events/values/host-port.ts';
-import { canonicalAddress, serviceName } from '../../events/values/scalars.ts';
+import { formatTime } from '../../base/format-time.ts';
+import { splitHostPort } from '../../base/values/host-port.ts';
+import { canonicalAddress, serviceName } from '../../base/values/scalars.ts';
 import { type Clock, clockOffsetSeconds } from '../../platform/clock.ts';
-import { type EffectiveStatus, effectiveStatusOf } from '../../projections/effective-status.ts';
-import type { Endpoint } from '../../projections/endpoint.ts';
-import type { Server } from '../../projections/registry.ts';
+import { type EffectiveStatus, effectiveStatusOf } from '../../projections/servers/effective-status.ts';
+import type { Endpoint } from '../../projections/servers/endpoint.ts';
+import type { Server } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 import { ApiError, errorBody } from './errors.ts';
 

@@ -12,7 +12,7 @@
  */
 import { readFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';
-import { addressBits, unmappedAddress } from '../../projections/network-bits.ts';
+import { addressBits, unmappedAddress } from '../../base/network-bits.ts';
 
 type Connection = Pick<Socket, 'remoteAddress' | 'remotePort' | 'localAddress' | 'localPort'>;
 

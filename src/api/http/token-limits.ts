@@ -14,7 +14,7 @@ import type { Command } from '../../commands/command.ts';
 import { tokenActionOf } from '../../commands/decide.ts';
 import type { Actor } from '../../events/event.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
-import { isBelow } from '../../projections/wildcards.ts';
+import { isBelow } from '../../projections/configuration/wildcards.ts';
 import { ApiError } from './errors.ts';
 
 type Token = Configuration['api']['tokens'][number];

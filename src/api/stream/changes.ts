@@ -11,20 +11,20 @@
  * changes queue behind them, so the list is the same as if all were derived at once.
  */
 import { setTimeout } from 'node:timers/promises';
+import type { Steps } from '../../base/steps.ts';
 import type { Listener } from '../../engine/engine.ts';
 import type { Event } from '../../events/event.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
-import { answerText } from '../../projections/answer-text.ts';
-import { answerOf } from '../../projections/answers.ts';
-import { servicesOf } from '../../projections/configuration.ts';
-import { type EffectiveStatus, effectiveStatusOf } from '../../projections/effective-status.ts';
-import { endpointText } from '../../projections/endpoint.ts';
+import { answerText } from '../../projections/answers/answer-text.ts';
+import { answerOf } from '../../projections/answers/answers.ts';
+import { servicesOf } from '../../projections/configuration/configuration.ts';
 import { advanceOnce, evolve, type Services } from '../../projections/evolve.ts';
 import { type ShownAnswer, shown } from '../../projections/explain/timeline.ts';
 import { frozenServices } from '../../projections/preview.ts';
-import { type Server, serversOf } from '../../projections/registry.ts';
+import { type EffectiveStatus, effectiveStatusOf } from '../../projections/servers/effective-status.ts';
+import { endpointText } from '../../projections/servers/endpoint.ts';
+import { type Server, serversOf } from '../../projections/servers/registry.ts';
 import { initialState, type State } from '../../projections/state.ts';
-import type { Steps } from '../../projections/steps.ts';
 import { apiLimits } from '../http/limits.ts';
 
 export interface ChangeFrame {

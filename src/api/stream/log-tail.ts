@@ -3,9 +3,10 @@
  * any number of streams. The log is pulled, so nothing is queued here; each stream handles its own backpressure.
  * Without streams, the log is not followed.
  */
+
+import type { EventLog } from '../../engine/log/log.ts';
 import type { Event } from '../../events/event.ts';
 import { eventToLine } from '../../events/ndjson.ts';
-import type { EventLog } from '../../log/log.ts';
 import type { TimeSlices } from './time-slices.ts';
 
 export interface Subscriber {

@@ -11,11 +11,11 @@
 import type { Socket } from 'node:net';
 import type { WebSocket } from '@fastify/websocket';
 import { z } from 'zod';
-import { type Translation, translateText } from '../../compatibility/translation.ts';
+import { type Translation, translateText } from '../../base/compatibility/translation.ts';
+import { serviceName } from '../../base/values/scalars.ts';
+import { type EventLog, LogError } from '../../engine/log/log.ts';
 import { catalogue, type Event, type EventType, isAbout } from '../../events/event.ts';
 import { eventToLine } from '../../events/ndjson.ts';
-import { serviceName } from '../../events/values/scalars.ts';
-import { type EventLog, LogError } from '../../log/log.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { schemaError } from '../http/errors.ts';
 import { apiLimits } from '../http/limits.ts';

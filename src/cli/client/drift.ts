@@ -1,6 +1,6 @@
 /** Reads what overwatches report about their peers, and finds the items in which their sections differ. */
 import { z } from 'zod';
-import { durationText } from '../../events/values/duration.ts';
+import { durationText } from '../../base/values/duration.ts';
 import { compareSections, type Difference } from '../../history/node-differences.ts';
 import type { NodeClient } from './client.ts';
 import { requestEach } from './many-nodes.ts';

@@ -3,7 +3,7 @@
  * Additional fields of newer nodes are passed through unchecked.
  */
 import { z } from 'zod';
-import { assertNever } from '../../projections/assert-never.ts';
+import { assertNever } from '../../base/assert-never.ts';
 import type { NodeClient } from './client.ts';
 
 const moment = z.string();

@@ -1,6 +1,6 @@
 /** The error of a failed node request, with its remedy. It contains everything needed to display it. */
 
-import { ProgramError } from '../../errors/program-error.ts';
+import { ProgramError } from '../../base/program-error.ts';
 import { connectionErrorCode } from '../../platform/error-code.ts';
 import { isTimeout } from '../../platform/http-request.ts';
 

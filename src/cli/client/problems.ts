@@ -3,7 +3,7 @@
  * problem on several nodes is one, because overwatches check the same servers.
  */
 import { z } from 'zod';
-import { durationText } from '../../events/values/duration.ts';
+import { durationText } from '../../base/values/duration.ts';
 import { type Severity, severities } from '../../history/severities.ts';
 import { dnsNameProblems } from './answer-text.ts';
 import type { NodeClient } from './client.ts';

@@ -1,7 +1,7 @@
 /** Finds out whether a node that closed a plain HTTP connection expects TLS. */
 import { once } from 'node:events';
 import { connect } from 'node:tls';
-import { hostOf } from '../../events/values/host-port.ts';
+import { hostOf } from '../../base/values/host-port.ts';
 
 /** Sends nothing but the handshake, so the certificate does not matter. */
 export async function expectsTls(endpoint: string, timeoutMs: number): Promise<boolean> {

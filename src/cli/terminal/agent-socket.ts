@@ -19,7 +19,7 @@ import {
   requestAgentStatus,
 } from '../../nodes/agent/control-socket.ts';
 import { hostPath } from '../../platform/host-path.ts';
-import { endpointText } from '../../projections/endpoint.ts';
+import { endpointText } from '../../projections/servers/endpoint.ts';
 import { findingExitCode } from './compatibility.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 import { printStep } from './follow-move.ts';

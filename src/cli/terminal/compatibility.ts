@@ -1,9 +1,9 @@
 /** Applies the tables of `compatibility/` to the command line: old flags always, old output and exit codes in the compatibility mode. */
 import { type Command, Option } from 'commander';
-import { compatibilityVariable, oldRelease } from '../../compatibility/mode.ts';
-import { oldFlags } from '../../compatibility/old-inputs.ts';
-import { oldJson } from '../../compatibility/old-outputs.ts';
-import { type Translation, translate } from '../../compatibility/translation.ts';
+import { compatibilityVariable, oldRelease } from '../../base/compatibility/mode.ts';
+import { oldFlags } from '../../base/compatibility/old-inputs.ts';
+import { oldJson } from '../../base/compatibility/old-outputs.ts';
+import { type Translation, translate } from '../../base/compatibility/translation.ts';
 
 /** Of the running command; a process runs only one. Undefined: the mode is off, or the command has no old output. */
 let translation: Translation | undefined;

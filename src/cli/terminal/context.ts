@@ -1,9 +1,9 @@
 /** `opengslb context`: lists the contexts of the client's settings file and selects the current one. */
 import type { Command } from 'commander';
-import { clientSettings } from '../client/settings.ts';
-import { type ContextSettings, readSettingsFile, type SettingsFile } from '../client/settings-file.ts';
-import { settingsPath } from '../client/settings-path.ts';
-import { useContext } from '../client/use-context.ts';
+import { clientSettings } from '../contexts/settings.ts';
+import { type ContextSettings, readSettingsFile, type SettingsFile } from '../contexts/settings-file.ts';
+import { settingsPath } from '../contexts/settings-path.ts';
+import { useContext } from '../contexts/use-context.ts';
 import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from './node-flags.ts';
 import { columns, style } from './table.ts';
 

@@ -1,8 +1,8 @@
 /** Formats each event as one line, for tables and timelines. */
 import { readLine } from '../../events/ndjson.ts';
-import { familyOf } from '../../projections/address-family.ts';
+import { familyOf } from '../../projections/answers/address-family.ts';
 import { type Concern, describeEvent } from '../../projections/explain/events.ts';
-import type { Server } from '../../projections/registry.ts';
+import type { Server } from '../../projections/servers/registry.ts';
 import type { ShownEvent } from '../client/node-api.ts';
 import { moment, plain, style } from './table.ts';
 

@@ -1,9 +1,9 @@
 /** Reports the failure of a command: a message and remedy on stderr, and a documented exit code for scripts. */
 
-import { ConfigurationError } from '../../configuration/problem.ts';
-import { describeError, ProgramError } from '../../errors/program-error.ts';
+import { describeError, ProgramError } from '../../base/program-error.ts';
+import { ConfigurationError } from '../../inputs/configuration/problem.ts';
 import { NodeError, type NodeErrorKind } from '../client/node-error.ts';
-import { SettingsError } from '../client/settings-error.ts';
+import { SettingsError } from '../contexts/settings-error.ts';
 import { remedyOf } from './remedies.ts';
 import { plainLines, stderrStyle } from './table.ts';
 

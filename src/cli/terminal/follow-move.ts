@@ -12,10 +12,10 @@
 import { setTimeout } from 'node:timers/promises';
 import type { NodeClient } from '../client/client.ts';
 import { decaysIfAny, decayText, secondsBeyondTtl } from '../client/drain-decay.ts';
-import type { DrainScope } from '../client/drained-connections.ts';
-import { type DrainedServer, drainViewOf } from '../client/drained-servers.ts';
 import { requestEach } from '../client/many-nodes.ts';
 import { allOverwatches } from '../client/peers.ts';
+import type { DrainScope } from '../drains/drained-connections.ts';
+import { type DrainedServer, drainViewOf } from '../drains/drained-servers.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 import { createIdleWait, type IdleFlags } from './idle-wait.ts';
 import { warn } from './node-flags.ts';

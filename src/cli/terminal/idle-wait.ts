@@ -8,12 +8,12 @@
  *     one is not idle at the timeout                                  7
  */
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { durationMs } from '../../events/values/duration.ts';
+import { durationMs } from '../../base/values/duration.ts';
 import type { NodeClient } from '../client/client.ts';
-import { type Activity, createDrainActivity } from '../client/drain-activity.ts';
-import { type DrainScope, drainedConnections, firstAnswered, type ServerConnections, serverText } from '../client/drained-connections.ts';
 import { requestEach } from '../client/many-nodes.ts';
 import { counted } from '../client/problems.ts';
+import { type Activity, createDrainActivity } from '../drains/drain-activity.ts';
+import { type DrainScope, drainedConnections, firstAnswered, type ServerConnections, serverText } from '../drains/drained-connections.ts';
 import { type CommandFailure, exitCodes } from './failure.ts';
 import { durationFlag } from './node-flags.ts';
 import { plain } from './table.ts';

@@ -1,8 +1,8 @@
 /** Moments in the arguments of commands. They are sent on in canonical spellings. */
 import { InvalidArgumentError } from 'commander';
-import { formatTime } from '../../events/format-time.ts';
-import type { MomentProblem } from '../../history/calendar-time.ts';
-import { canonicalMoment, type Edge, fixedMoment, parseTime, restorePlus } from '../../history/parse-moment.ts';
+import { formatTime } from '../../base/format-time.ts';
+import type { MomentProblem } from '../../history/moments/calendar-time.ts';
+import { canonicalMoment, type Edge, fixedMoment, parseTime, restorePlus } from '../../history/moments/parse-moment.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 
 /** Checks a moment and returns it unchanged: what "now" is depends on the node or recording. */

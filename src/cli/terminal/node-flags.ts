@@ -1,8 +1,8 @@
 /** Shared parts of command definitions: examples, and the flags of all commands that connect to nodes. */
 
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { canonicalDuration, durationPattern } from '../../events/values/duration.ts';
-import type { ClientFlags } from '../client/settings.ts';
+import { canonicalDuration, durationPattern } from '../../base/values/duration.ts';
+import type { ClientFlags } from '../contexts/settings.ts';
 import { jsonOutput } from './compatibility.ts';
 import { plain, stderrStyle } from './table.ts';
 

@@ -1,7 +1,7 @@
 /** Selects the nodes to connect to from the flags of a command. */
 import { type ClientOptions, createClient, type NodeClient } from '../client/client.ts';
 import { requestFirst } from '../client/many-nodes.ts';
-import { type ClientFlags, clientSettings } from '../client/settings.ts';
+import { type ClientFlags, clientSettings } from '../contexts/settings.ts';
 import { warn } from './node-flags.ts';
 
 export async function nodesOf(flags: ClientFlags): Promise<readonly NodeClient[]> {

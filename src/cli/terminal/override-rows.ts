@@ -1,5 +1,5 @@
 /** Overrides as a table. */
-import { targetText } from '../../projections/endpoint.ts';
+import { targetText } from '../../projections/servers/endpoint.ts';
 import type { ShownOverride } from '../client/node-api.ts';
 import { filledColumns, momentOf, plain, style } from './table.ts';
 

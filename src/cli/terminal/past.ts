@@ -1,14 +1,14 @@
 /** Commands about the past ask a running node, or read a recorded log with `--log`. */
 import { dirname, join } from 'node:path';
 import type { Command } from 'commander';
+import { formatTime } from '../../base/format-time.ts';
+import type { EventLog, EventSource } from '../../engine/log/log.ts';
+import { openReplaySource, type ReplaySource } from '../../engine/log/offline-log.ts';
 import { openSnapshotFolder } from '../../engine/snapshots.ts';
-import { formatTime } from '../../events/format-time.ts';
 import { createHistoryQueries, type HistoryQueries } from '../../history/history-queries.ts';
-import { isReversed, type Moment, newestMoment, reversedPeriod } from '../../history/moment.ts';
+import { isReversed, type Moment, newestMoment, reversedPeriod } from '../../history/moments/moment.ts';
+import { type Edge, fixedMoment, parseMoment } from '../../history/moments/parse-moment.ts';
 import { nearestSnapshot } from '../../history/nearest-snapshot.ts';
-import { type Edge, fixedMoment, parseMoment } from '../../history/parse-moment.ts';
-import type { EventLog, EventSource } from '../../log/log.ts';
-import { openReplaySource, type ReplaySource } from '../../log/offline-log.ts';
 import { readPrivateFile } from '../../platform/secrets-folder.ts';
 import { version } from '../../platform/version.ts';
 import type { NodeClient } from '../client/client.ts';
@@ -141,7 +141,7 @@ export async function openRecordedLog(path: string, options: { readonly skipBad:
     };
     return { ...opened, close };
   }
-  const { openPostgresSource } = await import('../../exporters/postgres-source.ts');
+  const { openPostgresSource } = await import('../../outputs/exporters/postgres-source.ts');
   return openPostgresSource(withCanonicalTimes(path), options);
 }
 

@@ -1,10 +1,10 @@
 /** Commands with `--all` read the nodes of a context, and their peers through them. */
-import { type Edge, parseTime } from '../../history/parse-moment.ts';
+import { type Edge, parseTime } from '../../history/moments/parse-moment.ts';
 import type { NodeClient } from '../client/client.ts';
 import { type NodeOutcome, requestEach } from '../client/many-nodes.ts';
 import { NodeError } from '../client/node-error.ts';
 import { allOverwatches } from '../client/peers.ts';
-import type { ClientFlags } from '../client/settings.ts';
+import type { ClientFlags } from '../contexts/settings.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 import { canonicalTime, nodeMoment } from './moment-flag.ts';
 import { nodesOf } from './node-selection.ts';

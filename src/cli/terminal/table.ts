@@ -3,7 +3,7 @@
  */
 import Table from 'cli-table3';
 import picocolors from 'picocolors';
-import { printable, printableLines } from '../../configuration/problem.ts';
+import { printable, printableLines } from '../../inputs/configuration/problem.ts';
 
 function paints(stream: NodeJS.WriteStream) {
   const colours = picocolors.createColors(stream.isTTY === true && !process.env.NO_COLOR);

@@ -1,6 +1,7 @@
 /** The agents of a node or of a moment as rows, those with problems first. */
+
+import type { ServerConnections } from '../../api/operations/connections.ts';
 import type { Overview } from '../../history/overview.ts';
-import type { ServerConnections } from '../../nodes/features/connections/shapes.ts';
 import type { LiveNode } from '../sources/history-source.ts';
 import { countText } from './time-text.ts';
 

@@ -1,5 +1,5 @@
 /** When services had healthy servers in the period of the time bar. */
-import type { Availability } from '../../history/availability-shapes.ts';
+import type { Availability } from '../../history/availability/availability-shapes.ts';
 import { useDashboard } from './dashboard-context.ts';
 import { type Loaded, useLoaded } from './loaded.ts';
 import { Strip } from './monitor-elements.tsx';

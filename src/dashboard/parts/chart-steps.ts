@@ -1,6 +1,6 @@
 /** The data of charts: steps of time with one value for each layer, from traffic and from health checks. */
-import type { TrafficHistory } from '../../traffic/shapes.ts';
-import { unrecordedText } from '../../traffic/unrecorded-text.ts';
+import type { TrafficHistory } from '../../history/traffic/shapes.ts';
+import { unrecordedText } from '../../history/traffic/unrecorded-text.ts';
 import type { CheckResult } from '../sources/history-source.ts';
 
 /** Times in milliseconds. A time without a step has no data. */

@@ -1,5 +1,5 @@
 /** Elements of both the list of monitors and the page of one monitor. */
-import { stripHeight, stripRuns } from '../../history/uptime-strip.ts';
+import { stripHeight, stripRuns } from '../../history/uptime/uptime-strip.ts';
 import { useDashboard } from './dashboard-context.ts';
 import { type Mark, StatusMark } from './marks.tsx';
 import type { Condition, Lease, Monitor } from './monitor-list.ts';

@@ -9,7 +9,7 @@
  *     #/agents?status=stale&region=fra              a list, filtered
  *     #/monitors/shop?period=7d                     a monitor, with its last week
  */
-import { parseTime, restorePlus } from '../../history/parse-moment.ts';
+import { parseTime, restorePlus } from '../../history/moments/parse-moment.ts';
 
 const pages = [
   'overview',

@@ -1,6 +1,6 @@
 /** The rates of the newest step of recorded traffic, and those of the steps before it. */
-import type { TrafficHistory, TrafficStep } from '../../traffic/shapes.ts';
-import { unrecordedText } from '../../traffic/unrecorded-text.ts';
+import type { TrafficHistory, TrafficStep } from '../../history/traffic/shapes.ts';
+import { unrecordedText } from '../../history/traffic/unrecorded-text.ts';
 import type { LiveNode } from '../sources/history-source.ts';
 import { useDashboard } from './dashboard-context.ts';
 import { useLoaded } from './loaded.ts';

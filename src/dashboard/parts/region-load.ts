@@ -6,10 +6,11 @@
  *     begins      100       above the capacity by 5 %, and by three standard errors
  *     lasts       50        above the capacity
  */
+
+import type { ReadinessAnswer } from '../../api/operations/readiness.ts';
 import type { RegionSummary } from '../../history/region-summaries.ts';
-import type { ReadinessAnswer } from '../../nodes/features/readiness/shapes.ts';
+import type { TrafficHistory } from '../../history/traffic/shapes.ts';
 import { fullCapacityOf } from '../../projections/routing/region-health.ts';
-import type { TrafficHistory } from '../../traffic/shapes.ts';
 import type { LiveNode } from '../sources/history-source.ts';
 import { useDashboard } from './dashboard-context.ts';
 import { useLoaded } from './loaded.ts';

@@ -1,6 +1,6 @@
 /** Results of health checks, from their events. */
 import type { Event } from '../../events/event.ts';
-import { endpointText } from '../../projections/endpoint.ts';
+import { endpointText } from '../../projections/servers/endpoint.ts';
 import type { CheckResult } from './history-source.ts';
 
 export function checksOf(events: readonly Event[]): readonly CheckResult[] {

@@ -2,14 +2,14 @@
  * Where the dashboard reads from: a running node, or a recorded log that the page opened. Both answer the same questions about any moment,
  * with the same functions of `history/`, so that each view works with both.
  */
-import { ProgramError } from '../../errors/program-error.ts';
-import type { Availability, Outages } from '../../history/availability-shapes.ts';
+import { ProgramError } from '../../base/program-error.ts';
+import type { Availability, Outages } from '../../history/availability/availability-shapes.ts';
 import type { Explanation } from '../../history/explanation.ts';
 import type { Features } from '../../history/features.ts';
 import type { Overview, OverviewOptions } from '../../history/overview.ts';
 import type { PastTimeline } from '../../history/past-timeline.ts';
 import type { RegionSummaries } from '../../history/region-summaries.ts';
-import type { WhatIfResult } from '../../history/what-if-result.ts';
+import type { WhatIfResult } from '../../history/what-if/what-if-result.ts';
 
 /** One health check of a server. Durations in milliseconds; null: the phase did not run. */
 export interface CheckResult {

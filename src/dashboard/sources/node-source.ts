@@ -1,5 +1,5 @@
 /** A running node as a source: its public API and its event stream, with the token of the user. */
-import { compatibilityHeader, noCompatibility } from '../../compatibility/mode.ts';
+import { compatibilityHeader, noCompatibility } from '../../base/compatibility/mode.ts';
 import type { Event } from '../../events/event.ts';
 import type { Features } from '../../history/features.ts';
 import type { PastTimeline } from '../../history/past-timeline.ts';

@@ -4,13 +4,13 @@
  */
 import './without-eval.ts';
 import type { Event } from '../../events/event.ts';
-import { availabilityIn, outagesIn } from '../../history/availability.ts';
-import { type AvailabilityRecord, recordBetween } from '../../history/availability-record.ts';
+import { availabilityIn, outagesIn } from '../../history/availability/availability.ts';
+import { type AvailabilityRecord, recordBetween } from '../../history/availability/availability-record.ts';
 import { openBundle } from '../../history/bundle.ts';
 import { networkOfClient } from '../../history/client-location.ts';
 import { featuresOf } from '../../history/features.ts';
 import { createHistoryQueries } from '../../history/history-queries.ts';
-import { isAfter, type Moment } from '../../history/moment.ts';
+import { isAfter, type Moment } from '../../history/moments/moment.ts';
 import { type StateSource, stateAt } from '../../history/past-state.ts';
 import { evolve } from '../../projections/evolve.ts';
 import { decodeState, encodeState } from '../../projections/snapshot.ts';

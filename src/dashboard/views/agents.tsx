@@ -1,6 +1,6 @@
 /** The agents, problems first, with the connections of their backends. Operators can cordon them. */
 import { useState } from 'preact/hooks';
-import type { ConnectionsAnswer, ServerConnections } from '../../nodes/features/connections/shapes.ts';
+import type { ConnectionsAnswer, ServerConnections } from '../../api/operations/connections.ts';
 import { groupBy } from '../../projections/routing/group-by.ts';
 import { type AgentRow, agentTones, loadAgents, pastAgents, sumConnections } from '../parts/agent-list.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
@@ -10,7 +10,7 @@ import { amountText, Filters, Headline, matches, Pending, Pill, useOperator, use
 import { useTick } from '../parts/tick.ts';
 import { countText, durationText } from '../parts/time-text.ts';
 import type { LiveNode } from '../sources/history-source.ts';
-import { ChangeDialog, Field } from './change-dialog.tsx';
+import { ChangeDialog, Field } from './dialogs/change-dialog.tsx';
 import { Confirmations } from './server-table.tsx';
 
 const refreshMs = 3_000;

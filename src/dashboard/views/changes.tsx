@@ -9,7 +9,7 @@ import { Filters, Headline, matches, Pending, Pill, useOperator, useRows } from 
 import { useTick } from '../parts/tick.ts';
 import { countText, momentText } from '../parts/time-text.ts';
 import type { LiveNode } from '../sources/history-source.ts';
-import { ChangeDialog, Field } from './change-dialog.tsx';
+import { ChangeDialog, Field } from './dialogs/change-dialog.tsx';
 import { Confirmations } from './server-table.tsx';
 
 /** As `GET /api/v1/changes` returns it. */

@@ -8,7 +8,7 @@ import { useLoaded } from '../parts/loaded.ts';
 import { StatusMark } from '../parts/marks.tsx';
 import { SituationContext } from '../parts/situation.ts';
 import { clockText, countText, dayText } from '../parts/time-text.ts';
-import { RemedyDialog, remedyText } from './remedy-dialog.tsx';
+import { RemedyDialog, remedyText } from './dialogs/remedy-dialog.tsx';
 import { Confirmations } from './server-table.tsx';
 
 const namesMax = 3;

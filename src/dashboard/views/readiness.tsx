@@ -1,5 +1,5 @@
 /** Whether the other regions would carry the busiest recorded demand after the loss of each region. */
-import type { ReadinessAnswer, RegionLossAnswer } from '../../nodes/features/readiness/shapes.ts';
+import type { ReadinessAnswer, RegionLossAnswer } from '../../api/operations/readiness.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, PageLink, ServiceLink } from '../parts/elements.tsx';
 import { useLoaded } from '../parts/loaded.ts';

@@ -11,7 +11,7 @@ import { Recomputed } from '../parts/recomputed.tsx';
 import { RegionFigures, RegionReasons, regionTones, useUsage } from '../parts/region-figures.tsx';
 import { countText, momentText } from '../parts/time-text.ts';
 import type { LiveNode } from '../sources/history-source.ts';
-import { ChangeDialog, Field } from './change-dialog.tsx';
+import { ChangeDialog, Field } from './dialogs/change-dialog.tsx';
 import { Confirmations } from './server-table.tsx';
 import { TrafficChart } from './traffic-chart.tsx';
 import { MoveDialog, TrafficMoves } from './traffic-moves.tsx';

@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { confirmationLines, type ShownConfirmation } from '../../history/change-text.ts';
 import type { Explanation } from '../../history/explanation.ts';
-import { endpointText } from '../../projections/endpoint.ts';
+import { endpointText } from '../../projections/servers/endpoint.ts';
 import { rateText } from '../parts/chart-steps.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { useCurrent } from '../parts/loaded.ts';
@@ -12,7 +12,7 @@ import { usePeerAnswers } from '../parts/peers.tsx';
 import { isOverridden, localOverrideOf, type Override, reservationsOf } from '../parts/reservations.ts';
 import { useTick } from '../parts/tick.ts';
 import { momentText } from '../parts/time-text.ts';
-import { OverrideDialog } from './override-dialog.tsx';
+import { OverrideDialog } from './dialogs/override-dialog.tsx';
 
 type Candidate = Explanation['candidates'][number];
 type Server = Candidate['servers'][number];

@@ -1,5 +1,5 @@
 /** Figures of one service: its availability in the period of the time bar, and how long its clients took to leave in past drains. */
-import { uptimeText } from '../../history/uptime-strip.ts';
+import { uptimeText } from '../../history/uptime/uptime-strip.ts';
 import { AvailabilityStrip, availabilityLegend, useAvailability } from '../parts/availability.tsx';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure } from '../parts/elements.tsx';

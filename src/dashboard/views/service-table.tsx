@@ -1,8 +1,8 @@
 /** All services, the worst first, in pages. The source filters them, so that the result covers all and not only the loaded ones. */
 import { useState } from 'preact/hooks';
-import type { Availability } from '../../history/availability-shapes.ts';
+import type { Availability } from '../../history/availability/availability-shapes.ts';
 import type { Overview, ServiceFilter } from '../../history/overview.ts';
-import { uptimeText } from '../../history/uptime-strip.ts';
+import { uptimeText } from '../../history/uptime/uptime-strip.ts';
 import { Answer } from '../parts/answer.tsx';
 import { sharesOf } from '../parts/answer-shares.ts';
 import { AvailabilityStrip, useAvailability } from '../parts/availability.tsx';

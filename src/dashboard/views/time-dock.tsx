@@ -2,7 +2,7 @@
  * The time of the whole page: a slider over the recorded period with its outages and changes, and playback. At its end the page is live.
  */
 import { useContext, useEffect, useMemo, useState } from 'preact/hooks';
-import type { Outage } from '../../history/availability-shapes.ts';
+import type { Outage } from '../../history/availability/availability-shapes.ts';
 import type { Entry } from '../parts/causes.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { useLoaded } from '../parts/loaded.ts';

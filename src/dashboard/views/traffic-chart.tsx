@@ -1,7 +1,7 @@
 /** Queries per second by region over the period of the time bar, summed over all overwatches. */
 import { useContext, useMemo } from 'preact/hooks';
-import type { TrafficHistory } from '../../traffic/shapes.ts';
-import { unrecordedText } from '../../traffic/unrecorded-text.ts';
+import type { TrafficHistory } from '../../history/traffic/shapes.ts';
+import { unrecordedText } from '../../history/traffic/unrecorded-text.ts';
 import { rateText, stepAt, trafficSteps } from '../parts/chart-steps.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure } from '../parts/elements.tsx';

@@ -7,7 +7,7 @@ import { StatusMark } from '../parts/marks.tsx';
 import { useOperator } from '../parts/page-elements.tsx';
 import { momentText } from '../parts/time-text.ts';
 import type { LiveNode } from '../sources/history-source.ts';
-import { ChangeDialog, type ChangeRequest, Field } from './change-dialog.tsx';
+import { ChangeDialog, type ChangeRequest, Field } from './dialogs/change-dialog.tsx';
 import { Confirmations } from './server-table.tsx';
 
 /** As `GET /api/v1/drains` and `/shifts` return them. */

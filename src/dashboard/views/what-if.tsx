@@ -1,6 +1,6 @@
 /** Whether other settings would have prevented an incident: the recorded answers beside those that the same events give with other settings. */
 import { useState } from 'preact/hooks';
-import type { WhatIfResult } from '../../history/what-if-result.ts';
+import type { WhatIfResult } from '../../history/what-if/what-if-result.ts';
 import { Answer } from '../parts/answer.tsx';
 import { largestChangesFirst, sharesOf } from '../parts/answer-shares.ts';
 import { causesOf } from '../parts/causes.ts';

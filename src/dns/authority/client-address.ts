@@ -10,13 +10,14 @@
  *
  * A subnet of all addresses opts out (section 7.1.2). An IPv6 address that contains one of IPv4 counts as that, unless a mapping lists it.
  */
-import { findRange } from '../../geography/address-ranges.ts';
-import { type AddressLocation, type ClientMap, locate, restrictedRangesOf } from '../../geography/client-map.ts';
-import { embeddingNetworks, isPlaceless } from '../../geography/special-networks.ts';
-import type { ClientRegions } from '../../projections/geo-mappings.ts';
-import { clientNetworkOf } from '../../projections/latencies.ts';
-import { type AddressBits, addressBits, bitsOf, clientPrefixes, isWithin, sharedBits, wordsOf } from '../../projections/network-bits.ts';
+
+import { type AddressBits, addressBits, bitsOf, clientPrefixes, isWithin, sharedBits, wordsOf } from '../../base/network-bits.ts';
+import type { ClientRegions } from '../../projections/clients/geo-mappings.ts';
+import { clientNetworkOf } from '../../projections/clients/latencies.ts';
 import { clientNumber } from '../../projections/routing/sticky.ts';
+import { findRange } from '../geography/address-ranges.ts';
+import { type AddressLocation, type ClientMap, locate, restrictedRangesOf } from '../geography/client-map.ts';
+import { embeddingNetworks, isPlaceless } from '../geography/special-networks.ts';
 import type { ClientSubnet } from '../protocol/edns.ts';
 
 /** The client: source address of the packet, and its client subnet option. */

@@ -1,9 +1,10 @@
 /** Finds the answer set of a service for one client. The reference responder and explanations use it. */
-import type { ClientMap } from '../../geography/client-map.ts';
-import type { FamilyAnswer, ServiceAnswer } from '../../projections/answers.ts';
-import { answerForRegion, type KeyedAnswerSet, viewFor } from '../../projections/client-answers.ts';
+
+import type { FamilyAnswer, ServiceAnswer } from '../../projections/answers/answers.ts';
+import { answerForRegion, type KeyedAnswerSet, viewFor } from '../../projections/answers/client-answers.ts';
 import type { AnswerSet } from '../../projections/routing/answer-variants.ts';
 import { exploredRegion } from '../../projections/routing/learned-latency.ts';
+import type { ClientMap } from '../geography/client-map.ts';
 import { type ClientAddress, type ClientLocation, locateClient, nearestRegion, numberClient } from './client-address.ts';
 import type { VariantSelector } from './variant-selector.ts';
 

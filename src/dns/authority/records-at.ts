@@ -4,14 +4,14 @@
  * answers.
  */
 
-import type { ClientMap } from '../../geography/client-map.ts';
-import { type Family, families } from '../../projections/address-family.ts';
-import { hasServersOf, type ServiceAnswer } from '../../projections/answers.ts';
-import { answerSetKey } from '../../projections/client-answers.ts';
+import { type Family, families } from '../../projections/answers/address-family.ts';
+import { hasServersOf, type ServiceAnswer } from '../../projections/answers/answers.ts';
+import { answerSetKey } from '../../projections/answers/client-answers.ts';
 import { type AnswerSet, hasOnlyCnames } from '../../projections/routing/answer-variants.ts';
 import { type NsecChain, type NsecRing, nsecChain, nsecRing } from '../dnssec/nsec.ts';
 import { dsRRset } from '../dnssec/signing-key.ts';
 import type { Dnssec, Signatures, ZoneSigning } from '../dnssec/zone-signing.ts';
+import type { ClientMap } from '../geography/client-map.ts';
 import { types } from '../protocol/codes.ts';
 import { type Name, nameOf } from '../protocol/names.ts';
 import { addressRdata } from '../protocol/rdata.ts';

@@ -2,9 +2,10 @@
  * Selects an answer variant for a query: in turn (`sequence`) or at random. Passed to each answer, so that simulations and
  * replays supply their own.
  */
+
+import { assertNever } from '../../base/assert-never.ts';
 import type { RandomSource } from '../../platform/clock.ts';
-import type { Family } from '../../projections/address-family.ts';
-import { assertNever } from '../../projections/assert-never.ts';
+import type { Family } from '../../projections/answers/address-family.ts';
 import { type AnswerSet, type AnswerVariant, variantAt } from '../../projections/routing/answer-variants.ts';
 import { variantForClient } from '../../projections/routing/sticky.ts';
 

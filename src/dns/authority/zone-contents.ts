@@ -2,8 +2,8 @@
  * All RRsets of a zone at this moment, as input for signing. A service contributes one RRset for each answer variant, or only the
  * first.
  */
-import { families } from '../../projections/address-family.ts';
-import { answerSetsOf, variantsOf } from '../../projections/client-answers.ts';
+import { families } from '../../projections/answers/address-family.ts';
+import { answerSetsOf, variantsOf } from '../../projections/answers/client-answers.ts';
 import { hasNodata } from '../../projections/routing/answer-variants.ts';
 import { types } from '../protocol/codes.ts';
 import type { Name } from '../protocol/names.ts';

@@ -4,13 +4,13 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { type ClientMap, noClientRegions } from '../../geography/client-map.ts';
-import { families } from '../../projections/address-family.ts';
-import { type FamilyAnswer, nodataAnswer, type ServiceAnswer } from '../../projections/answers.ts';
-import { getOrCreate } from '../../projections/endpoint.ts';
+import { families } from '../../projections/answers/address-family.ts';
+import { type FamilyAnswer, nodataAnswer, type ServiceAnswer } from '../../projections/answers/answers.ts';
 import { type AnswerSet, type AnswerVariant, isSameAnswerSet } from '../../projections/routing/answer-variants.ts';
+import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import type { AnswerSource } from '../authority/records-at.ts';
 import { type ZoneSigningSource, zoneDnssec } from '../authority/records-at.ts';
+import { type ClientMap, noClientRegions } from '../geography/client-map.ts';
 import type { Name } from '../protocol/names.ts';
 import { loadBalancedName, type Zone, type ZoneSet } from '../zones/zone.ts';
 

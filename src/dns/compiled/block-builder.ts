@@ -3,10 +3,10 @@
  * the finished block can be copied to any place.
  */
 
-import type { AddressRanges, RangesByLength } from '../../geography/address-ranges.ts';
-import { rangeBits } from '../../geography/client-map.ts';
 import type { AnswerSet } from '../../projections/routing/answer-variants.ts';
 import { candidateNumber } from '../../projections/routing/sticky.ts';
+import type { AddressRanges, RangesByLength } from '../geography/address-ranges.ts';
+import { rangeBits } from '../geography/client-map.ts';
 import type { Name } from '../protocol/names.ts';
 import { type BlockBuilder, createBlockBuilder } from './block-buffer.ts';
 import type {

@@ -6,8 +6,8 @@
  *     copied              │ built                     │ copied, and moved
  */
 import assert from 'node:assert/strict';
-import { families } from '../../projections/address-family.ts';
-import type { ServiceAnswer } from '../../projections/answers.ts';
+import { families } from '../../projections/answers/address-family.ts';
+import type { ServiceAnswer } from '../../projections/answers/answers.ts';
 import type { BlockBuilder } from './block-buffer.ts';
 import { buildWholeAnswerSet, type TableNumbers, wordsFor } from './block-builder.ts';
 import type { CompiledAnswerSet, CompiledAnswers } from './compiled-name.ts';

@@ -4,8 +4,8 @@
  * (load-balanced-names.ts). Pure.
  */
 
-import type { FamilyAnswer, ServiceAnswer } from '../../projections/answers.ts';
-import { answerSetKey, answerSetsOf } from '../../projections/client-answers.ts';
+import type { FamilyAnswer, ServiceAnswer } from '../../projections/answers/answers.ts';
+import { answerSetKey, answerSetsOf } from '../../projections/answers/client-answers.ts';
 import type { AnswerSet } from '../../projections/routing/answer-variants.ts';
 import type { AnswerSource } from '../authority/records-at.ts';
 import { typeForAny } from '../authority/records-at.ts';

@@ -1,7 +1,7 @@
 /** The compiled answers of a name as plain data, by type, variant and region, before they become blocks of bytes. */
 
 import assert from 'node:assert/strict';
-import type { Family } from '../../projections/address-family.ts';
+import type { Family } from '../../projections/answers/address-family.ts';
 import type { AnswerSet, Substitute } from '../../projections/routing/answer-variants.ts';
 import { types } from '../protocol/codes.ts';
 import type { Name } from '../protocol/names.ts';

@@ -3,8 +3,8 @@
  * reader may see the regions of one network before and after a change together, and both are valid.
  */
 import { randomInt } from 'node:crypto';
-import type { NetworkLatency } from '../../projections/latencies.ts';
-import { networkBits, wordsOf } from '../../projections/network-bits.ts';
+import { networkBits, wordsOf } from '../../base/network-bits.ts';
+import type { NetworkLatency } from '../../projections/clients/latencies.ts';
 import { mixBits } from '../../projections/routing/mix-bits.ts';
 import { type BlockBuilder, createBlockBuilder } from './block-buffer.ts';
 import { latencyBlock } from './layout.ts';

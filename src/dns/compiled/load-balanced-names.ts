@@ -15,10 +15,10 @@
  * | others       | -                        | NODATA, with proof if the zone is signed             |
  */
 
-import { type Family, families } from '../../projections/address-family.ts';
-import type { FamilyAnswer, ServiceAnswer } from '../../projections/answers.ts';
-import { getOrCreate } from '../../projections/endpoint.ts';
+import { type Family, families } from '../../projections/answers/address-family.ts';
+import type { FamilyAnswer, ServiceAnswer } from '../../projections/answers/answers.ts';
 import type { AnswerSet, AnswerVariant } from '../../projections/routing/answer-variants.ts';
+import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import type { AnswerSource } from '../authority/records-at.ts';
 import { isDenied, signatureRecords, variantRecords } from '../authority/records-at.ts';
 import { classIn, rcodes, types } from '../protocol/codes.ts';

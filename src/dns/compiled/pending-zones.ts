@@ -1,6 +1,7 @@
 /** New zones that are built while the previous ones are still served, together with the current answers. */
-import type { ServiceAnswer } from '../../projections/answers.ts';
-import type { Steps } from '../../projections/steps.ts';
+
+import type { Steps } from '../../base/steps.ts';
+import type { ServiceAnswer } from '../../projections/answers/answers.ts';
 import { type AnswerSource, zoneDnssec } from '../authority/records-at.ts';
 import type { Name } from '../protocol/names.ts';
 import { loadBalancedName, type ZoneSet } from '../zones/zone.ts';

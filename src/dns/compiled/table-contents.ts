@@ -3,10 +3,10 @@
  * decided by table-writer.ts.
  */
 import assert from 'node:assert/strict';
-import { type ClientMap, restrictedRangesOf } from '../../geography/client-map.ts';
-import { families } from '../../projections/address-family.ts';
-import type { ServiceAnswer } from '../../projections/answers.ts';
+import { families } from '../../projections/answers/address-family.ts';
+import type { ServiceAnswer } from '../../projections/answers/answers.ts';
 import type { AnswerSource } from '../authority/records-at.ts';
+import { type ClientMap, restrictedRangesOf } from '../geography/client-map.ts';
 import { type Name, suffixesOf, wildcardBelow } from '../protocol/names.ts';
 import { closestZone, type Zone } from '../zones/zone.ts';
 import { type BlockBuilder, createBlockBuilder } from './block-buffer.ts';

@@ -4,11 +4,11 @@
  * a newer one (I6).
  */
 import assert from 'node:assert/strict';
+import { runSteps, type Steps } from '../../base/steps.ts';
 import { startInSlices } from '../../platform/run-in-slices.ts';
-import { type Family, families } from '../../projections/address-family.ts';
-import type { FamilyAnswer, ServiceAnswer } from '../../projections/answers.ts';
-import { answerSetsOf } from '../../projections/client-answers.ts';
-import { runSteps, type Steps } from '../../projections/steps.ts';
+import { type Family, families } from '../../projections/answers/address-family.ts';
+import type { FamilyAnswer, ServiceAnswer } from '../../projections/answers/answers.ts';
+import { answerSetsOf } from '../../projections/answers/client-answers.ts';
 import type { AnswerSource } from '../authority/records-at.ts';
 import type { Name } from '../protocol/names.ts';
 import type { Decision } from '../protocol/reply.ts';

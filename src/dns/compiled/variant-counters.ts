@@ -4,7 +4,7 @@
  * There may be hundreds of thousands of variants, so per variant there are only numbers in flat arrays; their meaning is
  * looked up in the service's answer.
  */
-import { type Family, families } from '../../projections/address-family.ts';
+import { type Family, families } from '../../projections/answers/address-family.ts';
 import type { Decision, DecisionTally } from '../protocol/reply.ts';
 import { type CountSink, createRegionTally, type RegionsOf, type RegionTally } from './region-tally.ts';
 import type { InitialSizes } from './table-memory.ts';

@@ -1,6 +1,6 @@
 /** Compiles the answer sets of client regions and views beside the default one of a family, in the order of `answerSetsOf`. */
-import type { FamilyAnswer, FamilyView, ServiceAnswer } from '../../projections/answers.ts';
-import { answerForRegion, answerSetKey } from '../../projections/client-answers.ts';
+import type { FamilyAnswer, FamilyView, ServiceAnswer } from '../../projections/answers/answers.ts';
+import { answerForRegion, answerSetKey } from '../../projections/answers/client-answers.ts';
 import type { AnswerSet } from '../../projections/routing/answer-variants.ts';
 import type { CompiledAnswerSet } from './compiled-name.ts';
 

@@ -3,7 +3,7 @@
  * `\x03app\x04demo\x00`. Labels may contain any byte; equal names are equal strings, and suffixes are slices. Compression
  * pointers are not supported, because questions have none.
  */
-import { isServiceName } from '../../events/values/dns-name.ts';
+import { isServiceName } from '../../base/values/dns-name.ts';
 
 declare const wireForm: unique symbol;
 export type Name = string & { readonly [wireForm]: true };

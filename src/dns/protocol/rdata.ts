@@ -3,7 +3,7 @@
  * only: dns-packet checks neither names nor lengths.
  */
 import { type Answer, encode } from 'dns-packet';
-import type { Family } from '../../projections/address-family.ts';
+import type { Family } from '../../projections/answers/address-family.ts';
 
 /** Bytes before the rdata of a message with one record at the root: header, root name, type, class, TTL, length. */
 const bytesBeforeRdata = 12 + 1 + 2 + 2 + 4 + 2;

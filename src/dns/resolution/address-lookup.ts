@@ -1,8 +1,8 @@
 /** Looks up the IPv4 and IPv6 addresses of a DNS name with the resolvers of the host, or with others. */
 import { Resolver } from 'node:dns/promises';
-import { canonicalAddress } from '../../events/values/scalars.ts';
+import { canonicalAddress } from '../../base/values/scalars.ts';
 import { errorCode } from '../../platform/error-code.ts';
-import { type Family, familyOf } from '../../projections/address-family.ts';
+import { type Family, familyOf } from '../../projections/answers/address-family.ts';
 import { resolutionLimits } from './limits.ts';
 
 /** No addresses: the name has none of this family (NODATA). At most one more than are used, which shows that there are others. */

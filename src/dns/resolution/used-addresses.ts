@@ -27,7 +27,7 @@
  * If these are too many, omitted addresses are left out first, beginning with the oldest. So a single forged answer has no effect after the
  * next one, and repeated ones displace no current address.
  */
-import { families, familyOf } from '../../projections/address-family.ts';
+import { families, familyOf } from '../../projections/answers/address-family.ts';
 import type { AddressLookup } from './address-lookup.ts';
 import { resolutionLimits } from './limits.ts';
 

@@ -5,7 +5,7 @@
  * Each reader writes a hash table with chains in its own shared memory. Entries are appended and never removed, so only pairs of service
  * and region that were queried take physical memory, and time to read.
  */
-import type { Steps } from '../../projections/steps.ts';
+import type { Steps } from '../../base/steps.ts';
 import { answerSetPart, selectionKind, slotsPerService } from '../compiled/layout.ts';
 import type { TableReader } from '../compiled/table-reader.ts';
 

@@ -1,5 +1,5 @@
 /** Joins the counters of all readers for the history of traffic. */
-import type { Steps } from '../../projections/steps.ts';
+import type { Steps } from '../../base/steps.ts';
 import type { RegionReport, RegionsOf, RegionTally } from '../compiled/region-tally.ts';
 import type { TableWriter } from '../compiled/table-writer.ts';
 import { failedQueries, followClientCounts } from './client-counts.ts';

@@ -4,7 +4,7 @@ import ipaddr from 'ipaddr.js';
 import { peerAddressAt, peerFamily, peerPort } from '../../native/kernel-address.ts';
 import type { RandomSource } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
-import { endpointText } from '../../projections/endpoint.ts';
+import { endpointText } from '../../projections/servers/endpoint.ts';
 import { publicationOf } from '../compiled/control.ts';
 import type { TableReader } from '../compiled/table-reader.ts';
 import { rcodes, types, typeText } from '../protocol/codes.ts';

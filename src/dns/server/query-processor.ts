@@ -4,7 +4,7 @@
  */
 
 import ipaddr from 'ipaddr.js';
-import { endpointText } from '../../projections/endpoint.ts';
+import { endpointText } from '../../projections/servers/endpoint.ts';
 import type { Client } from '../authority/responder.ts';
 import { answer, type TableClient } from '../compiled/answer.ts';
 import { generationOf, rateLimitModes } from '../compiled/control.ts';

@@ -3,8 +3,8 @@
  * so a query costs nothing more. Counts of current answers stay in a tally until they are requested.
  */
 import type { Clock } from '../../platform/clock.ts';
-import { getOrCreate } from '../../projections/endpoint.ts';
-import type { AnsweredQueries, QueryMix } from '../../projections/query-mix.ts';
+import type { AnsweredQueries, QueryMix } from '../../projections/clients/query-mix.ts';
+import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import type { Decision, DecisionTally } from '../protocol/reply.ts';
 import type { DnsStatistics } from '../protocol/statistics.ts';
 

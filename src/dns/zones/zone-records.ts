@@ -2,10 +2,11 @@
  * Converts a configured record to a record of its zone. Its `name` is relative to the zone, or absolute with a final
  * dot; targets are absolute names, and `@` is the zone itself. Errors describe the problem and the remedy.
  */
-import { wrongDigestLength } from '../../commands/configuration/ds-digest.ts';
+
+import { assertNever } from '../../base/assert-never.ts';
+import { genericBytes, genericTypeNumber } from '../../base/values/record-data.ts';
+import { wrongDigestLength } from '../../commands/settings/ds-digest.ts';
 import type { StaticRecord } from '../../events/settings/zones.ts';
-import { genericBytes, genericTypeNumber } from '../../events/values/record-data.ts';
-import { assertNever } from '../../projections/assert-never.ts';
 import { types } from '../protocol/codes.ts';
 import { isAtOrBelow, type Name, nameOf, rootName, textOf } from '../protocol/names.ts';
 import { encodeRdata, type RecordBody, textChunks } from '../protocol/rdata.ts';

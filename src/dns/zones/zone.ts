@@ -2,7 +2,7 @@
  * A zone for queries: its names, the records at each, and delegations (RFC 1034 section 4.2). Names depend on the configuration,
  * never on health; only the SOA serial changes, and it is an argument.
  */
-import { denialTtlSeconds } from '../../projections/record-ttls.ts';
+import { denialTtlSeconds } from '../../projections/answers/record-ttls.ts';
 import { types } from '../protocol/codes.ts';
 import { type Name, nameOfWire, suffixesOf, wildcardBelow, wireNameOf } from '../protocol/names.ts';
 import { encodeRdata } from '../protocol/rdata.ts';

@@ -3,11 +3,11 @@
  * problems are returned, and the caller rejects a configuration that has any.
  */
 import ipaddr from 'ipaddr.js';
+import { canonicalAddress } from '../../base/values/scalars.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Zone as ZoneConfiguration } from '../../events/settings/zones.ts';
-import { canonicalAddress } from '../../events/values/scalars.ts';
 import { type ListenSetting, listenSettings, parseListenAddress } from '../../platform/listen.ts';
-import { namesOf, zoneOfDomain } from '../../projections/configuration.ts';
+import { namesOf, zoneOfDomain } from '../../projections/configuration/configuration.ts';
 import { types } from '../protocol/codes.ts';
 import { dnsLimits } from '../protocol/limits.ts';
 import { isWildcard, type Name, nameOf, parentOf, suffixesOf, textOf } from '../protocol/names.ts';

@@ -1,6 +1,6 @@
 /** The section `api`: the listener and its tokens. */
 import { z } from 'zod';
-import { serviceName } from '../values/scalars.ts';
+import { serviceName } from '../../base/values/scalars.ts';
 import { cidr, listenAddress, path, token } from './fields.ts';
 
 export const api = z.strictObject({

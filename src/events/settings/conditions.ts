@@ -1,6 +1,6 @@
 /** The conditions on an HTTP response, which health checks and monitors share. */
 import { z } from 'zod';
-import { parseCondition } from '../values/condition.ts';
+import { parseCondition } from '../../base/values/condition.ts';
 
 const conditionsMax = 20;
 

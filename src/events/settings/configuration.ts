@@ -3,8 +3,8 @@
  * (`30s`), so that an event reads like the file. Rules that involve several fields are in `commands/configuration/`.
  */
 import { z } from 'zod';
-import { byteSizePattern, bytesOf, canonicalByteSize } from '../values/byte-size.ts';
-import { duration } from '../values/scalars.ts';
+import { byteSizePattern, bytesOf, canonicalByteSize } from '../../base/values/byte-size.ts';
+import { duration } from '../../base/values/scalars.ts';
 import { agent } from './agent.ts';
 import { api } from './api.ts';
 import { tailscale } from './discovery.ts';

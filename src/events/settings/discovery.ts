@@ -1,7 +1,7 @@
 /** Settings of discovery: the containers and hosts that a node finds. */
 import { z } from 'zod';
-import { defaultEngineSocket } from '../values/engine-address.ts';
-import { address, domainName, duration, port } from '../values/scalars.ts';
+import { defaultEngineSocket } from '../../base/values/engine-address.ts';
+import { address, domainName, duration, port } from '../../base/values/scalars.ts';
 
 const path = z.string().min(1);
 

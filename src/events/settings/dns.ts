@@ -1,6 +1,6 @@
 /** The section `dns`: the DNS server. */
 import { z } from 'zod';
-import { domainName, serviceName } from '../values/scalars.ts';
+import { domainName, serviceName } from '../../base/values/scalars.ts';
 import { addressFamilies, listenAddresses, path, ttlSeconds } from './fields.ts';
 import { zone } from './zones.ts';
 

@@ -1,6 +1,6 @@
 /** The section `domains`: load-balanced names and their routing. */
 import { z } from 'zod';
-import { domainName, duration, serviceName } from '../values/scalars.ts';
+import { domainName, duration, serviceName } from '../../base/values/scalars.ts';
 import { addressFamilies, ttlSeconds } from './fields.ts';
 
 /** Spellings that the original accepts for each algorithm, and names of `sticky` in other products. */

@@ -1,7 +1,7 @@
 /** Settings of the health checks of servers, and of the backends of agents. */
 import { z } from 'zod';
-import { healthCheckTypes } from '../values/check-types.ts';
-import { address, duration, httpHeaders, port, statusRange } from '../values/scalars.ts';
+import { healthCheckTypes } from '../../base/values/check-types.ts';
+import { address, duration, httpHeaders, port, statusRange } from '../../base/values/scalars.ts';
 import { conditionSettings } from './conditions.ts';
 import { connectionFields, nodeConnectionMask } from './connection.ts';
 
@@ -91,7 +91,7 @@ const singlePart = singleCheck
     port: port.optional(),
   });
 
-/** The settings that combine several checks; see `projections/check-parts.ts`. */
+/** The settings that combine several checks; see `projections/health/check-parts.ts`. */
 function groupOf<Part extends z.ZodType>(part: Part) {
   const parts = z.array(part).min(1).max(partsMax).optional();
   return { all: parts, any: parts, at_least: z.int().min(1).max(partsMax).optional(), of: parts };
@@ -108,7 +108,7 @@ const groups = groupsOf(singlePart);
 
 /**
  * Health check settings of a server. Missing ones are taken from `overwatch.validation`, then from the defaults named here
- * (see `projections/checks.ts`).
+ * (see `projections/health/checks.ts`).
  */
 export const healthCheck = singleCheck.extend({
   /**

@@ -1,7 +1,7 @@
 /** The sections `monitor` and `webhooks`: the node that runs monitors, and its notifications. */
 
 import { z } from 'zod';
-import { duration, httpHeaders } from '../values/scalars.ts';
+import { duration, httpHeaders } from '../../base/values/scalars.ts';
 import { namedConnectionFields } from './connection.ts';
 import { concurrentChecks, httpUrl, listenAddress, path } from './fields.ts';
 import { monitorLabels, monitorSettings, monitorsMax } from './monitor.ts';

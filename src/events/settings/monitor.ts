@@ -4,8 +4,8 @@
  */
 
 import { z } from 'zod';
-import { parseMonitorUrl } from '../values/monitor-url.ts';
-import { duration, httpHeaders, statusRange } from '../values/scalars.ts';
+import { parseMonitorUrl } from '../../base/values/monitor-url.ts';
+import { duration, httpHeaders, statusRange } from '../../base/values/scalars.ts';
 import { conditionSettings } from './conditions.ts';
 import { namedConnectionFields } from './connection.ts';
 import { pushSettings, pushUrl } from './push-monitor.ts';
@@ -31,7 +31,7 @@ const phaseLimits = z.strictObject({
 });
 export type PhaseLimits = z.output<typeof phaseLimits>;
 
-/** Only the form: whether it names any time depends on time zone data, so `commands/configuration/monitors.ts` checks it. */
+/** Only the form: whether it names any time depends on time zone data, so `commands/settings/monitors.ts` checks it. */
 const cron = z.string().regex(/^\S+(?: \S+){4,5}$/, 'expected a cron expression of five fields, such as "*/5 * * * *"');
 
 /** Name of an IANA time zone. Whether this machine has it is checked where the schedule is computed, because old logs must stay readable. */

@@ -1,7 +1,7 @@
 /** The section `overwatch`. */
 import { z } from 'zod';
-import { durationMs } from '../values/duration.ts';
-import { address, agentName, domainName, duration, serviceName, sha256 } from '../values/scalars.ts';
+import { durationMs } from '../../base/values/duration.ts';
+import { address, agentName, domainName, duration, serviceName, sha256 } from '../../base/values/scalars.ts';
 import {
   cidr,
   concurrentChecks,

@@ -1,7 +1,7 @@
 /** The settings of a monitor that checks nothing itself: a job calls it. */
 import { z } from 'zod';
-import { durationMs } from '../values/duration.ts';
-import { duration } from '../values/scalars.ts';
+import { durationMs } from '../../base/values/duration.ts';
+import { duration } from '../../base/values/scalars.ts';
 import { cidr } from './fields.ts';
 
 export const pushUrl = 'push:';

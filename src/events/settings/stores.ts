@@ -1,7 +1,7 @@
 /** Settings of the stores that nodes share, PostgreSQL and etcd, and of the leases in them. */
 import { z } from 'zod';
-import { keywordsToUrl } from '../values/postgres-keywords.ts';
-import { duration } from '../values/scalars.ts';
+import { keywordsToUrl } from '../../base/values/postgres-keywords.ts';
+import { duration } from '../../base/values/scalars.ts';
 import { httpUrl } from './fields.ts';
 
 export const lease = z.strictObject({

@@ -2,16 +2,17 @@
  * The containers of this host, as the agent uses them: their backends, their restarts, and what the status contains about each. Without
  * `agent.docker` there are none.
  */
-import type { Container } from '../../discovery/docker/container.ts';
-import { type ContainerProblem, isSelected } from '../../discovery/docker/container-backends.ts';
-import { type ContainerWatch, watchContainers } from '../../discovery/docker/container-watch.ts';
-import type { ContestedNames } from '../../discovery/docker/derived-names.ts';
-import { createEngineClient } from '../../discovery/docker/engine-client.ts';
-import { createRestarter, mayRestart, type Restarter } from '../../discovery/docker/restart-unhealthy.ts';
-import type { ContainerRestart } from '../../events/heartbeats.ts';
-import { durationMs } from '../../events/values/duration.ts';
-import type { MessageOf } from '../../identity/agent-messages.ts';
-import { onlyDefine } from '../../labels/label-middlewares.ts';
+
+import { durationMs } from '../../base/values/duration.ts';
+import type { MessageOf } from '../../cluster/identity/agent-messages.ts';
+import type { ContainerRestart } from '../../events/agents/heartbeats.ts';
+import type { Container } from '../../inputs/discovery/docker/container.ts';
+import { type ContainerProblem, isSelected } from '../../inputs/discovery/docker/container-backends.ts';
+import { type ContainerWatch, watchContainers } from '../../inputs/discovery/docker/container-watch.ts';
+import type { ContestedNames } from '../../inputs/discovery/docker/derived-names.ts';
+import { createEngineClient } from '../../inputs/discovery/docker/engine-client.ts';
+import { createRestarter, mayRestart, type Restarter } from '../../inputs/discovery/docker/restart-unhealthy.ts';
+import { onlyDefine } from '../../inputs/labels/label-middlewares.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { AgentSettings } from './agent-settings.ts';

@@ -3,15 +3,15 @@
  * `agent.ts` opens the files and sockets, and a simulation replaces them.
  */
 import { randomBytes } from 'node:crypto';
+import { durationMs } from '../../base/values/duration.ts';
+import type { Gossip } from '../../cluster/gossip/host/gossip.ts';
+import type { Claims } from '../../cluster/identity/agent-messages.ts';
+import type { RenewingIdentity } from '../../cluster/identity/node-identity.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
-import { durationMs } from '../../events/values/duration.ts';
-import type { Gossip } from '../../gossip/host/gossip.ts';
-import { createCapacityWarning, loadOf } from '../../health/capacity.ts';
-import { type Checks, createChecks } from '../../health/check-kinds.ts';
-import { countDiscardedResults } from '../../health/discarded-results.ts';
-import { createTlsContexts } from '../../health/tls-contexts.ts';
-import type { Claims } from '../../identity/agent-messages.ts';
-import type { RenewingIdentity } from '../../identity/node-identity.ts';
+import { type Checks, createChecks } from '../../inputs/health/checks/check-kinds.ts';
+import { createTlsContexts } from '../../inputs/health/connection/tls-contexts.ts';
+import { createCapacityWarning, loadOf } from '../../inputs/health/scheduling/capacity.ts';
+import { countDiscardedResults } from '../../inputs/health/scheduling/discarded-results.ts';
 import type { OpenSocketWatch } from '../../native/select-tcp-info.ts';
 import type { Clock, RandomSource } from '../../platform/clock.ts';
 import type { Closer } from '../../platform/close-all.ts';

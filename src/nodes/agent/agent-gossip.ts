@@ -1,8 +1,8 @@
 /** The agent as a gossip member: passes received messages and member updates to the links, and sends their messages. */
-import type { Gossip } from '../../gossip/host/gossip.ts';
-import { type StoredKeys, withStoredKeys } from '../../gossip/host/gossip-keys.ts';
-import { startGossip } from '../../gossip/host/start-gossip.ts';
-import { memberNameOf, writeMetadata } from '../../identity/member-metadata.ts';
+import type { Gossip } from '../../cluster/gossip/host/gossip.ts';
+import { type StoredKeys, withStoredKeys } from '../../cluster/gossip/host/gossip-keys.ts';
+import { startGossip } from '../../cluster/gossip/host/start-gossip.ts';
+import { memberNameOf, writeMetadata } from '../../cluster/identity/member-metadata.ts';
 import type { AgentSettings } from './agent-settings.ts';
 import type { AgentTransport } from './link.ts';
 import type { OverwatchLinks } from './overwatch-links.ts';

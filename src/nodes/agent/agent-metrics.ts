@@ -1,12 +1,18 @@
 /** Agent metrics, with the names of the original OpenGSLB. Gauges are read at each scrape; the rest are counters. */
-import type { Gossip } from '../../gossip/host/gossip.ts';
-import type { Delay } from '../../health/lateness.ts';
-import type { Signals } from '../../identity/agent-messages.ts';
-import { delayMetric } from '../../metrics/check-delays.ts';
-import { countCheck, createExposition, createLabelledCounter, disabledExposition, type Exposition } from '../../metrics/exposition.ts';
-import { gossipMetrics } from '../../metrics/gossip.ts';
-import { logOutputMetrics, reloadCounter } from '../../metrics/node.ts';
-import { endpointText } from '../../projections/endpoint.ts';
+import type { Gossip } from '../../cluster/gossip/host/gossip.ts';
+import type { Signals } from '../../cluster/identity/agent-messages.ts';
+import type { Delay } from '../../inputs/health/scheduling/lateness.ts';
+import { delayMetric } from '../../outputs/metrics/check-delays.ts';
+import {
+  countCheck,
+  createExposition,
+  createLabelledCounter,
+  disabledExposition,
+  type Exposition,
+} from '../../outputs/metrics/exposition.ts';
+import { gossipMetrics } from '../../outputs/metrics/gossip.ts';
+import { logOutputMetrics, reloadCounter } from '../../outputs/metrics/node.ts';
+import { endpointText } from '../../projections/servers/endpoint.ts';
 import type { AgentStatus, BackendConnections } from './control-messages.ts';
 import type { LinkEvent } from './link.ts';
 import type { SignalName } from './signals.ts';

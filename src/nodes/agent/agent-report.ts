@@ -2,16 +2,17 @@
  * The report of the agent: claims about its backends from checks, containers and drains, signals from measurements, and its status. A
  * changed configuration applies after each of its backends has been checked once.
  */
-import { claimOf } from '../../discovery/docker/container-claim.ts';
-import { type ContainerRestart, commandCheckFails } from '../../events/heartbeats.ts';
+
+import { durationMs } from '../../base/values/duration.ts';
+import type { Claims, Signals } from '../../cluster/identity/agent-messages.ts';
+import { type ContainerRestart, commandCheckFails } from '../../events/agents/heartbeats.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
-import { durationMs } from '../../events/values/duration.ts';
-import type { Checks } from '../../health/check-kinds.ts';
-import type { DiscardCause } from '../../health/discarded-results.ts';
-import type { Claims, Signals } from '../../identity/agent-messages.ts';
+import { claimOf } from '../../inputs/discovery/docker/container-claim.ts';
+import type { Checks } from '../../inputs/health/checks/check-kinds.ts';
+import type { DiscardCause } from '../../inputs/health/scheduling/discarded-results.ts';
 import type { Clock } from '../../platform/clock.ts';
-import { singleChecksOf } from '../../projections/check-parts.ts';
-import type { Endpoint } from '../../projections/endpoint.ts';
+import { singleChecksOf } from '../../projections/health/check-parts.ts';
+import type { Endpoint } from '../../projections/servers/endpoint.ts';
 import type { AgentContainers } from './agent-containers.ts';
 import type { AgentSettings } from './agent-settings.ts';
 import type { AgentStatus, BackendConnections } from './control-messages.ts';

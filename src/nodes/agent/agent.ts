@@ -4,18 +4,18 @@
  */
 
 import { join } from 'node:path';
-import { oldAgentReply } from '../../compatibility/old-outputs.ts';
-import type { Environment } from '../../configuration/environment.ts';
-import { ConfigurationError } from '../../configuration/problem.ts';
-import { readConfigurationAgain } from '../../configuration/read.ts';
-import { changesNeedingRestart, logVariables } from '../../configuration/restart-required.ts';
+import { oldAgentReply } from '../../base/compatibility/old-outputs.ts';
+import { durationMs } from '../../base/values/duration.ts';
+import type { GossipKeys } from '../../cluster/gossip/host/gossip.ts';
+import { fingerprintOf, openStoredKeys } from '../../cluster/gossip/host/gossip-keys.ts';
+import { agentPaths, openAgentIdentity } from '../../cluster/identity/node-identity.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
-import { durationMs } from '../../events/values/duration.ts';
-import type { GossipKeys } from '../../gossip/host/gossip.ts';
-import { fingerprintOf, openStoredKeys } from '../../gossip/host/gossip-keys.ts';
-import { agentPaths, openAgentIdentity } from '../../identity/node-identity.ts';
-import { listenMetrics } from '../../metrics/listen.ts';
+import type { Environment } from '../../inputs/configuration/environment.ts';
+import { ConfigurationError } from '../../inputs/configuration/problem.ts';
+import { readConfigurationAgain } from '../../inputs/configuration/read.ts';
+import { changesNeedingRestart, logVariables } from '../../inputs/configuration/restart-required.ts';
 import { selectSocketWatch } from '../../native/select-tcp-info.ts';
+import { listenMetrics } from '../../outputs/metrics/listen.ts';
 import { type Clock, systemClock } from '../../platform/clock.ts';
 import { type Closer, closeAll } from '../../platform/close-all.ts';
 import type { Logger } from '../../platform/logger.ts';

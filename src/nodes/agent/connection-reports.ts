@@ -1,13 +1,14 @@
 /** Counts the connections of the backends, and sends each measurement to every overwatch. Reports have totals, so none is repeated. */
-import { type ConnectionCounterOptions, pollIntervals, startConnectionCounter } from '../../connections/connection-counter.ts';
-import { ownChecker } from '../../connections/endpoint-counter.ts';
-import type { Measurement } from '../../events/connections.ts';
-import { formatTime } from '../../events/format-time.ts';
-import { subscribeToCheckConnections } from '../../health/check-connections.ts';
-import type { MessageOf } from '../../identity/agent-messages.ts';
-import { identityLimits } from '../../identity/limits.ts';
+
+import { formatTime } from '../../base/format-time.ts';
+import type { MessageOf } from '../../cluster/identity/agent-messages.ts';
+import { identityLimits } from '../../cluster/identity/limits.ts';
+import type { Measurement } from '../../events/agents/connections.ts';
+import { type ConnectionCounterOptions, pollIntervals, startConnectionCounter } from '../../inputs/connections/connection-counter.ts';
+import { ownChecker } from '../../inputs/connections/endpoint-counter.ts';
+import { subscribeToCheckConnections } from '../../inputs/health/connection/check-connections.ts';
 import type { Clock } from '../../platform/clock.ts';
-import { type Endpoint, endpointText } from '../../projections/endpoint.ts';
+import { type Endpoint, endpointText } from '../../projections/servers/endpoint.ts';
 import type { AgentReport } from './agent-report.ts';
 import type { BackendConnections } from './control-messages.ts';
 import type { Drains } from './drains.ts';

@@ -1,6 +1,6 @@
 /** The derived names that several applications had at once. They are stored, so that the first container after a boot cannot take one. */
 import { z } from 'zod';
-import type { ContestedNames } from '../../discovery/docker/derived-names.ts';
+import type { ContestedNames } from '../../inputs/discovery/docker/derived-names.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { StateFolder } from './state-folder.ts';
 

@@ -13,9 +13,10 @@
  *     gossip-key           the gossip rejects the change                    gossip-key-rejected
  *     gossip-key           -                                                the keys after the change
  */
-import { describeError } from '../../errors/program-error.ts';
-import type { GossipKeys } from '../../gossip/host/gossip.ts';
-import { assertNever } from '../../projections/assert-never.ts';
+
+import { assertNever } from '../../base/assert-never.ts';
+import { describeError } from '../../base/program-error.ts';
+import type { GossipKeys } from '../../cluster/gossip/host/gossip.ts';
 import { type AgentStatus, type ControlRejection, type ControlReply, type ControlRequest, rejectControl } from './control-messages.ts';
 import type { Drains } from './drains.ts';
 

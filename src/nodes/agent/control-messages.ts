@@ -3,8 +3,8 @@
  * because the command line and the agent may have different versions.
  */
 import { z } from 'zod';
-import { measurementStates } from '../../events/connections.ts';
-import { serviceName } from '../../events/values/scalars.ts';
+import { serviceName } from '../../base/values/scalars.ts';
+import { measurementStates } from '../../events/agents/connections.ts';
 import { drainSources, reasonText } from './drains.ts';
 
 /** Limits of the control socket (I9). */

@@ -7,13 +7,13 @@
 import { lstatSync, rmSync } from 'node:fs';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { join, resolve } from 'node:path';
-import { type Translation, translate } from '../../compatibility/translation.ts';
-import type { Environment } from '../../configuration/environment.ts';
-import { ConfigurationError, type Problem } from '../../configuration/problem.ts';
-import { readSources } from '../../configuration/read-sources.ts';
-import { typedValue } from '../../configuration/typed-values.ts';
-import { CodedError, ProgramError } from '../../errors/program-error.ts';
+import { type Translation, translate } from '../../base/compatibility/translation.ts';
+import { CodedError, ProgramError } from '../../base/program-error.ts';
 import { configuration } from '../../events/settings/configuration.ts';
+import type { Environment } from '../../inputs/configuration/environment.ts';
+import { ConfigurationError, type Problem } from '../../inputs/configuration/problem.ts';
+import { readSources } from '../../inputs/configuration/read-sources.ts';
+import { typedValue } from '../../inputs/configuration/typed-values.ts';
 import { hostPath, withHostPaths } from '../../platform/host-path.ts';
 import { parseJson } from '../../platform/parse-json.ts';
 import {

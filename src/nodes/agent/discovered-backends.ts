@@ -9,13 +9,13 @@
  *     any other                                              checked and claimed
  */
 
-import type { Container } from '../../discovery/docker/container.ts';
-import { backendsOf, type ContainerBackend, type ContainerProblem } from '../../discovery/docker/container-backends.ts';
-import { needsDerivedName } from '../../discovery/docker/container-routes.ts';
-import { type ContestedNames, type DerivedName, derivedNames } from '../../discovery/docker/derived-names.ts';
-import { identityLimits } from '../../identity/limits.ts';
-import { bytesOfLabels } from '../../labels/label-routers.ts';
-import { endpointText } from '../../projections/endpoint.ts';
+import { identityLimits } from '../../cluster/identity/limits.ts';
+import type { Container } from '../../inputs/discovery/docker/container.ts';
+import { backendsOf, type ContainerBackend, type ContainerProblem } from '../../inputs/discovery/docker/container-backends.ts';
+import { needsDerivedName } from '../../inputs/discovery/docker/container-routes.ts';
+import { type ContestedNames, type DerivedName, derivedNames } from '../../inputs/discovery/docker/derived-names.ts';
+import { bytesOfLabels } from '../../inputs/labels/label-routers.ts';
+import { endpointText } from '../../projections/servers/endpoint.ts';
 import type { AgentSettings } from './agent-settings.ts';
 import { privateAddressOf } from './host-description.ts';
 import { tokensOf, tokensOfDiscovered } from './service-tokens.ts';

@@ -10,10 +10,11 @@
  *          ^                   |                    |                         |
  *          +------failed-------+------timeout, rejected-----------------------+
  */
-import type { AgentRejectionReason } from '../../events/agents.ts';
-import { type Decoded, encodePlain, type MessageOf } from '../../identity/agent-messages.ts';
-import { createEnrollment, createHello, verifyAcceptance } from '../../identity/handshake.ts';
-import { isEqual } from '../../identity/proofs.ts';
+
+import { type Decoded, encodePlain, type MessageOf } from '../../cluster/identity/agent-messages.ts';
+import { createEnrollment, createHello, verifyAcceptance } from '../../cluster/identity/handshake.ts';
+import { isEqual } from '../../cluster/identity/proofs.ts';
+import type { AgentRejectionReason } from '../../events/agents/agents.ts';
 import { backoffMs } from '../../platform/backoff.ts';
 import { isEnrolled, type Link, type LinkOptions } from './link.ts';
 import { unknownDiscovered } from './service-tokens.ts';

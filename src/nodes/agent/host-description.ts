@@ -12,9 +12,10 @@
  *     missing            unknown              some                the first public address
  *     missing            unknown              none                null: unknown
  */
-import { type ContainerRestart, containersCapability, type HostDescription, hostDescriptionMax } from '../../events/heartbeats.ts';
+
+import { identityLimits } from '../../cluster/identity/limits.ts';
+import { type ContainerRestart, containersCapability, type HostDescription, hostDescriptionMax } from '../../events/agents/heartbeats.ts';
 import { host as hostSettings } from '../../events/settings/discovery.ts';
-import { identityLimits } from '../../identity/limits.ts';
 import { truncateTextToBytes } from '../../platform/truncate-text.ts';
 import type { AgentSettings } from './agent-settings.ts';
 

@@ -8,8 +8,8 @@
  *     any other, or a removed one                         are ignored
  */
 import { z } from 'zod';
-import { describeError } from '../../errors/program-error.ts';
-import { type MessageOf, peerIdOf } from '../../identity/agent-messages.ts';
+import { describeError } from '../../base/program-error.ts';
+import { type MessageOf, peerIdOf } from '../../cluster/identity/agent-messages.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Pins, StateFolder } from './state-folder.ts';
 

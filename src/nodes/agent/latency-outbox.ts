@@ -9,8 +9,8 @@
  *     acknowledged                           nothing
  */
 
-import type { MessageOf } from '../../identity/agent-messages.ts';
-import { portionsOf } from '../../identity/connection-fields.ts';
+import type { MessageOf } from '../../cluster/identity/agent-messages.ts';
+import { portionsOf } from '../../cluster/identity/connection-fields.ts';
 
 type NetworkLatency = MessageOf<'latency'>['networks'][number];
 

@@ -1,7 +1,7 @@
 /** Measures the latency of clients, and sends the networks with another latency to every overwatch at an interval. */
 import { isDeepStrictEqual } from 'node:util';
-import { durationMs } from '../../events/values/duration.ts';
-import { startLatencyCollector } from '../../latency/latency-collector.ts';
+import { durationMs } from '../../base/values/duration.ts';
+import { startLatencyCollector } from '../../inputs/latency/latency-collector.ts';
 import type { Clock, RandomSource } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { AgentSettings } from './agent-settings.ts';

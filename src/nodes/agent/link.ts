@@ -2,13 +2,14 @@
  * The link to one overwatch: its state, its events, and their text in the status and the log. `enrollment.ts` decides about trust,
  * `overwatch-links.ts` sends the messages.
  */
-import type { AgentRejectionReason } from '../../events/agents.ts';
-import type { Claims, MessageOf, Signals } from '../../identity/agent-messages.ts';
-import type { AgentIdentity, PendingEnrollment } from '../../identity/handshake.ts';
-import { overwatchMismatch, rejectionText } from '../../identity/rejections.ts';
+
+import { assertNever } from '../../base/assert-never.ts';
+import type { Claims, MessageOf, Signals } from '../../cluster/identity/agent-messages.ts';
+import type { AgentIdentity, PendingEnrollment } from '../../cluster/identity/handshake.ts';
+import { overwatchMismatch, rejectionText } from '../../cluster/identity/rejections.ts';
+import type { AgentRejectionReason } from '../../events/agents/agents.ts';
 import type { Clock, RandomSource } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
-import { assertNever } from '../../projections/assert-never.ts';
 import type { KnownOverwatches } from './known-overwatches.ts';
 import type { LatencyOutbox } from './latency-outbox.ts';
 import type { Outbox } from './outbox.ts';

@@ -1,10 +1,11 @@
 /** Gossip addresses of the overwatches of an agent: those in the configuration, else the hosts that `tailscale` selects. */
-import { hostsMax, type TailscaleHosts, watchTailscaleHosts } from '../../discovery/tailscale-hosts.ts';
+
 import type { Configuration } from '../../events/settings/configuration.ts';
+import { hostsMax, type TailscaleHosts, watchTailscaleHosts } from '../../inputs/discovery/tailscale-hosts.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { parseListenAddress } from '../../platform/listen.ts';
 import type { Logger } from '../../platform/logger.ts';
-import { endpointText } from '../../projections/endpoint.ts';
+import { endpointText } from '../../projections/servers/endpoint.ts';
 import type { AgentStatus } from './control-messages.ts';
 
 export interface OverwatchAddresses {

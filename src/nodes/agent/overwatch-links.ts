@@ -7,6 +7,7 @@
  * that report is not authenticated.
  */
 
+import { assertNever } from '../../base/assert-never.ts';
 import {
   type Claims,
   type Decoded,
@@ -16,12 +17,11 @@ import {
   isAuthentic,
   type MessageMac,
   type MessageOf,
-} from '../../identity/agent-messages.ts';
-import { portionsOf } from '../../identity/connection-fields.ts';
-import { rejectionText } from '../../identity/rejections.ts';
-import { onlyDefine } from '../../labels/label-middlewares.ts';
-import { assertNever } from '../../projections/assert-never.ts';
-import { endpointText } from '../../projections/endpoint.ts';
+} from '../../cluster/identity/agent-messages.ts';
+import { portionsOf } from '../../cluster/identity/connection-fields.ts';
+import { rejectionText } from '../../cluster/identity/rejections.ts';
+import { onlyDefine } from '../../inputs/labels/label-middlewares.ts';
+import { endpointText } from '../../projections/servers/endpoint.ts';
 import type { AgentStatus } from './control-messages.ts';
 import { createEnroller, type Enroller } from './enrollment.ts';
 import { createLatencyOutbox } from './latency-outbox.ts';

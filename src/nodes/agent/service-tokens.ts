@@ -12,8 +12,8 @@
  *     any with `agent.docker`      it                               the service, with its token, also without a container
  */
 import { isDeepStrictEqual } from 'node:util';
-import { identityLimits } from '../../identity/limits.ts';
-import { isBelow } from '../../projections/wildcards.ts';
+import { identityLimits } from '../../cluster/identity/limits.ts';
+import { isBelow } from '../../projections/configuration/wildcards.ts';
 import type { AgentSettings } from './agent-settings.ts';
 
 export type ServiceTokens = ReadonlyMap<string, string>;

@@ -4,7 +4,7 @@
  */
 import { cpus, freemem, totalmem } from 'node:os';
 import { join } from 'node:path';
-import type { Claims, Signals as SignalsMessage } from '../../identity/agent-messages.ts';
+import type { Claims, Signals as SignalsMessage } from '../../cluster/identity/agent-messages.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { groupFolders, type ReadText, readText } from '../../platform/control-groups.ts';
 import { type CpuFolders, type CpuReading, cpuPercent, memoryPercent, readCpu } from './machine-load.ts';

@@ -6,9 +6,9 @@
 import { existsSync, lstatSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { z } from 'zod';
-import { CodedError } from '../../errors/program-error.ts';
-import { sha256 } from '../../events/values/scalars.ts';
-import { toIdentityError } from '../../identity/own-certificate.ts';
+import { CodedError } from '../../base/program-error.ts';
+import { sha256 } from '../../base/values/scalars.ts';
+import { toIdentityError } from '../../cluster/identity/own-certificate.ts';
 import { checkedMode, modeRemedy } from '../../platform/file-modes.ts';
 import { parseJson } from '../../platform/parse-json.ts';
 import { isDiskUnwritable, keepDamaged, makeSyncedFolder, replaceSynced } from '../../platform/synced-files.ts';

@@ -14,7 +14,7 @@
  * answers on a new connection: that answer shows which direction is blocked. The second check excludes an overwatch that was
  * restarted meanwhile.
  */
-import { endpointText } from '../../projections/endpoint.ts';
+import { endpointText } from '../../projections/servers/endpoint.ts';
 import type { Enroller } from './enrollment.ts';
 import { isEnrolled, type Link, type LinkOptions, type NodeAddress, type UdpProblem } from './link.ts';
 

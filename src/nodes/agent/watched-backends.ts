@@ -1,22 +1,27 @@
 /**
- * Checks the agent's backends locally, with the same checks and thresholds as an overwatch. `projections/health.ts` applies
+ * Checks the agent's backends locally, with the same checks and thresholds as an overwatch. `projections/health/health.ts` applies
  * the results, in memory only. A backend that was not checked yet is not healthy.
  */
 import assert from 'node:assert/strict';
+import { durationMs } from '../../base/values/duration.ts';
+import { defaultEngineAddress } from '../../base/values/engine-address.ts';
 import type { EventOf } from '../../events/event.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
-import { durationMs } from '../../events/values/duration.ts';
-import { defaultEngineAddress } from '../../events/values/engine-address.ts';
-import type { Checks } from '../../health/check-kinds.ts';
-import { targetOf } from '../../health/combined-check.ts';
-import type { DiscardCause } from '../../health/discarded-results.ts';
-import { createHealthChecker, type HealthChecker, type ScheduledCheck, type ServerCheckResult } from '../../health/health-checker.ts';
+import type { Checks } from '../../inputs/health/checks/check-kinds.ts';
+import { targetOf } from '../../inputs/health/checks/combined-check.ts';
+import {
+  createHealthChecker,
+  type HealthChecker,
+  type ScheduledCheck,
+  type ServerCheckResult,
+} from '../../inputs/health/health-checker.ts';
+import type { DiscardCause } from '../../inputs/health/scheduling/discarded-results.ts';
 import type { Clock } from '../../platform/clock.ts';
-import { type CheckedServer, checkSettingsOf, retrySettingsOf, thresholdsOf } from '../../projections/checks.ts';
-import { type ActiveConfiguration, activeConfigurationOf } from '../../projections/configuration.ts';
-import { endpointText } from '../../projections/endpoint.ts';
-import { evolveHealth, forgetHealth, type Health, healthOf } from '../../projections/health.ts';
-import type { Thresholds } from '../../projections/hysteresis.ts';
+import { type ActiveConfiguration, activeConfigurationOf } from '../../projections/configuration/configuration.ts';
+import { type CheckedServer, checkSettingsOf, retrySettingsOf, thresholdsOf } from '../../projections/health/checks.ts';
+import { evolveHealth, forgetHealth, type Health, healthOf } from '../../projections/health/health.ts';
+import type { Thresholds } from '../../projections/health/hysteresis.ts';
+import { endpointText } from '../../projections/servers/endpoint.ts';
 
 export type BackendSettings = NonNullable<Configuration['agent']>['backends'][number];
 

@@ -1,7 +1,7 @@
 /** The configuration and secrets of an agent that an overwatch has admitted. */
 import { join } from 'node:path';
-import { yamlText } from '../../configuration/yaml-text.ts';
-import type { AgentAdmission } from '../../peers/join-protocol.ts';
+import type { AgentAdmission } from '../../cluster/peers/join-protocol.ts';
+import { yamlText } from '../../inputs/configuration/yaml/yaml-text.ts';
 import { credentialsOf, gossipAddresses, type NewNode, type NodeFiles } from './new-node.ts';
 
 const comments = {

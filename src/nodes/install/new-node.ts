@@ -7,8 +7,8 @@ import { once } from 'node:events';
 import { chmodSync, existsSync, lstatSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { dirname, join } from 'node:path';
-import { ProgramError } from '../../errors/program-error.ts';
-import { joinHostPort } from '../../events/values/host-port.ts';
+import { ProgramError } from '../../base/program-error.ts';
+import { joinHostPort } from '../../base/values/host-port.ts';
 import { errorCode } from '../../platform/error-code.ts';
 import { makeSyncedFolder, syncFolder } from '../../platform/synced-files.ts';
 

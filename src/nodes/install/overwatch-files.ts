@@ -1,14 +1,14 @@
 /** The configuration, secrets and certificates of a new overwatch: the first one, or one that a peer has admitted. */
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
-import { credentialsReference } from '../../configuration/shared-settings.ts';
-import { yamlText } from '../../configuration/yaml-text.ts';
-import { joinHostPort } from '../../events/values/host-port.ts';
-import { generateGossipKey } from '../../gossip/host/gossip-keys.ts';
-import { makeCertificate, type OwnCertificate } from '../../identity/certificate.ts';
-import { overwatchPaths } from '../../identity/node-identity.ts';
-import { keyPem, pemOf } from '../../identity/own-certificate.ts';
-import type { OverwatchAdmission } from '../../peers/join-protocol.ts';
+import { joinHostPort } from '../../base/values/host-port.ts';
+import { generateGossipKey } from '../../cluster/gossip/host/gossip-keys.ts';
+import { makeCertificate, type OwnCertificate } from '../../cluster/identity/certificate.ts';
+import { overwatchPaths } from '../../cluster/identity/node-identity.ts';
+import { keyPem, pemOf } from '../../cluster/identity/own-certificate.ts';
+import type { OverwatchAdmission } from '../../cluster/peers/join-protocol.ts';
+import { credentialsReference } from '../../inputs/configuration/shared-settings.ts';
+import { yamlText } from '../../inputs/configuration/yaml/yaml-text.ts';
 import { credentialsOf, gossipAddresses, listenAddress, localAddress, type NewNode, type NodeFiles } from './new-node.ts';
 
 export interface OverwatchFiles extends NodeFiles {

@@ -1,13 +1,13 @@
 /** The joiner's side of a join. The token is sent only after the inviter has proven the certificate that the token pins. */
-import { ProgramError } from '../../errors/program-error.ts';
-import { joinHostPort } from '../../events/values/host-port.ts';
-import { makeCertificate, type OwnCertificate } from '../../identity/certificate.ts';
-import { connectPeer } from '../../peers/client.ts';
-import { type AgentAdmission, type JoinToken, type OverwatchAdmission, redeem } from '../../peers/join-protocol.ts';
-import { PeerError } from '../../peers/operation.ts';
+import { ProgramError } from '../../base/program-error.ts';
+import { joinHostPort } from '../../base/values/host-port.ts';
+import { makeCertificate, type OwnCertificate } from '../../cluster/identity/certificate.ts';
+import { connectPeer } from '../../cluster/peers/client.ts';
+import { type AgentAdmission, type JoinToken, type OverwatchAdmission, redeem } from '../../cluster/peers/join-protocol.ts';
+import { PeerError } from '../../cluster/peers/operation.ts';
 import type { NewNode } from './new-node.ts';
 
-export { parseJoinToken } from '../../peers/join-protocol.ts';
+export { parseJoinToken } from '../../cluster/peers/join-protocol.ts';
 
 /** No response of the inviter. */
 export class InviterUnreachable extends ProgramError {}

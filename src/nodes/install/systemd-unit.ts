@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { chmodSync, copyFileSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { ProgramError } from '../../errors/program-error.ts';
+import { ProgramError } from '../../base/program-error.ts';
 
 /** The test of sd_booted(3), and the right to install a unit. */
 export const canUseSystemd = (): boolean => existsSync('/run/systemd/system') && process.getuid?.() === 0;

@@ -1,8 +1,8 @@
 /** A monitor node is this list of features. They stop in the reverse order. */
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
-import type { LeaseStatus } from '../../leases/lease-keeper.ts';
-import type { RegisterMetrics } from '../../metrics/metrics.ts';
+import type { LeaseStatus } from '../../cluster/leases/lease-keeper.ts';
+import type { RegisterMetrics } from '../../outputs/metrics/metrics.ts';
 import { logHeadMetrics } from '../features/audit/metrics.ts';
 import { prepareExports, setupExports } from '../features/exports/setup.ts';
 import { setupMonitors } from '../features/monitors/setup.ts';

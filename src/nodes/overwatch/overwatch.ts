@@ -4,10 +4,10 @@
  */
 
 import { resolve } from 'node:path';
+import { CodedError } from '../../base/program-error.ts';
 import { startSpareThreads } from '../../dns/server/spare-threads.ts';
 import { threadsFor } from '../../dns/server/table-server.ts';
 import { zoneSet } from '../../dns/zones/zones.ts';
-import { CodedError } from '../../errors/program-error.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { reachableListenAddresses } from '../../platform/listen.ts';
 import type { Logger } from '../../platform/logger.ts';
@@ -77,7 +77,7 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
     const dnsPort = await setupDns(node, answers, dnsThreads, updates);
     setupPublishers(node, { answerOf: answers.readers.writer.answerOf, isReady: checks.isReady, permission: leases.permission, traefik });
     if (configuration.api.enabled) {
-      const { overwatchRoutes } = await import('../../api/overwatch-routes.ts');
+      const { overwatchRoutes } = await import('./overwatch-routes.ts');
       const { setupAvailability } = await import('../features/availability/setup.ts');
       const { createRankings } = await import('../../history/rankings.ts');
       const rankings = createRankings(node.engine.state);

@@ -9,11 +9,12 @@
  *     makes a name fail over                   failover            1
  *     otherwise                                none                0
  */
-import { getOrCreate } from '../endpoint.ts';
-import { serversOf } from '../registry.ts';
+
+import type { Steps } from '../../base/steps.ts';
+import { getOrCreate } from '../servers/endpoint.ts';
+import { serversOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
-import type { Steps } from '../steps.ts';
-import { percentAt, type TrafficShift } from '../traffic-moves.ts';
+import { percentAt, type TrafficShift } from '../traffic-moves/traffic-moves.ts';
 import { commonFactors, type Factor, type OwnView } from './factors.ts';
 import { type Effect, type FailedServer, type Failures, failuresOf } from './failed-servers.ts';
 

@@ -15,12 +15,13 @@
  *     its port is down on the host, for several names                           port     port:ADDRESS:PORT
  *     always                                                                    name     name:NAME
  */
-import { type Family, families, familyOf } from '../address-family.ts';
-import { staleSinceOf } from '../agent-status.ts';
-import { endpointText, getOrCreate } from '../endpoint.ts';
-import { healthOf } from '../health.ts';
-import { entriesOf } from '../intent.ts';
-import { serverName } from '../intent-subjects.ts';
+
+import { staleSinceOf } from '../agents/agent-status.ts';
+import { type Family, families, familyOf } from '../answers/address-family.ts';
+import { healthOf } from '../health/health.ts';
+import { entriesOf } from '../intent/intent.ts';
+import { serverName } from '../intent/intent-subjects.ts';
+import { endpointText, getOrCreate } from '../servers/endpoint.ts';
 import type { State } from '../state.ts';
 import { type FailedServer, type Failures, familyNames, groupsOf } from './failed-servers.ts';
 

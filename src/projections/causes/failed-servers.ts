@@ -14,22 +14,23 @@
  * A server that was taken out is planned, unless it had failed before, its effect is `no_healthy_server`, and no server of its name that
  * was taken out works: a drain does not repair such a name.
  */
-import { commandCheckFails } from '../../events/heartbeats.ts';
+
+import type { Steps } from '../../base/steps.ts';
+import { commandCheckFails } from '../../events/agents/heartbeats.ts';
 import type { Domain } from '../../events/settings/domains.ts';
-import { type Family, familyOf } from '../address-family.ts';
-import { agentDrainOn } from '../agent-drains.ts';
-import { answerOf, type Candidate } from '../answers.ts';
-import { isValidationEnabled } from '../checks.ts';
-import { unavailableRegionsOf } from '../client-answers.ts';
-import { type EffectiveStatus, effectiveStatusOf, observedStatusOf } from '../effective-status.ts';
-import { endpointText, getOrCreate } from '../endpoint.ts';
+import { agentDrainOn } from '../agents/agent-drains.ts';
+import { type Family, familyOf } from '../answers/address-family.ts';
+import { answerOf, type Candidate } from '../answers/answers.ts';
+import { unavailableRegionsOf } from '../answers/client-answers.ts';
 import { isSelected } from '../explain/candidates.ts';
-import { healthOf } from '../health.ts';
-import { decidingOverride } from '../overrides.ts';
-import { type Server, serversOf } from '../registry.ts';
+import { isValidationEnabled } from '../health/checks.ts';
+import { healthOf } from '../health/health.ts';
+import { decidingOverride } from '../overrides/overrides.ts';
+import { type EffectiveStatus, effectiveStatusOf, observedStatusOf } from '../servers/effective-status.ts';
+import { endpointText, getOrCreate } from '../servers/endpoint.ts';
+import { type Server, serversOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
-import type { Steps } from '../steps.ts';
-import { completesAt, drainOn } from '../traffic-moves.ts';
+import { completesAt, drainOn } from '../traffic-moves/traffic-moves.ts';
 
 export type Effect = 'no_healthy_server' | 'failover' | 'none';
 

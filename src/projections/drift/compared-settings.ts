@@ -2,11 +2,12 @@
  * The settings that must be equal on all overwatches, in a form that does not depend on how a file spells them. The compiler requires a
  * decision about each new setting beside those in the table; one inside a compared setting, a zone, a region or a domain is compared.
  */
+
+import { durationMs, durationPattern, durationText } from '../../base/values/duration.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { AgentToken } from '../../events/settings/overwatch.ts';
-import { durationMs, durationPattern, durationText } from '../../events/values/duration.ts';
-import { agentTermsOf, defaultTerms } from '../agent-terms.ts';
-import { sorted, withoutLocalKeys } from '../configuration.ts';
+import { agentTermsOf, defaultTerms } from '../agents/agent-terms.ts';
+import { sorted, withoutLocalKeys } from '../configuration/configuration.ts';
 
 /**
  * `elsewhere`: compared in another form. `of-node`: the addresses, files, secrets, capacity and network paths of one node. `no-answers`:

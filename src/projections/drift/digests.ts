@@ -3,11 +3,11 @@
  * digest of a bucket is the sum of the hashes of its items, so their order does not matter.
  */
 import { createHash } from 'node:crypto';
+import type { Steps } from '../../base/steps.ts';
 import { affects, type Event } from '../../events/event.ts';
 import type { Deadline } from '../deadlines.ts';
-import { putServer, type Registry, serverOf } from '../registry.ts';
+import { putServer, type Registry, serverOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
-import type { Steps } from '../steps.ts';
 import { itemsOf, type ListedSection, type SectionName, sectionNames, serverOfFile, type Value } from './sections.ts';
 
 export const bucketCount = 256;

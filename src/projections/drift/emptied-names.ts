@@ -2,15 +2,16 @@
  * Names without a healthy server, after changes on several overwatches took servers out. Guards run where a change is accepted, so changes
  * on both sides of a partition can each be safe, and together not.
  */
-import { answerOf, hasHealthyServer } from '../answers.ts';
-import { getOrCreate } from '../endpoint.ts';
-import { type Entry, isVoid } from '../intent.ts';
-import { targetIn } from '../intent-subjects.ts';
-import { isSet } from '../override-origin.ts';
-import { serverOf } from '../registry.ts';
+
+import type { Steps } from '../../base/steps.ts';
+import { answerOf, hasHealthyServer } from '../answers/answers.ts';
+import { type Entry, isVoid } from '../intent/intent.ts';
+import { targetIn } from '../intent/intent-subjects.ts';
+import { isSet } from '../overrides/override-origin.ts';
+import { getOrCreate } from '../servers/endpoint.ts';
+import { serverOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
-import type { Steps } from '../steps.ts';
-import { drainSubjectIn, servicesOfDrain } from '../traffic-moves.ts';
+import { drainSubjectIn, servicesOfDrain } from '../traffic-moves/traffic-moves.ts';
 
 export interface EmptiedName {
   readonly service: string;

@@ -4,26 +4,26 @@
  * reasons and comments.
  */
 
+import { canonicalAddress } from '../../base/values/scalars.ts';
 import type { Region } from '../../events/settings/regions.ts';
 import type { StaticRecord } from '../../events/settings/zones.ts';
-import { canonicalAddress } from '../../events/values/scalars.ts';
-import { answerOf } from '../answers.ts';
-import { listedPlacesOf } from '../client-places.ts';
-import { withoutServers } from '../compact-configuration.ts';
-import { type ActiveConfiguration, cnameTargetsOf, servicesOf } from '../configuration.ts';
-import { dnsAnswerOf } from '../dns-answer.ts';
-import { endpointText, getOrCreate } from '../endpoint.ts';
+import { answerOf } from '../answers/answers.ts';
+import { dnsAnswerOf } from '../answers/dns-answer.ts';
+import { listedPlacesOf } from '../clients/client-places.ts';
+import { activeMappings, clientRegionsOf } from '../clients/geo-mappings.ts';
+import { withoutServers } from '../configuration/compact-configuration.ts';
+import { type ActiveConfiguration, cnameTargetsOf, servicesOf } from '../configuration/configuration.ts';
 import { type ShownFamily, shown } from '../explain/timeline.ts';
 import { shiftText } from '../explain/traffic-moves.ts';
-import { activeMappings, clientRegionsOf } from '../geo-mappings.ts';
-import { entriesOf, wholeEntry } from '../intent.ts';
-import { overrideName, serverName } from '../intent-subjects.ts';
-import { isOnlyHere, isSet } from '../override-origin.ts';
-import { zonesWithNameservers } from '../peers.ts';
-import { type Server, serversOf } from '../registry.ts';
-import { inAnswerOrder } from '../server-order.ts';
+import { entriesOf, wholeEntry } from '../intent/intent.ts';
+import { overrideName, serverName } from '../intent/intent-subjects.ts';
+import { zonesWithNameservers } from '../intent/peers.ts';
+import { isOnlyHere, isSet } from '../overrides/override-origin.ts';
+import { endpointText, getOrCreate } from '../servers/endpoint.ts';
+import { type Server, serversOf } from '../servers/registry.ts';
+import { inAnswerOrder } from '../servers/server-order.ts';
 import type { State } from '../state.ts';
-import { allDrains, regionText } from '../traffic-moves.ts';
+import { allDrains, regionText } from '../traffic-moves/traffic-moves.ts';
 import { comparedSettings, type SettingTexts, settingTexts } from './compared-settings.ts';
 import { overrideSubject } from './override-subject.ts';
 

@@ -1,8 +1,8 @@
 /** Explains in one sentence why a candidate of a service answers or not. */
-import { otherFamily } from '../address-family.ts';
-import type { Candidate, FamilyAnswer, ServiceAnswer } from '../answers.ts';
-import { isWithheld, variantsOf } from '../client-answers.ts';
-import { latencyOfAddress } from '../latency-selection.ts';
+import { otherFamily } from '../answers/address-family.ts';
+import type { Candidate, FamilyAnswer, ServiceAnswer } from '../answers/answers.ts';
+import { isWithheld, variantsOf } from '../answers/client-answers.ts';
+import { latencyOfAddress } from '../answers/latency-selection.ts';
 import { statusText } from './statuses.ts';
 
 interface SelectedAddresses {

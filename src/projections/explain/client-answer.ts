@@ -1,7 +1,7 @@
 /** Explains in one sentence which answer a client of a service receives. */
-import type { Family } from '../address-family.ts';
-import type { ServiceAnswer } from '../answers.ts';
-import type { Mapping } from '../geo-mappings.ts';
+import type { Family } from '../answers/address-family.ts';
+import type { ServiceAnswer } from '../answers/answers.ts';
+import type { Mapping } from '../clients/geo-mappings.ts';
 import { type ClientLatency, latencyText } from './client-latency.ts';
 
 /** The region of a client, and the network or the place that assigns it; without both, it is the default region. */

@@ -1,5 +1,5 @@
 /** Explains the measured latency of a client: to which regions, by how many measurements, and whether a single agent decides. */
-import { latencyOf, type NetworkLatency, type RegionLatency, type SourceRegions, sourceRegions } from '../latencies.ts';
+import { latencyOf, type NetworkLatency, type RegionLatency, type SourceRegions, sourceRegions } from '../clients/latencies.ts';
 import type { State } from '../state.ts';
 
 export interface MeasuredRegion extends RegionLatency {

@@ -1,20 +1,20 @@
 /** Describes events and deadlines as sentences, for timelines and explanations. */
 
+import { assertNever } from '../../base/assert-never.ts';
+import { formatTime } from '../../base/format-time.ts';
+import { durationText } from '../../base/values/duration.ts';
+import { commandCheckFails, type Heartbeat } from '../../events/agents/heartbeats.ts';
 import type { Event } from '../../events/event.ts';
-import { formatTime } from '../../events/format-time.ts';
-import { commandCheckFails, type Heartbeat } from '../../events/heartbeats.ts';
-import type { IntentChange } from '../../events/intent.ts';
-import { durationText } from '../../events/values/duration.ts';
-import { assertNever } from '../assert-never.ts';
-import { renamingOf } from '../contested-names.ts';
+import type { IntentChange } from '../../events/intent/intent.ts';
+import { renamingOf } from '../agents/contested-names.ts';
+import type { RuntimeChangeEvent } from '../configuration/runtime-changes.ts';
+import { editsIn } from '../configuration/runtime-changes.ts';
 import type { Deadline } from '../deadlines.ts';
-import { endpointText, targetText } from '../endpoint.ts';
-import { isRequested } from '../intent.ts';
-import type { Server } from '../registry.ts';
-import type { RuntimeChangeEvent } from '../runtime-changes.ts';
-import { editsIn } from '../runtime-changes.ts';
-import { drainSubjectIn, regionText } from '../traffic-moves.ts';
-import { votesText } from '../votes.ts';
+import { votesText } from '../health/votes.ts';
+import { isRequested } from '../intent/intent.ts';
+import { endpointText, targetText } from '../servers/endpoint.ts';
+import type { Server } from '../servers/registry.ts';
+import { drainSubjectIn, regionText } from '../traffic-moves/traffic-moves.ts';
 import { describeMove } from './traffic-moves.ts';
 
 /** The subject of a sentence: a service, or one of its servers. */

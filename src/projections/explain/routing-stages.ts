@@ -1,15 +1,15 @@
 /** Explains each stage of routing (`routing/route.ts`) in one line, for the clients of one region. */
-import type { Family } from '../address-family.ts';
-import { groupsWithin } from '../answers.ts';
-import { clientViewFor } from '../client-views.ts';
-import { type FamilyGroup, movesOf } from '../family-groups.ts';
+import type { Family } from '../answers/address-family.ts';
+import { groupsWithin } from '../answers/answers.ts';
+import { type FamilyGroup, movesOf } from '../answers/family-groups.ts';
+import { clientViewFor } from '../clients/client-views.ts';
 import { type AvailableRegions, availableRegions } from '../routing/available-regions.ts';
 import { withMoves } from '../routing/moved-shares.ts';
 import { isWeak } from '../routing/region-health.ts';
 import type { Pool } from '../routing/routed-service.ts';
 import { overflows, selectRegions } from '../routing/select-regions.ts';
 import type { State } from '../state.ts';
-import { shiftOf } from '../traffic-moves.ts';
+import { shiftOf } from '../traffic-moves/traffic-moves.ts';
 
 export const routingStages = ['allowed', 'available', 'selected', 'moved', 'families'] as const;
 

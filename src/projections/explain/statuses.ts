@@ -1,10 +1,10 @@
 /** The status of a server in words, and the report of its agent that this status overrules. */
-import { commandCheckFails } from '../../events/heartbeats.ts';
-import { agentDrainOn } from '../agent-drains.ts';
-import { staleSinceOf } from '../agent-status.ts';
-import { claimOn } from '../claims.ts';
-import type { EffectiveStatus } from '../effective-status.ts';
-import type { Server } from '../registry.ts';
+import { commandCheckFails } from '../../events/agents/heartbeats.ts';
+import { agentDrainOn } from '../agents/agent-drains.ts';
+import { staleSinceOf } from '../agents/agent-status.ts';
+import { claimOn } from '../agents/claims.ts';
+import type { EffectiveStatus } from '../servers/effective-status.ts';
+import type { Server } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 
 const sources: Readonly<Record<EffectiveStatus['decidedBy'], string | undefined>> = {

@@ -3,19 +3,19 @@
  * how long the service had no healthy server. The caller reports every change before it applies the next one.
  */
 import type { Event } from '../../events/event.ts';
-import type { Family } from '../address-family.ts';
-import { answerText } from '../answer-text.ts';
-import { answerOf, type Candidate, hasHealthyServer, type ServiceAnswer, type Tier } from '../answers.ts';
-import { isValidationEnabled } from '../checks.ts';
-import { regionAnswersOf, shownFamilies } from '../client-answers.ts';
-import { servicesOf } from '../configuration.ts';
+import type { Family } from '../answers/address-family.ts';
+import { answerText } from '../answers/answer-text.ts';
+import { answerOf, type Candidate, hasHealthyServer, type ServiceAnswer, type Tier } from '../answers/answers.ts';
+import { regionAnswersOf, shownFamilies } from '../answers/client-answers.ts';
+import { servicesOf } from '../configuration/configuration.ts';
 import type { Deadline } from '../deadlines.ts';
-import { endpointText, getOrCreate } from '../endpoint.ts';
-import { healthOf } from '../health.ts';
-import { serverOf } from '../registry.ts';
+import { isValidationEnabled } from '../health/checks.ts';
+import { healthOf } from '../health/health.ts';
+import { isPassing, votesText } from '../health/votes.ts';
 import { type AnswerSet, contentsOf } from '../routing/answer-variants.ts';
+import { endpointText, getOrCreate } from '../servers/endpoint.ts';
+import { serverOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
-import { isPassing, votesText } from '../votes.ts';
 import { describeDeadline, describeEvent } from './events.ts';
 
 /** An address that clients may receive, with the share (0 to 1) of the answers that contain it. */

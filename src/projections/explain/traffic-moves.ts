@@ -1,8 +1,9 @@
 /** Drains of regions and shifts of names in words. */
+
+import { assertNever } from '../../base/assert-never.ts';
+import { durationText } from '../../base/values/duration.ts';
 import type { DataOf, EventOf } from '../../events/event.ts';
-import { durationText } from '../../events/values/duration.ts';
-import { assertNever } from '../assert-never.ts';
-import { regionText } from '../traffic-moves.ts';
+import { regionText } from '../traffic-moves/traffic-moves.ts';
 
 type MoveEvent = EventOf<'region.drained' | 'region.undrained' | 'shift.started' | 'shift.ended' | 'shift.aborted'>;
 

@@ -8,8 +8,9 @@
  *     connections alone                                  the connections, of clients in the region of their servers
  *     nothing for any service                            the weight of each region, in equal parts for the services that it serves
  */
-import type { ActiveConfiguration } from '../configuration.ts';
-import type { Steps } from '../steps.ts';
+
+import type { Steps } from '../../base/steps.ts';
+import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import type { Demand, ServiceDemand } from './demand.ts';
 import { flowFor } from './flows.ts';
 import type { ServiceLosses } from './service-losses.ts';

@@ -8,12 +8,13 @@
  *
  * The state may change between steps: each service is judged as it is at its step.
  */
-import type { ActiveConfiguration } from '../configuration.ts';
-import { decayOf } from '../drain-decay.ts';
-import { getOrCreate } from '../endpoint.ts';
-import { membersOf } from '../peers.ts';
+
+import type { Steps } from '../../base/steps.ts';
+import type { ActiveConfiguration } from '../configuration/configuration.ts';
+import { membersOf } from '../intent/peers.ts';
+import { getOrCreate } from '../servers/endpoint.ts';
 import type { State } from '../state.ts';
-import type { Steps } from '../steps.ts';
+import { decayOf } from '../traffic-moves/drain-decay.ts';
 import { queriesIn, queriesMin, sumOf, type WeighedDemand, weighDemand } from './client-demand.ts';
 import type { Demand } from './demand.ts';
 import { type Failure, failures } from './flows.ts';

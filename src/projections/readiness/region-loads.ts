@@ -2,10 +2,11 @@
  * Adds up where the demand goes after each loss, and converts it to the unit of `weight` and `capacity`. Regions that share services carry
  * one load together: the sum of their weights, without regions that are only standbys. The demand decides how it is divided.
  */
-import type { ActiveConfiguration } from '../configuration.ts';
-import { getOrCreate } from '../endpoint.ts';
+
+import type { Steps } from '../../base/steps.ts';
+import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { fullCapacityOf } from '../routing/region-health.ts';
-import type { Steps } from '../steps.ts';
+import { getOrCreate } from '../servers/endpoint.ts';
 import { sumOf, type WeighedDemand } from './client-demand.ts';
 import { type Flow, type Flows, flowFor, unservedShare } from './flows.ts';
 import type { ServiceLosses } from './service-losses.ts';

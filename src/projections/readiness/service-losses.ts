@@ -3,18 +3,18 @@
  * stale; everything else is the real routing. The result contains no name or address, so that similar services share one.
  */
 import type { EventOf } from '../../events/event.ts';
-import { answerOf, type ServiceAnswer } from '../answers.ts';
-import { checkSettingsOf, isValidationEnabled, retrySettingsOf, thresholdsOf } from '../checks.ts';
-import { clientViewFor } from '../client-views.ts';
-import type { ActiveConfiguration } from '../configuration.ts';
+import { answerOf, type ServiceAnswer } from '../answers/answers.ts';
+import { updateFailoverState } from '../answers/failover-state.ts';
+import { updateLatencySelection } from '../answers/latency-selection.ts';
+import { clientViewFor } from '../clients/client-views.ts';
+import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { noDeadlines } from '../deadlines.ts';
-import { endpointText, getOrCreate } from '../endpoint.ts';
-import { updateFailoverState } from '../failover-state.ts';
-import { type BackendHealth, evolveHealth } from '../health.ts';
-import { updateLatencySelection } from '../latency-selection.ts';
-import { type Server, serversOf } from '../registry.ts';
+import { checkSettingsOf, isValidationEnabled, retrySettingsOf, thresholdsOf } from '../health/checks.ts';
+import { type BackendHealth, evolveHealth } from '../health/health.ts';
 import { groupBy } from '../routing/group-by.ts';
 import { regionHealthOf } from '../routing/region-health.ts';
+import { endpointText, getOrCreate } from '../servers/endpoint.ts';
+import { type Server, serversOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
 import { type Failure, type Flows, failureOf, flowFor, flowsOf, lostFamily, totalFailures, unservedShare } from './flows.ts';
 

@@ -1,11 +1,12 @@
 /** Describes what a change would make worse about the loss of a region. Only the services that it affects are routed again. */
+
+import type { Steps } from '../../base/steps.ts';
 import type { NewEvent } from '../../events/event.ts';
-import type { ActiveConfiguration } from '../configuration.ts';
-import { getOrCreate } from '../endpoint.ts';
+import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { stateAfter } from '../preview.ts';
+import { getOrCreate } from '../servers/endpoint.ts';
 import type { State } from '../state.ts';
-import type { Steps } from '../steps.ts';
-import { completed } from '../traffic-moves.ts';
+import { completed } from '../traffic-moves/traffic-moves.ts';
 import { weighDemand } from './client-demand.ts';
 import type { Demand } from './demand.ts';
 import { type Failure, failures, totalFailures } from './flows.ts';

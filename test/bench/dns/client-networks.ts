@@ -2,9 +2,10 @@
  * The client networks from which the load generator queries (queries.h), and the reports of agents that measured a latency to each of
  * them. There are as many as an overwatch keeps.
  */
+
+import { reportedNetworksMax } from '../../../src/events/clients/latency.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
-import { reportedNetworksMax } from '../../../src/events/latency.ts';
-import { latencyLimits } from '../../../src/projections/latencies.ts';
+import { latencyLimits } from '../../../src/projections/clients/latencies.ts';
 import { mixBits } from '../../../src/projections/routing/mix-bits.ts';
 import { pinned } from '../../support/given.ts';
 

@@ -14,7 +14,7 @@ import { createTableVariantSelector } from '../../../src/dns/compiled/table-vari
 import { createTableWriter, type TableWriter } from '../../../src/dns/compiled/table-writer.ts';
 import { signMany } from '../../../src/dns/dnssec/sign-many.ts';
 import { zoneSet } from '../../../src/dns/zones/zones.ts';
-import type { ServiceAnswer } from '../../../src/projections/answers.ts';
+import type { ServiceAnswer } from '../../../src/projections/answers/answers.ts';
 import { rotatedAnswerSet } from '../../../src/projections/routing/answer-variants.ts';
 import { signedZones } from '../../support/dnssec-keys.ts';
 import { configure, query, serviceAnswer } from '../../unit/dns/authority/demo.ts';

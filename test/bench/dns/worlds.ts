@@ -6,7 +6,7 @@
  */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { openLevelLog } from '../../../src/log/level-log.ts';
+import { openLevelLog } from '../../../src/engine/log/level-log.ts';
 import { continents, latencyReports } from './client-networks.ts';
 
 export const zoneName = 'bench.example';

@@ -1,14 +1,14 @@
 /**
  * The events that an overwatch with many agents records, without running them: each agent has one server and sends a heartbeat every
- * 10 s, and the overwatch checks the server as often. Heartbeats of 20 ms are one event, as in `agent-sessions/heartbeats.ts`, and
+ * 10 s, and the overwatch checks the server as often. Heartbeats of 20 ms are one event, as in `inputs/agents/heartbeats.ts`, and
  * every other event is a batch of its own, because the log writes a result when it arrives. One server in a hundred fails for five
  * minutes, and one agent in a thousand is silent for as long. The same number of agents always gives the same events.
  */
 
+import type { Heartbeat } from '../../../src/events/agents/heartbeats.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
-import type { Heartbeat } from '../../../src/events/heartbeats.ts';
 import { configuration } from '../../../src/events/settings/configuration.ts';
-import { configurationDigest } from '../../../src/projections/configuration.ts';
+import { configurationDigest } from '../../../src/projections/configuration/configuration.ts';
 
 const intervalMs = 10_000;
 const heartbeatBatchMs = 20;

@@ -7,19 +7,19 @@ import { randomBytes } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { setTimeout } from 'node:timers/promises';
-import type { GossipListeners } from '../../../src/gossip/host/gossip.ts';
-import { startGossip } from '../../../src/gossip/host/start-gossip.ts';
-import { keyRing, nonceBytes, parseKey } from '../../../src/gossip/wire/key-ring.ts';
-import { decodeDatagram, encodeDatagram } from '../../../src/gossip/wire/wire.ts';
-import { type Claims, decode, encodeAuthenticated, encodePlain } from '../../../src/identity/agent-messages.ts';
-import { makeCertificate } from '../../../src/identity/certificate.ts';
+import type { GossipListeners } from '../../../src/cluster/gossip/host/gossip.ts';
+import { startGossip } from '../../../src/cluster/gossip/host/start-gossip.ts';
+import { keyRing, nonceBytes, parseKey } from '../../../src/cluster/gossip/wire/key-ring.ts';
+import { decodeDatagram, encodeDatagram } from '../../../src/cluster/gossip/wire/wire.ts';
+import { type Claims, decode, encodeAuthenticated, encodePlain } from '../../../src/cluster/identity/agent-messages.ts';
+import { makeCertificate } from '../../../src/cluster/identity/certificate.ts';
 import {
   type AgentIdentity,
   createEnrollment,
   createHello,
   type PendingEnrollment,
   verifyAcceptance,
-} from '../../../src/identity/handshake.ts';
+} from '../../../src/cluster/identity/handshake.ts';
 
 export interface SimulatedAgent {
   readonly name: string;

@@ -4,10 +4,10 @@ import { readdirSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { after, type TestContext, test } from 'node:test';
 import fc from 'fast-check';
-import type { Check, CheckTarget, FullResult } from '../../../src/health/check.ts';
-import { subscribeToCheckConnections } from '../../../src/health/check-connections.ts';
-import { createChecks } from '../../../src/health/check-kinds.ts';
-import { createThreadedChecks } from '../../../src/health/threaded-checks.ts';
+import type { Check, CheckTarget, FullResult } from '../../../src/inputs/health/check.ts';
+import { createChecks } from '../../../src/inputs/health/checks/check-kinds.ts';
+import { subscribeToCheckConnections } from '../../../src/inputs/health/connection/check-connections.ts';
+import { createThreadedChecks } from '../../../src/inputs/health/threaded/threaded-checks.ts';
 import { answerWith, closedPort, ok, silentPort, target, tcpServer } from '../../integration/check-servers.ts';
 
 const reference = createChecks();

@@ -1,7 +1,7 @@
 /** The behaviour of every store of leases, with the real servers. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import type { LeaseStore } from '../../../src/leases/lease-store.ts';
+import type { LeaseStore } from '../../../src/cluster/leases/lease-store.ts';
 import { until } from '../../support/until.ts';
 import { places } from './store-servers.ts';
 

@@ -1,9 +1,9 @@
 /** Where the leases of a test are: in memory, or in a real server of their own that can fail. */
 
-import { openEtcdLeases } from '../../../src/leases/etcd-leases.ts';
-import type { LeaseStore } from '../../../src/leases/lease-store.ts';
-import { createLocalLeases } from '../../../src/leases/local-leases.ts';
-import { openPostgresLeases } from '../../../src/leases/postgres-leases.ts';
+import { openEtcdLeases } from '../../../src/cluster/leases/etcd-leases.ts';
+import type { LeaseStore } from '../../../src/cluster/leases/lease-store.ts';
+import { createLocalLeases } from '../../../src/cluster/leases/local-leases.ts';
+import { openPostgresLeases } from '../../../src/cluster/leases/postgres-leases.ts';
 import { type Clock, systemClock } from '../../../src/platform/clock.ts';
 import { etcdMissing, startEtcd } from '../../support/etcd-server.ts';
 import { postgresMissing, startPostgres } from '../../support/postgres-server.ts';

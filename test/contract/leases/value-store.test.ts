@@ -4,10 +4,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { openEtcdValues } from '../../../src/leases/etcd-values.ts';
-import { openLocalValues } from '../../../src/leases/local-leases.ts';
-import { openPostgresValues } from '../../../src/leases/postgres-values.ts';
-import { updateValue, type ValueStore } from '../../../src/leases/value-store.ts';
+import { openEtcdValues } from '../../../src/cluster/leases/etcd-values.ts';
+import { openLocalValues } from '../../../src/cluster/leases/local-leases.ts';
+import { openPostgresValues } from '../../../src/cluster/leases/postgres-values.ts';
+import { updateValue, type ValueStore } from '../../../src/cluster/leases/value-store.ts';
 import { systemClock } from '../../../src/platform/clock.ts';
 import { openers, servers } from './store-servers.ts';
 

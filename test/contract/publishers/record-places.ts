@@ -1,8 +1,8 @@
 /** The targets of records, each with a server of its own and the records of `test/support/update-servers.ts`. */
 
+import { createDnsUpdateTarget } from '../../../src/outputs/publishers/dns-update/dns-update-target.ts';
+import type { RecordSet, RecordTarget } from '../../../src/outputs/publishers/records/record-target.ts';
 import { systemClock } from '../../../src/platform/clock.ts';
-import { createDnsUpdateTarget } from '../../../src/publishers/dns-update/dns-update-target.ts';
-import type { RecordSet, RecordTarget } from '../../../src/publishers/records/record-target.ts';
 import { startUpdateServer, tsig, updatePrograms, zone } from '../../support/update-servers.ts';
 
 export interface RecordPlace {

@@ -1,8 +1,8 @@
 /** The behaviour of every target of records, with real nameservers. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import type { LeasePermission } from '../../../src/leases/lease-keeper.ts';
-import type { FoundRecordSet, RecordChange, RecordSet, RecordTarget } from '../../../src/publishers/records/record-target.ts';
+import type { LeasePermission } from '../../../src/cluster/leases/lease-keeper.ts';
+import type { FoundRecordSet, RecordChange, RecordSet, RecordTarget } from '../../../src/outputs/publishers/records/record-target.ts';
 import { places, type RecordPlace } from './record-places.ts';
 
 const signal = new AbortController().signal;

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, beforeEach, describe, test } from 'node:test';
 import { pino } from 'pino';
-import { readConfiguration } from '../../../src/configuration/read.ts';
+import { readConfiguration } from '../../../src/inputs/configuration/read.ts';
 import { type Agent, startAgent } from '../../../src/nodes/agent/agent.ts';
 import { requestAgentStatus } from '../../../src/nodes/agent/control-socket.ts';
 import { until } from '../../support/until.ts';

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import type { z } from 'zod';
 import type { configuration as configurationSchema } from '../../../src/events/settings/configuration.ts';
-import { createChecks } from '../../../src/health/check-kinds.ts';
+import { createChecks } from '../../../src/inputs/health/checks/check-kinds.ts';
 import { type WatchedBackend, watchBackends } from '../../../src/nodes/agent/watched-backends.ts';
 import { systemClock } from '../../../src/platform/clock.ts';
 import { configurationOf } from '../../support/given.ts';

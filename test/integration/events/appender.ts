@@ -1,6 +1,6 @@
 /** A process that appends to a log and prints acknowledged positions, until it is killed or its log fails. */
-import { openLevelLog } from '../../../src/log/level-log.ts';
-import { LogError } from '../../../src/log/log.ts';
+import { openLevelLog } from '../../../src/engine/log/level-log.ts';
+import { LogError } from '../../../src/engine/log/log.ts';
 import { until } from '../../support/until.ts';
 
 const [directory = '', mode = ''] = process.argv.slice(2);

@@ -4,9 +4,14 @@ import { mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, beforeEach, describe, it, test } from 'node:test';
+import {
+  createSyncedPositionFile,
+  damagedAt,
+  readSyncedPosition,
+  syncedPositionFileName,
+} from '../../../src/engine/log/level-integrity.ts';
+import { openLevelLog } from '../../../src/engine/log/level-log.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
-import { createSyncedPositionFile, damagedAt, readSyncedPosition, syncedPositionFileName } from '../../../src/log/level-integrity.ts';
-import { openLevelLog } from '../../../src/log/level-log.ts';
 import { a, checked } from '../../support/given.ts';
 
 const mark = Buffer.concat([Buffer.of(0xff), Buffer.from('synced')]);

@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import type { Worker } from 'node:worker_threads';
 import { ClassicLevel } from 'classic-level';
+import { openLevelLog } from '../../../src/engine/log/level-log.ts';
+import { keyOf } from '../../../src/engine/log/level-records.ts';
+import { type EventLog, LogError } from '../../../src/engine/log/log.ts';
+import { openThreadedLog } from '../../../src/engine/log/threaded-log.ts';
 import type { Event } from '../../../src/events/event.ts';
-import { openLevelLog } from '../../../src/log/level-log.ts';
-import { keyOf } from '../../../src/log/level-records.ts';
-import { type EventLog, LogError } from '../../../src/log/log.ts';
-import { openThreadedLog } from '../../../src/log/threaded-log.ts';
 import { a, checked } from '../../support/given.ts';
 
 const batches = 5_000;

@@ -3,7 +3,7 @@
  * `outages.test.ts` starts it in a network of its own. Requires root.
  */
 import { execFileSync } from 'node:child_process';
-import { openMemoryLog } from '../../../src/log/memory-log.ts';
+import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
 import { allOnce, createDatabase, produceResults, readDelivered, startExport } from '../../support/exported-log.ts';
 import { startPostgres } from '../../support/postgres-server.ts';
 import { until } from '../../support/until.ts';

@@ -1,11 +1,11 @@
 /** Results of monitors in a real PostgreSQL: which rows they become, and which are rejected. */
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, test } from 'node:test';
+import type { EventLog } from '../../../src/engine/log/log.ts';
+import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
-import type { EventLog } from '../../../src/log/log.ts';
-import { openMemoryLog } from '../../../src/log/memory-log.ts';
-import type { Postgres } from '../../../src/platform/postgres.ts';
-import { evaluate } from '../../../src/projections/monitors.ts';
+import type { Postgres } from '../../../src/platform/postgres/postgres.ts';
+import { evaluate } from '../../../src/projections/monitors/monitors.ts';
 import { createDatabase, gained, resultOf, startExport } from '../../support/exported-log.ts';
 import { monitor } from '../../support/given-monitors.ts';
 import { type PostgresServer, postgresMissing, startPostgres } from '../../support/postgres-server.ts';

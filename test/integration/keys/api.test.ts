@@ -5,7 +5,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { keysOf } from '../../../src/projections/key-rotation.ts';
+import { keysOf } from '../../../src/projections/keys/key-rotation.ts';
 import { program } from '../../e2e/overwatch-process.ts';
 import { app, oneDomain } from '../../support/given.ts';
 import { bearer, runApi, start, startText } from '../../support/running-api.ts';

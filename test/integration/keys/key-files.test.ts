@@ -15,9 +15,9 @@ import {
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { openKeyFiles } from '../../../src/dns/dnssec/keys/key-files.ts';
-import { exportLines } from '../../../src/log/export.ts';
+import { exportLines } from '../../../src/engine/log/export.ts';
 import { SecretsError } from '../../../src/platform/secrets-folder.ts';
-import { keysOf } from '../../../src/projections/key-rotation.ts';
+import { keysOf } from '../../../src/projections/keys/key-rotation.ts';
 import { app, oneDomain, someone } from '../../support/given.ts';
 import { until } from '../../support/until.ts';
 import { eachTurn, hour, type KeyNode, newFolder, runNode, start, withDnssec } from './node.ts';

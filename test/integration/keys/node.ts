@@ -9,13 +9,13 @@ import { type Command, isRejection } from '../../../src/commands/command.ts';
 import type { Keys } from '../../../src/dns/dnssec/keys/keys.ts';
 import { type KeysParts, openKeys } from '../../../src/dns/dnssec/keys/zone-keys.ts';
 import { createEngine, type Engine, type Listener } from '../../../src/engine/engine.ts';
+import { openLevelLog } from '../../../src/engine/log/level-log.ts';
+import type { EventLog } from '../../../src/engine/log/log.ts';
 import type { Event } from '../../../src/events/event.ts';
 import type { Configuration } from '../../../src/events/settings/configuration.ts';
-import { openLevelLog } from '../../../src/log/level-log.ts';
-import type { EventLog } from '../../../src/log/log.ts';
 import { type VirtualClock, virtualClock } from '../../../src/platform/clock.ts';
-import { configurationDigest } from '../../../src/projections/configuration.ts';
-import { keysOf } from '../../../src/projections/key-rotation.ts';
+import { configurationDigest } from '../../../src/projections/configuration/configuration.ts';
+import { keysOf } from '../../../src/projections/keys/key-rotation.ts';
 import { app, applying, oneDomain, order } from '../../support/given.ts';
 import { until } from '../../support/until.ts';
 

@@ -11,7 +11,7 @@ import { isRejection } from '../../../src/commands/command.ts';
 import { apexOf, dsRecordOf } from '../../../src/dns/dnssec/keys/key-records.ts';
 import { dsRdata } from '../../../src/dns/dnssec/signing-key.ts';
 import type { SigningKey } from '../../../src/dns/dnssec/zone-signing.ts';
-import { keysOf } from '../../../src/projections/key-rotation.ts';
+import { keysOf } from '../../../src/projections/keys/key-rotation.ts';
 import { app, applying, someone } from '../../support/given.ts';
 import { until } from '../../support/until.ts';
 import { day, eachTurn, hour, type KeyNode, newFolder, runNode, start, withDnssec } from './node.ts';

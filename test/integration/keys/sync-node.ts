@@ -2,10 +2,10 @@
 
 import type { TestContext } from 'node:test';
 import { pino } from 'pino';
+import { type OwnIdentity, openIdentity } from '../../../src/cluster/identity/own-certificate.ts';
+import { openChannel } from '../../../src/cluster/peers/channel.ts';
 import { type KeySync, openKeySync } from '../../../src/dns/dnssec/key-sync/key-sync.ts';
-import { type OwnIdentity, openIdentity } from '../../../src/identity/own-certificate.ts';
-import { openChannel } from '../../../src/peers/channel.ts';
-import type { Member } from '../../../src/projections/peers.ts';
+import type { Member } from '../../../src/projections/intent/peers.ts';
 import { applying } from '../../support/given.ts';
 import { type KeyNode, newFolder, runNode, start, withDnssec } from './node.ts';
 

@@ -2,7 +2,7 @@
  * A node that shares a lease with others, as a process that a test can stop: `contender.ts KIND URL NAME TTL_MS CLOCK_OFFSET_MS`. Writes a
  * line of JSON whenever it looks at its status, and releases the lease on SIGTERM.
  */
-import { startLeaseKeeper } from '../../../src/leases/lease-keeper.ts';
+import { startLeaseKeeper } from '../../../src/cluster/leases/lease-keeper.ts';
 import { systemClock } from '../../../src/platform/clock.ts';
 import { openers } from '../../contract/leases/store-servers.ts';
 import type { Observation } from './contenders.ts';

@@ -4,7 +4,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import type { LeaseStatus } from '../../../src/leases/lease-keeper.ts';
+import type { LeaseStatus } from '../../../src/cluster/leases/lease-keeper.ts';
 import { until } from '../../support/until.ts';
 
 /** Either a status or an event. */

@@ -4,12 +4,12 @@ import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { openEtcdLeases } from '../../../src/leases/etcd-leases.ts';
-import { openLeaseStore } from '../../../src/leases/open-lease-store.ts';
+import { openEtcdLeases } from '../../../src/cluster/leases/etcd-leases.ts';
+import { openLeaseStore } from '../../../src/cluster/leases/open-lease-store.ts';
 import { systemClock } from '../../../src/platform/clock.ts';
 import { freePort } from '../../e2e/overwatch-process.ts';
 import { type EtcdServer, etcdMissing, startEtcd } from '../../support/etcd-server.ts';
-import { newFolder } from '../../unit/configuration/folder.ts';
+import { newFolder } from '../../unit/inputs/configuration/folder.ts';
 
 const timeoutMs = 2_000;
 const request = { lease: 'va', holder: 'a', ttlMs: 60_000 };

@@ -7,7 +7,7 @@ import { pino } from 'pino';
 import { configuration } from '../../../src/events/settings/configuration.ts';
 import { holdOverwatchLeases } from '../../../src/nodes/features/leases/overwatch-leases.ts';
 import { systemClock } from '../../../src/platform/clock.ts';
-import type { ActiveConfiguration } from '../../../src/projections/configuration.ts';
+import type { ActiveConfiguration } from '../../../src/projections/configuration/configuration.ts';
 import { initialState } from '../../../src/projections/state.ts';
 
 const [settings = '', file = ''] = process.argv.slice(2);

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { openPostgresLeases } from '../../../src/leases/postgres-leases.ts';
+import { openPostgresLeases } from '../../../src/cluster/leases/postgres-leases.ts';
 import { freePort } from '../../e2e/overwatch-process.ts';
 import { postgresMissing, spawnAsPostgres, startPostgres } from '../../support/postgres-server.ts';
 import { missing } from '../../support/unbound.ts';

@@ -1,10 +1,10 @@
 /** Leases in PostgreSQL, beyond the contract of all stores: a failover to a replica, the history of terms, and respect for other tables. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import type { LeaseStore, Term } from '../../../src/leases/lease-store.ts';
-import { openPostgresLeases } from '../../../src/leases/postgres-leases.ts';
-import { recordTerms, wasCurrentToken } from '../../../src/leases/term-history.ts';
-import { openPostgres, type Postgres } from '../../../src/platform/postgres.ts';
+import type { LeaseStore, Term } from '../../../src/cluster/leases/lease-store.ts';
+import { openPostgresLeases } from '../../../src/cluster/leases/postgres-leases.ts';
+import { recordTerms, wasCurrentToken } from '../../../src/cluster/leases/term-history.ts';
+import { openPostgres, type Postgres } from '../../../src/platform/postgres/postgres.ts';
 import { type PostgresServer, postgresMissing, startPostgres } from '../../support/postgres-server.ts';
 import { until } from '../../support/until.ts';
 

@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
 import { SMTPServer } from 'smtp-server';
-import { createWebhook, type WebhookSettings } from '../../../src/notifications/webhook.ts';
+import { createWebhook, type WebhookSettings } from '../../../src/outputs/notifications/webhook.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
 
 const fixture = (name: string) => new URL(`../../fixtures/tls/${name}`, import.meta.url).pathname;

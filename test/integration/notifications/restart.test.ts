@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { createServer } from 'node:net';
 import { test } from 'node:test';
-import { monitorStatusOf } from '../../../src/projections/monitors.ts';
+import { monitorStatusOf } from '../../../src/projections/monitors/monitors.ts';
 import { freePort } from '../../e2e/overwatch-process.ts';
 import { postgresMissing, startPostgres } from '../../support/postgres-server.ts';
 import { monitorFolder, runMonitor } from '../../support/running-monitor.ts';

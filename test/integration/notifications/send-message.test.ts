@@ -5,7 +5,7 @@ import type { ServerResponse } from 'node:http';
 import { describe, test } from 'node:test';
 import type { TLSSocket } from 'node:tls';
 import { promisify } from 'node:util';
-import { type SendOptions, sendMessage } from '../../../src/notifications/send-message.ts';
+import { type SendOptions, sendMessage } from '../../../src/outputs/notifications/send-message.ts';
 import { startReceiver } from '../../support/webhook-receiver.ts';
 import { tlsServer } from '../check-servers.ts';
 

@@ -1,7 +1,7 @@
 /** When a webhook that fails is tried again. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createWebhook } from '../../../src/notifications/webhook.ts';
+import { createWebhook } from '../../../src/outputs/notifications/webhook.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
 import { configurationOf } from '../../support/given.ts';
 import { startReceiver } from '../../support/webhook-receiver.ts';

@@ -1,10 +1,10 @@
 /** Two overwatches write one zone, and the earlier one is delayed: by a pause of its host, or by the network. */
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, test } from 'node:test';
+import { createDnsUpdateTarget } from '../../../src/outputs/publishers/dns-update/dns-update-target.ts';
+import { ownershipName, ownershipText } from '../../../src/outputs/publishers/records/ownership.ts';
+import type { FoundRecordSet, RecordChange, RecordTarget } from '../../../src/outputs/publishers/records/record-target.ts';
 import { systemClock } from '../../../src/platform/clock.ts';
-import { createDnsUpdateTarget } from '../../../src/publishers/dns-update/dns-update-target.ts';
-import { ownershipName, ownershipText } from '../../../src/publishers/records/ownership.ts';
-import type { FoundRecordSet, RecordChange, RecordTarget } from '../../../src/publishers/records/record-target.ts';
 import { startUpdateServer, tsig, type UpdateServer, updatePrograms, zone } from '../../support/update-servers.ts';
 import { type Relay, startRelay } from './nameserver-relay.ts';
 

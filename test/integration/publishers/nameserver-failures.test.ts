@@ -1,9 +1,9 @@
 /** Nameservers that reject requests, fail, or send anything but the right response. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { createDnsUpdateTarget } from '../../../src/publishers/dns-update/dns-update-target.ts';
-import type { UpdateLimits } from '../../../src/publishers/dns-update/limits.ts';
-import type { RecordChange } from '../../../src/publishers/records/record-target.ts';
+import { createDnsUpdateTarget } from '../../../src/outputs/publishers/dns-update/dns-update-target.ts';
+import type { UpdateLimits } from '../../../src/outputs/publishers/dns-update/limits.ts';
+import type { RecordChange } from '../../../src/outputs/publishers/records/record-target.ts';
 import { startUpdateServer, tsig, type UpdateServer, updatePrograms, zone } from '../../support/update-servers.ts';
 import { isUpdate, type Relay, startRelay } from './nameserver-relay.ts';
 

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { pino } from 'pino';
 import { stringify } from 'yaml';
-import { readConfiguration } from '../../../src/configuration/read.ts';
+import { readConfiguration } from '../../../src/inputs/configuration/read.ts';
 import { startOverwatch } from '../../../src/nodes/overwatch/overwatch.ts';
 import { program } from '../../e2e/overwatch-process.ts';
 import { editToken, startCloudflareApi } from '../../support/cloudflare-api.ts';

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { decode, encode } from 'dns-packet';
+import { createDnsUpdateTarget } from '../../../src/outputs/publishers/dns-update/dns-update-target.ts';
 import { systemClock } from '../../../src/platform/clock.ts';
-import { createDnsUpdateTarget } from '../../../src/publishers/dns-update/dns-update-target.ts';
 import { startUpdateServer, tsig, updatePrograms, zone } from '../../support/update-servers.ts';
 import { askUdp } from '../nsd-server.ts';
 

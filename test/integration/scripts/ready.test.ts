@@ -41,7 +41,7 @@ for (const name of ['dashboard', 'bundle']) write(`scripts/${name}.mjs`, '');
 write('part/package.json', { name: 'part', version: '1.0.0' });
 write('tsconfig.json', { compilerOptions: { module: 'nodenext', target: 'ES2023', types: [], rewriteRelativeImportExtensions: true } });
 write('src/cli/main.ts', "import { word } from '../word.ts';\nconsole.log(word);\n");
-write('src/deployment/services.ts', 'export const services: readonly string[] = [];\n');
+write('src/cli/deployment/services.ts', 'export const services: readonly string[] = [];\n');
 write('src/word.ts', "export const word: string = 'one';\n");
 manifest('1.0.0');
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { codec } from '../../../src/engine/log/batch-codec.ts';
+import { LogError, noHash } from '../../../src/engine/log/log.ts';
 import { batchLine, eventToLine, readLine, readStoredLine } from '../../../src/events/ndjson.ts';
-import { codec } from '../../../src/log/batch-codec.ts';
-import { LogError, noHash } from '../../../src/log/log.ts';
 import { eventsArbitrary, factsArbitrary } from '../../support/arbitraries.ts';
 import { tries } from '../../support/tries.ts';
 

@@ -6,13 +6,13 @@
  */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import type { Address } from '../../../src/gossip/swim/address.ts';
-import { createSwim, swimSettings } from '../../../src/gossip/swim/swim.ts';
-import type { Input, Output, Swim } from '../../../src/gossip/swim/swim-interface.ts';
-import type { Timing } from '../../../src/gossip/swim/timing.ts';
-import { keyRing, nonceBytes, parseKey } from '../../../src/gossip/wire/key-ring.ts';
-import type { Message } from '../../../src/gossip/wire/messages.ts';
-import { createStreamReader, decodeDatagram, encodeDatagram, encodeStream } from '../../../src/gossip/wire/wire.ts';
+import type { Address } from '../../../src/cluster/gossip/swim/address.ts';
+import { createSwim, swimSettings } from '../../../src/cluster/gossip/swim/swim.ts';
+import type { Input, Output, Swim } from '../../../src/cluster/gossip/swim/swim-interface.ts';
+import type { Timing } from '../../../src/cluster/gossip/swim/timing.ts';
+import { keyRing, nonceBytes, parseKey } from '../../../src/cluster/gossip/wire/key-ring.ts';
+import type { Message } from '../../../src/cluster/gossip/wire/messages.ts';
+import { createStreamReader, decodeDatagram, encodeDatagram, encodeStream } from '../../../src/cluster/gossip/wire/wire.ts';
 import { type Draws, drawsFrom } from '../../torture/chance.ts';
 import { type EventQueue, eventQueue } from './event-queue.ts';
 

@@ -3,7 +3,7 @@
  * detected. Safety is asserted all the time, liveness by the limits that follow from the protocol.
  */
 import assert from 'node:assert/strict';
-import { suspicionLimits, type Timing, timingPresets } from '../../../src/gossip/swim/timing.ts';
+import { suspicionLimits, type Timing, timingPresets } from '../../../src/cluster/gossip/swim/timing.ts';
 import { type Cluster, createCluster, type SimulatedMember } from './cluster.ts';
 
 export interface Scenario {

@@ -1,7 +1,7 @@
 /** Compares healed overwatches, which have the same file, with the model and with each other. */
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
-import { serialOf } from '../../../src/projections/serials.ts';
+import { serialOf } from '../../../src/projections/intent/serials.ts';
 import type { State } from '../../../src/projections/state.ts';
 import { agents } from './commands.ts';
 import { domains, isOfFile, nameOf, regionsOf, type Settings, type Subjects, sectionOf, zone } from './files.ts';

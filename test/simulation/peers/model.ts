@@ -7,7 +7,7 @@
  */
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
-import type { IntentChange, IntentEntry } from '../../../src/events/intent.ts';
+import type { IntentChange, IntentEntry } from '../../../src/events/intent/intent.ts';
 import type { Order } from './commands.ts';
 import { type Settings, type Subjects, sectionOf } from './files.ts';
 

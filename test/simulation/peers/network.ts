@@ -1,8 +1,9 @@
 /** The channel between peers, in memory. Messages pass through JSON and their schemas, overtake each other, and get lost. */
-import type { IntentChange } from '../../../src/events/intent.ts';
-import { type Operation, type Peer, PeerError, type Peers } from '../../../src/peers/operation.ts';
+
+import { type Operation, type Peer, PeerError, type Peers } from '../../../src/cluster/peers/operation.ts';
+import type { IntentChange } from '../../../src/events/intent/intent.ts';
 import type { Clock } from '../../../src/platform/clock.ts';
-import type { Member } from '../../../src/projections/peers.ts';
+import type { Member } from '../../../src/projections/intent/peers.ts';
 import type { Draws } from '../../torture/chance.ts';
 
 export const delayMsMax = 400;

@@ -6,7 +6,7 @@ import { it } from 'node:test';
 const faults = [
   {
     name: 'the entry that arrives last wins',
-    file: 'src/projections/intent.ts',
+    file: 'src/projections/intent/intent.ts',
     correct: 'entry.change.version > over.change.version',
     faulty: 'true',
     noticed: /healed peers exchange more than digests|holds other entries than the last ones/,
@@ -20,7 +20,7 @@ const faults = [
   },
   {
     name: 'versions come from the clock alone',
-    file: 'src/projections/intent.ts',
+    file: 'src/projections/intent/intent.ts',
     correct: 'Math.max(at, history.clock + 1)',
     faulty: 'at',
     noticed: /is not after .*, which its node had/,

@@ -4,11 +4,11 @@
  */
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
+import { compare, exchangeLimits } from '../../../src/cluster/peers/intent-protocol.ts';
 import { isRejection } from '../../../src/commands/command.ts';
-import { compare, exchangeLimits } from '../../../src/peers/intent-protocol.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
 import { digest } from '../../../src/projections/digest.ts';
-import { membersOf } from '../../../src/projections/peers.ts';
+import { membersOf } from '../../../src/projections/intent/peers.ts';
 import { drawsFrom } from '../../torture/chance.ts';
 import { agents, type Order, orderOf, randomOrder, shortExpiryMsMax } from './commands.ts';
 import { configurationFrom, domains, firstFile, nextFile, type Subjects } from './files.ts';

@@ -1,11 +1,12 @@
 /** What a node acts on, read from the projections that decide its answers, never from its intent. */
-import { effectsOf, subjectsOf } from '../../../src/commands/intent-effects.ts';
-import type { Configured } from '../../../src/commands/intent-values.ts';
-import { answerOf } from '../../../src/projections/answers.ts';
-import { allServers } from '../../../src/projections/registry.ts';
+
+import { runSteps } from '../../../src/base/steps.ts';
+import { effectsOf, subjectsOf } from '../../../src/commands/intent/intent-effects.ts';
+import type { Configured } from '../../../src/commands/intent/intent-values.ts';
+import { answerOf } from '../../../src/projections/answers/answers.ts';
+import { allServers } from '../../../src/projections/servers/registry.ts';
 import type { State } from '../../../src/projections/state.ts';
-import { runSteps } from '../../../src/projections/steps.ts';
-import { allDrains } from '../../../src/projections/traffic-moves.ts';
+import { allDrains } from '../../../src/projections/traffic-moves/traffic-moves.ts';
 import type { Settings, Subjects } from './files.ts';
 
 /** `aheadMs`: how far the clock of the node is ahead. Expiries are in true time. */

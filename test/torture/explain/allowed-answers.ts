@@ -1,5 +1,5 @@
 /** The answers that explanations allow, in the form in which `query-thread.ts` records them. */
-import { createGeography } from '../../../src/geography/geography.ts';
+import { createGeography } from '../../../src/dns/geography/geography.ts';
 import { type ExplainedClient, type Explanation, explainService } from '../../../src/history/explanation.ts';
 import type { State } from '../../../src/projections/state.ts';
 import type { Question } from './query-thread.ts';

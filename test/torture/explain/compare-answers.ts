@@ -10,8 +10,8 @@
  * allowed for a limited time, and the longest delay is a result.
  */
 import assert from 'node:assert/strict';
+import type { EventLog } from '../../../src/engine/log/log.ts';
 import { createHistoryQueries } from '../../../src/history/history-queries.ts';
-import type { EventLog } from '../../../src/log/log.ts';
 import { earliestDeadline } from '../../../src/projections/deadlines.ts';
 import { advanceOnce, evolve } from '../../../src/projections/evolve.ts';
 import { initialState } from '../../../src/projections/state.ts';

@@ -12,7 +12,7 @@ import { type Name, textOf } from '../../../src/dns/protocol/names.ts';
 import { zoneSet } from '../../../src/dns/zones/zones.ts';
 import type { Event, NewEvent } from '../../../src/events/event.ts';
 import type { Configuration } from '../../../src/events/settings/configuration.ts';
-import { answerOf, type ServiceAnswer } from '../../../src/projections/answers.ts';
+import { answerOf, type ServiceAnswer } from '../../../src/projections/answers/answers.ts';
 import { evolve } from '../../../src/projections/evolve.ts';
 import { answerAddressesMax } from '../../../src/projections/routing/answer-variants.ts';
 import { initialState } from '../../../src/projections/state.ts';

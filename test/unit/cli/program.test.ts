@@ -114,7 +114,7 @@ function isOfTypes({ importClause }: ts.ImportDeclaration): boolean {
 test('does not load node modules for version and status', () => {
   const version = loadedBy('src/cli/main.ts', 'src/cli/commands/version.ts');
   for (const heavy of ['zod', 'yaml', 'src/cli/client/client.ts']) assert(!version.has(heavy), `version loads ${heavy}`);
-  const status = loadedBy('src/cli/main.ts', 'src/cli/commands/status.ts');
+  const status = loadedBy('src/cli/main.ts', 'src/cli/commands/inspect/status.ts');
   assert(status.has('zod') && status.has('src/cli/client/client.ts'), 'what is loaded is not found');
   const heavies = [
     'classic-level',

@@ -1,9 +1,9 @@
 /** The guard rejects commands that would leave a service with too few healthy servers, unless forced. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { runSteps } from '../../../src/base/steps.ts';
 import { guard as guardSteps } from '../../../src/commands/guard.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
-import { runSteps } from '../../../src/projections/steps.ts';
 import {
   a,
   app,

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { configurationProblems } from '../../../src/commands/configuration/validate.ts';
-import { agentRejectionReasons } from '../../../src/events/agents.ts';
+import { configurationProblems } from '../../../src/commands/settings/validate.ts';
+import { agentRejectionReasons } from '../../../src/events/agents/agents.ts';
 import { read } from '../../house/source.ts';
 import { configurationOf } from '../../support/given.ts';
 

@@ -6,8 +6,8 @@ import { z } from 'zod';
 import { laterSettings, notes, ownSettings } from '../../../scripts/configuration-notes.ts';
 import { checkSettings, configurationReference, noteKeyOf, settingsOf, sources, target } from '../../../scripts/configuration-reference.ts';
 import { schemaComments } from '../../../scripts/schema-comments.ts';
-import { restartRequired } from '../../../src/configuration/restart-required.ts';
 import { configuration } from '../../../src/events/settings/configuration.ts';
+import { restartRequired } from '../../../src/inputs/configuration/restart-required.ts';
 
 const comments = schemaComments(sources);
 const settings = [...settingsOf(configuration, comments), ...checkSettings(comments)];

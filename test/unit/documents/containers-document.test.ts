@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { configurationProblems } from '../../../src/commands/configuration/validate.ts';
-import { routesOf } from '../../../src/discovery/docker/container-routes.ts';
+import { configurationProblems } from '../../../src/commands/settings/validate.ts';
+import { routesOf } from '../../../src/inputs/discovery/docker/container-routes.ts';
 import type { AgentSettings } from '../../../src/nodes/agent/agent-settings.ts';
 import { discoverBackends } from '../../../src/nodes/agent/discovered-backends.ts';
 import { read } from '../../house/source.ts';

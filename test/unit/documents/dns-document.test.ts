@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { configurationProblems } from '../../../src/commands/configuration/validate.ts';
+import { configurationProblems } from '../../../src/commands/settings/validate.ts';
 import { read } from '../../house/source.ts';
 import { configurationOf } from '../../support/given.ts';
 

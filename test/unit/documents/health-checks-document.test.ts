@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { configurationProblems } from '../../../src/commands/configuration/validate.ts';
-import { healthCheckTypes } from '../../../src/events/values/check-types.ts';
+import { healthCheckTypes } from '../../../src/base/values/check-types.ts';
+import { configurationProblems } from '../../../src/commands/settings/validate.ts';
 import { configurationOf } from '../../support/given.ts';
 
 const text = readFileSync(new URL('../../../docs/health-checks.md', import.meta.url), 'utf8');

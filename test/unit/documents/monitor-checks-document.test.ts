@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { monitorSchemes } from '../../../src/events/values/check-types.ts';
-import { parseMonitorUrl } from '../../../src/events/values/monitor-url.ts';
+import { monitorSchemes } from '../../../src/base/values/check-types.ts';
+import { parseMonitorUrl } from '../../../src/base/values/monitor-url.ts';
 import { configurationOf } from '../../support/given.ts';
 
 const text = readFileSync(new URL('../../../docs/monitor-checks.md', import.meta.url), 'utf8');

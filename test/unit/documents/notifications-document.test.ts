@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { configurationProblems } from '../../../src/commands/configuration/validate.ts';
-import { causeTemplates } from '../../../src/notifications/cause-templates.ts';
-import { templates } from '../../../src/notifications/templates.ts';
+import { configurationProblems } from '../../../src/commands/settings/validate.ts';
+import { causeTemplates } from '../../../src/outputs/notifications/cause-templates.ts';
+import { templates } from '../../../src/outputs/notifications/templates.ts';
 import { read } from '../../house/source.ts';
 import { at, configurationOf, stateOf } from '../../support/given.ts';
 import { monitor, monitorChecked, monitorDefined, shop } from '../../support/given-monitors.ts';

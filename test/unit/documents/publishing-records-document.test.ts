@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { configurationProblems } from '../../../src/commands/configuration/validate.ts';
-import { ownershipName, ownershipText } from '../../../src/publishers/records/ownership.ts';
+import { configurationProblems } from '../../../src/commands/settings/validate.ts';
+import { ownershipName, ownershipText } from '../../../src/outputs/publishers/records/ownership.ts';
 import { read } from '../../house/source.ts';
 import { a, app, oneDomain } from '../../support/given.ts';
 

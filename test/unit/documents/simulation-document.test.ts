@@ -4,11 +4,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { readConfiguration } from '../../../src/configuration/read.ts';
-import { guarantees } from '../../../src/simulation/guarantees.ts';
-import { readScenario, shippedScenarios } from '../../../src/simulation/read-scenario.ts';
-import { actionNames } from '../../../src/simulation/scenario.ts';
-import { simulate } from '../../../src/simulation/simulation.ts';
+import { guarantees } from '../../../src/cli/simulation/guarantees.ts';
+import { readScenario, shippedScenarios } from '../../../src/cli/simulation/read-scenario.ts';
+import { actionNames } from '../../../src/cli/simulation/scenario.ts';
+import { simulate } from '../../../src/cli/simulation/simulation.ts';
+import { readConfiguration } from '../../../src/inputs/configuration/read.ts';
 import { read } from '../../house/source.ts';
 
 const rowsOf = (path: string) => [...read(path).matchAll(/^\| (.*) \|$/gm)].map(([, row = '']) => row.split(' | '));

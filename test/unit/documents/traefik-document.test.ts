@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { configurationProblems } from '../../../src/commands/configuration/validate.ts';
+import { configurationProblems } from '../../../src/commands/settings/validate.ts';
 import { at, configurationOf, configured, stateOf } from '../../support/given.ts';
 import { traefikDocument } from '../../support/traefik-document.ts';
 

@@ -15,12 +15,12 @@ import {
   type Outcome,
   syncWithinMs,
 } from '../../../src/engine/engine.ts';
+import { type EventLog, LogError } from '../../../src/engine/log/log.ts';
+import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
 import type { Event, NewEvent } from '../../../src/events/event.ts';
 import type { Domain } from '../../../src/events/settings/domains.ts';
-import { type EventLog, LogError } from '../../../src/log/log.ts';
-import { openMemoryLog } from '../../../src/log/memory-log.ts';
 import { type Clock, virtualClock } from '../../../src/platform/clock.ts';
-import { answersDigest } from '../../../src/projections/answer-text.ts';
+import { answersDigest } from '../../../src/projections/answers/answer-text.ts';
 import { digest } from '../../../src/projections/digest.ts';
 import {
   a,

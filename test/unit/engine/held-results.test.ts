@@ -5,10 +5,10 @@ import { setImmediate as settled } from 'node:timers/promises';
 import { changesInBatch } from '../../../src/engine/batch-limit.ts';
 import { createEngine, type EngineOptions } from '../../../src/engine/engine.ts';
 import { heldResultsMax } from '../../../src/engine/held-results.ts';
+import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
-import { openMemoryLog } from '../../../src/log/memory-log.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
-import { healthOf } from '../../../src/projections/health.ts';
+import { healthOf } from '../../../src/projections/health/health.ts';
 import { a, app, applying, b, checked, oneDomain, order, overridden, settingOverride, times } from '../../support/given.ts';
 
 const start = 1_800_000_000_000;

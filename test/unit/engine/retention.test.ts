@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { createEngine, type Engine } from '../../../src/engine/engine.ts';
+import { LogError } from '../../../src/engine/log/log.ts';
+import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
 import { createRetention, type DeletionReport, type RetentionLimits } from '../../../src/engine/retention.ts';
-import { LogError } from '../../../src/log/log.ts';
-import { openMemoryLog } from '../../../src/log/memory-log.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
 import { a, applying, b, checked, oneDomain, order, times } from '../../support/given.ts';
 

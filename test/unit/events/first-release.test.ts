@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { codec } from '../../../src/engine/log/batch-codec.ts';
+import { noHash } from '../../../src/engine/log/log.ts';
+import { createRedactor } from '../../../src/engine/log/redact.ts';
 import type { Envelope } from '../../../src/events/event.ts';
 import { eventToLine, readLine, readStoredLine } from '../../../src/events/ndjson.ts';
-import { codec } from '../../../src/log/batch-codec.ts';
-import { noHash } from '../../../src/log/log.ts';
-import { createRedactor } from '../../../src/log/redact.ts';
 import { a, a6, app, b, checked, heartbeat, oneDomain, registered } from '../../support/given.ts';
 
 const configuration = oneDomain([a], {}, { guards: { min_healthy_servers: 2 } });

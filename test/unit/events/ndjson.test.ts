@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { createCodec } from '../../../src/engine/log/batch-codec.ts';
 import type { Event } from '../../../src/events/event.ts';
 import { batchLine, eventToLine, lineCharactersMax, readLine } from '../../../src/events/ndjson.ts';
-import { createCodec } from '../../../src/log/batch-codec.ts';
 import { newerCatalogue } from '../../support/catalogues.ts';
 import { configurationOf } from '../../support/given.ts';
 

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
+import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
 import type { Event } from '../../../src/events/event.ts';
 import { eventToLine } from '../../../src/events/ndjson.ts';
 import { openBundle } from '../../../src/history/bundle.ts';
-import { newestMoment } from '../../../src/history/moment.ts';
+import { newestMoment } from '../../../src/history/moments/moment.ts';
 import { stateAt } from '../../../src/history/past-state.ts';
-import { openMemoryLog } from '../../../src/log/memory-log.ts';
 import { digest } from '../../../src/projections/digest.ts';
 import { a, b, checked, configured, oneDomain, overridden, restated } from '../../support/given.ts';
 

@@ -1,10 +1,10 @@
 /** Explanations show the records as clients receive them, under the name of the query. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { createGeography } from '../../../src/geography/geography.ts';
+import { createGeography } from '../../../src/dns/geography/geography.ts';
 import { explainService } from '../../../src/history/explanation.ts';
 import { problemsOf } from '../../../src/history/service-problems.ts';
-import { answerOf } from '../../../src/projections/answers.ts';
+import { answerOf } from '../../../src/projections/answers/answers.ts';
 import { a, at, b, configurationOf, configured, stateOf } from '../../support/given.ts';
 
 const [wildcard, proxied, alias] = ['*.apps.example.com', 'shop.apps.example.com', 'apps.example.com'] as const;

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { LogError } from '../../../src/engine/log/log.ts';
+import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
 import { createHistoryQueries } from '../../../src/history/history-queries.ts';
-import { type Moment, newestMoment } from '../../../src/history/moment.ts';
+import { type Moment, newestMoment } from '../../../src/history/moments/moment.ts';
 import { stateAt } from '../../../src/history/past-state.ts';
-import { LogError } from '../../../src/log/log.ts';
-import { openMemoryLog } from '../../../src/log/memory-log.ts';
 import { digest } from '../../../src/projections/digest.ts';
 import { advance, evolve } from '../../../src/projections/evolve.ts';
 import { initialState } from '../../../src/projections/state.ts';

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';
+import { formatTime } from '../../../src/base/format-time.ts';
+import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
 import { replay } from '../../../src/engine/replay.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
-import { formatTime } from '../../../src/events/format-time.ts';
-import { redactedAnswers } from '../../../src/events/node.ts';
+import { redactedAnswers } from '../../../src/events/node/node.ts';
 import { createHistoryQueries } from '../../../src/history/history-queries.ts';
-import { openMemoryLog } from '../../../src/log/memory-log.ts';
-import { answersDigest } from '../../../src/projections/answer-text.ts';
+import { answersDigest } from '../../../src/projections/answers/answer-text.ts';
 import { evolve } from '../../../src/projections/evolve.ts';
 import { initialState } from '../../../src/projections/state.ts';
 import { a, app, b, checked, configured, failing, oneDomain } from '../../support/given.ts';

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { openIdentity } from '../../../src/identity/own-certificate.ts';
+import { openIdentity } from '../../../src/cluster/identity/own-certificate.ts';
 import { hostProblems } from '../../../src/nodes/host-problems.ts';
-import { folderWith, problemsOf, readIn, valid } from '../configuration/folder.ts';
+import { folderWith, problemsOf, readIn, valid } from '../inputs/configuration/folder.ts';
 
 const gossipKey = Buffer.alloc(32, 1).toString('base64');
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createEngine } from '../../../src/engine/engine.ts';
-import { openMemoryLog } from '../../../src/log/memory-log.ts';
+import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
 import { followDroppedResults } from '../../../src/nodes/late-checks.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
 

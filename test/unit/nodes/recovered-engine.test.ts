@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { pino } from 'pino';
-import { openMemoryLog } from '../../../src/log/memory-log.ts';
+import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
 import { recoverEngine } from '../../../src/nodes/recovered-engine.ts';
 import { systemClock } from '../../../src/platform/clock.ts';
 import { type Closer, closeAll } from '../../../src/platform/close-all.ts';

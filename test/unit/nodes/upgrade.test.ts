@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { pino } from 'pino';
 import { createEngine } from '../../../src/engine/engine.ts';
+import type { EventLog } from '../../../src/engine/log/log.ts';
+import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
 import type { NewEvent } from '../../../src/events/event.ts';
-import type { EventLog } from '../../../src/log/log.ts';
-import { openMemoryLog } from '../../../src/log/memory-log.ts';
 import { configureNode } from '../../../src/nodes/configure-node.ts';
 import { inspectUpgrade } from '../../../src/nodes/upgrade.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
-import { answersDigest } from '../../../src/projections/answer-text.ts';
+import { answersDigest } from '../../../src/projections/answers/answer-text.ts';
 import {
   a,
   app,

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { it, type TestContext } from 'node:test';
 import { z } from 'zod';
-import { createEtcdClient } from '../../../src/leases/etcd-client.ts';
+import { createEtcdClient } from '../../../src/cluster/leases/etcd-client.ts';
 import { isTimeout, openResponse, parseRetryAfter, requestJson } from '../../../src/platform/http-request.ts';
 
 const limits = { timeoutMs: 30_000, bytesMax: 1_000 };

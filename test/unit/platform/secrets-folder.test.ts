@@ -3,7 +3,7 @@ import { chmodSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync,
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { openSecretsFolder, SecretsError, type SecretsErrorCode } from '../../../src/platform/secrets-folder.ts';
-import { newFolder } from '../configuration/folder.ts';
+import { newFolder } from '../inputs/configuration/folder.ts';
 
 const modeOf = (path: string) => statSync(path).mode & 0o777;
 

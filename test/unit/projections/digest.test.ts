@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { earliestDeadline } from '../../../src/projections/deadlines.ts';
 import { digest } from '../../../src/projections/digest.ts';
 import { advance } from '../../../src/projections/evolve.ts';
-import { putServer, type Server, serverOf } from '../../../src/projections/registry.ts';
+import { putServer, type Server, serverOf } from '../../../src/projections/servers/registry.ts';
 import type { State } from '../../../src/projections/state.ts';
 import {
   a,

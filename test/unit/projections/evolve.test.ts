@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { NewEvent } from '../../../src/events/event.ts';
 import { advance, advanceOnce, evolve } from '../../../src/projections/evolve.ts';
-import { healthOf } from '../../../src/projections/health.ts';
+import { healthOf } from '../../../src/projections/health/health.ts';
 import { initialState, type State } from '../../../src/projections/state.ts';
 import {
   a,

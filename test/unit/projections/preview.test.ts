@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { NewEvent } from '../../../src/events/event.ts';
-import { answerText } from '../../../src/projections/answer-text.ts';
-import { answerOf } from '../../../src/projections/answers.ts';
+import { answerText } from '../../../src/projections/answers/answer-text.ts';
+import { answerOf } from '../../../src/projections/answers/answers.ts';
 import { digest } from '../../../src/projections/digest.ts';
 import { evolve } from '../../../src/projections/evolve.ts';
 import { preview } from '../../../src/projections/preview.ts';
-import { serversOf } from '../../../src/projections/registry.ts';
+import { serversOf } from '../../../src/projections/servers/registry.ts';
 import type { State } from '../../../src/projections/state.ts';
 import {
   a,

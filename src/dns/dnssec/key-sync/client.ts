@@ -1,5 +1,5 @@
 /** The requests of key sync to one peer. Both reject with a `PeerError`. */
-import { type Peer, PeerError } from '../../../peers/operation.ts';
+import { type Peer, PeerError } from '../../../cluster/peers/operation.ts';
 import { fetchPrivateKeys, type ListedZone, listKeys, type NamedKey } from './protocol.ts';
 
 export interface KeySyncClient {

@@ -5,13 +5,13 @@
  */
 
 import { createPrivateKey, createPublicKey, type KeyObject, verify } from 'node:crypto';
+import { assertNever } from '../../../base/assert-never.ts';
+import { PeerError } from '../../../cluster/peers/operation.ts';
 import { isRejection, type Rejection } from '../../../commands/command.ts';
-import type { ImportKey } from '../../../commands/key-commands.ts';
-import { importKey } from '../../../commands/zone-keys.ts';
+import type { ImportKey } from '../../../commands/keys/key-commands.ts';
+import { importKey } from '../../../commands/keys/zone-keys.ts';
 import type { Engine } from '../../../engine/engine.ts';
-import { PeerError } from '../../../peers/operation.ts';
-import { assertNever } from '../../../projections/assert-never.ts';
-import { activeKeyOf, keysOf, successorOf, type ZoneKey } from '../../../projections/key-rotation.ts';
+import { activeKeyOf, keysOf, successorOf, type ZoneKey } from '../../../projections/keys/key-rotation.ts';
 import type { Keys } from '../keys/keys.ts';
 import { hashOf, signingKey } from '../signing-key.ts';
 import type { KeySyncClient } from './client.ts';

@@ -3,15 +3,16 @@
  * requests. Failures are logged and retried. DNS never waits for it, except for one round at the first start, because a zone without a key
  * cannot be signed.
  */
+
+import { durationMs } from '../../../base/values/duration.ts';
+import type { Channel } from '../../../cluster/peers/channel.ts';
+import type { Peer } from '../../../cluster/peers/operation.ts';
 import type { Engine } from '../../../engine/engine.ts';
-import { durationMs } from '../../../events/values/duration.ts';
-import type { Channel } from '../../../peers/channel.ts';
-import type { Peer } from '../../../peers/operation.ts';
 import { backoffMs } from '../../../platform/backoff.ts';
 import type { Clock, RandomSource } from '../../../platform/clock.ts';
 import type { Logger } from '../../../platform/logger.ts';
-import { isSigned, keysOf } from '../../../projections/key-rotation.ts';
-import { membersOf } from '../../../projections/peers.ts';
+import { membersOf } from '../../../projections/intent/peers.ts';
+import { isSigned, keysOf } from '../../../projections/keys/key-rotation.ts';
 import type { Keys } from '../keys/keys.ts';
 import { createKeySyncClient } from './client.ts';
 import { chunksOf, importKeys } from './import-keys.ts';

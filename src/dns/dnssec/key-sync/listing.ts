@@ -1,5 +1,5 @@
 /** Responses of key sync: the keys of requested zones with their stages, and requested private keys. */
-import { isSigned, keysOf, type ZoneKey } from '../../../projections/key-rotation.ts';
+import { isSigned, keysOf, type ZoneKey } from '../../../projections/keys/key-rotation.ts';
 import type { State } from '../../../projections/state.ts';
 import type { Keys } from '../keys/keys.ts';
 import { privateKeyText } from './import-keys.ts';

@@ -4,13 +4,13 @@
  * unrelated keys.
  */
 
+import { durationText } from '../../../base/values/duration.ts';
 import type { Rejection } from '../../../commands/command.ts';
 import type { Engine } from '../../../engine/engine.ts';
-import { durationText } from '../../../events/values/duration.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import { truncateText } from '../../../platform/truncate-text.ts';
-import type { ZoneKey } from '../../../projections/key-rotation.ts';
-import type { Member } from '../../../projections/peers.ts';
+import type { Member } from '../../../projections/intent/peers.ts';
+import type { ZoneKey } from '../../../projections/keys/key-rotation.ts';
 import type { RotationGuard } from '../keys/keys.ts';
 import type { Offer } from './import-keys.ts';
 import { keySyncLimits, type ListedKey, type ListedZone } from './protocol.ts';

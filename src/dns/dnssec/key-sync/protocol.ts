@@ -1,7 +1,7 @@
 /** Messages and limits of key sync. Peers list the keys of zones (public parts and rotation stage), and fetch private keys. */
 import { z } from 'zod';
-import { keyAlgorithms, keyStages } from '../../../events/keys.ts';
-import { domainName, timestamp } from '../../../events/values/scalars.ts';
+import { domainName, timestamp } from '../../../base/values/scalars.ts';
+import { keyAlgorithms, keyStages } from '../../../events/keys/keys.ts';
 
 /* Limits and intervals of key sync (I9). */
 

@@ -8,7 +8,7 @@ import { createSocket } from 'node:dgram';
 import { connect, isIPv6 } from 'node:net';
 import { type DecodedPacket, decode, encode } from 'dns-packet';
 import { deadlineSignal } from '../../../platform/deadline-signal.ts';
-import { endpointText } from '../../../projections/endpoint.ts';
+import { endpointText } from '../../../projections/servers/endpoint.ts';
 import { dnsLimits } from '../../protocol/limits.ts';
 import { keyLimits } from './limits.ts';
 

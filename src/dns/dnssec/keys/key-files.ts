@@ -6,11 +6,11 @@
 import { createPrivateKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { lstatSync, readdirSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import type { GeneratedKey } from '../../../commands/key-commands.ts';
-import type { KeyAlgorithm } from '../../../events/keys.ts';
+import type { GeneratedKey } from '../../../commands/keys/key-commands.ts';
+import type { KeyAlgorithm } from '../../../events/keys/keys.ts';
 import { checkPermissions, readPrivateFile, SecretsError, withSecretsErrors } from '../../../platform/secrets-folder.ts';
 import { addAllSynced, keepDamaged, makeSyncedFolder, replaceSynced } from '../../../platform/synced-files.ts';
-import type { ZoneKey } from '../../../projections/key-rotation.ts';
+import type { ZoneKey } from '../../../projections/keys/key-rotation.ts';
 import { signingKey } from '../signing-key.ts';
 import type { SigningKey } from '../zone-signing.ts';
 import { keyLimits } from './limits.ts';

@@ -1,6 +1,6 @@
 /** Public records of zone keys: the DS for the parent, and the key records of a zone in each stage of a rotation. */
 import { createHash } from 'node:crypto';
-import { signingPlanOf, type ZoneKey } from '../../../projections/key-rotation.ts';
+import { signingPlanOf, type ZoneKey } from '../../../projections/keys/key-rotation.ts';
 import { type Name, nameOf, rootName } from '../../protocol/names.ts';
 import { dnskeyRdata, dnskeyRRset, parentRequest } from '../signing-key.ts';
 import type { SigningKey, ZoneSigning } from '../zone-signing.ts';
@@ -39,7 +39,7 @@ export function dsText(key: PublicKey): string {
 
 /*
  * The key records of a zone: shown keys, their signers, the key that signs all other data, and the request to the parent.
- * The table of stages is in projections/key-rotation.ts.
+ * The table of stages is in projections/keys/key-rotation.ts.
  */
 
 /** `ttlSeconds`: of the records about keys. Undefined: the zone has no key yet. */

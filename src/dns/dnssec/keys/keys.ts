@@ -1,11 +1,11 @@
 /** The DNSSEC keys of a running node, as its signer, API and key sync use them. `zone-keys.ts` implements this. */
 import type { KeyObject } from 'node:crypto';
 import type { Rejection, Sender } from '../../../commands/command.ts';
-import type { ImportKey } from '../../../commands/key-commands.ts';
+import type { ImportKey } from '../../../commands/keys/key-commands.ts';
 import type { Listener, Outcome } from '../../../engine/engine.ts';
 import type { Event } from '../../../events/event.ts';
 import type { SecretsError } from '../../../platform/secrets-folder.ts';
-import type { ZoneKey } from '../../../projections/key-rotation.ts';
+import type { ZoneKey } from '../../../projections/keys/key-rotation.ts';
 import type { SigningKey, ZoneSigning } from '../zone-signing.ts';
 import type { LastParentCheck, ParentMonitor } from './parent-check.ts';
 

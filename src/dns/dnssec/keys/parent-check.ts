@@ -4,11 +4,11 @@
  */
 import { Resolver } from 'node:dns/promises';
 import { isIP } from 'node:net';
+import { splitHostPort } from '../../../base/values/host-port.ts';
 import type { Configuration } from '../../../events/settings/configuration.ts';
-import { splitHostPort } from '../../../events/values/host-port.ts';
 import type { Clock } from '../../../platform/clock.ts';
-import { endpointText } from '../../../projections/endpoint.ts';
-import type { ZoneKey } from '../../../projections/key-rotation.ts';
+import type { ZoneKey } from '../../../projections/keys/key-rotation.ts';
+import { endpointText } from '../../../projections/servers/endpoint.ts';
 import { type DsAnswer, type DsRecord, type DsServer, queryDs } from './ds-query.ts';
 import { dsRecordsOf } from './key-records.ts';
 import { keyLimits } from './limits.ts';

@@ -14,20 +14,22 @@
  */
 
 import type { KeyObject } from 'node:crypto';
+import { assertNever } from '../../../base/assert-never.ts';
+import { durationMs } from '../../../base/values/duration.ts';
 import { type CommandEnvelope, isRejection, type Sender } from '../../../commands/command.ts';
 import { hasUsedKey } from '../../../commands/decide.ts';
-import type { GeneratedKey, ImportKey } from '../../../commands/key-commands.ts';
-import { rotationRefusal } from '../../../commands/zone-keys.ts';
+import type { GeneratedKey, ImportKey } from '../../../commands/keys/key-commands.ts';
+import { rotationRefusal } from '../../../commands/keys/zone-keys.ts';
 import type { Engine, Listener, Outcome } from '../../../engine/engine.ts';
 import type { Actor } from '../../../events/event.ts';
-import type { KeyAlgorithm } from '../../../events/keys.ts';
-import { durationMs } from '../../../events/values/duration.ts';
+import type { KeyAlgorithm } from '../../../events/keys/keys.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import { SecretsError } from '../../../platform/secrets-folder.ts';
 import { truncateText } from '../../../platform/truncate-text.ts';
-import { assertNever } from '../../../projections/assert-never.ts';
-import type { ActiveConfiguration } from '../../../projections/configuration.ts';
+import { dnskeyTtlSecondsOf } from '../../../projections/answers/record-ttls.ts';
+import type { ActiveConfiguration } from '../../../projections/configuration/configuration.ts';
+import { changesConfiguration } from '../../../projections/configuration/runtime-changes.ts';
 import {
   activeKeyOf,
   isSigned,
@@ -37,9 +39,7 @@ import {
   stepOfZone,
   successorOf,
   type ZoneKey,
-} from '../../../projections/key-rotation.ts';
-import { dnskeyTtlSecondsOf } from '../../../projections/record-ttls.ts';
-import { changesConfiguration } from '../../../projections/runtime-changes.ts';
+} from '../../../projections/keys/key-rotation.ts';
 import type { SigningKey, ZoneSigning } from '../zone-signing.ts';
 import { createKeyErrors } from './key-errors.ts';
 import { type KeyFiles, openKeyFiles } from './key-files.ts';

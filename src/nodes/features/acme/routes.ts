@@ -1,16 +1,16 @@
 /** ACME challenges for clients without dynamic updates. The values of each token are separate, as those of each key are. */
 import { z } from 'zod';
+import { changeFields, commandEnvelope, commandHeaders, executeChange } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { noQuery, operatorAccess, rejectBody, responses, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
-import { changeFields, commandEnvelope, commandHeaders, executeChange } from '../../../api/routes/execute-command.ts';
-import type { RouteContext, Sharing } from '../../../api/routes/route-context.ts';
-import type { ChallengeChange } from '../../../commands/challenge-commands.ts';
-import { formatTime } from '../../../events/format-time.ts';
-import { serviceName } from '../../../events/values/scalars.ts';
+import type { RouteContext, Sharing } from '../../../api/route-context.ts';
+import { formatTime } from '../../../base/format-time.ts';
+import { serviceName } from '../../../base/values/scalars.ts';
+import type { ChallengeChange } from '../../../commands/intent/challenge-commands.ts';
+import { awaitPropagation } from '../../../dns/update/propagation.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
-import { challengesIn } from '../../../projections/challenges.ts';
-import { awaitPropagation } from './propagation.ts';
+import { challengesIn } from '../../../projections/intent/challenges.ts';
 
 const value = z.string().max(1_000).describe('Text of the TXT record: 1 to 100 printable ASCII characters.');
 const holder = z.string().describe('`key NAME`, `token NAME`, or `api` for requests without a token.');

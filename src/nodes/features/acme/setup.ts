@@ -1,15 +1,15 @@
 /** ACME challenges: serves those of the intent until they expire, and accepts them by dynamic update and by the API. */
-import type { Sharing } from '../../../api/routes/route-context.ts';
-import { restoreSecrets } from '../../../configuration/secrets.ts';
+import type { Sharing } from '../../../api/route-context.ts';
 import { nameOf } from '../../../dns/protocol/names.ts';
+import type { AnswerPublisher } from '../../../dns/publication/published-answers.ts';
+import { type AcmeKey, updateResponder } from '../../../dns/update/challenge-updates.ts';
 import { counted, createUpdateCounts, type UpdateService } from '../../../dns/update/received-update.ts';
-import { challengesIn } from '../../../projections/challenges.ts';
-import { changesSection } from '../../../projections/intent.ts';
+import { restoreSecrets } from '../../../inputs/configuration/secrets.ts';
+import { challengesIn } from '../../../projections/intent/challenges.ts';
+import { changesSection } from '../../../projections/intent/intent.ts';
 import type { Node } from '../../node.ts';
-import type { AnswerPublisher } from '../dns/published-answers.ts';
 import { updateMetrics } from './metrics.ts';
 import { challengeRoutes } from './routes.ts';
-import { type AcmeKey, updateResponder } from './updates.ts';
 
 export function setupAcme(node: Node, sharing: Sharing, publisher: AnswerPublisher): UpdateService {
   const { engine, logger } = node;

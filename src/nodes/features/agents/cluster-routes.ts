@@ -5,11 +5,11 @@
 import { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
 import { effectiveStatusText, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
-import { formatTime } from '../../../events/format-time.ts';
+import { formatTime } from '../../../base/format-time.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
-import { agentStatusOf } from '../../../projections/agent-status.ts';
-import { backendCount } from '../../../projections/claims.ts';
-import { allServers } from '../../../projections/registry.ts';
+import { agentStatusOf } from '../../../projections/agents/agent-status.ts';
+import { backendCount } from '../../../projections/agents/claims.ts';
+import { allServers } from '../../../projections/servers/registry.ts';
 import type { AgentContext } from './routes.ts';
 
 const count = z.int().nonnegative();

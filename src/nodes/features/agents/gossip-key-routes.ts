@@ -3,19 +3,19 @@
  * fingerprint, and peers follow (`shared-keys.ts`). Only the response that generates a key contains it, and that key is not stored.
  */
 import { z } from 'zod';
+import { changeFields, commandEnvelope, commandHeaders, executeChange } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { adminAccess, flag, noQuery, responses, routeSchema } from '../../../api/http/shapes.ts';
-import { changeFields, commandEnvelope, commandHeaders, executeChange } from '../../../api/routes/execute-command.ts';
+import type { GossipKeys, GossipKeyView } from '../../../cluster/gossip/host/gossip.ts';
+import type { KeyAction } from '../../../cluster/gossip/host/gossip-commands.ts';
+import { fingerprintOf, generateGossipKey } from '../../../cluster/gossip/host/gossip-keys.ts';
+import type { KeyError } from '../../../cluster/gossip/wire/key-ring.ts';
 import { decide } from '../../../commands/decide.ts';
-import type { GossipKeys, GossipKeyView } from '../../../gossip/host/gossip.ts';
-import type { KeyAction } from '../../../gossip/host/gossip-commands.ts';
-import { fingerprintOf, generateGossipKey } from '../../../gossip/host/gossip-keys.ts';
-import type { KeyError } from '../../../gossip/wire/key-ring.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
-import { membersOf } from '../../../projections/peers.ts';
-import { keyChangesFor } from '../../../projections/shared-keys.ts';
+import { membersOf } from '../../../projections/intent/peers.ts';
+import { keyChangesFor } from '../../../projections/keys/shared-keys.ts';
 import type { AgentContext } from './routes.ts';
 
 const generatedAnswer = z.strictObject({

@@ -3,17 +3,17 @@
  * the components that receive the messages. Labels with an agent's name exist only while the agent is trusted.
  */
 
-import type { Agents } from '../../../agent-sessions/agents.ts';
-import { agentRejectionReasons } from '../../../events/agents.ts';
-import { createLabelledCounter, type Exposition, type Sample } from '../../../metrics/exposition.ts';
-import type { MetricHooks } from '../../../metrics/metrics.ts';
+import { agentRejectionReasons } from '../../../events/agents/agents.ts';
+import type { Agents } from '../../../inputs/agents/agents.ts';
+import { createLabelledCounter, type Exposition, type Sample } from '../../../outputs/metrics/exposition.ts';
+import type { MetricHooks } from '../../../outputs/metrics/metrics.ts';
 import type { Clock } from '../../../platform/clock.ts';
-import { agentStatusOf } from '../../../projections/agent-status.ts';
-import { claimOn } from '../../../projections/claims.ts';
-import { healthOf } from '../../../projections/health.ts';
-import { serverOf } from '../../../projections/registry.ts';
+import { agentStatusOf } from '../../../projections/agents/agent-status.ts';
+import { claimOn } from '../../../projections/agents/claims.ts';
+import type { Pin } from '../../../projections/agents/trust.ts';
+import { healthOf } from '../../../projections/health/health.ts';
+import { serverOf } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
-import type { Pin } from '../../../projections/trust.ts';
 
 const secondsPerMs = 1e-3;
 const signalLabels = { cpu: 'cpu', memory: 'memory', errorRate: 'error_rate' } as const;

@@ -3,7 +3,16 @@
  * Deleting an agent also revokes it: without the pin, another host could enroll under the same name unnoticed.
  */
 import { z } from 'zod';
-import type { Agents } from '../../../agent-sessions/agents.ts';
+import {
+  changeFields,
+  commandEnvelope,
+  commandHeaders,
+  dryRunSchema,
+  executeChange,
+  executeDryRun,
+  reasonText,
+  requireReasonWithForce,
+} from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
@@ -18,34 +27,25 @@ import {
   routeSchema,
   viewerAccess,
 } from '../../../api/http/shapes.ts';
-import {
-  changeFields,
-  commandEnvelope,
-  commandHeaders,
-  dryRunSchema,
-  executeChange,
-  executeDryRun,
-  reasonText,
-  requireReasonWithForce,
-} from '../../../api/routes/execute-command.ts';
-import type { RouteContext } from '../../../api/routes/route-context.ts';
-import { claimRejectionOf, hasToken } from '../../../commands/claims.ts';
-import { type AgentRejectionReason, agentRejectionReasons } from '../../../events/agents.ts';
-import { formatTime } from '../../../events/format-time.ts';
-import { commandCheckFails, containersCapability } from '../../../events/heartbeats.ts';
-import { agentName } from '../../../events/values/scalars.ts';
+import type { RouteContext } from '../../../api/route-context.ts';
+import { formatTime } from '../../../base/format-time.ts';
+import { agentName } from '../../../base/values/scalars.ts';
+import { readCertificate } from '../../../cluster/identity/certificate.ts';
+import { type RejectedBackend, rejectionText } from '../../../cluster/identity/rejections.ts';
+import type { SharedSecrets } from '../../../cluster/peers/shared-secrets.ts';
+import { claimRejectionOf, hasToken } from '../../../commands/agents/claims.ts';
+import { type AgentRejectionReason, agentRejectionReasons } from '../../../events/agents/agents.ts';
+import { commandCheckFails, containersCapability } from '../../../events/agents/heartbeats.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
-import { readCertificate } from '../../../identity/certificate.ts';
-import { type RejectedBackend, rejectionText } from '../../../identity/rejections.ts';
-import type { SharedSecrets } from '../../../peers/shared-secrets.ts';
-import { hostOf } from '../../../projections/agent-host.ts';
-import { agentStatuses, agentStatusOf } from '../../../projections/agent-status.ts';
-import { backendCount } from '../../../projections/claims.ts';
-import { servicesOf } from '../../../projections/configuration.ts';
-import { serverOf } from '../../../projections/registry.ts';
+import type { Agents } from '../../../inputs/agents/agents.ts';
+import { hostOf } from '../../../projections/agents/agent-host.ts';
+import { agentStatuses, agentStatusOf } from '../../../projections/agents/agent-status.ts';
+import { backendCount } from '../../../projections/agents/claims.ts';
+import type { Pin } from '../../../projections/agents/trust.ts';
+import { describeWeightReduction, remainingTenths } from '../../../projections/agents/weight-reduction.ts';
+import { servicesOf } from '../../../projections/configuration/configuration.ts';
+import { serverOf } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
-import type { Pin } from '../../../projections/trust.ts';
-import { describeWeightReduction, remainingTenths } from '../../../projections/weight-reduction.ts';
 
 const millisecondsPerHour = 3_600_000;
 

@@ -1,9 +1,11 @@
 /** The agents of an overwatch, and the gossip that connects them. Without gossip, routes and metrics show those of the log. */
-import type { Agents } from '../../../agent-sessions/agents.ts';
-import { openAgents } from '../../../agent-sessions/agents.ts';
-import { openOverwatchKeys } from '../../../agent-sessions/overwatch-gossip.ts';
-import { fingerprintOf } from '../../../gossip/host/gossip-keys.ts';
-import { gossipMetrics } from '../../../metrics/gossip.ts';
+
+import { fingerprintOf } from '../../../cluster/gossip/host/gossip-keys.ts';
+import type { Agents } from '../../../inputs/agents/agents.ts';
+import { openAgents } from '../../../inputs/agents/agents.ts';
+import { openOverwatchKeys } from '../../../inputs/agents/overwatch-gossip.ts';
+import { openTailscaleMembers } from '../../../inputs/discovery/tailscale-members.ts';
+import { gossipMetrics } from '../../../outputs/metrics/gossip.ts';
 import type { Node } from '../../node.ts';
 import type { NodePeers } from '../peers/setup.ts';
 import { clusterRoutes } from './cluster-routes.ts';
@@ -12,7 +14,6 @@ import { agentMetrics } from './metrics.ts';
 import { announcePeers } from './peer-list.ts';
 import { agentRoutes } from './routes.ts';
 import { followSharedKeys } from './shared-keys.ts';
-import { openTailscaleMembers } from './tailscale-members.ts';
 import { agentTokenRoutes } from './token-routes.ts';
 
 /** Undefined: gossip is disabled. */

@@ -4,16 +4,16 @@
  */
 import { join } from 'node:path';
 import { z } from 'zod';
-import type { Agents } from '../../../agent-sessions/agents.ts';
-import { describeError } from '../../../errors/program-error.ts';
-import type { KeyAction } from '../../../gossip/host/gossip-commands.ts';
-import { fingerprintOf, type StoredKeys } from '../../../gossip/host/gossip-keys.ts';
-import type { SharedSecrets } from '../../../peers/shared-secrets.ts';
+import { describeError } from '../../../base/program-error.ts';
+import type { KeyAction } from '../../../cluster/gossip/host/gossip-commands.ts';
+import { fingerprintOf, type StoredKeys } from '../../../cluster/gossip/host/gossip-keys.ts';
+import type { SharedSecrets } from '../../../cluster/peers/shared-secrets.ts';
+import type { Agents } from '../../../inputs/agents/agents.ts';
 import { parseJson } from '../../../platform/parse-json.ts';
 import { readPrivateFile } from '../../../platform/secrets-folder.ts';
 import { replaceSynced } from '../../../platform/synced-files.ts';
-import { changesSection } from '../../../projections/intent.ts';
-import { keyChangesFor, type SharedKeyChange } from '../../../projections/shared-keys.ts';
+import { changesSection } from '../../../projections/intent/intent.ts';
+import { keyChangesFor, type SharedKeyChange } from '../../../projections/keys/shared-keys.ts';
 import type { Node } from '../../node.ts';
 
 const actions = { installed: 'install', used: 'use', removed: 'remove' } as const satisfies Record<string, KeyAction>;

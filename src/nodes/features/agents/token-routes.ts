@@ -1,8 +1,5 @@
 /** Replaces the agent tokens that overwatches created for a service. No response contains a token. */
 import { z } from 'zod';
-import { identityOf } from '../../../api/http/authentication.ts';
-import type { Api } from '../../../api/http/server.ts';
-import { adminAccess, flag, responses } from '../../../api/http/shapes.ts';
 import {
   changeFields,
   commandEnvelope,
@@ -11,9 +8,12 @@ import {
   executeChange,
   executeDryRun,
   reasonText,
-} from '../../../api/routes/execute-command.ts';
-import type { RouteContext } from '../../../api/routes/route-context.ts';
-import { serviceName } from '../../../events/values/scalars.ts';
+} from '../../../api/execute-command.ts';
+import { identityOf } from '../../../api/http/authentication.ts';
+import type { Api } from '../../../api/http/server.ts';
+import { adminAccess, flag, responses } from '../../../api/http/shapes.ts';
+import type { RouteContext } from '../../../api/route-context.ts';
+import { serviceName } from '../../../base/values/scalars.ts';
 
 const replaced = z.strictObject({
   agents: z.array(z.string()).describe('Enrolled here with an earlier token. They keep working, but cannot enroll at a new overwatch.'),

@@ -1,6 +1,6 @@
 /** The published head of the log as a metric. */
-import type { LogEnd } from '../../../log/log.ts';
-import type { Exposition } from '../../../metrics/exposition.ts';
+import type { LogEnd } from '../../../engine/log/log.ts';
+import type { Exposition } from '../../../outputs/metrics/exposition.ts';
 
 /** `logHead`: undefined before the first one. */
 export function logHeadMetrics(exposition: Exposition, logHead: () => LogEnd | undefined): void {

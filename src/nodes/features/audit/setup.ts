@@ -1,10 +1,10 @@
 /** Evidence about a node: digests of its answers, the head of its log, and a copy of security events. */
 import { join } from 'node:path';
+import { createAttester } from '../../../engine/audit/answer-digests.ts';
+import { createLogHead } from '../../../engine/audit/log-head.ts';
+import { createSecurityEvents } from '../../../engine/audit/security-events.ts';
 import type { Node } from '../../node.ts';
-import { createAttester } from './answer-digests.ts';
-import { createLogHead } from './log-head.ts';
 import { logHeadMetrics } from './metrics.ts';
-import { createSecurityEvents } from './security-events.ts';
 
 export function setupAudit(node: Node): void {
   const { engine, world, logger } = node;

@@ -1,5 +1,5 @@
 /** Records outages and the availability of services in memory, for the API. */
-import { followAvailability, type LiveAvailability } from '../../../history/live-availability.ts';
+import { followAvailability, type LiveAvailability } from '../../../history/availability/live-availability.ts';
 import type { Causes } from '../../../projections/causes/causes.ts';
 import type { Node } from '../../node.ts';
 

@@ -4,6 +4,7 @@
  * can report are null without an agent.
  */
 import { z } from 'zod';
+import { commandEnvelope, commandHeaders, executeChange, reasonText, requireReasonWithForce } from '../../../api/execute-command.ts';
 import { identityOf, namedBy } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import { apiLimits } from '../../../api/http/limits.ts';
@@ -20,20 +21,19 @@ import {
   viewerAccess,
 } from '../../../api/http/shapes.ts';
 import { rejectLimited } from '../../../api/http/token-limits.ts';
-import { commandEnvelope, commandHeaders, executeChange, reasonText, requireReasonWithForce } from '../../../api/routes/execute-command.ts';
-import type { RouteContext } from '../../../api/routes/route-context.ts';
-import { formatTime } from '../../../events/format-time.ts';
-import { address, port, serviceName } from '../../../events/values/scalars.ts';
-import type { HealthChecker, ScheduledCheck, ServerCheckResult } from '../../../health/health-checker.ts';
+import type { RouteContext } from '../../../api/route-context.ts';
+import { formatTime } from '../../../base/format-time.ts';
+import { address, port, serviceName } from '../../../base/values/scalars.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
-import { agentStatusOf } from '../../../projections/agent-status.ts';
-import { isValidationEnabled } from '../../../projections/checks.ts';
-import { claimOn } from '../../../projections/claims.ts';
-import { isUnauthenticated } from '../../../projections/effective-status.ts';
-import { endpointText } from '../../../projections/endpoint.ts';
-import { healthOf } from '../../../projections/health.ts';
-import { decidingOverride } from '../../../projections/overrides.ts';
-import { allServers, type Server, serverOf } from '../../../projections/registry.ts';
+import type { HealthChecker, ScheduledCheck, ServerCheckResult } from '../../../inputs/health/health-checker.ts';
+import { agentStatusOf } from '../../../projections/agents/agent-status.ts';
+import { claimOn } from '../../../projections/agents/claims.ts';
+import { isValidationEnabled } from '../../../projections/health/checks.ts';
+import { healthOf } from '../../../projections/health/health.ts';
+import { decidingOverride } from '../../../projections/overrides/overrides.ts';
+import { isUnauthenticated } from '../../../projections/servers/effective-status.ts';
+import { endpointText } from '../../../projections/servers/endpoint.ts';
+import { allServers, type Server, serverOf } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
 
 const backendSchema = z.strictObject({

@@ -1,7 +1,7 @@
 /** Metrics of overrides: how many are active, and how many were set, cleared or expired. */
-import type { Exposition } from '../../../metrics/exposition.ts';
-import { createLabelledCounter } from '../../../metrics/exposition.ts';
-import type { MetricHooks } from '../../../metrics/metrics.ts';
+import type { Exposition } from '../../../outputs/metrics/exposition.ts';
+import { createLabelledCounter } from '../../../outputs/metrics/exposition.ts';
+import type { MetricHooks } from '../../../outputs/metrics/metrics.ts';
 import type { State } from '../../../projections/state.ts';
 
 export function overrideMetrics(exposition: Exposition, state: State): MetricHooks {

@@ -5,14 +5,14 @@
 import { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
 import { noQuery, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
-import type { RouteContext } from '../../../api/routes/route-context.ts';
-import { formatTime } from '../../../events/format-time.ts';
+import type { RouteContext } from '../../../api/route-context.ts';
+import { formatTime } from '../../../base/format-time.ts';
 import { encodeStatus, statusSchema, timestamp } from '../../../history/answer-shapes.ts';
-import { type EffectiveStatus, effectiveStatusOf } from '../../../projections/effective-status.ts';
-import { type BackendHealth, healthOf } from '../../../projections/health.ts';
-import { allServers, type Server } from '../../../projections/registry.ts';
+import type { VantagePoints } from '../../../inputs/health/servers/vantage-points.ts';
+import { type BackendHealth, healthOf } from '../../../projections/health/health.ts';
+import { type EffectiveStatus, effectiveStatusOf } from '../../../projections/servers/effective-status.ts';
+import { allServers, type Server } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
-import type { VantagePoints } from './vantage-points.ts';
 
 /** The original has three statuses. A draining server takes no new clients, so it is reported as unhealthy. */
 const compatStatuses = {

@@ -1,10 +1,10 @@
 /** Health checks of the servers, from this node and from vantage points, and the statuses that result. */
-import { createCapacityWarning, loadOfScheduled } from '../../../health/capacity.ts';
+import { createCapacityWarning, loadOfScheduled } from '../../../inputs/health/scheduling/capacity.ts';
+import { afterServersChanged, createHealthReadiness, prepareChecks } from '../../../inputs/health/servers/checking.ts';
 import { concurrentChecksWithinFileLimit, openFilesLimit } from '../../../platform/file-limit.ts';
 import { reportLateChecks } from '../../late-checks.ts';
 import type { Node } from '../../node.ts';
 import { backendRoutes } from './backend-routes.ts';
-import { afterServersChanged, createHealthReadiness, prepareChecks } from './checking.ts';
 import { checkMetrics } from './metrics.ts';
 import { overrideMetrics } from './override-metrics.ts';
 import { healthRoutes } from './routes.ts';

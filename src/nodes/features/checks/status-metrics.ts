@@ -2,20 +2,21 @@
  * Metrics of servers by status, service and region. Evaluating ten thousand servers takes time, so the counts of each service are cached until its
  * answer may have changed. A scrape evaluates only changed services, in time slices.
  */
-import type { Exposition, Sample } from '../../../metrics/exposition.ts';
-import type { MetricHooks } from '../../../metrics/metrics.ts';
+
+import type { Steps } from '../../../base/steps.ts';
+import type { Exposition, Sample } from '../../../outputs/metrics/exposition.ts';
+import type { MetricHooks } from '../../../outputs/metrics/metrics.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
-import type { Tier } from '../../../projections/answers.ts';
-import { answerOf, tiers } from '../../../projections/answers.ts';
-import { servicesOf } from '../../../projections/configuration.ts';
-import type { EffectiveStatus } from '../../../projections/effective-status.ts';
-import { effectiveStatusOf, statusSources } from '../../../projections/effective-status.ts';
-import { getOrCreate } from '../../../projections/endpoint.ts';
-import { serversIn, serversOf } from '../../../projections/registry.ts';
-import { changesConfiguration } from '../../../projections/runtime-changes.ts';
-import type { StoredLatency } from '../../../projections/server-latencies.ts';
+import type { Tier } from '../../../projections/answers/answers.ts';
+import { answerOf, tiers } from '../../../projections/answers/answers.ts';
+import { servicesOf } from '../../../projections/configuration/configuration.ts';
+import { changesConfiguration } from '../../../projections/configuration/runtime-changes.ts';
+import type { StoredLatency } from '../../../projections/health/server-latencies.ts';
+import type { EffectiveStatus } from '../../../projections/servers/effective-status.ts';
+import { effectiveStatusOf, statusSources } from '../../../projections/servers/effective-status.ts';
+import { getOrCreate } from '../../../projections/servers/endpoint.ts';
+import { serversIn, serversOf } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
-import type { Steps } from '../../../projections/steps.ts';
 
 interface ServerStatus {
   readonly region: string;

@@ -1,17 +1,18 @@
 /** Keeps the connection counts of agents in memory, and serves them. No DNS answer depends on them. */
-import type { Agents } from '../../../agent-sessions/agents.ts';
+
+import type { Connections, ConnectionsFilter, ConnectionsListener, ServerConnections } from '../../../api/operations/connections.ts';
+import type { Steps } from '../../../base/steps.ts';
 import type { Event } from '../../../events/event.ts';
+import type { Agents } from '../../../inputs/agents/agents.ts';
+import { createCheckAnnouncer } from '../../../inputs/connections/check-announcer.ts';
+import { createReports, type Reports } from '../../../inputs/connections/reports.ts';
 import { runInSlices, startInSlices } from '../../../platform/run-in-slices.ts';
-import { type Endpoint, endpointText } from '../../../projections/endpoint.ts';
-import { type Server, serverOf, serversOf } from '../../../projections/registry.ts';
 import { groupBy } from '../../../projections/routing/group-by.ts';
+import { type Endpoint, endpointText } from '../../../projections/servers/endpoint.ts';
+import { type Server, serverOf, serversOf } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
-import type { Steps } from '../../../projections/steps.ts';
 import type { Node } from '../../node.ts';
-import { createCheckAnnouncer } from './check-announcer.ts';
-import { createReports, type Reports } from './reports.ts';
 import { connectionRoutes } from './routes.ts';
-import type { Connections, ConnectionsFilter, ConnectionsListener, ServerConnections } from './shapes.ts';
 
 /** After these, agents learn of drains at once. Other drains reach them after their next report. */
 const drainEvents: ReadonlySet<Event['type']> = new Set(['override.set', 'region.drained', 'agent.cordoned'] as const);

@@ -1,7 +1,8 @@
 /** Servers with a DNS name. The names of a configuration are looked up before it is applied, so that it never replaces servers by none. */
+
+import type { DnsNames } from '../../../inputs/dns-names/dns-names.ts';
+import { resolveDnsNames } from '../../../inputs/dns-names/dns-names.ts';
 import type { Node } from '../../node.ts';
-import type { DnsNames } from './dns-names.ts';
-import { resolveDnsNames } from './dns-names.ts';
 import { dnsNameMetrics } from './metrics.ts';
 
 /** `configure` applies the first configuration. */

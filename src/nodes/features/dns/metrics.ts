@@ -4,11 +4,11 @@
  */
 import type { DnsStatistics } from '../../../dns/protocol/statistics.ts';
 import { durationBuckets } from '../../../dns/server/reader-counts.ts';
-import { createLabelledCounter, type Exposition, type Sample } from '../../../metrics/exposition.ts';
-import type { MetricHooks } from '../../../metrics/metrics.ts';
-import { cnameTargetsOf } from '../../../projections/configuration.ts';
-import { getOrCreate } from '../../../projections/endpoint.ts';
-import { serversOf } from '../../../projections/registry.ts';
+import { createLabelledCounter, type Exposition, type Sample } from '../../../outputs/metrics/exposition.ts';
+import type { MetricHooks } from '../../../outputs/metrics/metrics.ts';
+import { cnameTargetsOf } from '../../../projections/configuration/configuration.ts';
+import { getOrCreate } from '../../../projections/servers/endpoint.ts';
+import { serversOf } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
 
 /** The label of all names that are not configured. */

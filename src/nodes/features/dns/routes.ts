@@ -2,10 +2,10 @@
 import { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
 import { noQuery, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
-import type { RouteContext } from '../../../api/routes/route-context.ts';
+import type { RouteContext } from '../../../api/route-context.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
-import { familyOf } from '../../../projections/address-family.ts';
-import type { AnsweredQueries, QueryMix } from '../../../projections/query-mix.ts';
+import { familyOf } from '../../../projections/answers/address-family.ts';
+import type { AnsweredQueries, QueryMix } from '../../../projections/clients/query-mix.ts';
 
 /** Those with the most queries; `queries` counts all. */
 const namesMax = 1_000;

@@ -1,21 +1,21 @@
 /** Authoritative DNS, in two steps: the answer table, which other features need first, and then its listeners. */
 import { join } from 'node:path';
-import { oldQueryLine } from '../../../compatibility/old-outputs.ts';
-import { translate } from '../../../compatibility/translation.ts';
+import { oldQueryLine } from '../../../base/compatibility/old-outputs.ts';
+import { translate } from '../../../base/compatibility/translation.ts';
+import { answerLog } from '../../../dns/publication/answer-log.ts';
+import type { AnswerPublisher } from '../../../dns/publication/published-answers.ts';
+import { answerPublisher, answersOf } from '../../../dns/publication/published-answers.ts';
+import type { Signing } from '../../../dns/publication/signing.ts';
 import type { SpareThreads } from '../../../dns/server/spare-threads.ts';
 import type { TableReaders } from '../../../dns/server/table-readers.ts';
 import { createTableReaders } from '../../../dns/server/table-readers.ts';
 import { startTableServer, threadsFor } from '../../../dns/server/table-server.ts';
 import type { UpdateService } from '../../../dns/update/received-update.ts';
+import { cookieSecretsOf, rateLimitOf } from '../../../inputs/configuration/dns-settings.ts';
 import { openKeyFile } from '../../../platform/secrets-folder.ts';
 import type { Node } from '../../node.ts';
-import type { Signing } from '../dnssec/signing.ts';
 import type { Countries } from '../geography/setup.ts';
-import { answerLog } from './answer-log.ts';
-import { cookieSecretsOf, rateLimitOf } from './dns-settings.ts';
 import { dnsMetrics } from './metrics.ts';
-import type { AnswerPublisher } from './published-answers.ts';
-import { answerPublisher, answersOf } from './published-answers.ts';
 import { trafficRoutes } from './routes.ts';
 
 export interface Answers {

@@ -5,25 +5,25 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
+import { commandEnvelope, commandHeaders, executeCommand, reasonText, senderOf } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError, rejectionError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { adminAccess, flag, formatDeadline, noQuery, responses, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
-import { commandEnvelope, commandHeaders, executeCommand, reasonText, senderOf } from '../../../api/routes/execute-command.ts';
-import type { RouteContext } from '../../../api/routes/route-context.ts';
+import type { RouteContext } from '../../../api/route-context.ts';
+import { formatTime } from '../../../base/format-time.ts';
+import { domainName } from '../../../base/values/scalars.ts';
 import { isRejection } from '../../../commands/command.ts';
 import type { KeySync, SyncResult } from '../../../dns/dnssec/key-sync/key-sync.ts';
 import { keySyncLimits } from '../../../dns/dnssec/key-sync/protocol.ts';
 import { dsRecordOf, dsText } from '../../../dns/dnssec/keys/key-records.ts';
 import type { Keys } from '../../../dns/dnssec/keys/keys.ts';
 import { keyLimits } from '../../../dns/dnssec/keys/limits.ts';
-import { formatTime } from '../../../events/format-time.ts';
-import { keyStages } from '../../../events/keys.ts';
-import { domainName } from '../../../events/values/scalars.ts';
+import { keyStages } from '../../../events/keys/keys.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
 import { truncateText } from '../../../platform/truncate-text.ts';
-import { keyFlags, keysOf, stepOfZone, successorOf, type ZoneKey } from '../../../projections/key-rotation.ts';
-import { dnskeyTtlSecondsOf } from '../../../projections/record-ttls.ts';
+import { dnskeyTtlSecondsOf } from '../../../projections/answers/record-ttls.ts';
+import { keyFlags, keysOf, stepOfZone, successorOf, type ZoneKey } from '../../../projections/keys/key-rotation.ts';
 import type { State } from '../../../projections/state.ts';
 
 const keyTag = z.int().describe('Key tag in signatures and DS records.');

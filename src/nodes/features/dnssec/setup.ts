@@ -1,13 +1,13 @@
 /** The keys of the zones, and their exchange with peers. `dns/setup.ts` signs its table with the result. */
 
 import { join } from 'node:path';
+import type { Channel } from '../../../cluster/peers/channel.ts';
 import { openKeySync } from '../../../dns/dnssec/key-sync/key-sync.ts';
-import type { Channel } from '../../../peers/channel.ts';
+import type { Signing } from '../../../dns/publication/signing.ts';
+import { openSigning } from '../../../dns/publication/signing.ts';
 import type { Node } from '../../node.ts';
 import { keyMetrics } from './metrics.ts';
 import { dnssecRoutes } from './routes.ts';
-import type { Signing } from './signing.ts';
-import { openSigning } from './signing.ts';
 
 export async function setupDnssec(node: Node, channel: Channel): Promise<Signing> {
   const { engine, world, logger } = node;

@@ -3,16 +3,16 @@ import { z } from 'zod';
 import { rejectionError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
-import type { RouteContext } from '../../../api/routes/route-context.ts';
-import { unknownService } from '../../../commands/unknown-service.ts';
-import { formatTime } from '../../../events/format-time.ts';
-import { serviceName } from '../../../events/values/scalars.ts';
+import { drainDecayAnswer, type ShownDecay } from '../../../api/operations/drain-decay.ts';
+import type { RouteContext } from '../../../api/route-context.ts';
+import { formatTime } from '../../../base/format-time.ts';
+import type { Steps } from '../../../base/steps.ts';
+import { serviceName } from '../../../base/values/scalars.ts';
+import { unknownService } from '../../../commands/configuration/unknown-service.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
-import { ttlSecondsOf } from '../../../projections/configuration.ts';
-import { decayOf } from '../../../projections/drain-decay.ts';
+import { ttlSecondsOf } from '../../../projections/configuration/configuration.ts';
 import type { State } from '../../../projections/state.ts';
-import type { Steps } from '../../../projections/steps.ts';
-import { drainDecayAnswer, type ShownDecay } from './shapes.ts';
+import { decayOf } from '../../../projections/traffic-moves/drain-decay.ts';
 
 const decayQuery = z.strictObject({
   service: serviceName.optional(),

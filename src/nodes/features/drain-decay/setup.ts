@@ -1,8 +1,9 @@
 /** Measures how long clients take to leave drained servers, records that as events, and serves the figures. */
+
+import type { Connections } from '../../../api/operations/connections.ts';
+import { createDrainMeasurements } from '../../../history/drain-decay/drain-measurements.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
 import type { Node } from '../../node.ts';
-import type { Connections } from '../connections/shapes.ts';
-import { createDrainMeasurements } from './drain-measurements.ts';
 import { drainDecayRoutes } from './routes.ts';
 
 const collectEveryMs = 2_000;

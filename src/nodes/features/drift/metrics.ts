@@ -1,6 +1,7 @@
 /** Metrics of the peers of an overwatch. `peer` is the URL, which is known before the peer has responded. */
-import type { Exposition, Sample } from '../../../metrics/exposition.ts';
-import type { Drift, PeerDrift } from '../../../peers/drift.ts';
+
+import type { Drift, PeerDrift } from '../../../cluster/peers/drift.ts';
+import type { Exposition, Sample } from '../../../outputs/metrics/exposition.ts';
 
 export function driftMetrics(exposition: Exposition, drift: Pick<Drift, 'peers' | 'suspended'>): void {
   /** null: unknown, so there is no series. */

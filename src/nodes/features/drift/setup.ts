@@ -1,5 +1,5 @@
 /** Detects differences between overwatches in everything that decides their answers. */
-import { createDrift, type DriftParts } from '../../../peers/drift.ts';
+import { createDrift, type DriftParts } from '../../../cluster/peers/drift.ts';
 import type { Node } from '../../node.ts';
 import { driftMetrics } from './metrics.ts';
 import { driftRoutes } from './routes.ts';

@@ -1,6 +1,6 @@
 /** Metrics of the exports to PostgreSQL and other receivers. */
-import type { ExportStatistics } from '../../../exporters/log-follower.ts';
-import type { Exposition, Sample } from '../../../metrics/exposition.ts';
+import type { ExportStatistics } from '../../../outputs/exporters/log-follower.ts';
+import type { Exposition, Sample } from '../../../outputs/metrics/exposition.ts';
 
 const secondsPerMs = 1e-3;
 

@@ -6,15 +6,15 @@
  *     events       all                       postgres.events       off
  */
 import { join } from 'node:path';
+import { durationMs } from '../../../base/values/duration.ts';
+import { datacenterLease } from '../../../cluster/leases/lease-store.ts';
 import type { Configuration } from '../../../events/settings/configuration.ts';
-import { durationMs } from '../../../events/values/duration.ts';
-import { type ExportStatistics, followLog, type LogFollower } from '../../../exporters/log-follower.ts';
-import { openLogId } from '../../../exporters/log-id.ts';
-import { createPartitions } from '../../../exporters/partitions.ts';
-import { createEventsTable, eventsTable } from '../../../exporters/postgres-events.ts';
-import { createHeartbeatsTable, heartbeatsTable, resultsTable } from '../../../exporters/postgres-heartbeats.ts';
-import { openPostgresTarget, type PostgresTable } from '../../../exporters/postgres-target.ts';
-import { datacenterLease } from '../../../leases/lease-store.ts';
+import { type ExportStatistics, followLog, type LogFollower } from '../../../outputs/exporters/log-follower.ts';
+import { openLogId } from '../../../outputs/exporters/log-id.ts';
+import { createPartitions } from '../../../outputs/exporters/partitions.ts';
+import { createEventsTable, eventsTable } from '../../../outputs/exporters/postgres-events.ts';
+import { createHeartbeatsTable, heartbeatsTable, resultsTable } from '../../../outputs/exporters/postgres-heartbeats.ts';
+import { openPostgresTarget, type PostgresTable } from '../../../outputs/exporters/postgres-target.ts';
 import type { Node } from '../../node.ts';
 import { exportMetrics } from './metrics.ts';
 

@@ -3,9 +3,6 @@
  * set by the API is recorded as an event, survives restarts and takes precedence over the configuration.
  */
 import { z } from 'zod';
-import { identityOf } from '../../../api/http/authentication.ts';
-import type { Api } from '../../../api/http/server.ts';
-import { errorResponses, flag, noQuery, operatorAccess, responses, routeSchema, textLine, viewerAccess } from '../../../api/http/shapes.ts';
 import {
   changeFields,
   commandEnvelope,
@@ -14,13 +11,16 @@ import {
   executeChange,
   executeDryRun,
   reasonText,
-} from '../../../api/routes/execute-command.ts';
-import type { RouteContext } from '../../../api/routes/route-context.ts';
-import { address, network } from '../../../events/values/scalars.ts';
-import type { Geography } from '../../../geography/geography.ts';
+} from '../../../api/execute-command.ts';
+import { identityOf } from '../../../api/http/authentication.ts';
+import type { Api } from '../../../api/http/server.ts';
+import { errorResponses, flag, noQuery, operatorAccess, responses, routeSchema, textLine, viewerAccess } from '../../../api/http/shapes.ts';
+import type { RouteContext } from '../../../api/route-context.ts';
+import { address, network } from '../../../base/values/scalars.ts';
+import type { Geography } from '../../../dns/geography/geography.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
 import { clientLocationSchema, locateClient } from '../../../history/client-location.ts';
-import { activeMappings, type Mapping } from '../../../projections/geo-mappings.ts';
+import { activeMappings, type Mapping } from '../../../projections/clients/geo-mappings.ts';
 
 const mappingSchema = z.strictObject({
   cidr: z.string().describe('Network in canonical form.'),

@@ -1,9 +1,10 @@
 /** The regions of clients, with a country database that follows its file. */
-import type { Geography } from '../../../geography/geography.ts';
-import { createGeography } from '../../../geography/geography.ts';
-import { changesConfiguration } from '../../../projections/runtime-changes.ts';
+
+import { watchCountryDatabase } from '../../../dns/geography/current-databases.ts';
+import type { Geography } from '../../../dns/geography/geography.ts';
+import { createGeography } from '../../../dns/geography/geography.ts';
+import { changesConfiguration } from '../../../projections/configuration/runtime-changes.ts';
 import type { Node } from '../../node.ts';
-import { watchCountryDatabase } from './country-database.ts';
 import { geoRoutes } from './routes.ts';
 
 export interface Countries {

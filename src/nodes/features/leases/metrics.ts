@@ -1,6 +1,6 @@
 /** Metrics of the leases of an overwatch. */
-import type { LeaseView } from '../../../leases/lease-view.ts';
-import type { Exposition, Sample } from '../../../metrics/exposition.ts';
+import type { LeaseView } from '../../../cluster/leases/lease-view.ts';
+import type { Exposition, Sample } from '../../../outputs/metrics/exposition.ts';
 
 export function leaseMetrics(exposition: Exposition, read: () => readonly LeaseView[]): void {
   exposition.gauge({ name: 'lease_held', help: '1 if this node is the active one of the lease.', labels: ['lease'] }, () =>

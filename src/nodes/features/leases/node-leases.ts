@@ -1,11 +1,11 @@
 /** The leases of a node: one store for all, and an event for each term that begins or ends. */
 import { createHash } from 'node:crypto';
+import { durationMs } from '../../../base/values/duration.ts';
+import { type LeaseKeeper, type LeaseKeeperOptions, startLeaseKeeper } from '../../../cluster/leases/lease-keeper.ts';
+import type { LeaseStore, Term } from '../../../cluster/leases/lease-store.ts';
+import { type LeaseSettings, openLeaseStore } from '../../../cluster/leases/open-lease-store.ts';
 import type { Engine } from '../../../engine/engine.ts';
 import type { World } from '../../../engine/world.ts';
-import { durationMs } from '../../../events/values/duration.ts';
-import { type LeaseKeeper, type LeaseKeeperOptions, startLeaseKeeper } from '../../../leases/lease-keeper.ts';
-import type { LeaseStore, Term } from '../../../leases/lease-store.ts';
-import { type LeaseSettings, openLeaseStore } from '../../../leases/open-lease-store.ts';
 import type { Node } from '../../node.ts';
 
 /** What leases need of a node. */

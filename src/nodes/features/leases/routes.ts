@@ -2,9 +2,9 @@
 import { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
 import { noQuery, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
-import type { RouteContext } from '../../../api/routes/route-context.ts';
+import type { RouteContext } from '../../../api/route-context.ts';
+import type { LeaseView } from '../../../cluster/leases/lease-view.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
-import type { LeaseView } from '../../../leases/lease-view.ts';
 
 const leaseSchema = z.strictObject({
   name: z.string(),

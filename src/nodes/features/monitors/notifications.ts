@@ -1,5 +1,5 @@
 /** The notifications of a monitor node: connects the notifier with state, secrets and lease. */
-import { type Notifier, type NotifierOptions, startNotifier } from '../../../notifications/notifier.ts';
+import { type Notifier, type NotifierOptions, startNotifier } from '../../../outputs/notifications/notifier.ts';
 import type { Node } from '../../node.ts';
 import { webhooksOf } from '../../webhooks.ts';
 import type { DatacenterLease } from './datacenter-lease.ts';

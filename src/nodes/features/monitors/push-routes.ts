@@ -11,9 +11,9 @@ import { apiLimits } from '../../../api/http/limits.ts';
 import { createRateLimiter } from '../../../api/http/rate-limit.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { responses } from '../../../api/http/shapes.ts';
-import type { RouteContext } from '../../../api/routes/route-context.ts';
+import type { RouteContext } from '../../../api/route-context.ts';
 import type { MonitorSettings } from '../../../events/settings/monitor.ts';
-import type { PushMonitors } from './push-monitors.ts';
+import type { PushMonitors } from '../../../inputs/monitors/push-monitors.ts';
 
 export interface PushAccess {
   readonly takeCall: PushMonitors['take'];

@@ -1,30 +1,31 @@
 /** The monitors of a datacenter: their checks, which run while this node has the lease, and notifications about them. */
+
+import { durationMs } from '../../../base/values/duration.ts';
+import type { LeaseStatus } from '../../../cluster/leases/lease-keeper.ts';
+import { openValueStore } from '../../../cluster/leases/open-lease-store.ts';
 import type { Configuration } from '../../../events/settings/configuration.ts';
-import { durationMs } from '../../../events/values/duration.ts';
-import type { LeaseStatus } from '../../../leases/lease-keeper.ts';
-import { openValueStore } from '../../../leases/open-lease-store.ts';
-import type { Notifier } from '../../../notifications/notifier.ts';
+import type { UptimeHistory } from '../../../history/uptime/history.ts';
+import { createUptime } from '../../../history/uptime/monitor-uptime.ts';
+import { createMaintenance } from '../../../inputs/monitors/maintenance.ts';
+import { sharePauses } from '../../../inputs/monitors/pauses.ts';
+import { sharePushMonitors } from '../../../inputs/monitors/push-monitors.ts';
+import type { Secrets } from '../../../inputs/monitors/scheduled-monitors.ts';
+import { shareValues } from '../../../inputs/monitors/shared-values.ts';
+import { logMonitors } from '../../../inputs/monitors/status-changes.ts';
+import type { Notifier } from '../../../outputs/notifications/notifier.ts';
 import { concurrentChecksWithinFileLimit } from '../../../platform/file-limit.ts';
-import type { UptimeHistory } from '../../../uptime/history.ts';
 import { reportLateChecks } from '../../late-checks.ts';
 import type { Node } from '../../node.ts';
 import type { DatabaseMonitors } from './database-monitors.ts';
 import { followDatabaseMonitors } from './database-monitors.ts';
 import type { DatacenterLease } from './datacenter-lease.ts';
 import { holdDatacenterLease } from './datacenter-lease.ts';
-import { createMaintenance } from './maintenance.ts';
 import { monitorMetrics, startDelayMetric } from './metrics.ts';
 import { prepareMonitoring } from './monitoring.ts';
 import { sendNotifications } from './notifications.ts';
-import { sharePauses } from './pauses.ts';
-import { sharePushMonitors } from './push-monitors.ts';
 import type { MonitorAccess } from './routes.ts';
 import { monitorRoutes } from './routes.ts';
-import type { Secrets } from './scheduled-monitors.ts';
-import { shareValues } from './shared-values.ts';
-import { logMonitors } from './status-changes.ts';
 import { setupStatusPage } from './status-page.ts';
-import { createUptime } from './uptime.ts';
 import { followDatacenterUptime } from './uptime-history.ts';
 import { uptimeRoutes } from './uptime-routes.ts';
 

@@ -1,10 +1,10 @@
 /** Selects what the public status page shows of the chosen monitors. */
 import type { Configuration } from '../../../events/settings/configuration.ts';
-import { type MonitorState, monitorStatusOf } from '../../../projections/monitors.ts';
-import type { PublicMonitor, PublicStatus } from '../../../status-page/render.ts';
+import type { Uptime } from '../../../history/uptime/monitor-uptime.ts';
+import type { PublicMonitor, PublicStatus } from '../../../outputs/status-page/render.ts';
+import { type MonitorState, monitorStatusOf } from '../../../projections/monitors/monitors.ts';
 import type { Node } from '../../node.ts';
 import type { MonitorAccess } from './routes.ts';
-import type { Uptime } from './uptime.ts';
 
 type Settings = NonNullable<NonNullable<Configuration['monitor']>['status_page']>;
 
@@ -42,7 +42,7 @@ export async function setupStatusPage(node: Node, settings: Settings, { lease, i
     throw error;
   }
 
-  const { listenStatusPage } = await import('../../../status-page/listen.ts');
+  const { listenStatusPage } = await import('../../../outputs/status-page/listen.ts');
   const listener = await listenStatusPage(() => read().catch(logFailure), settings.address, world.clock);
   node.onStop(() => listener.close());
   node.onReload(listener.clearCache);

@@ -7,21 +7,21 @@
  *     no                                   local                there are none           -
  */
 import { z } from 'zod';
-import { describeError } from '../../../errors/program-error.ts';
+import { describeError } from '../../../base/program-error.ts';
+import { datacenterLease } from '../../../cluster/leases/lease-store.ts';
+import { leaseStoreOf } from '../../../cluster/leases/open-lease-store.ts';
 import type { Configuration } from '../../../events/settings/configuration.ts';
-import { datacenterLease } from '../../../leases/lease-store.ts';
-import { leaseStoreOf } from '../../../leases/open-lease-store.ts';
+import { followUptime, type UptimeHistory } from '../../../history/uptime/history.ts';
+import { type KnownTerm, openHolders } from '../../../history/uptime/holders.ts';
+import { openOthersHistory } from '../../../history/uptime/others-history.ts';
+import type { HistoryView } from '../../../history/uptime/queries.ts';
+import type { SharedValues } from '../../../inputs/monitors/shared-values.ts';
+import { exportedResults, termsOfLease } from '../../../outputs/exporters/exported-results.ts';
 import type { Warn } from '../../../platform/logger.ts';
-import { openPostgres } from '../../../platform/postgres.ts';
-import type { PostgresError } from '../../../platform/postgres-error.ts';
-import { followUptime, type UptimeHistory } from '../../../uptime/history.ts';
-import { type KnownTerm, openHolders } from '../../../uptime/holders.ts';
-import { openOthersHistory } from '../../../uptime/others-history.ts';
-import type { HistoryView } from '../../../uptime/queries.ts';
+import { openPostgres } from '../../../platform/postgres/postgres.ts';
+import type { PostgresError } from '../../../platform/postgres/postgres-error.ts';
 import type { Node } from '../../node.ts';
 import { holderName } from '../leases/node-leases.ts';
-import { exportedResults, termsOfLease } from './exported-results.ts';
-import type { SharedValues } from './shared-values.ts';
 
 const pollMs = 3_000;
 const timeoutMs = 5_000;

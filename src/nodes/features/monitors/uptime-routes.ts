@@ -4,10 +4,10 @@ import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError, shortened } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { responses, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
-import { inOrder, momentText, readTime } from '../../../api/routes/moment-parameter.ts';
-import type { RouteContext } from '../../../api/routes/route-context.ts';
-import { dayMs, type Period } from '../../../uptime/timeline.ts';
-import { incidentsSchema, stripsSchema, type Uptime, uptimeSchema } from './uptime.ts';
+import { inOrder, momentText, readTime } from '../../../api/moment-parameter.ts';
+import type { RouteContext } from '../../../api/route-context.ts';
+import { incidentsSchema, stripsSchema, type Uptime, uptimeSchema } from '../../../history/uptime/monitor-uptime.ts';
+import { dayMs, type Period } from '../../../history/uptime/timeline.ts';
 
 const daysMax = 367;
 const stepsMax = 400;

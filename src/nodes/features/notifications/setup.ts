@@ -1,10 +1,10 @@
 /** The notifications of an overwatch: connects the notifier with state, peers and the file of what was sent. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { durationMs } from '../../../events/values/duration.ts';
-import { createCauseNotifier, type StoredCauses, storedCauses } from '../../../notifications/cause-notifier.ts';
-import type { Peers } from '../../../peers/operation.ts';
-import { shareReach } from '../../../peers/reach.ts';
+import { durationMs } from '../../../base/values/duration.ts';
+import type { Peers } from '../../../cluster/peers/operation.ts';
+import { shareReach } from '../../../cluster/peers/reach.ts';
+import { createCauseNotifier, type StoredCauses, storedCauses } from '../../../outputs/notifications/cause-notifier.ts';
 import { parseJson } from '../../../platform/parse-json.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
 import { keepDamaged, replaceSynced } from '../../../platform/synced-files.ts';

@@ -2,22 +2,29 @@
  * Redeems join tokens. An overwatch becomes a member under the certificate that it presents, and receives the shared settings. An agent
  * receives the gossip key and the tokens of its services. A request that is rejected for its content leaves the token valid.
  */
-import { openOverwatchKeys } from '../../../agent-sessions/overwatch-gossip.ts';
+
 import { createRateLimiter } from '../../../api/http/rate-limit.ts';
-import type { Sharing } from '../../../api/routes/route-context.ts';
+import type { Sharing } from '../../../api/route-context.ts';
+import { ProgramError } from '../../../base/program-error.ts';
+import { joinHostPort, splitHostPort } from '../../../base/values/host-port.ts';
+import type { Channel } from '../../../cluster/peers/channel.ts';
+import type { Invitation, Invitations } from '../../../cluster/peers/invitations.ts';
+import {
+  type AgentAdmission,
+  type JoinRequest,
+  type JoinResponse,
+  type OverwatchAdmission,
+  redeem,
+} from '../../../cluster/peers/join-protocol.ts';
+import type { Caller } from '../../../cluster/peers/operation.ts';
 import { isRejection } from '../../../commands/command.ts';
-import type { Configured } from '../../../commands/intent-values.ts';
-import { agentRegion, forContainerHost, inviterUrl, newMember } from '../../../commands/join-rules.ts';
-import { isSelf, joinEntries, type Self } from '../../../commands/member-entries.ts';
-import { sharedSettings } from '../../../configuration/shared-settings.ts';
-import { ProgramError } from '../../../errors/program-error.ts';
-import { joinHostPort, splitHostPort } from '../../../events/values/host-port.ts';
-import type { Channel } from '../../../peers/channel.ts';
-import type { Invitation, Invitations } from '../../../peers/invitations.ts';
-import { type AgentAdmission, type JoinRequest, type JoinResponse, type OverwatchAdmission, redeem } from '../../../peers/join-protocol.ts';
-import type { Caller } from '../../../peers/operation.ts';
-import { membersOf } from '../../../projections/peers.ts';
-import { tokenNameOf } from '../../../projections/wildcards.ts';
+import type { Configured } from '../../../commands/intent/intent-values.ts';
+import { agentRegion, forContainerHost, inviterUrl, newMember } from '../../../commands/intent/join-rules.ts';
+import { isSelf, joinEntries, type Self } from '../../../commands/intent/member-entries.ts';
+import { openOverwatchKeys } from '../../../inputs/agents/overwatch-gossip.ts';
+import { sharedSettings } from '../../../inputs/configuration/shared-settings.ts';
+import { tokenNameOf } from '../../../projections/configuration/wildcards.ts';
+import { membersOf } from '../../../projections/intent/peers.ts';
 import type { Node } from '../../node.ts';
 
 export interface AdmissionParts extends Sharing {

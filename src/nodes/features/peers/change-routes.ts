@@ -1,9 +1,5 @@
 /** The changes of operators on all overwatches: who changed what, where and why; where a change applies; and its undo. */
 import { z } from 'zod';
-import { identityOf } from '../../../api/http/authentication.ts';
-import { ApiError } from '../../../api/http/errors.ts';
-import type { Api } from '../../../api/http/server.ts';
-import { formatDeadline, noQuery, operatorAccess, responses, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
 import {
   changeFields,
   commandEnvelope,
@@ -12,17 +8,29 @@ import {
   executeChange,
   executeDryRun,
   guardedCommand,
-} from '../../../api/routes/execute-command.ts';
-import type { RouteContext } from '../../../api/routes/route-context.ts';
-import { type Configured, settingsWith } from '../../../commands/intent-values.ts';
+} from '../../../api/execute-command.ts';
+import { identityOf } from '../../../api/http/authentication.ts';
+import { ApiError } from '../../../api/http/errors.ts';
+import type { Api } from '../../../api/http/server.ts';
+import { formatDeadline, noQuery, operatorAccess, responses, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
+import type { RouteContext } from '../../../api/route-context.ts';
+import { formatTime } from '../../../base/format-time.ts';
+import { statusesOf } from '../../../cluster/peers/change-status.ts';
+import { type ChangeStatus, changeStatus } from '../../../cluster/peers/intent-protocol.ts';
+import { type Configured, settingsWith } from '../../../commands/intent/intent-values.ts';
 import { actor } from '../../../events/event.ts';
-import { formatTime } from '../../../events/format-time.ts';
-import type { IntentChange, IntentEntry } from '../../../events/intent.ts';
+import type { IntentChange, IntentEntry } from '../../../events/intent/intent.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
-import { statusesOf } from '../../../peers/change-status.ts';
-import { type ChangeStatus, changeStatus } from '../../../peers/intent-protocol.ts';
-import { allEntries, changesOf, entriesOf, isRequested, isShared, type ListedChange, wholeEntry } from '../../../projections/intent.ts';
-import { fileDigestOf, settingsIn, withoutFileSecrets } from '../../../projections/intent-subjects.ts';
+import {
+  allEntries,
+  changesOf,
+  entriesOf,
+  isRequested,
+  isShared,
+  type ListedChange,
+  wholeEntry,
+} from '../../../projections/intent/intent.ts';
+import { fileDigestOf, settingsIn, withoutFileSecrets } from '../../../projections/intent/intent-subjects.ts';
 import type { State } from '../../../projections/state.ts';
 
 const entrySchema = z.strictObject({

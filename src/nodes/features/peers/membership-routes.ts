@@ -1,24 +1,24 @@
 /** Changes of the membership: join tokens, and the removal of a peer. */
 import { z } from 'zod';
+import { changeFields, commandEnvelope, executeChange, reasonText } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { adminAccess, noQuery, rejectBody, responses, routeSchema } from '../../../api/http/shapes.ts';
-import { changeFields, commandEnvelope, executeChange, reasonText } from '../../../api/routes/execute-command.ts';
-import type { RouteContext } from '../../../api/routes/route-context.ts';
-import type { Configured } from '../../../commands/intent-values.ts';
-import { inviterUrl, regionsFor } from '../../../commands/join-rules.ts';
-import { removalEntries } from '../../../commands/member-entries.ts';
-import { ProgramError } from '../../../errors/program-error.ts';
-import { formatTime } from '../../../events/format-time.ts';
+import type { RouteContext } from '../../../api/route-context.ts';
+import { formatTime } from '../../../base/format-time.ts';
+import { ProgramError } from '../../../base/program-error.ts';
+import { durationMs } from '../../../base/values/duration.ts';
+import { duration, port, serviceName } from '../../../base/values/scalars.ts';
+import type { Exchange } from '../../../cluster/peers/exchange.ts';
+import { formatJoinToken } from '../../../cluster/peers/join-protocol.ts';
+import type { Configured } from '../../../commands/intent/intent-values.ts';
+import { inviterUrl, regionsFor } from '../../../commands/intent/join-rules.ts';
+import { removalEntries } from '../../../commands/intent/member-entries.ts';
 import { backendCheck } from '../../../events/settings/health-check.ts';
-import { durationMs } from '../../../events/values/duration.ts';
-import { duration, port, serviceName } from '../../../events/values/scalars.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
-import type { Exchange } from '../../../peers/exchange.ts';
-import { formatJoinToken } from '../../../peers/join-protocol.ts';
-import { isSigned } from '../../../projections/key-rotation.ts';
-import { type Member, membersOf } from '../../../projections/peers.ts';
+import { type Member, membersOf } from '../../../projections/intent/peers.ts';
+import { isSigned } from '../../../projections/keys/key-rotation.ts';
 import type { AdmissionParts } from './admission.ts';
 import { findPeer, peerPath } from './routes.ts';
 

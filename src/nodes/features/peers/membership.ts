@@ -5,18 +5,18 @@
 
 import { join } from 'node:path';
 import { z } from 'zod';
+import type { Steps } from '../../../base/steps.ts';
+import { openInvitations } from '../../../cluster/peers/invitations.ts';
+import { type Operation, PeerError } from '../../../cluster/peers/operation.ts';
 import { isRejection } from '../../../commands/command.ts';
-import type { Configured } from '../../../commands/intent-values.ts';
-import { isSelf, ownEntries, type Self } from '../../../commands/member-entries.ts';
-import type { IntentEntry } from '../../../events/intent.ts';
-import { openInvitations } from '../../../peers/invitations.ts';
-import { type Operation, PeerError } from '../../../peers/operation.ts';
+import type { Configured } from '../../../commands/intent/intent-values.ts';
+import { isSelf, ownEntries, type Self } from '../../../commands/intent/member-entries.ts';
+import type { IntentEntry } from '../../../events/intent/intent.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
-import { answerOf } from '../../../projections/answers.ts';
-import { isSame } from '../../../projections/configuration.ts';
-import { isSigned, keysOf } from '../../../projections/key-rotation.ts';
-import { membersOf } from '../../../projections/peers.ts';
-import type { Steps } from '../../../projections/steps.ts';
+import { answerOf } from '../../../projections/answers/answers.ts';
+import { isSame } from '../../../projections/configuration/configuration.ts';
+import { membersOf } from '../../../projections/intent/peers.ts';
+import { isSigned, keysOf } from '../../../projections/keys/key-rotation.ts';
 import type { Node } from '../../node.ts';
 import { type AdmissionParts, serveAdmission } from './admission.ts';
 import { type MembershipParts, membershipRoutes } from './membership-routes.ts';

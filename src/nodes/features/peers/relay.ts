@@ -7,9 +7,9 @@ import { readAsPeer } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { responses, viewerAccess } from '../../../api/http/shapes.ts';
-import type { Routes } from '../../../api/routes/route-context.ts';
-import type { Exchange } from '../../../peers/exchange.ts';
-import { PeerError, type Peers } from '../../../peers/operation.ts';
+import type { Routes } from '../../../api/route-context.ts';
+import type { Exchange } from '../../../cluster/peers/exchange.ts';
+import { PeerError, type Peers } from '../../../cluster/peers/operation.ts';
 import { parseJson } from '../../../platform/parse-json.ts';
 import { findPeer, peerPath } from './routes.ts';
 

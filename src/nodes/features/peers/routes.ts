@@ -3,11 +3,11 @@ import { z } from 'zod';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { noQuery, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
-import type { RouteContext } from '../../../api/routes/route-context.ts';
-import { formatTime } from '../../../events/format-time.ts';
+import type { RouteContext } from '../../../api/route-context.ts';
+import { formatTime } from '../../../base/format-time.ts';
+import type { Channel } from '../../../cluster/peers/channel.ts';
+import type { Exchange, PeerView } from '../../../cluster/peers/exchange.ts';
 import { timestamp } from '../../../history/answer-shapes.ts';
-import type { Channel } from '../../../peers/channel.ts';
-import type { Exchange, PeerView } from '../../../peers/exchange.ts';
 
 export const peerPath = z.strictObject({ peer: z.string().min(1).max(300).describe('Name, URL or fingerprint.') });
 

@@ -4,21 +4,21 @@ import { identityOf } from '../../../api/http/authentication.ts';
 import { rejectionError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { adminAccess, noQuery, responses, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
-import type { RouteContext } from '../../../api/routes/route-context.ts';
-import { commandsAfter } from '../../../commands/changes-as-commands.ts';
+import type { RouteContext } from '../../../api/route-context.ts';
+import { statusesOf } from '../../../cluster/peers/change-status.ts';
+import type { Exchange } from '../../../cluster/peers/exchange.ts';
+import { exchangeLimits, fromWire, toWire } from '../../../cluster/peers/intent-protocol.ts';
+import type { OutdatedPeers } from '../../../cluster/peers/outdated-peers.ts';
 import { isRejection } from '../../../commands/command.ts';
 import { keyReused } from '../../../commands/decide.ts';
-import { effectsOf, subjectsOf } from '../../../commands/intent-effects.ts';
-import type { Configured } from '../../../commands/intent-values.ts';
-import { unsharedChanges } from '../../../commands/unshared-state.ts';
-import { changeSchema, type IntentChange } from '../../../events/intent.ts';
-import { operatorCommand } from '../../../events/operator-events.ts';
-import { statusesOf } from '../../../peers/change-status.ts';
-import type { Exchange } from '../../../peers/exchange.ts';
-import { exchangeLimits, fromWire, toWire } from '../../../peers/intent-protocol.ts';
-import type { OutdatedPeers } from '../../../peers/outdated-peers.ts';
+import { commandsAfter } from '../../../commands/intent/changes-as-commands.ts';
+import { effectsOf, subjectsOf } from '../../../commands/intent/intent-effects.ts';
+import type { Configured } from '../../../commands/intent/intent-values.ts';
+import { unsharedChanges } from '../../../commands/intent/unshared-state.ts';
+import { changeSchema, type IntentChange } from '../../../events/intent/intent.ts';
+import { operatorCommand } from '../../../events/intent/operator-events.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
-import { allEntries, changesOf, type Section } from '../../../projections/intent.ts';
+import { allEntries, changesOf, type Section } from '../../../projections/intent/intent.ts';
 
 const listQuery = z.strictObject({
   after: z

@@ -1,6 +1,6 @@
 /** Metrics of the publishers of records in DNS zones of other providers. */
-import type { Exposition, Sample } from '../../../metrics/exposition.ts';
-import type { RecordStatistics } from '../../../publishers/records/reconciler.ts';
+import type { Exposition, Sample } from '../../../outputs/metrics/exposition.ts';
+import type { RecordStatistics } from '../../../outputs/publishers/records/reconciler.ts';
 
 /** `read`: one entry for each zone. */
 export function publisherMetrics(exposition: Exposition, read: () => readonly RecordStatistics[]): void {

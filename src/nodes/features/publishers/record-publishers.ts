@@ -1,5 +1,6 @@
 /** Publishes the answers of an overwatch in DNS zones of other providers, as the active configuration requires. */
-import { withSecrets } from '../../../configuration/secrets.ts';
+
+import type { LeasePermission } from '../../../cluster/leases/lease-keeper.ts';
 import type { Listener } from '../../../engine/engine.ts';
 import {
   type DnsProvider,
@@ -8,15 +9,15 @@ import {
   type RecordSettings,
   type ZoneSettings,
 } from '../../../events/settings/publishers.ts';
-import type { LeasePermission } from '../../../leases/lease-keeper.ts';
-import { mayChangeHosts } from '../../../projections/agent-host.ts';
-import type { ServiceAnswer } from '../../../projections/answers.ts';
-import { cloudflareTargets } from '../../../publishers/cloudflare/cloudflare-target.ts';
-import { createDnsUpdateTarget } from '../../../publishers/dns-update/dns-update-target.ts';
-import type { PublisherStatus } from '../../../publishers/publisher-status.ts';
-import { desiredRecords } from '../../../publishers/records/desired-records.ts';
-import { type Reconciler, type RecordStatistics, startReconciler } from '../../../publishers/records/reconciler.ts';
-import type { RecordTarget } from '../../../publishers/records/record-target.ts';
+import { withSecrets } from '../../../inputs/configuration/secrets.ts';
+import { cloudflareTargets } from '../../../outputs/publishers/cloudflare/cloudflare-target.ts';
+import { createDnsUpdateTarget } from '../../../outputs/publishers/dns-update/dns-update-target.ts';
+import type { PublisherStatus } from '../../../outputs/publishers/publisher-status.ts';
+import { desiredRecords } from '../../../outputs/publishers/records/desired-records.ts';
+import { type Reconciler, type RecordStatistics, startReconciler } from '../../../outputs/publishers/records/reconciler.ts';
+import type { RecordTarget } from '../../../outputs/publishers/records/record-target.ts';
+import { mayChangeHosts } from '../../../projections/agents/agent-host.ts';
+import type { ServiceAnswer } from '../../../projections/answers/answers.ts';
 import type { Node } from '../../node.ts';
 
 export interface RecordPublisherOptions extends Pick<Node, 'engine' | 'world' | 'secrets' | 'logger'> {

@@ -3,8 +3,8 @@ import { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
 import { noQuery, operatorAccess, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
 import { family } from '../../../history/answer-shapes.ts';
-import { publisherStates } from '../../../publishers/publisher-status.ts';
-import type { Reconciler } from '../../../publishers/records/reconciler.ts';
+import { publisherStates } from '../../../outputs/publishers/publisher-status.ts';
+import type { Reconciler } from '../../../outputs/publishers/records/reconciler.ts';
 import type { RecordPublishers } from './record-publishers.ts';
 
 const problems = z.array(z.strictObject({ message: z.string(), remedy: z.string() }));

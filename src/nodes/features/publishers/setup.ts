@@ -1,8 +1,8 @@
 /** Publishes the answers in other systems: as records in zones of other providers, and as a document for Traefik. */
 import { join } from 'node:path';
+import type { TraefikPublisher } from '../../../outputs/publishers/traefik/traefik-publisher.ts';
+import { openTraefikPublisher } from '../../../outputs/publishers/traefik/traefik-publisher.ts';
 import { systemClock } from '../../../platform/clock.ts';
-import type { TraefikPublisher } from '../../../publishers/traefik/traefik-publisher.ts';
-import { openTraefikPublisher } from '../../../publishers/traefik/traefik-publisher.ts';
 import type { Node } from '../../node.ts';
 import { publisherMetrics } from './metrics.ts';
 import type { RecordPublisherOptions } from './record-publishers.ts';

@@ -1,6 +1,6 @@
 /** Metrics of the documents for Traefik. */
-import type { Exposition, Sample } from '../../../metrics/exposition.ts';
-import type { TraefikStatistics } from '../../../publishers/traefik/traefik-publisher.ts';
+import type { Exposition, Sample } from '../../../outputs/metrics/exposition.ts';
+import type { TraefikStatistics } from '../../../outputs/publishers/traefik/traefik-publisher.ts';
 
 const secondsPerMs = 1e-3;
 

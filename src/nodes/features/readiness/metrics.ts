@@ -1,5 +1,5 @@
 /** Metrics of the last readiness that was computed in the background. They have no series before the first. */
-import type { Exposition, Sample } from '../../../metrics/exposition.ts';
+import type { Exposition, Sample } from '../../../outputs/metrics/exposition.ts';
 import type { RegionLoss } from '../../../projections/readiness/readiness.ts';
 
 export function readinessMetrics(exposition: Exposition, losses: () => readonly RegionLoss[]): void {

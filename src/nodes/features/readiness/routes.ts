@@ -3,13 +3,13 @@ import { z } from 'zod';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { flag, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
-import { inOrder, momentText, readMoment } from '../../../api/routes/moment-parameter.ts';
-import type { RouteContext } from '../../../api/routes/route-context.ts';
-import { serviceName } from '../../../events/values/scalars.ts';
-import { timeOf } from '../../../history/find-position.ts';
+import { inOrder, momentText, readMoment } from '../../../api/moment-parameter.ts';
+import { type ReadinessAnswer, type RegionLossAnswer, readinessAnswer } from '../../../api/operations/readiness.ts';
+import type { RouteContext } from '../../../api/route-context.ts';
+import { serviceName } from '../../../base/values/scalars.ts';
+import { type Assessor, defaultPeriodMs } from '../../../engine/readiness-assessor.ts';
+import { timeOf } from '../../../history/moments/find-position.ts';
 import type { RegionLoss } from '../../../projections/readiness/readiness.ts';
-import { type Assessor, defaultPeriodMs } from './assessor.ts';
-import { type ReadinessAnswer, type RegionLossAnswer, readinessAnswer } from './shapes.ts';
 
 const listedMax = 100;
 

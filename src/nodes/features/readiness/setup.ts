@@ -1,8 +1,8 @@
 /** Judges the loss of each region: on request, in previews, and every minute for the metrics. */
-import { setReadinessPreview } from '../../../api/routes/execute-command.ts';
+import { setReadinessPreview } from '../../../api/execute-command.ts';
+import { type BusiestDemand, createAssessor } from '../../../engine/readiness-assessor.ts';
 import type { RegionLoss } from '../../../projections/readiness/readiness.ts';
 import type { Node } from '../../node.ts';
-import { type BusiestDemand, createAssessor } from './assessor.ts';
 import { readinessMetrics } from './metrics.ts';
 import { readinessRoute } from './routes.ts';
 

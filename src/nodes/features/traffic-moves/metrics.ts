@@ -1,7 +1,7 @@
 /** Metrics of drains of regions and shifts of names. */
-import type { Exposition } from '../../../metrics/exposition.ts';
+import type { Exposition } from '../../../outputs/metrics/exposition.ts';
 import type { State } from '../../../projections/state.ts';
-import { allDrains, allServices, keptShare, percentAt } from '../../../projections/traffic-moves.ts';
+import { allDrains, allServices, keptShare, percentAt } from '../../../projections/traffic-moves/traffic-moves.ts';
 
 export function trafficMoveMetrics(exposition: Exposition, state: State): void {
   exposition.gauge(

@@ -1,8 +1,8 @@
 /** Rolls back shifts whose target fails, and exposes the metrics of drains and shifts. Their steps are timers of the projection. */
 import type { Origin } from '../../../commands/command.ts';
+import { createShiftAborts } from '../../../engine/shift-aborts.ts';
 import type { Node } from '../../node.ts';
 import { trafficMoveMetrics } from './metrics.ts';
-import { createShiftAborts } from './shift-aborts.ts';
 
 export function setupTrafficMoves(node: Node, origin: Origin): void {
   const aborts = createShiftAborts(node.engine, node.world.clock, origin, node.logger);

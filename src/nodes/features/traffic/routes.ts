@@ -3,11 +3,11 @@ import { z } from 'zod';
 import { ApiError, shortened } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { flag, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
-import { inOrder, momentText, readTime } from '../../../api/routes/moment-parameter.ts';
-import type { RouteContext } from '../../../api/routes/route-context.ts';
-import { hourMs } from '../../../traffic/series.ts';
-import { trafficHistorySchema } from '../../../traffic/shapes.ts';
-import { type RecordedTraffic, stepsMax } from './all-overwatches.ts';
+import { inOrder, momentText, readTime } from '../../../api/moment-parameter.ts';
+import type { RouteContext } from '../../../api/route-context.ts';
+import { type RecordedTraffic, stepsMax } from '../../../history/traffic/all-overwatches.ts';
+import { hourMs } from '../../../history/traffic/series.ts';
+import { trafficHistorySchema } from '../../../history/traffic/shapes.ts';
 
 const stepsDefault = 120;
 

@@ -1,15 +1,16 @@
 /** Records the DNS queries of this node and the connections that agents report, and sums them with those of its peers. */
+
+import type { Connections } from '../../../api/operations/connections.ts';
+import type { Steps } from '../../../base/steps.ts';
 import type { TableReaders } from '../../../dns/server/table-readers.ts';
-import { getOrCreate } from '../../../projections/endpoint.ts';
-import { serversOf } from '../../../projections/registry.ts';
-import type { Steps } from '../../../projections/steps.ts';
-import { type AddCount, createRecorder } from '../../../traffic/recorder.ts';
-import { columns, minuteMs, ofRegion } from '../../../traffic/series.ts';
+import { type RecordedTraffic, sumOverwatches } from '../../../history/traffic/all-overwatches.ts';
+import { followConnections } from '../../../history/traffic/new-connections.ts';
+import { type AddCount, createRecorder } from '../../../history/traffic/recorder.ts';
+import { columns, minuteMs, ofRegion } from '../../../history/traffic/series.ts';
+import { getOrCreate } from '../../../projections/servers/endpoint.ts';
+import { serversOf } from '../../../projections/servers/registry.ts';
 import type { Node } from '../../node.ts';
-import type { Connections } from '../connections/shapes.ts';
 import type { NodePeers } from '../peers/setup.ts';
-import { type RecordedTraffic, sumOverwatches } from './all-overwatches.ts';
-import { followConnections } from './new-connections.ts';
 import { trafficHistoryRoutes } from './routes.ts';
 
 /** An agent can move a server to another region without a change of the configuration or the answer. */

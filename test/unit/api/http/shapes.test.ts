@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseTarget } from '../../../../src/api/http/shapes.ts';
 import { encodeFamilies } from '../../../../src/history/answer-shapes.ts';
-import { answerOf } from '../../../../src/projections/answers.ts';
+import { answerOf } from '../../../../src/projections/answers/answers.ts';
 import { app, at, configured, oneDomain, stateOf, unchecked } from '../../../support/given.ts';
 
 const v6 = '2001:db8::7';

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { answerText } from '../../../../src/cli/client/answer-text.ts';
 import { shownAnswerText } from '../../../../src/cli/terminal/answer-text.ts';
 import { shownAnswerSchema } from '../../../../src/history/answer-shapes.ts';
-import { answerOf, type ServiceAnswer } from '../../../../src/projections/answers.ts';
+import { answerOf, type ServiceAnswer } from '../../../../src/projections/answers/answers.ts';
 import { explainCandidate } from '../../../../src/projections/explain/candidates.ts';
 import { shown } from '../../../../src/projections/explain/timeline.ts';
 import { a, app, b, b6, c, unchecked } from '../../../support/given.ts';

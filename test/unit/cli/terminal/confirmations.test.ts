@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { mergeReports } from '../../../../src/cli/client/confirmations.ts';
+import { mergeReports } from '../../../../src/cli/comparison/confirmations.ts';
 import { requireApplied, waitForAll } from '../../../../src/cli/terminal/confirmations.ts';
 
 const on = (node: string, status: string) => ({ node, status });

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { causeText } from '../../../../src/cli/terminal/event-text.ts';
 import type { NewEvent } from '../../../../src/events/event.ts';
-import { effectiveStatusOf } from '../../../../src/projections/effective-status.ts';
-import { type Server, serverOf } from '../../../../src/projections/registry.ts';
+import { effectiveStatusOf } from '../../../../src/projections/servers/effective-status.ts';
+import { type Server, serverOf } from '../../../../src/projections/servers/registry.ts';
 import {
   a,
   a6,

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { NodeError } from '../../../../src/cli/client/node-error.ts';
-import { SettingsError } from '../../../../src/cli/client/settings-error.ts';
+import { SettingsError } from '../../../../src/cli/contexts/settings-error.ts';
 import { CommandFailure, reportFailure } from '../../../../src/cli/terminal/failure.ts';
-import { ConfigurationError } from '../../../../src/configuration/problem.ts';
+import { ConfigurationError } from '../../../../src/inputs/configuration/problem.ts';
 
 /** The exit code and the output on stderr. */
 function report(test: TestContext, error: unknown): { readonly code: number; readonly text: string } {

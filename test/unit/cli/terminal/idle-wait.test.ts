@@ -1,8 +1,8 @@
 /** `--idle` against scripted overwatches, with one reading in each second of a clock that the test moves. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import type { DrainScope, ServerConnections } from '../../../../src/cli/client/drained-connections.ts';
 import { NodeError } from '../../../../src/cli/client/node-error.ts';
+import type { DrainScope, ServerConnections } from '../../../../src/cli/drains/drained-connections.ts';
 import { CommandFailure } from '../../../../src/cli/terminal/failure.ts';
 import { drainWords, followMove } from '../../../../src/cli/terminal/follow-move.ts';
 import { createIdleWait, type IdleFlags } from '../../../../src/cli/terminal/idle-wait.ts';

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { createResponder } from '../../../../src/dns/authority/responder.ts';
-import { nodataAnswer, type ServiceAnswer } from '../../../../src/projections/answers.ts';
-import type { Mapping } from '../../../../src/projections/geo-mappings.ts';
+import { nodataAnswer, type ServiceAnswer } from '../../../../src/projections/answers/answers.ts';
+import type { Mapping } from '../../../../src/projections/clients/geo-mappings.ts';
 import { createVariantSelector } from '../../../support/variant-selector.ts';
 import { clientRegions, clientsOf, demoTable, lines, query, read, serviceAnswer, subnetOption } from './demo.ts';
 

@@ -3,11 +3,11 @@ import { type DecodedPacket, type Answer as DnsRecord, decode } from 'dns-packet
 import type { ZoneSigningSource } from '../../../../src/dns/authority/records-at.ts';
 import { createResponder, type Outcome } from '../../../../src/dns/authority/responder.ts';
 import { type AnswerTable, createAnswerTable } from '../../../../src/dns/compiled/answer-table.ts';
+import { type ClientMap, clientMapOf } from '../../../../src/dns/geography/client-map.ts';
 import { zoneSet } from '../../../../src/dns/zones/zones.ts';
 import { type Configuration, configuration } from '../../../../src/events/settings/configuration.ts';
-import { type ClientMap, clientMapOf } from '../../../../src/geography/client-map.ts';
-import { nodataAnswer, type ServiceAnswer } from '../../../../src/projections/answers.ts';
-import { type ClientRegions, type Mapping, noAssignments } from '../../../../src/projections/geo-mappings.ts';
+import { nodataAnswer, type ServiceAnswer } from '../../../../src/projections/answers/answers.ts';
+import { type ClientRegions, type Mapping, noAssignments } from '../../../../src/projections/clients/geo-mappings.ts';
 import type { AnswerVariant } from '../../../../src/projections/routing/answer-variants.ts';
 import { createVariantSelector } from '../../../support/variant-selector.ts';
 

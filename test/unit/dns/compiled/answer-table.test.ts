@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isSameAnswer, packAnswer, unpackAnswer } from '../../../../src/dns/compiled/answer-table.ts';
-import { nodataAnswer, type ServiceAnswer } from '../../../../src/projections/answers.ts';
+import { nodataAnswer, type ServiceAnswer } from '../../../../src/projections/answers/answers.ts';
 import type { AnswerSet } from '../../../../src/projections/routing/answer-variants.ts';
 import { clientRegions } from '../authority/demo.ts';
 

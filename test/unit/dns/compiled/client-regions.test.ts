@@ -5,8 +5,8 @@ import { answer as answerFromTable } from '../../../../src/dns/compiled/answer.t
 import { packetBufferOf } from '../../../../src/dns/compiled/parsed-query.ts';
 import { createPrefetch } from '../../../../src/dns/compiled/prefetch.ts';
 import { beginReading } from '../../../../src/dns/compiled/table-reader.ts';
-import type { ServiceAnswer } from '../../../../src/projections/answers.ts';
-import type { Mapping } from '../../../../src/projections/geo-mappings.ts';
+import type { ServiceAnswer } from '../../../../src/projections/answers/answers.ts';
+import type { Mapping } from '../../../../src/projections/clients/geo-mappings.ts';
 import { signedZones } from '../../../support/dnssec-keys.ts';
 import { pairOver } from '../../../support/table-beside-reference.ts';
 import { clientRegions, clientsOf, demoTable, query, serviceAnswer, subnetOption } from '../authority/demo.ts';

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { decode } from 'dns-packet';
 import { createAnswerTable } from '../../../../src/dns/compiled/answer-table.ts';
 import { createTableReaders } from '../../../../src/dns/server/table-readers.ts';
-import type { ServiceAnswer } from '../../../../src/projections/answers.ts';
+import type { ServiceAnswer } from '../../../../src/projections/answers/answers.ts';
 import { numbered, steady, zonesWith } from '../../../support/dns-stage.ts';
 import { query } from '../authority/demo.ts';
 

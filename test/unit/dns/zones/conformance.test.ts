@@ -11,7 +11,7 @@ import { nsecRing } from '../../../../src/dns/dnssec/nsec.ts';
 import { types } from '../../../../src/dns/protocol/codes.ts';
 import { soaOf } from '../../../../src/dns/zones/zone.ts';
 import { zoneSet } from '../../../../src/dns/zones/zones.ts';
-import type { ServiceAnswer } from '../../../../src/projections/answers.ts';
+import type { ServiceAnswer } from '../../../../src/projections/answers/answers.ts';
 import { signedZones } from '../../../support/dnssec-keys.ts';
 import { pairOver } from '../../../support/table-beside-reference.ts';
 import {

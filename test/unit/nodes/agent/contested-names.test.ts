@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { derivedNames } from '../../../../src/discovery/docker/derived-names.ts';
+import { derivedNames } from '../../../../src/inputs/discovery/docker/derived-names.ts';
 import { openContestedNames } from '../../../../src/nodes/agent/contested-names.ts';
 import { openStateFolder } from '../../../../src/nodes/agent/state-folder.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Container } from '../../../../src/discovery/docker/container.ts';
+import type { Container } from '../../../../src/inputs/discovery/docker/container.ts';
 import type { AgentSettings } from '../../../../src/nodes/agent/agent-settings.ts';
 import { discoverBackends } from '../../../../src/nodes/agent/discovered-backends.ts';
 import { configurationOf } from '../../../support/given.ts';

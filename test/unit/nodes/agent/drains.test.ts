@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
-import { identityLimits } from '../../../../src/identity/limits.ts';
+import { identityLimits } from '../../../../src/cluster/identity/limits.ts';
 import { type ControlContext, executeControl } from '../../../../src/nodes/agent/control-commands.ts';
 import { type AgentStatus, controlRequest } from '../../../../src/nodes/agent/control-messages.ts';
 import { controlPath, defaultStateFolder } from '../../../../src/nodes/agent/control-socket.ts';

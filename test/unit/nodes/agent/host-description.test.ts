@@ -1,9 +1,9 @@
 /** One row for each row of the truth table of `host-description.ts`, and texts that no message can contain. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { hostDescription } from '../../../../src/events/heartbeats.ts';
+import { decode, encodeAuthenticated } from '../../../../src/cluster/identity/agent-messages.ts';
+import { hostDescription } from '../../../../src/events/agents/heartbeats.ts';
 import { docker, host } from '../../../../src/events/settings/discovery.ts';
-import { decode, encodeAuthenticated } from '../../../../src/identity/agent-messages.ts';
 import { hostDescriptionOf } from '../../../../src/nodes/agent/host-description.ts';
 
 const tailscaleAddress = '100.64.0.7';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { peerIdOf } from '../../../../src/identity/agent-messages.ts';
+import { peerIdOf } from '../../../../src/cluster/identity/agent-messages.ts';
 import { openKnownOverwatches } from '../../../../src/nodes/agent/known-overwatches.ts';
 import { openPins, type StateFolder } from '../../../../src/nodes/agent/state-folder.ts';
 import { fingerprintOf } from '../../../support/given.ts';

@@ -1,8 +1,8 @@
 /** Which latencies a report contains: the rows of the table in `latency-outbox.ts`, and its limits. */
 import assert from 'node:assert/strict';
 import { beforeEach, describe, test } from 'node:test';
-import { encodeAuthenticated, fitsDatagram } from '../../../../src/identity/agent-messages.ts';
-import { identityLimits } from '../../../../src/identity/limits.ts';
+import { encodeAuthenticated, fitsDatagram } from '../../../../src/cluster/identity/agent-messages.ts';
+import { identityLimits } from '../../../../src/cluster/identity/limits.ts';
 import { createLatencyOutbox, type LatencyOutbox, latencyOutboxLimits } from '../../../../src/nodes/agent/latency-outbox.ts';
 
 describe('a report of latencies', () => {

@@ -13,10 +13,10 @@ import {
   encodePlain,
   isAuthentic,
   type MessageOf,
-} from '../../../../src/identity/agent-messages.ts';
-import { makeCertificate, type OwnCertificate } from '../../../../src/identity/certificate.ts';
-import { createChallenge, type OverwatchIdentity, verifyEnrollment } from '../../../../src/identity/handshake.ts';
-import { signRotation } from '../../../../src/identity/proofs.ts';
+} from '../../../../src/cluster/identity/agent-messages.ts';
+import { makeCertificate, type OwnCertificate } from '../../../../src/cluster/identity/certificate.ts';
+import { createChallenge, type OverwatchIdentity, verifyEnrollment } from '../../../../src/cluster/identity/handshake.ts';
+import { signRotation } from '../../../../src/cluster/identity/proofs.ts';
 import { isAccepted } from '../../../../src/nodes/agent/control-messages.ts';
 import type { Carrier, LinkEvent } from '../../../../src/nodes/agent/link.ts';
 import { createOutbox, type Outbox } from '../../../../src/nodes/agent/outbox.ts';

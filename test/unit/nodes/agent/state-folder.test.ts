@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, beforeEach, describe, it, test } from 'node:test';
 import { z } from 'zod';
-import { IdentityError } from '../../../../src/identity/own-certificate.ts';
+import { IdentityError } from '../../../../src/cluster/identity/own-certificate.ts';
 import { countBoot, openPins, openStateFolder } from '../../../../src/nodes/agent/state-folder.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'opengslb-state-'));

@@ -3,11 +3,11 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, wri
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { readSettingsFile } from '../../../../src/cli/client/settings-file.ts';
-import { addContext } from '../../../../src/cli/client/use-context.ts';
-import { readConfiguration } from '../../../../src/configuration/read.ts';
-import { redactSecrets } from '../../../../src/configuration/secrets.ts';
-import { sharedSettings } from '../../../../src/configuration/shared-settings.ts';
+import { readSettingsFile } from '../../../../src/cli/contexts/settings-file.ts';
+import { addContext } from '../../../../src/cli/contexts/use-context.ts';
+import { readConfiguration } from '../../../../src/inputs/configuration/read.ts';
+import { redactSecrets } from '../../../../src/inputs/configuration/secrets.ts';
+import { sharedSettings } from '../../../../src/inputs/configuration/shared-settings.ts';
 import { agentFiles } from '../../../../src/nodes/install/agent-files.ts';
 import { containerHostFiles, withWildcard } from '../../../../src/nodes/install/container-host.ts';
 import { checkHost, type NewNode, writeFiles } from '../../../../src/nodes/install/new-node.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { NewEvent } from '../../../../src/events/event.ts';
 import type { Configuration } from '../../../../src/events/settings/configuration.ts';
-import { answerOf, type ServiceAnswer } from '../../../../src/projections/answers.ts';
+import { answerOf, type ServiceAnswer } from '../../../../src/projections/answers/answers.ts';
 import { explainCandidate } from '../../../../src/projections/explain/candidates.ts';
 import {
   a,

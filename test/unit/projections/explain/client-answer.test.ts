@@ -1,7 +1,7 @@
 /** The source of a client's answer in one sentence: one row for each source. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { ServiceAnswer } from '../../../../src/projections/answers.ts';
+import type { ServiceAnswer } from '../../../../src/projections/answers/answers.ts';
 import { type ClientRegion, explainClientAnswer } from '../../../../src/projections/explain/client-answer.ts';
 import { app } from '../../../support/given.ts';
 import { clientRegions, serviceAnswer } from '../../dns/authority/demo.ts';

@@ -1,8 +1,8 @@
 /** Every type of event and deadline has a sentence. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { commandCheckFails } from '../../../../src/events/agents/heartbeats.ts';
 import { catalogue, type NewEvent } from '../../../../src/events/event.ts';
-import { commandCheckFails } from '../../../../src/events/heartbeats.ts';
 import { type DeadlineKind, deadlineKinds } from '../../../../src/projections/deadlines.ts';
 import { advanceOnce } from '../../../../src/projections/evolve.ts';
 import { describeDeadline, describeEvent } from '../../../../src/projections/explain/events.ts';

@@ -1,8 +1,8 @@
 /** The agent of a server in explanations: overruled claims, and the check that decides beside a missing heartbeat. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { createGeography } from '../../../../src/dns/geography/geography.ts';
 import type { NewEvent } from '../../../../src/events/event.ts';
-import { createGeography } from '../../../../src/geography/geography.ts';
 import { explainService, explanationSchema } from '../../../../src/history/explanation.ts';
 import * as given from '../../../support/given.ts';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { changedAnswerText } from '../../../../src/cli/terminal/answer-text.ts';
-import { answerOf, type ServiceAnswer } from '../../../../src/projections/answers.ts';
+import { answerOf, type ServiceAnswer } from '../../../../src/projections/answers/answers.ts';
 import { advanceOnce, evolve } from '../../../../src/projections/evolve.ts';
 import {
   emptyTimeline,

@@ -1,8 +1,9 @@
 /** The effects of the loss of each region. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { runSteps } from '../../../../src/base/steps.ts';
 import type { Event, NewEvent } from '../../../../src/events/event.ts';
-import { answerOf } from '../../../../src/projections/answers.ts';
+import { answerOf } from '../../../../src/projections/answers/answers.ts';
 import { advance, evolve } from '../../../../src/projections/evolve.ts';
 import type { Demand } from '../../../../src/projections/readiness/demand.ts';
 import { flowsOf } from '../../../../src/projections/readiness/flows.ts';
@@ -10,7 +11,6 @@ import { type ReadinessOptions, type RegionLoss, readinessOf } from '../../../..
 import { cachedLosses, serviceLossesOf } from '../../../../src/projections/readiness/service-losses.ts';
 import { worsening } from '../../../../src/projections/readiness/worsening.ts';
 import type { State } from '../../../../src/projections/state.ts';
-import { runSteps } from '../../../../src/projections/steps.ts';
 import { a, a6, app, applied, at, b, b6, c, checked, configured, failing, joined, overridden, stateOf } from '../../../support/given.ts';
 import { addresses, demandOf, type FleetWords, fleet, healthyFleet, local, usualDemand } from '../../../support/readiness.ts';
 import { regionDrained, regionUndrained, shifted } from '../../../support/traffic-moves.ts';

@@ -1,11 +1,11 @@
 /** Servers with `answer: cname` and `fallback_cname`: from the configuration to the answers. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { cnameProblems } from '../../../../src/commands/configuration/cnames.ts';
+import { cnameProblems } from '../../../../src/commands/settings/cnames.ts';
 import { problemsOf } from '../../../../src/history/service-problems.ts';
-import { answerOf, type ServiceAnswer } from '../../../../src/projections/answers.ts';
-import { answerForRegion } from '../../../../src/projections/client-answers.ts';
-import { activeConfigurationOf, servicesChanged } from '../../../../src/projections/configuration.ts';
+import { answerOf, type ServiceAnswer } from '../../../../src/projections/answers/answers.ts';
+import { answerForRegion } from '../../../../src/projections/answers/client-answers.ts';
+import { activeConfigurationOf, servicesChanged } from '../../../../src/projections/configuration/configuration.ts';
 import { type AnswerSet, contentsOf } from '../../../../src/projections/routing/answer-variants.ts';
 import { variantForClient } from '../../../../src/projections/routing/sticky.ts';
 import { a, a6, app, applied, at, b, b6, c, configurationOf, overridden, registered, stateOf, unchecked } from '../../../support/given.ts';

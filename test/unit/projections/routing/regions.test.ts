@@ -1,7 +1,7 @@
 /** The stages that select regions, one row for each row of their tables. Expected: the percent of the clients of each address. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { answerForRegion } from '../../../../src/projections/client-answers.ts';
+import { answerForRegion } from '../../../../src/projections/answers/client-answers.ts';
 import { variantForClient } from '../../../../src/projections/routing/sticky.ts';
 import { routed, sharesOf } from '../../../support/routing.ts';
 

@@ -1,8 +1,8 @@
 /** Selection by client network: stable, in proportion to weights, and with few changes when servers come and go. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { addressBits } from '../../../../src/base/network-bits.ts';
 import { clientNumberOf } from '../../../../src/dns/authority/client-address.ts';
-import { addressBits } from '../../../../src/projections/network-bits.ts';
 import { stickyAnswerSet, variantForClient } from '../../../../src/projections/routing/sticky.ts';
 
 const candidates = (...weights: number[]) => weights.map((weight, index) => ({ address: `192.0.2.${index + 1}`, weight }));

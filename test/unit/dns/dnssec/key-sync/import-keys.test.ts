@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { offersOf } from '../../../../../src/dns/dnssec/key-sync/import-keys.ts';
 import type { ListedKey } from '../../../../../src/dns/dnssec/key-sync/protocol.ts';
-import type { KeyStage } from '../../../../../src/events/keys.ts';
-import type { ZoneKey } from '../../../../../src/projections/key-rotation.ts';
+import type { KeyStage } from '../../../../../src/events/keys/keys.ts';
+import type { ZoneKey } from '../../../../../src/projections/keys/key-rotation.ts';
 import { app, publicKeyOf } from '../../../../support/given.ts';
 
 const listed = (keyTag: number, stage: KeyStage): ListedKey => ({

@@ -1,0 +1,66 @@
+/** A moment as a query parameter: a time, a duration before now, or a position. */
+import { z } from 'zod';
+import { formatTime } from '../base/format-time.ts';
+import { timeOf } from '../history/moments/find-position.ts';
+import { isReversed, type Moment, reversedPeriod } from '../history/moments/moment.ts';
+import { type Edge, fixedMoment, parseMoment, parseTime, restorePlus } from '../history/moments/parse-moment.ts';
+import { ApiError } from './http/errors.ts';
+import type { RouteContext } from './route-context.ts';
+
+export const momentText = z
+  .string()
+  .overwrite(restorePlus)
+  .superRefine((text, context) => {
+    const moment = fixedMoment(text);
+    if (moment !== undefined && 'problem' in moment) context.addIssue({ code: 'custom', message: moment.problem });
+  });
+
+export interface PeriodOptions {
+  readonly from?: string | undefined;
+  readonly to?: string | undefined;
+  /** The length of a period without `from`, which begins with the log at the earliest. */
+  readonly length: number;
+}
+
+/** Reads the first and last moment of a period; by default it ends now. Rejects a period that ends before it begins. */
+export async function readPeriod(
+  { from, to = 'now', length }: PeriodOptions,
+  context: Pick<RouteContext, 'clock' | 'log'>,
+): Promise<readonly [Moment, Moment]> {
+  const last = readMoment(to, context, 'end');
+  if (from !== undefined) return inOrder(readMoment(from, context), last);
+  const end = await timeOf(context.log, last);
+  return [{ at: Math.max(end - length, Math.min(end, context.log.oldest.at)) }, last];
+}
+
+/** Rejects a period that ends before it begins: an empty answer would look as if nothing had happened. */
+export function inOrder(from: Moment, to: Moment): readonly [Moment, Moment] {
+  if (isReversed(from, to)) throw new ApiError('request-invalid', reversedPeriod.message(from, to), reversedPeriod.remedy);
+  return [from, to];
+}
+
+/** Rejects a moment after the newest one: nothing is known about it. */
+export function readMoment(text: string, { clock, log }: Pick<RouteContext, 'clock' | 'log'>, edge?: Edge): Moment {
+  const now = clock.now();
+  const last = log.synced.position;
+  const moment = parseMoment(text, { at: now, position: last }, edge);
+  if ('problem' in moment) throw invalidMoment(text, moment.problem);
+  if ('at' in moment ? moment.at <= now : moment.position <= last) return moment;
+  const newest = 'at' in moment ? `it is ${formatTime(now)}` : `the last position is ${last}`;
+  throw new ApiError(
+    'request-invalid',
+    `${text} is in the future: ${newest}`,
+    'request an earlier moment, or omit it for the current state',
+  );
+}
+
+/** For routes that select by time only. It may be in the future. */
+export function readTime(text: string, { clock }: Pick<RouteContext, 'clock'>, edge?: Edge): number {
+  const time = parseTime(text, clock.now(), edge);
+  if ('problem' in time) throw invalidMoment(text, time.problem);
+  return time.at;
+}
+
+function invalidMoment(text: string, problem: string): ApiError {
+  return new ApiError('request-invalid', `cannot read the moment ${text}: ${problem}`, 'correct the moment');
+}

@@ -1,0 +1,80 @@
+/** The OpenAPI 3.1 document, generated from the schemas that validate requests and responses. */
+import { z } from 'zod';
+import { errorBody } from './http/errors.ts';
+import type { Api } from './http/server.ts';
+import { noQuery, routeSchema, viewerAccess } from './http/shapes.ts';
+import type { Route, RouteContext, RouteSchemas } from './route-context.ts';
+
+type JsonSchema = z.core.JSONSchema.BaseSchema;
+
+/** Must be registered before the routes, which it collects. HEAD routes are omitted. */
+export function collectRoutes(api: Api): readonly Route[] {
+  const routes: Route[] = [];
+  api.addHook('onRoute', ({ method, url, config, schema = {} }) => {
+    const path = url.replace(/:(\w+)/g, '{$1}');
+    for (const one of [method].flat()) {
+      if (one !== 'HEAD') routes.push({ method: one, path, access: config?.access, schema: schema as RouteSchemas });
+    }
+  });
+  return routes;
+}
+
+export function openapiRoutes(api: Api, { routes, version }: RouteContext): void {
+  let document: Record<string, unknown> | undefined;
+  const schema = routeSchema('Get the OpenAPI document', noQuery, z.looseObject({ openapi: z.string() }));
+  api.get('/openapi.json', { config: viewerAccess, schema }, () => (document ??= openapiDocument(routes, version)) as { openapi: string });
+}
+
+function openapiDocument(routes: readonly Route[], version: string): Record<string, unknown> {
+  const paths: Record<string, Record<string, unknown>> = {};
+  for (const route of routes) {
+    const operations = (paths[route.path] ??= {});
+    operations[route.method.toLowerCase()] = operationOf(route);
+  }
+  return {
+    openapi: '3.1.1',
+    info: { title: 'opengslb', version, license: { name: 'Apache-2.0', identifier: 'Apache-2.0' } },
+    paths,
+    components: {
+      schemas: { Error: jsonSchemaOf(errorBody, 'output') },
+      securitySchemes: { token: { type: 'http', scheme: 'bearer', description: 'Token from `api.tokens`.' } },
+    },
+  };
+}
+
+function operationOf({ access = 'admin', schema }: Route): Record<string, unknown> {
+  const { summary, params, querystring, headers, body, response = {} } = schema;
+  return {
+    summary,
+    ...(access === 'open' ? { security: [] } : { description: `Role: ${access}.`, security: [{ token: [] }, {}], 'x-role': access }),
+    parameters: [...parametersIn('path', params), ...parametersIn('query', querystring), ...parametersIn('header', headers)],
+    ...(body !== undefined && { requestBody: { required: true, content: json(jsonSchemaOf(body, 'input')) } }),
+    responses: Object.fromEntries(Object.entries(response).map(([status, shape]) => [status.toUpperCase(), answerOf(shape)])),
+  };
+}
+
+function parametersIn(location: 'path' | 'query' | 'header', shape: z.ZodType | undefined): Record<string, unknown>[] {
+  if (shape === undefined) return [];
+  const { properties = {}, required = [] } = jsonSchemaOf(shape, 'input');
+  return Object.entries(properties).map(([name, property]) => {
+    const { description, ...schema } = property as JsonSchema;
+    return { name, in: location, required: required.includes(name), ...(description !== undefined && { description }), schema };
+  });
+}
+
+function answerOf(shape: z.ZodType): Record<string, unknown> {
+  const described = shape.description ?? 'Successful response.';
+  if (shape instanceof z.ZodUndefined) return { description: described };
+  const schema = shape === (errorBody as z.ZodType) ? { $ref: '#/components/schemas/Error' } : jsonSchemaOf(shape, 'output');
+  return { description: described, content: json(schema) };
+}
+
+function json(schema: unknown): Record<string, unknown> {
+  return { 'application/json': { schema } };
+}
+
+/** Input: as sent, before normalization. Output: as returned. */
+function jsonSchemaOf(shape: z.ZodType, io: 'input' | 'output'): JsonSchema {
+  const { $schema: _dialect, ...schema } = z.toJSONSchema(shape, { io, unrepresentable: 'any' });
+  return schema as JsonSchema;
+}

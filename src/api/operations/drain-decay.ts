@@ -1,0 +1,27 @@
+/** The response of `GET /drain-decay`. */
+import { z } from 'zod';
+import { timestamp } from '../../history/answer-shapes.ts';
+
+const leftAfter = (percent: number) =>
+  z.int().nullable().describe(`Until ${percent} % of the clients had left; null: never reached, or too few connections to tell.`);
+
+export const drainDecayAnswer = z.strictObject({
+  services: z
+    .array(
+      z.strictObject({
+        service: z.string(),
+        ttl: z.int(),
+        drains: z.int().describe('The last measured drains. Each figure is the longest of them.'),
+        p50_seconds: leftAfter(50),
+        p95_seconds: leftAfter(95),
+        p99_seconds: leftAfter(99),
+        not_reached_in_seconds: z.int().nullable().describe('If a figure was never reached: for how long that drain was measured.'),
+        last_at: timestamp,
+      }),
+    )
+    .describe('Those with a measured drain.'),
+  generated_at: timestamp,
+});
+
+export type DrainDecayAnswer = z.output<typeof drainDecayAnswer>;
+export type ShownDecay = DrainDecayAnswer['services'][number];

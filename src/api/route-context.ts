@@ -1,0 +1,109 @@
+/** What every route may use. The routes of a feature receive its parts as further arguments. */
+
+import type { Socket } from 'node:net';
+import type { z } from 'zod';
+import type { OldRelease } from '../base/compatibility/mode.ts';
+import type { Exchange } from '../cluster/peers/exchange.ts';
+import type { Origin } from '../commands/command.ts';
+import type { Geography } from '../dns/geography/geography.ts';
+import type { NameResolver } from '../dns/resolution/name-resolver.ts';
+import type { Engine } from '../engine/engine.ts';
+import type { EventLog } from '../engine/log/log.ts';
+import type { LiveAvailability } from '../history/availability/live-availability.ts';
+import type { HistoryQueries } from '../history/history-queries.ts';
+import type { PastStateOptions } from '../history/past-state.ts';
+import type { Rankings } from '../history/rankings.ts';
+import type { Agents } from '../inputs/agents/agents.ts';
+import type { Reload } from '../inputs/configuration/reload.ts';
+import type { Clock } from '../platform/clock.ts';
+import type { Logger } from '../platform/logger.ts';
+import type { Causes } from '../projections/causes/causes.ts';
+import type { QueryMix } from '../projections/clients/query-mix.ts';
+import type { Access, AccessSettings, Identity } from './http/authentication.ts';
+import type { Api } from './http/server.ts';
+import type { RecentChanges } from './stream/changes.ts';
+import type { LogScans } from './stream/log-scans.ts';
+
+/** Whether the node is ready. */
+export interface Readiness {
+  /** The DNS server responds. */
+  readonly dns: boolean;
+  /** DNS answers depend on current results of health checks. */
+  readonly health: boolean;
+}
+
+/** How changes reach the other overwatches. */
+export interface Sharing extends Pick<Exchange, 'confirm'>, Partial<Pick<Exchange, 'isPublished'>> {
+  readonly origin: Origin;
+  /** Resolves when the node has merged what it missed, soon after its start. A change before that could lose to an older one. */
+  readonly caughtUp: Promise<void>;
+}
+
+export interface RouteContext {
+  readonly engine: Engine;
+  /** Undefined: changes stay on this node. */
+  readonly sharing?: Sharing | undefined;
+  /** Read-only. */
+  readonly log: EventLog;
+  /** Limits reads of the log. */
+  readonly scans: LogScans;
+  readonly logger: Logger;
+  /** The active settings of who may use the API. */
+  readonly access: () => AccessSettings;
+  /** All routes, once registration is complete. */
+  readonly routes: readonly Route[];
+  readonly clock: Clock;
+  readonly mode: 'overwatch' | 'monitor';
+  readonly reload: Reload;
+  /** The version of this program. */
+  readonly version: string;
+  /** Undefined: the compatibility mode is off. */
+  readonly compatibility: OldRelease | undefined;
+  readonly readiness: () => Readiness;
+  /** The changes of the most recent events; undefined if the node does not derive them. */
+  readonly recentChanges: RecentChanges | undefined;
+  /** The timestamp of a response, RFC 3339. */
+  readonly generatedAt: () => string;
+}
+
+/** For the routes about the whole state of an overwatch, and its past. */
+export interface OverwatchContext extends RouteContext {
+  /** Finds the nearest snapshot, for states of the past; undefined: there are none. */
+  readonly restore: PastStateOptions['restore'] | undefined;
+  /** Answers a question about the past. It ends with the connection, and counts as a read of the log. */
+  readonly history: <T>(identity: Identity, socket: Socket, ask: (past: HistoryQueries) => Promise<T>) => Promise<T>;
+  /** The key of the digests that replace secrets in the configuration. */
+  readonly redactionKey: Uint8Array;
+  /** The regions of clients. */
+  readonly geography: Geography;
+  readonly dnsNames: Pick<NameResolver, 'problems'>;
+  /** Undefined: gossip is off. */
+  readonly gossip: Agents['gossip'] | undefined;
+  /** Of the current state, compared with what peers reach. */
+  readonly causes: () => Promise<Causes>;
+  /** Of the current state. */
+  readonly rankings: Rankings;
+  readonly availability: Pick<LiveAvailability, 'recordsSince'>;
+  /** The DNS queries of the last minutes. */
+  readonly recentQueries: () => QueryMix;
+}
+
+/** Registers routes below `/api/v1`. */
+export type Routes = (api: Api, context: RouteContext) => void;
+
+export interface Route {
+  readonly method: string;
+  /** With `{name}` for variable parts of the path. */
+  readonly path: string;
+  readonly access: Access | undefined;
+  readonly schema: RouteSchemas;
+}
+
+export interface RouteSchemas {
+  readonly summary?: string;
+  readonly params?: z.ZodType;
+  readonly querystring?: z.ZodType;
+  readonly headers?: z.ZodType;
+  readonly body?: z.ZodType;
+  readonly response?: Readonly<Record<string, z.ZodType>>;
+}

@@ -1,0 +1,51 @@
+/** `opengslb acme`: the TXT records of ACME challenges, for the hooks of clients without dynamic updates. */
+import type { Command } from 'commander';
+import { z } from 'zod';
+import { applyToNodes, type ChangeFlags, serviceName } from '../../terminal/change.ts';
+import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
+import { requestOne } from '../../terminal/node-selection.ts';
+import { columns, plain } from '../../terminal/table.ts';
+
+const listShape = z.looseObject({
+  challenges: z.array(z.looseObject({ name: z.string(), holder: z.string(), value: z.string(), expires_at: z.string() })),
+});
+const changedShape = z.looseObject({ repeated: z.boolean() });
+
+const addExample = 'opengslb acme add -- _acme-challenge.example.com gfj9Xq-Rg85nM';
+
+export function acmeCommand(): Command {
+  const add = changeCommand('add', 'Add a challenge value for an hour', addExample)
+    .argument('<value>', 'text of the TXT record; it can begin with -, so write -- before the name')
+    .action((name: string, value: string, flags: ChangeFlags) => change(name, { method: 'POST', body: { value } }, flags));
+  const remove = changeCommand('remove', 'Remove challenge values', 'opengslb acme remove _acme-challenge.example.com')
+    .argument('[value]', 'text of the TXT record (default: all of this token)')
+    .action((name: string, value: string | undefined, flags: ChangeFlags) => change(name, { method: 'DELETE', query: { value } }, flags));
+  return commandWith('acme', 'Manage ACME challenges (DNS-01)', 'opengslb acme list', addExample)
+    .addCommand(withNodeFlags(commandWith('list', 'List challenges', 'opengslb acme list')).action(list))
+    .addCommand(add)
+    .addCommand(remove);
+}
+
+async function list(flags: NodeFlags): Promise<void> {
+  const { challenges } = await requestOne(flags, (client) => client.request({ path: '/acme/challenges', shape: listShape }));
+  if (flags.json) return printJson({ challenges });
+  const rows = challenges.map(({ name, holder, value, expires_at }) => [name, holder, value, expires_at].map(plain));
+  process.stdout.write(`${rows.length === 0 ? 'no challenges' : columns(['name', 'holder', 'value', 'expires'], rows)}\n`);
+}
+
+function changeCommand(name: string, description: string, example: string): Command {
+  return withNodeFlags(commandWith(name, description, example)).argument('<name>', 'such as _acme-challenge.example.com', serviceName);
+}
+
+type ChangeRequest =
+  | { readonly method: 'POST'; readonly body: { readonly value: string } }
+  | { readonly method: 'DELETE'; readonly query: { readonly value: string | undefined } };
+
+function change(name: string, request: ChangeRequest, flags: ChangeFlags): Promise<void> {
+  return applyToNodes(flags, {
+    apply: async (client, key) => {
+      await client.request({ ...request, path: `/acme/challenges/${encodeURIComponent(name)}`, key, shape: changedShape });
+      return request.method === 'POST' ? 'added' : 'removed';
+    },
+  });
+}

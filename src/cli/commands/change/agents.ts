@@ -1,0 +1,238 @@
+/** `opengslb agents`: lists agents with their status, and cordons or revokes an agent on every node. */
+import type { Command } from 'commander';
+import { endpointText } from '../../../projections/servers/endpoint.ts';
+import {
+  type AgentChange,
+  agentOf,
+  agentsOf,
+  changeAgent,
+  type OneAgent,
+  replaceAgentToken,
+  type ShownAgent,
+  type ShownRejectedAgent,
+  tryChangeAgent,
+  tryReplaceAgentToken,
+} from '../../client/agents.ts';
+import type { NodeClient } from '../../client/client.ts';
+import { requestEach } from '../../client/many-nodes.ts';
+import { withPeers } from '../../client/peers.ts';
+import type { DrainedServer } from '../../drains/drained-servers.ts';
+import { applyToNodes, type ChangeFlags, serviceName, withChangeFlags, withDryRunFlags, withWaitFlag } from '../../terminal/change.ts';
+import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
+import { drainOfServers } from '../../terminal/follow-move.ts';
+import { withIdleFlags } from '../../terminal/idle-wait.ts';
+import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
+import { nodesOf, requestOne } from '../../terminal/node-selection.ts';
+import { ago, columns, momentOf, plain, seconds, style } from '../../terminal/table.ts';
+
+interface AgentChangeFlags extends ChangeFlags {
+  readonly reason: string;
+}
+
+export function agentsCommand(): Command {
+  return commandWith('agents', 'Manage agents', 'opengslb agents list')
+    .addCommand(listCommand())
+    .addCommand(showCommand())
+    .addCommand(withIdleFlags(withWaitFlag(changeCommand('cordon', 'cordoned', 'Drain all backends of an agent', 'new disk'))))
+    .addCommand(changeCommand('uncordon', 'uncordoned', 'End the cordon of an agent', 'disk replaced'))
+    .addCommand(changeCommand('revoke', 'revoked', 'Revoke an agent', 'host compromised'))
+    .addCommand(changeCommand('forget', 'forgotten', 'Remove a retired agent and its servers', 'host retired'))
+    .addCommand(replaceTokenCommand());
+}
+
+function listCommand(): Command {
+  const command = commandWith('list', 'List agents', 'opengslb agents list');
+  return withNodeFlags(command).action(async (flags: NodeFlags) => {
+    const { agents, rejected } = await requestOne(flags, agentsOf);
+    if (flags.json) return printJson({ agents, rejected });
+    process.stdout.write(`${[agents.length === 0 ? 'no agents' : agentRows(agents), ...rejected.map(rejectedAgentText)].join('\n')}\n`);
+  });
+}
+
+function agentRows(agents: readonly ShownAgent[]): string {
+  const rows = agents.map((agent) => [
+    plain(agent.agent_id),
+    statusCell(agent),
+    heartbeatAge(agent),
+    plain(agent.region),
+    agent.services.map(plain).join(' '),
+    backendsCell(agent),
+    plain(agent.address),
+    certificateText(agent),
+  ]);
+  return columns(['agent', 'status', 'last heartbeat', 'region', 'services', 'backends', 'address', 'certificate'], rows);
+}
+
+function rejectedAgentText({ agent_id: agent, address, reason, remedy, pinned }: ShownRejectedAgent): string {
+  const name = `${plain(agent)}${pinned ? '' : ' (unverified name)'}`;
+  return `\n${style.bad(`rejected: ${name} at ${plain(address ?? 'an unknown address')}: ${plain(reason)}`)}\n  ${plain(remedy)}`;
+}
+
+function backendsCell({ backend_count: all, rejected_backends: rejected }: ShownAgent): string {
+  const count = rejected.reduce((sum, each) => sum + each.count, 0);
+  return count === 0 ? String(all) : style.bad(`${all}, ${count} rejected`);
+}
+
+function statusCell(agent: ShownAgent): string {
+  return agent.cordon == null ? livenessText(agent) : `${livenessText(agent)}, ${style.odd('cordoned')}`;
+}
+
+function livenessText({ status }: ShownAgent): string {
+  if (status === 'healthy') return style.good(status);
+  return status === 'revoked' || status === 'stale' ? style.bad(status) : style.odd(plain(status));
+}
+
+function heartbeatAge({ heartbeat_age_seconds: age }: ShownAgent): string {
+  return age === null ? 'never' : ago(age * 1_000);
+}
+
+function certificateText({ unauthenticated, not_after: end }: ShownAgent): string {
+  if (unauthenticated) return style.odd('none (unauthenticated)');
+  return end === null ? '-' : `until ${momentOf(end).slice(0, 10)}`;
+}
+
+function showCommand(): Command {
+  const command = commandWith('show', 'Show an agent and its claims', 'opengslb agents show web-1');
+  return withNodeFlags(command)
+    .argument('<agent>', 'agent name')
+    .action(async (name: string, flags: NodeFlags) => {
+      const agent = await requestOne(flags, (client) => agentOf(client, name));
+      if (flags.json) printJson(agent);
+      else process.stdout.write(`${agentDetails(agent)}\n`);
+    });
+}
+
+function agentDetails(agent: OneAgent): string {
+  const { fingerprint, address, boot, sequence, stale_after_seconds: limit, signals, revoked_reason: revoked, position, backends } = agent;
+  const head = `${style.strong(plain(agent.agent_id))}: ${statusCell(agent)}, last heartbeat ${heartbeatAge(agent)}, address ${plain(address)}`;
+  const lines = [
+    ...(revoked === undefined ? [] : [style.bad(`revoked: ${plain(revoked)}`)]),
+    ...cordonLines(agent),
+    fingerprint === null
+      ? `certificate ${certificateText(agent)}; accepted by event #${position}`
+      : `certificate ${plain(fingerprint)}, ${certificateText(agent)}, pinned by event #${position}`,
+    ...(limit === null ? [] : [`stale after ${seconds(limit * 1_000)} without a heartbeat`]),
+    // Agents of the original do not number their messages.
+    ...(fingerprint === null ? [] : [`boot ${boot}, sequence ${sequence}`]),
+    ...(signals === null ? [] : [style.odd(plain(signals))]),
+    ...hostLines(agent),
+  ];
+  const rows = backends.map((backend) => [
+    plain(backend.service),
+    plain(endpointText(backend.address, backend.port)),
+    backend.draining !== null ? style.odd('draining') : backend.healthy ? style.good('healthy') : style.bad('unhealthy'),
+    effectiveStatus(backend),
+    String(backend.weight),
+    plain(backend.draining ?? ''),
+  ]);
+  const claims =
+    rows.length === 0 ? 'no backends' : columns(['service', 'backend', 'reported', 'effective status', 'weight', 'drain reason'], rows);
+  return [head, ...lines, '', claims, ...rejectionLines(backends)].join('\n');
+}
+
+function cordonLines({ cordon }: ShownAgent): readonly string[] {
+  if (cordon == null) return [];
+  return [style.odd(plain(`cordoned${cordon.by === null ? '' : ` by ${cordon.by}`} since ${momentOf(cordon.since)}: ${cordon.reason}`))];
+}
+
+function hostLines({ host }: ShownAgent): readonly string[] {
+  if (host == null) return [];
+  const { public_addresses: addresses, private_address: privateAddress, priority, capabilities, restarts } = host;
+  const parts = [
+    `public ${addresses.join(' ') || 'none'}`,
+    `private ${privateAddress ?? 'none'}`,
+    `priority ${priority}`,
+    ...(capabilities.length === 0 ? [] : [`capabilities ${capabilities.join(' ')}`]),
+  ];
+  return [
+    plain(`host: ${parts.join(', ')}`),
+    ...restarts.map(({ container, reason, at }) => style.odd(plain(`restarted ${container} at ${momentOf(at)}: ${reason}`))),
+  ];
+}
+
+type Backend = OneAgent['backends'][number];
+
+function effectiveStatus({ accepted, effective_status: status, rejected }: Backend): string {
+  if (accepted) return plain(status ?? '-');
+  return rejected == null ? style.odd('not owned') : style.bad(`rejected: ${plain(rejected)}`);
+}
+
+/** One line per rejection reason, with its remedy. */
+function rejectionLines(backends: readonly Backend[]): readonly string[] {
+  const remedies = new Map(backends.flatMap(({ rejected, remedy }) => (rejected == null ? [] : [[rejected, remedy ?? ''] as const])));
+  return [...remedies].map(([reason, remedy]) => `\n${style.bad(`rejected: ${plain(reason)}`)}\n  ${plain(remedy)}`);
+}
+
+function changeCommand(verb: AgentChange['verb'], done: string, description: string, exampleReason: string): Command {
+  return withChangeFlags(commandWith(verb, description, `opengslb agents ${verb} web-1 --reason "${exampleReason}"`))
+    .argument('<agent>', 'agent name')
+    .requiredOption('--reason <text>', 'reason, stored in the log')
+    .action(async (agent: string, flags: AgentChangeFlags) => {
+      const { reason, force = false } = flags;
+      const change = { verb, agent, reason };
+      const drain = async (overwatches: readonly NodeClient[]) =>
+        drainOfServers(await cordonedServers(overwatches, agent, { isComplete: true }), `opengslb agents uncordon ${agent} --reason TEXT`);
+      const clients = await nodesOf(flags);
+      await applyToNodes(flags, {
+        clients,
+        apply: async (client, key) => {
+          await changeAgent(client, change, { key, force });
+          return done;
+        },
+        preview: (client) => tryChangeAgent(client, change, force),
+        follow: verb === 'cordon' ? drain : undefined,
+      });
+      if (verb === 'cordon' && !flags.wait && !flags.dryRun) await cordonedServers(await withPeers(clients), agent, { isComplete: false });
+    });
+}
+
+/**
+ * The servers that the cordon of an agent drains, on all nodes. It has no effect where a claim is rejected: that is a warning, or a failure
+ * if the server is in DNS there for another reason. `isComplete`: every node must respond.
+ */
+async function cordonedServers(
+  clients: readonly NodeClient[],
+  agent: string,
+  { isComplete }: { readonly isComplete: boolean },
+): Promise<readonly DrainedServer[]> {
+  const servers = new Map<string, DrainedServer>();
+  const notDrained: string[] = [];
+  for (const outcome of await requestEach(clients, (client) => agentOf(client, agent))) {
+    // The agent need not have enrolled at every peer.
+    if (!outcome.ok && isComplete && outcome.error.reason !== 'unknown-agent') throw outcome.error;
+    for (const { service, address, port, accepted, rejected, effective_status: status } of outcome.ok ? outcome.value.backends : []) {
+      if (accepted) servers.set(`${service} ${address} ${port}`, { service, address, port });
+      if (rejected == null || status === 'draining') continue;
+      const text = `${service} at ${endpointText(address, port)} on ${outcome.endpoint} (${rejected})`;
+      if (status === null) warn(`the cordon has no effect on ${text}: the claim is rejected, and the server is not in DNS`);
+      else notDrained.push(text);
+    }
+  }
+  if (notDrained.length === 0) return [...servers.values()];
+  throw new CommandFailure(
+    `agent ${agent} is cordoned, but its claims are rejected, so these servers do not drain: ${notDrained.join(', ')}`,
+    exitCodes.failed,
+    `drain them with "opengslb drain SERVICE SERVER"; "opengslb agents show ${agent}" explains the rejection`,
+  );
+}
+
+function replaceTokenCommand(): Command {
+  const example = 'opengslb agents replace-token app.example.com --reason "peer removed"';
+  return withDryRunFlags(commandWith('replace-token', 'Replace the agent token of a service', example))
+    .argument('<service>', 'service name', serviceName)
+    .requiredOption('--reason <text>', 'reason, stored in the log')
+    .action((service: string, flags: AgentChangeFlags) => {
+      const enrolled = new Set<string>();
+      return applyToNodes(flags, {
+        async apply(client, key) {
+          for (const agent of (await replaceAgentToken(client, service, flags.reason, key)).agents) enrolled.add(agent);
+          return 'replaced';
+        },
+        preview: (client) => tryReplaceAgentToken(client, service, flags.reason),
+        notes: async () =>
+          enrolled.size === 0
+            ? []
+            : [`these agents keep working, but need a new invitation before you add an overwatch: ${[...enrolled].join(', ')}`],
+      });
+    });
+}

@@ -1,0 +1,249 @@
+/**
+ * `opengslb dnssec`: shows DS records, zone keys and rotations, and controls rotations. A rotation starts on one
+ * node, because there is one successor key. Parent confirmations and cancellations go to every node of the context.
+ */
+import { randomUUID } from 'node:crypto';
+import { type Command, InvalidArgumentError } from 'commander';
+import { durationMs, durationText } from '../../../base/values/duration.ts';
+import {
+  abortRotation,
+  type ChangedZone,
+  confirmDs,
+  dnssecStatusOf,
+  dsOf,
+  removeZoneKeys,
+  rotateZone,
+  type ShownKey,
+  type ShownZone,
+  syncKeys,
+  zoneKeysOf,
+} from '../../client/dnssec.ts';
+import { applyToNodes, idempotencyKey, serviceName } from '../../terminal/change.ts';
+import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
+import { commandWith, durationFlag, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
+import { requestOne } from '../../terminal/node-selection.ts';
+import { ago, columns, minuteOf, plain, style } from '../../terminal/table.ts';
+
+interface ZoneFlags extends NodeFlags {
+  readonly zone?: string;
+}
+interface CommandFlags extends NodeFlags {
+  readonly key?: string;
+}
+interface DsSeenFlags extends CommandFlags {
+  readonly dsTtl?: string;
+  readonly tag?: number;
+}
+interface ReasonFlags extends CommandFlags {
+  readonly reason: string;
+  readonly force?: true;
+}
+
+export function dnssecCommand(): Command {
+  return commandWith('dnssec', 'Manage DNSSEC keys', 'opengslb dnssec status')
+    .addCommand(dsCommand())
+    .addCommand(keysCommand())
+    .addCommand(statusCommand())
+    .addCommand(rotateCommand())
+    .addCommand(dsSeenCommand())
+    .addCommand(abortCommand())
+    .addCommand(removeCommand())
+    .addCommand(syncCommand())
+    .addCommand(identityCommand());
+}
+
+function dsCommand(): Command {
+  const description = 'Print DS records';
+  return withZone(commandWith('ds', description, 'opengslb dnssec ds --zone example.com')).action(async (flags: ZoneFlags) => {
+    const answer = await requestOne(flags, (client) => dsOf(client, flags.zone));
+    if (flags.json) return printJson(answer);
+    printNote(answer);
+    for (const { ds_record: record } of answer.ds_records) process.stdout.write(`${plain(record)}\n`);
+  });
+}
+
+function keysCommand(): Command {
+  return withZone(commandWith('keys', 'List zone keys', 'opengslb dnssec keys')).action(async (flags: ZoneFlags) => {
+    const answer = await requestOne(flags, (client) => zoneKeysOf(client, flags.zone));
+    if (flags.json) return printJson(answer);
+    printNote(answer);
+    process.stdout.write(answer.keys.length === 0 ? 'no keys\n' : `${keyRows(answer.keys)}\n`);
+  });
+}
+
+function statusCommand(): Command {
+  const description = 'Show key rotation status';
+  return withNodeFlags(commandWith('status', description, 'opengslb dnssec status')).action(async (flags: NodeFlags) => {
+    const answer = await requestOne(flags, dnssecStatusOf);
+    if (flags.json) return printJson(answer);
+    printNote(answer);
+    process.stdout.write(answer.zones.length === 0 ? 'no signed zones\n' : `${zoneRows(answer.zones)}\n`);
+  });
+}
+
+function rotateCommand(): Command {
+  const description = 'Start a key rotation';
+  return withKey(commandWith('rotate', description, 'opengslb dnssec rotate example.com'))
+    .argument('<zone>', 'zone name', serviceName)
+    .action(async (zone: string, flags: CommandFlags) => {
+      const key = flags.key ?? randomUUID();
+      const changed = await requestOne(flags, (client) => rotateZone(client, zone, key));
+      if (flags.json) printJson(changed);
+      else process.stdout.write(`${keyRows(changed.keys)}\n${plain(nextStepText(changed))}\n${style.dim(`idempotency key ${key}`)}\n`);
+    });
+}
+
+function dsSeenCommand(): Command {
+  const description = 'Confirm the DS at the parent';
+  return withKey(commandWith('ds-seen', description, 'opengslb dnssec ds-seen example.com --ds-ttl 1d'))
+    .argument('<zone>', 'zone name', serviceName)
+    .option('--ds-ttl <duration>', 'TTL of the DS records at the parent; default: 1d', durationFlag)
+    .option('--tag <key tag>', 'tag of the new key; default: the announced one', keyTag)
+    .action((zone: string, flags: DsSeenFlags) => {
+      const { dsTtl, tag } = flags;
+      const body = {
+        zone,
+        ...(tag !== undefined && { key_tag: tag }),
+        ...(dsTtl !== undefined && { ds_ttl_seconds: Math.ceil(durationMs(dsTtl) / 1_000) }),
+      };
+      return applyToNodes(flags, { apply: async (client, key) => nextStepText(await confirmDs(client, body, key)) });
+    });
+}
+
+function abortCommand(): Command {
+  const description = 'Abort a key rotation';
+  return withReason(commandWith('abort', description, 'opengslb dnssec abort example.com --reason "wrong zone"'))
+    .option('--force', 'abort after the announcement (check the parent first)')
+    .action((zone: string, flags: ReasonFlags) => {
+      const { reason, force = false } = flags;
+      return applyToNodes(flags, { apply: async (client, key) => nextStepText(await abortRotation(client, { zone, reason }, key, force)) });
+    });
+}
+
+function removeCommand(): Command {
+  const description = 'Delete the keys of a zone';
+  return withReason(commandWith('remove', description, 'opengslb dnssec remove old.example --reason "sold"')).action(
+    (zone: string, flags: ReasonFlags) =>
+      applyToNodes(flags, {
+        apply: async (client, key) => {
+          await removeZoneKeys(client, { zone, reason: flags.reason }, key);
+          return 'keys deleted';
+        },
+      }),
+  );
+}
+
+function syncCommand(): Command {
+  const description = 'Fetch keys from peers now';
+  return withNodeFlags(commandWith('sync', description, 'opengslb dnssec sync')).action(async (flags: NodeFlags) => {
+    const answer = await requestOne(flags, syncKeys);
+    if (flags.json) printJson(answer);
+    else process.stdout.write(`${plain(answer.message)}\n`);
+  });
+}
+
+function identityCommand(): Command {
+  const description = 'Print the certificate fingerprint';
+  return withNodeFlags(commandWith('identity', description, 'opengslb dnssec identity --config /etc/opengslb/config.yaml'))
+    .option('--config <file>', "configuration file (run as the node's user)")
+    .action(async (flags: NodeFlags & { readonly config?: string }) => {
+      const fingerprint = flags.config === undefined ? await fingerprintFrom(flags) : await fingerprintIn(flags.config);
+      if (flags.json) printJson({ fingerprint });
+      else process.stdout.write(`${plain(fingerprint)}\n`);
+    });
+}
+
+async function fingerprintFrom(flags: NodeFlags): Promise<string> {
+  const { sync } = await requestOne(flags, dnssecStatusOf);
+  if (typeof sync?.fingerprint === 'string') return sync.fingerprint;
+  throw new CommandFailure(
+    'the node has no key sync certificate',
+    exitCodes.failed,
+    'read the fingerprint from its configuration with --config FILE',
+  );
+}
+
+async function fingerprintIn(path: string): Promise<string> {
+  // Queries to a running node need neither the configuration schema nor the certificate code.
+  const { identityOfConfiguration } = await import('../../../inputs/configuration/overwatch-fingerprint.ts');
+  return identityOfConfiguration(path, process.env);
+}
+
+function withZone(command: Command): Command {
+  return withNodeFlags(command).option('--zone <zone>', 'only this zone', serviceName);
+}
+
+function withKey(command: Command): Command {
+  const description = 'idempotency key of an earlier request';
+  return withNodeFlags(command).option('--key <key>', description, idempotencyKey);
+}
+
+function withReason(command: Command): Command {
+  return withKey(command).argument('<zone>', 'zone name', serviceName).requiredOption('--reason <text>', 'reason, stored in the log');
+}
+
+function keyTag(text: string): number {
+  if (/^\d{1,5}$/.test(text) && Number(text) <= 65_535) return Number(text);
+  throw new InvalidArgumentError('Expected a key tag: a number up to 65535.');
+}
+
+function printNote({ message }: { readonly message?: string | undefined }): void {
+  if (message !== undefined) warn(message);
+}
+
+function keyRows(keys: readonly ShownKey[]): string {
+  const rows = keys.map((key) => [
+    plain(key.zone),
+    String(key.key_tag),
+    algorithmNames[key.algorithm] ?? String(key.algorithm),
+    stageCell(key),
+    key.until === null ? '-' : minuteOf(key.until),
+    ago(key.age_seconds * 1_000),
+    plain(key.node_id),
+    key.can_sign ? 'present' : style.bad('missing'),
+  ]);
+  return columns(['zone', 'key', 'algorithm', 'stage', 'until', 'created', 'created by', 'private key'], rows);
+}
+
+const algorithmNames: Readonly<Record<number, string>> = { 13: 'P-256', 14: 'P-384' };
+
+function stageCell({ stage }: ShownKey): string {
+  if (stage === 'active') return style.good(stage);
+  return stage === 'retiring' ? style.dim(stage) : style.odd(plain(stage));
+}
+
+function zoneRows(zones: readonly ShownZone[]): string {
+  const rows = zones.map((zone) => [
+    plain(zone.zone),
+    zone.signing_key_tag === null ? style.bad('none') : style.good(String(zone.signing_key_tag)),
+    zone.successor === null ? '-' : style.odd(String(zone.successor)),
+    zone.dnskey_ttl_seconds === undefined ? '-' : durationText(zone.dnskey_ttl_seconds * 1_000),
+    plain(nextStepText(zone)),
+  ]);
+  return columns(['zone', 'active key', 'successor', 'DNSKEY TTL', 'next step'], rows);
+}
+
+/** Describes what a zone is waiting for. */
+function nextStepText({ next_step: step, until, parent, blocked_by: blockedBy, key_error: keyError }: ShownZone | ChangedZone): string {
+  if (typeof keyError === 'string') return keyError;
+  if (blockedBy !== null) return `waiting for a peer: ${blockedBy}`;
+  const when = until === null ? '' : ` at ${minuteOf(until)}`;
+  switch (step) {
+    case null:
+      return 'none';
+    case 'key':
+      return 'waiting for the key of a peer';
+    case 'rotate':
+      return `next rotation${when}`;
+    case 'announced':
+      return `query the parent for the new DS${when}`;
+    case 'ask-parent':
+      return parent === null ? 'waiting for the new DS at the parent' : `waiting for the parent: ${parent.message}`;
+    case 'active':
+      return `activate the new key${when}`;
+    case 'remove':
+      return `remove the old key${when}`;
+    default:
+      return step;
+  }
+}

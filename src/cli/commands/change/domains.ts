@@ -1,0 +1,164 @@
+/**
+ * `opengslb domains` and `opengslb regions`: list them, and change them on every node without a new configuration file. Settings have
+ * the names of the file: `ttl=30 regions=eu,us health_check.interval=5s`.
+ */
+import type { Command } from 'commander';
+import { domainSettings, regionSettings } from '../../../events/configuration/runtime-changes.ts';
+import { settingType, typedArgument } from '../../../events/settings/setting-type.ts';
+import type { NodeClient } from '../../client/client.ts';
+import { changeItem, type ItemChange, itemOf, itemsOf, type ShownItem, type Subject, tryChangeItem } from '../../client/domains.ts';
+import { decaysIfAny, decayText } from '../../client/drain-decay.ts';
+import { drainsOf, type ShownDrain } from '../../client/traffic-moves.ts';
+import { applyToNodes, type ChangeFlags, requireReason, serviceName, withChangeFlags } from '../../terminal/change.ts';
+import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
+import { drainLines } from '../../terminal/move-rows.ts';
+import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
+import { requestOne } from '../../terminal/node-selection.ts';
+import { settingArguments } from '../../terminal/setting-arguments.ts';
+import { filledColumns, plain } from '../../terminal/table.ts';
+import { domainDecayCommand } from './domain-decay.ts';
+import { regionDrainCommand, regionUndrainCommand } from './region-drain.ts';
+
+interface SubjectWords {
+  readonly subject: Subject;
+  readonly name: (text: string) => string;
+  /** For `add` and for `set`. */
+  readonly examples: readonly [add: string, set: string];
+  /** The columns of the list. */
+  readonly columns: readonly string[];
+}
+
+const domains: SubjectWords = {
+  subject: 'domain',
+  name: serviceName,
+  examples: ['www.example.com regions=eu ttl=30', 'app.example.com routing_algorithm=weighted ttl='],
+  columns: ['routing_algorithm', 'regions', 'ttl', 'answers'],
+};
+const regions: SubjectWords = {
+  subject: 'region',
+  name: (text) => text,
+  examples: ['ap countries=JP,SG', 'eu health_check.interval=10s'],
+  columns: ['countries', 'continents', 'subdivisions', 'asns', 'allowed_regions', 'nearest', 'weight', 'capacity'],
+};
+
+export const domainsCommand = () => subjectCommand(domains).addCommand(domainDecayCommand());
+export const regionsCommand = () => subjectCommand(regions).addCommand(regionDrainCommand()).addCommand(regionUndrainCommand());
+
+function subjectCommand(words: SubjectWords): Command {
+  const { subject, examples } = words;
+  const command = `opengslb ${subject}s`;
+  const change = (action: ItemChange['action'], description: string, example: string) => changeCommand(words, action, description, example);
+  return commandWith(`${subject}s`, `Manage ${subject}s at run time`, `${command} list`, `${command} add ${examples[0]}`)
+    .addCommand(listCommand(words))
+    .addCommand(showCommand(words))
+    .addCommand(change('add', `Add a ${subject}`, examples[0]))
+    .addCommand(change('set', `Change settings of a ${subject}`, examples[1]))
+    .addCommand(change('remove', `Remove a ${subject}`, nameIn(examples[0])))
+    .addCommand(change('reset', `Reset a ${subject} to the configuration file`, nameIn(examples[1])));
+}
+
+const nameIn = (example: string) => example.slice(0, example.indexOf(' '));
+
+/** Undefined for domains. */
+const drainsFor = async (client: NodeClient, subject: Subject): Promise<readonly ShownDrain[] | undefined> =>
+  subject === 'region' ? drainsOf(client) : undefined;
+
+function listCommand({ subject, columns }: SubjectWords): Command {
+  return withNodeFlags(commandWith('list', `List ${subject}s with their source`, `opengslb ${subject}s list`)).action(
+    async (flags: NodeFlags) => {
+      const [{ items, removed, suspended }, drains] = await requestOne(flags, (client) =>
+        Promise.all([itemsOf(client, subject), drainsFor(client, subject)]),
+      );
+      if (flags.json) {
+        printJson({ [`${subject}s`]: items, removed, suspended, drains });
+        return;
+      }
+      const rows = items.map((item) => [plain(item.name), plain(item.source), ...columns.map((setting) => plain(textOf(item[setting])))]);
+      const table = rows.length === 0 ? `no ${subject}s` : filledColumns([subject, 'source', ...columns], rows);
+      const note = removed.length === 0 ? '' : `removed at run time, but in the configuration file: ${plain(removed.join(', '))}\n`;
+      const suspensions = suspended.map((change) => `change of ${plain(change.name)} suspended: ${plain(change.reason)}\n`);
+      process.stdout.write(`${[table, ...drainLines(drains ?? [])].join('\n')}\n${note}${suspensions.join('')}`);
+    },
+  );
+}
+
+function showCommand({ subject, name, examples }: SubjectWords): Command {
+  const example = `opengslb ${subject}s show ${nameIn(examples[1])}`;
+  return withNodeFlags(commandWith('show', `Show the settings of a ${subject}`, example))
+    .argument('<name>', `${subject} name`, name)
+    .action(async (wanted: string, flags: NodeFlags) => {
+      const [item, all, [decay]] = await requestOne(flags, (client) =>
+        Promise.all([
+          itemOf(client, subject, wanted),
+          drainsFor(client, subject),
+          subject === 'domain' ? decaysIfAny(client, { service: wanted }) : [],
+        ]),
+      );
+      const drains = all?.filter(({ region }) => region === item.name);
+      const notes = decay === undefined ? drainLines(drains ?? []) : [decayText(decay)];
+      if (flags.json) printJson({ [subject]: item, drains, decay });
+      else process.stdout.write(`${[filledColumns(['setting', 'value'], settingRows(item)), ...notes].join('\n')}\n`);
+    });
+}
+
+function settingRows(item: ShownItem): string[][] {
+  return Object.entries(item).map(([setting, value]) => [plain(setting), plain(textOf(value))]);
+}
+
+function textOf(value: unknown): string {
+  if (value === undefined) return '';
+  if (Array.isArray(value)) return value.join(',');
+  return typeof value === 'object' ? JSON.stringify(value) : String(value);
+}
+
+interface ItemFlags extends ChangeFlags {
+  readonly reason?: string;
+}
+
+const done: Readonly<Record<ItemChange['action'], string>> = { add: 'added', set: 'changed', remove: 'removed', reset: 'reset' };
+
+function changeCommand({ subject, name }: SubjectWords, action: ItemChange['action'], description: string, example: string): Command {
+  const command = withChangeFlags(commandWith(action, description, `opengslb ${subject}s ${action} ${example}`))
+    .argument('<name>', `${subject} name`, name)
+    .option('--reason <text>', 'reason, required with --force');
+  const apply = (wanted: string, settings: ItemChange['settings'], flags: ItemFlags) => {
+    const { force = false, reason } = flags;
+    requireReason(force, reason);
+    const options = { force, ...(reason !== undefined && { reason }) };
+    const change = { action, name: wanted, settings };
+    const warnings = new Set<string>();
+    return applyToNodes(flags, {
+      apply: async (client, key) => {
+        const changed = await changeItem(client, subject, change, { ...options, key });
+        for (const warning of changed?.warnings ?? []) warnings.add(plain(warning));
+        return changed?.repeated ? `already ${done[action]}` : done[action];
+      },
+      preview: (client) => tryChangeItem(client, subject, change, options),
+      notes: async () => [...warnings],
+    });
+  };
+  if (action === 'remove' || action === 'reset') return command.action((wanted: string, flags: ItemFlags) => apply(wanted, {}, flags));
+  return command
+    .argument('[settings...]', 'SETTING=VALUE as in the configuration file, lists with commas; without a value: the default')
+    .action((wanted: string, texts: readonly string[], flags: ItemFlags) => {
+      const settings = settingsIn(subject, texts);
+      if (action === 'add' || texts.length > 0) return apply(wanted, settings, flags);
+      throw new CommandFailure('no change given', exitCodes.usage, `add settings: opengslb ${subject}s set ${example}`);
+    });
+}
+
+/** `health_check.interval=5s` becomes `{health_check: {interval: '5s'}}`. */
+function settingsIn(subject: Subject, texts: readonly string[]): ItemChange['settings'] {
+  const settings = new Map<string, unknown>();
+  const types = settingType(subject === 'domain' ? domainSettings : regionSettings);
+  const written = settingArguments(texts, 'ttl=30');
+  for (const [name, text] of written) {
+    const [, setting, inner] = /^([a-z_]+)(?:\.([a-z_]+))?$/.exec(name) ?? [];
+    if (setting === undefined) throw new CommandFailure(`there is no setting ${plain(name)}`, exitCodes.usage, 'write a name such as ttl');
+    if (inner !== undefined && written.has(setting)) throw new CommandFailure(`${setting} is set twice`, exitCodes.usage, 'keep one');
+    // Null selects the default.
+    const value = text === '' ? null : typedArgument(text, inner === undefined ? types.below(setting) : types.below(setting).below(inner));
+    settings.set(setting, inner === undefined ? value : { ...(settings.get(setting) as object | undefined), [inner]: value });
+  }
+  return Object.fromEntries(settings);
+}

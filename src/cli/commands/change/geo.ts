@@ -1,0 +1,162 @@
+/**
+ * `opengslb geo`: shows the region of a client network, and sets or removes the mapping.
+ */
+import { type Command, InvalidArgumentError } from 'commander';
+import { canonicalAddress, canonicalNetwork } from '../../../base/values/scalars.ts';
+import { latencyText } from '../../../projections/explain/client-latency.ts';
+import {
+  geoMappingsOf,
+  latenciesOf,
+  locateClient,
+  removeGeoMapping,
+  type ShownLatency,
+  type ShownMapping,
+  setGeoMapping,
+  tryRemoveGeoMapping,
+  trySetGeoMapping,
+} from '../../client/geo-api.ts';
+import { applyToNodes, type ChangeFlags, withDryRunFlags } from '../../terminal/change.ts';
+import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
+import { requestOne } from '../../terminal/node-selection.ts';
+import { columns, momentOf, plain, style } from '../../terminal/table.ts';
+
+interface MappingFlags extends ChangeFlags {
+  readonly reason?: string;
+  readonly comment?: string;
+}
+
+export function geoCommand(): Command {
+  const example = 'opengslb geo set 10.1.0.0/16 eu --comment "offices in Lyon"';
+  return commandWith('geo', 'Manage client regions', 'opengslb geo list', example)
+    .addCommand(listCommand())
+    .addCommand(setCommand())
+    .addCommand(removeCommand())
+    .addCommand(testCommand())
+    .addCommand(latenciesCommand());
+}
+
+function listCommand(): Command {
+  const description = 'List networks and their regions';
+  return withNodeFlags(commandWith('list', description, 'opengslb geo list --json')).action(async (flags: NodeFlags) => {
+    const mappings = await requestOne(flags, geoMappingsOf);
+    if (flags.json) printJson({ mappings });
+    else process.stdout.write(mappings.length === 0 ? 'no networks\n' : `${mappingRows(mappings)}\n`);
+  });
+}
+
+function mappingRows(mappings: readonly ShownMapping[]): string {
+  const rows = mappings.map(({ cidr, region, source, comment = '' }) => [plain(cidr), plain(region), plain(source), plain(comment)]);
+  return columns(['network', 'region', 'source', 'comment'], rows);
+}
+
+function setCommand(): Command {
+  const example = 'opengslb geo set 10.1.0.0/16 eu --comment "offices in Lyon"';
+  const description = 'Map a network to a region';
+  return withDryRunFlags(commandWith('set', description, example))
+    .argument('<network>', 'network, such as 10.1.0.0/16 (longest prefix wins)', networkOf)
+    .argument('<region>', 'region name')
+    .option('--comment <text>', 'comment')
+    .option('--reason <text>', 'reason, listed with the change')
+    .action((cidr: string, region: string, flags: MappingFlags) => {
+      const mapping = { cidr, region, ...(flags.comment !== undefined && { comment: flags.comment }) };
+      return applyToNodes(flags, {
+        apply: async (client, key) => ((await setGeoMapping(client, mapping, key, flags.reason)).repeated ? 'already set' : 'set'),
+        preview: (client) => trySetGeoMapping(client, mapping),
+      });
+    });
+}
+
+function removeCommand(): Command {
+  const description = 'Remove a network mapping';
+  return withDryRunFlags(commandWith('remove', description, 'opengslb geo remove 10.1.0.0/16'))
+    .argument('<network>', 'network', networkOf)
+    .option('--reason <text>', 'reason, listed with the change')
+    .action((cidr: string, flags: MappingFlags) =>
+      applyToNodes(flags, {
+        apply: async (client, key) => {
+          await removeGeoMapping(client, cidr, key, flags.reason);
+          return 'removed';
+        },
+        preview: (client) => tryRemoveGeoMapping(client, cidr),
+      }),
+    );
+}
+
+function testCommand(): Command {
+  return withNodeFlags(commandWith('test', 'Show the region of a client', 'opengslb geo test 10.1.2.3'))
+    .argument('<address>', 'client address or network', addressOf)
+    .action(async (address: string, flags: NodeFlags) => {
+      const located = await requestOne(flags, (client) => locateClient(client, address));
+      if (flags.json) printJson(located);
+      else process.stdout.write(`${regionText(located)}${detailsText(located)}${measuredText(located)}\n`);
+    });
+}
+
+function latenciesCommand(): Command {
+  const command = commandWith('latencies', 'List measured latencies of clients', 'opengslb geo latencies');
+  return withNodeFlags(command).action(async (flags: NodeFlags) => {
+    const { entries, subnet_count: networks } = await requestOne(flags, latenciesOf);
+    if (flags.json) printJson({ entries, subnet_count: networks });
+    else process.stdout.write(entries.length === 0 ? 'no measured latencies\n' : `${latencyRows(entries, networks)}\n`);
+  });
+}
+
+function latencyRows(entries: readonly ShownLatency[], networks: number): string {
+  const rows = entries.map(({ subnet, region, backend, ewma_ms: ms, sample_count: samples, last_updated: at }) => [
+    plain(subnet),
+    plain(region),
+    `${ms.toFixed(1)} ms`,
+    String(samples),
+    plain(backend),
+    momentOf(at),
+  ]);
+  const shown = new Set(entries.map(({ subnet }) => subnet)).size;
+  const more = shown < networks ? `\nthe latest ${shown} of ${networks} networks` : '';
+  return `${columns(['network', 'region', 'latency', 'samples', 'agent', 'last report'], rows)}${more}`;
+}
+
+/** Latencies take precedence for names with `learned_latency` only. */
+function measuredText({ latencies = [] }: Pick<Awaited<ReturnType<typeof locateClient>>, 'latencies'>): string {
+  if (latencies.length === 0) return '';
+  const regions = latencies.map(({ region, latency_ms: ms, samples }) => ({ region, rttUs: 1_000 * ms, samples }));
+  return `; with learned_latency ${plain(regions[0]?.region ?? '')}, by ${plain(latencyText(regions))}`;
+}
+
+function detailsText({ subdivisions = [], asn, note }: Awaited<ReturnType<typeof locateClient>>): string {
+  const places = [...subdivisions, ...(asn === undefined ? [] : [`AS ${asn}`])];
+  return plain(`${places.length === 0 ? '' : `; in ${places.join(', ')}`}${note === undefined ? '' : `; ${note}`}`);
+}
+
+function regionText({
+  ip,
+  region,
+  match_type: match,
+  matched_cidr: cidr,
+  comment,
+  country,
+  matched_continent: continent,
+  matched_place: matched,
+}: Awaited<ReturnType<typeof locateClient>>): string {
+  const place = country === undefined ? '' : `, country ${plain(country)}`;
+  if (region === null) return `${plain(ip)}: no region (no matching network${place}, no default region)`;
+  const located = `${plain(ip)}: region ${style.strong(plain(region))}`;
+  if (matched !== undefined) return `${located} (${plain(matched)})`;
+  // A node of an earlier release.
+  if (match === 'geoip')
+    return `${located} (country ${plain(country ?? '')}${continent === undefined ? '' : `, continent ${plain(continent)}`})`;
+  if (cidr === undefined) return `${located} (default region${place})`;
+  return `${located} (network ${plain(cidr)}${comment === undefined ? '' : `, ${plain(comment)}`})`;
+}
+
+function networkOf(text: string): string {
+  const network = canonicalNetwork(text);
+  if (network !== undefined) return network;
+  throw new InvalidArgumentError('Expected a network such as 10.0.0.0/8 or 2001:db8::/32.');
+}
+
+/** Of a network, the first address, as "opengslb explain --client" uses it. */
+function addressOf(text: string): string {
+  const address = canonicalAddress(text) ?? canonicalNetwork(text)?.split('/')[0];
+  if (address !== undefined) return address;
+  throw new InvalidArgumentError('Expected a client address or network, such as 192.0.2.70 or 2001:db8::/56.');
+}

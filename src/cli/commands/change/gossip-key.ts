@@ -1,0 +1,84 @@
+/**
+ * `opengslb gossip-key`: generates gossip keys and rotates those of running nodes without a restart: install a new
+ * key everywhere, use it everywhere, remove the old one everywhere. Installed keys are shown only by fingerprint.
+ */
+import { readFileSync } from 'node:fs';
+import type { Command } from 'commander';
+import { generateGossipKey } from '../../../cluster/gossip/host/gossip-keys.ts';
+import { keyErrorOf } from '../../../cluster/gossip/wire/key-ring.ts';
+import { changeGossipKey, gossipKeysOf } from '../../client/node-api.ts';
+import { type AgentFlags, keysFromAgent } from '../../terminal/agent-socket.ts';
+import { applyToNodes, type ChangeFlags } from '../../terminal/change.ts';
+import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
+import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
+import { requestOne } from '../../terminal/node-selection.ts';
+import { columns, plain, style } from '../../terminal/table.ts';
+
+type Action = 'install' | 'use' | 'remove';
+
+interface KeyFlags extends NodeFlags, AgentFlags {
+  readonly agent?: true;
+  readonly force?: true;
+  readonly json?: true;
+}
+
+export function gossipKeyCommand(): Command {
+  return commandWith('gossip-key', 'Manage gossip keys', 'opengslb gossip-key generate')
+    .addCommand(generateCommand())
+    .addCommand(listCommand())
+    .addCommand(changeCommand('install', 'Install a key for decryption'))
+    .addCommand(changeCommand('use', 'Encrypt with an installed key'))
+    .addCommand(changeCommand('remove', 'Remove a key'));
+}
+
+function generateCommand(): Command {
+  return commandWith('generate', 'Generate a gossip key', 'opengslb gossip-key generate')
+    .option('--json', 'output as JSON')
+    .action(({ json }: { readonly json?: true }) => {
+      const key = generateGossipKey();
+      if (json) printJson({ key, algorithm: 'AES-256-GCM', bits: 256 });
+      else process.stdout.write(`${key}\n`);
+    });
+}
+
+function listCommand(): Command {
+  return withKeyFlags(commandWith('list', 'List key fingerprints', 'opengslb gossip-key list')).action(async (flags: KeyFlags) => {
+    const keys = flags.agent ? await keysFromAgent(flags, { command: 'gossip-keys' }) : await requestOne(flags, gossipKeysOf);
+    show(keys, flags);
+  });
+}
+
+function changeCommand(action: Action, description: string): Command {
+  const example = `opengslb gossip-key ${action} - < new.key`;
+  const command = withKeyFlags(commandWith(action, description, example));
+  if (action !== 'install') command.option('--force', 'also if agents would be locked out');
+  return command
+    .argument('<key>', '32 bytes in base64, or - for standard input (safer)')
+    .action(async (argument: string, flags: KeyFlags) => {
+      const key = (argument === '-' ? readFileSync(0, 'utf8') : argument).trim();
+      const error = keyErrorOf(key);
+      if (error !== undefined) throw new CommandFailure(error.message, exitCodes.usage, error.remedy);
+      if (flags.agent) return show(await keysFromAgent(flags, { command: 'gossip-key', action, key }), flags);
+      return applyToNodes(flags as ChangeFlags, {
+        apply: async (client, idempotencyKey) => {
+          const { fingerprint, changed } = await changeGossipKey(client, action, key, { key: idempotencyKey, force: flags.force === true });
+          return changed ? `${done[action]}: ${fingerprint}` : `unchanged: ${fingerprint}`;
+        },
+      });
+    });
+}
+
+const done = { install: 'installed', use: 'now encrypts', remove: 'removed' } as const;
+
+function withKeyFlags(command: Command): Command {
+  return withNodeFlags(command)
+    .option('--agent', 'agent of this host instead of overwatches')
+    .option('--config <file>', 'agent configuration file, with --agent')
+    .option('--socket <path>', 'agent control socket, with --agent');
+}
+
+function show(keys: readonly { readonly fingerprint: string; readonly primary: boolean }[], { json }: KeyFlags): void {
+  const rows = keys.map(({ fingerprint, primary }) => [plain(fingerprint), primary ? style.good('encrypts, decrypts') : 'decrypts']);
+  if (json) printJson({ keys });
+  else process.stdout.write(`${columns(['key', 'use'], rows)}\n`);
+}

@@ -1,0 +1,48 @@
+/**
+ * `opengslb drain on|off`: drains the backends of this host through its agent. It works without a connection to an
+ * overwatch, and lasts until it is ended, across restarts of the agent.
+ */
+import { type Command, InvalidArgumentError } from 'commander';
+import type { ClientFlags } from '../../contexts/settings.ts';
+import { type AgentFlags, sendAndShow, withAgentFlags } from '../../terminal/agent-socket.ts';
+import { serviceName, withWaitFlag } from '../../terminal/change.ts';
+import { drainOfServers, followMove } from '../../terminal/follow-move.ts';
+import { type IdleFlags, withIdleFlags } from '../../terminal/idle-wait.ts';
+import { commandWith, withClientFlags } from '../../terminal/node-flags.ts';
+import { nodesOf } from '../../terminal/node-selection.ts';
+
+interface DrainOnFlags extends AgentFlags, ClientFlags, IdleFlags {
+  readonly reason: string;
+  readonly wait?: true;
+}
+
+const ofService = 'service name; default: all services of this host';
+
+export function drainOnCommand(): Command {
+  const examples = ['opengslb drain on --reason "kernel update"', 'opengslb drain on --wait --context production'];
+  return withIdleFlags(withWaitFlag(withClientFlags(withAgentFlags(commandWith('on', 'Drain this host', ...examples)))))
+    .argument('[service]', ofService, serviceName)
+    .option('--reason <text>', 'reason, sent to every overwatch', reasonFlag, 'drained on the host')
+    .action(async (service: string | undefined, flags: DrainOnFlags) => {
+      const done = `draining ${service ?? 'all services of this host'}`;
+      const clients = flags.wait ? await nodesOf(flags) : [];
+      const { backends } = await sendAndShow(flags, { command: 'drain-on', service: service ?? null, reason: flags.reason }, done);
+      const servers = backends.filter(({ draining }) => draining !== null);
+      if (flags.wait) await followMove(clients, drainOfServers(servers, 'opengslb drain off'), flags.json === true, flags);
+    });
+}
+
+export function drainOffCommand(): Command {
+  const examples = ['opengslb drain off', 'opengslb drain off app.example.com'];
+  return withAgentFlags(commandWith('off', 'End the drain of this host', ...examples))
+    .argument('[service]', ofService, serviceName)
+    .action(async (service: string | undefined, flags: AgentFlags) => {
+      const done = `drain ended: ${service ?? 'all services of this host'}`;
+      await sendAndShow(flags, { command: 'drain-off', service: service ?? null }, done);
+    });
+}
+
+function reasonFlag(text: string): string {
+  if (text.trim() !== '') return text;
+  throw new InvalidArgumentError('Expected a text.');
+}

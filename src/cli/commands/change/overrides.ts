@@ -1,0 +1,93 @@
+/** `opengslb overrides`: lists active overrides, and sets or clears them. */
+import { Argument, type Command } from 'commander';
+import { parseTarget } from '../../../api/http/shapes.ts';
+import { overridesOf } from '../../client/node-api.ts';
+import { clearOverride, setOverride, tryClearOverride, trySetOverride } from '../../client/overrides.ts';
+import {
+  applyToNodes,
+  type ChangeFlags,
+  requireReason,
+  serverTarget,
+  serviceName,
+  withChangeFlags,
+  withLocalFlag,
+} from '../../terminal/change.ts';
+import { drainOfServers } from '../../terminal/follow-move.ts';
+import { commandWith, durationFlag, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
+import { requestOne } from '../../terminal/node-selection.ts';
+import { overrideNotes } from '../../terminal/override-notes.ts';
+import { overrideRows } from '../../terminal/override-rows.ts';
+
+export interface SetFlags extends ChangeFlags {
+  readonly reason: string;
+  readonly expiresIn?: string;
+}
+
+interface ClearFlags extends ChangeFlags {
+  readonly reason?: string;
+}
+
+export function overridesCommand(): Command {
+  const example = 'opengslb overrides set app.example.com 192.0.2.7 down --reason "disk failure"';
+  return commandWith('overrides', 'Manage overrides', 'opengslb overrides list', example)
+    .addCommand(listCommand())
+    .addCommand(setCommand())
+    .addCommand(clearCommand());
+}
+
+function listCommand(): Command {
+  return withNodeFlags(commandWith('list', 'List active overrides', 'opengslb overrides list --json')).action(async (flags: NodeFlags) => {
+    const overrides = await requestOne(flags, overridesOf);
+    if (flags.json) printJson({ overrides });
+    else process.stdout.write(overrides.length === 0 ? 'no overrides\n' : `${overrideRows(overrides)}\n`);
+  });
+}
+
+function setCommand(): Command {
+  const example = 'opengslb overrides set app.example.com 192.0.2.7 down --reason "disk failure" --expires-in 2h';
+  return withLocalFlag(withChangeFlags(commandWith('set', 'Set an override', example)))
+    .argument('<service>', 'service name', serviceName)
+    .argument('<server>', 'ADDRESS, for all of its ports, or ADDRESS:PORT', serverTarget)
+    .addArgument(new Argument('<action>', 'status to set').choices(['up', 'down', 'drain']))
+    .requiredOption('--reason <text>', 'reason, stored in the log')
+    .option('--expires-in <duration>', 'lifetime, such as 2h; default: until cleared', durationFlag)
+    .action((service: string, target: string, action: string, flags: SetFlags) => setOnEach({ service, target }, action, flags));
+}
+
+/** `drain` is this command with a fixed action. */
+export function setOnEach(target: { readonly service: string; readonly target: string }, action: string, flags: SetFlags): Promise<void> {
+  const { reason, expiresIn } = flags;
+  const request = { action, reason, ...(expiresIn !== undefined && { expiresIn }) };
+  const { service, target: server } = target;
+  const { address = server, port = null } = parseTarget(server) ?? {};
+  const endWith = `opengslb drain ${service} ${server} --end${flags.onlyThisNode ? ' --only-this-node' : ''}`;
+  return applyToNodes(flags, {
+    apply: async (client, key) => {
+      const { repeated, action: set } = await setOverride(client, target, request, { ...flags, key });
+      return repeated ? `already set: ${set}` : `set: ${set}`;
+    },
+    preview: (client) => trySetOverride(client, target, request, flags),
+    notes: overrideNotes,
+    follow: action === 'drain' ? async () => drainOfServers([{ service, address, port }], endWith) : undefined,
+  });
+}
+
+function clearCommand(): Command {
+  const example = 'opengslb overrides clear app.example.com 192.0.2.7 --reason "disk replaced"';
+  return withLocalFlag(withChangeFlags(commandWith('clear', 'Clear overrides', example)))
+    .argument('<service>', 'service name', serviceName)
+    .argument('<server>', 'ADDRESS, including all of its ports, or ADDRESS:PORT', serverTarget)
+    .option('--reason <text>', 'reason, required with --force')
+    .action((service: string, target: string, flags: ClearFlags) => {
+      const { reason, force = false } = flags;
+      requireReason(force, reason);
+      return applyToNodes(flags, {
+        apply: async (client, key) => {
+          await clearOverride(client, { service, target }, reason, { ...flags, key });
+          return 'cleared';
+        },
+        preview: (client) => tryClearOverride(client, { service, target }, reason, flags),
+        notes: overrideNotes,
+      });
+    });
+}

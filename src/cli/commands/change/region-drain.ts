@@ -1,0 +1,162 @@
+/** `opengslb regions drain` and `undrain`: move the clients of all names, or of some, out of a region and back. */
+import type { Command } from 'commander';
+import { answerText } from '../../client/answer-text.ts';
+import type { NodeClient } from '../../client/client.ts';
+import { NodeError } from '../../client/node-error.ts';
+import { counted } from '../../client/problems.ts';
+import {
+  type DrainEffect,
+  type DrainPreview,
+  drainProgressOf,
+  moveRegion,
+  type RegionMove,
+  type SomeNames,
+  tryMoveRegion,
+} from '../../client/traffic-moves.ts';
+import { applyToNodes, type ChangeFlags, requireReason, serviceName, withChangeFlags, withWaitFlag } from '../../terminal/change.ts';
+import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
+import { completionWords, drainWords, type FollowedMove, type MoveView, notComplete, notSafe } from '../../terminal/follow-move.ts';
+import { withIdleFlags } from '../../terminal/idle-wait.ts';
+import { commandWith, durationFlag } from '../../terminal/node-flags.ts';
+import { columns, plain, style } from '../../terminal/table.ts';
+
+interface MoveFlags extends ChangeFlags {
+  readonly service?: readonly string[];
+  readonly over?: string;
+  readonly reason?: string;
+  readonly expiresIn?: string;
+}
+
+/** Of each list; `--json` has more. */
+const namesShownMax = 5;
+
+export function regionDrainCommand(): Command {
+  const examples = [
+    'opengslb regions drain us --reason "power work" --dry-run',
+    'opengslb regions drain us --reason "power work" --over 10m',
+    'opengslb regions drain us --reason "migration" --service api.example.com --wait',
+  ];
+  const command = moveCommand('drain', 'Move all clients out of a region', examples);
+  return withIdleFlags(withWaitFlag(command, 'follow it until the region is safe to stop'))
+    .option('--reason <text>', 'reason, required unless --dry-run is given')
+    .option('--expires-in <duration>', 'lifetime, such as 4h; default: until undrained', durationFlag);
+}
+
+export function regionUndrainCommand(): Command {
+  const examples = ['opengslb regions undrain us --over 10m', 'opengslb regions undrain us'];
+  const command = moveCommand('undrain', 'Return clients to a drained region', examples);
+  return withWaitFlag(command, 'follow it until all clients have returned').option('--reason <text>', 'reason, required with --force');
+}
+
+function moveCommand(action: RegionMove['action'], description: string, examples: readonly string[]): Command {
+  const collect = (text: string, before: readonly string[] = []) => [...before, ...text.split(',').map(serviceName)];
+  return withChangeFlags(commandWith(action, description, ...examples))
+    .argument('<region>', 'region name')
+    .option('--service <name>', 'only this name (repeatable, or with commas); default: all', collect)
+    .option('--over <duration>', 'duration of a move in steps, such as 10m; default: at once', durationFlag)
+    .action((region: string, flags: MoveFlags) => {
+      const { service: services, over, expiresIn, force = false, reason = flags.dryRun ? 'dry run' : undefined } = flags;
+      if (action === 'drain' && reason === undefined) throw new CommandFailure('missing reason', exitCodes.usage, 'add --reason "..."');
+      requireReason(force, reason);
+      return run({ action, region, services, over, reason, expiresIn, force }, flags);
+    });
+}
+
+async function run(move: RegionMove, flags: MoveFlags): Promise<void> {
+  let rejection: NodeError | undefined;
+  let effect: DrainEffect | undefined;
+  await applyToNodes(flags, {
+    apply: async (client, key) => {
+      const moved = await moveRegion(client, move, key);
+      effect ??= moved;
+      return resultText(move, moved);
+    },
+    // A guard must not hide the names that it protects.
+    preview: (client) =>
+      tryMoveRegion(client, move).catch(async (error: unknown) => {
+        if (!flags.dryRun || !(error instanceof NodeError) || error.reason !== 'would-empty-service') throw error;
+        rejection ??= error;
+        return { ...(await tryMoveRegion(client, { ...move, force: true })), rejected: error.message };
+      }),
+    previewText: (preview) => previewText(move, preview),
+    notes: async () => (effect === undefined ? [] : obstacleTexts(move, effect)),
+    failedText: move.action === 'drain' ? notSafe : notComplete,
+    follow: async () => followed(move),
+  });
+  if (rejection !== undefined) throw rejection;
+}
+
+export function resultText({ action, region }: RegionMove, moved: Awaited<ReturnType<typeof moveRegion>>): string {
+  const { repeated, services, was_drained: drained = services, completes_in_seconds: seconds } = moved;
+  if (action === 'undrain' && drained === 0 && !repeated)
+    return `nothing was drained in ${region} for ${counted(services, 'name')}: no change`;
+  const [already, names] = repeated ? ['already ', counted(services, 'name')] : ['', counted(drained, 'name')];
+  if (seconds === 0) return `${already}${action}ed for ${names}`;
+  return `${already}${action === 'drain' ? 'draining' : 'returning'} for ${names}, complete in ${Math.ceil(seconds)} s`;
+}
+
+function namesText({ count, names }: SomeNames): string {
+  return `${names.slice(0, namesShownMax).join(', ')}${count > namesShownMax ? `, and ${count - namesShownMax} more` : ''}`;
+}
+
+/** The clients that stay in the region, lose their address family, or cannot return. */
+function obstacleTexts({ action, region }: Pick<RegionMove, 'action' | 'region'>, effect: DrainEffect): readonly string[] {
+  const { without_other_region: alone, cannot_leave: restricted, lost_families: lost, without_healthy_server: failed } = effect;
+  if (action === 'undrain')
+    return failed.count === 0 ? [] : [`no healthy server in region ${region} for ${counted(failed.count, 'name')}: ${namesText(failed)}`];
+  return [
+    ...(alone.count === 0 ? [] : [`no other region for ${counted(alone.count, 'name')}: ${namesText(alone)}`]),
+    ...restricted
+      .slice(0, namesShownMax)
+      .map((of) => `clients of ${of.client_region} may not leave (allowed_regions) for ${counted(of.count, 'name')}: ${namesText(of)}`),
+    ...(restricted.length > namesShownMax ? [`clients of ${restricted.length - namesShownMax} more regions may not leave`] : []),
+    ...lost.map((of) => {
+      const names = `${counted(of.count, 'name')}${of.independent ? ' with independent families' : ''}`;
+      return `no ${of.family === 'A' ? 'IPv4' : 'IPv6'} address is left for ${names}: ${namesText(of)}`;
+    }),
+  ];
+}
+
+export function previewText({ action, region }: RegionMove, preview: DrainPreview): string {
+  const { services, changes, changed_names: changed, completes_in_seconds: seconds, ttl_seconds: ttlSeconds } = preview;
+  const rows = changes.slice(0, namesShownMax).map(({ service, before, after }) => [plain(service), answerText(before), answerText(after)]);
+  const obstacles = obstacleTexts({ action, region }, preview).map((text) => style.bad(plain(text)));
+  return [
+    `${action} of ${plain(region)}: ${counted(services, 'name')}, ${counted(changed, 'changed answer')}`,
+    ...(obstacles.length === 0 && action === 'drain' ? [style.good('all clients can leave')] : obstacles),
+    `clients move within ${Math.ceil(seconds) + ttlSeconds} s, including a TTL of ${ttlSeconds} s`,
+    ...(rows.length === 0 ? [] : ['', columns(['name', 'answer before', 'answer after'], rows)]),
+    ...(changed > rows.length ? [`and ${changed - rows.length} more`] : []),
+  ].join('\n');
+}
+
+function followed(move: RegionMove): FollowedMove {
+  const { action, region, services = [] } = move;
+  const only = services.length === 0 ? '' : ` --service ${services.join()}`;
+  const subject = `region ${region}${services.length === 0 ? '' : ` for ${namesText({ count: services.length, names: [...services] })}`}`;
+  const words =
+    action === 'drain'
+      ? drainWords(subject, `opengslb regions undrain ${region}${only}`)
+      : completionWords('return', `${subject} has all its clients again`, `opengslb regions drain ${region}${only} --reason TEXT`);
+  return { words, viewOf: (client) => viewOf(client, move), ...(action === 'drain' && { scope: { region, services: move.services } }) };
+}
+
+export async function viewOf(client: NodeClient, move: RegionMove): Promise<MoveView> {
+  const parts = await drainProgressOf(client, move);
+  const isDrain = move.action === 'drain';
+  const [problem] = parts.flatMap((part) => {
+    const others = isDrain ? part.not_drained : part.drained;
+    if (others.count > 0) return [`region ${move.region} is ${isDrain ? 'not ' : ''}drained for ${namesText(others)}`];
+    // Unless families are independent, a name is meant to have those of the region that answers.
+    return obstacleTexts(move, { ...part, lost_families: part.lost_families.filter(({ independent }) => independent) });
+  });
+  const seconds = Math.max(...parts.map((part) => part.completes_in_seconds));
+  const moving = parts[0]?.drains.find(({ next_step: next, service }) => next && (!service || (move.services?.includes(service) ?? true)));
+  const remedy = 'show the drains with "opengslb regions list", and the servers of a name with "opengslb explain NAME"';
+  return {
+    ttlSeconds: Math.max(...parts.map((part) => part.ttl_seconds)),
+    isPublishing: parts.some((part) => part.publishing),
+    ...(problem !== undefined && { problem: { text: problem, remedy } }),
+    ...(seconds > 0 && { moving: { seconds, percent: moving?.percent ?? 0, text: `of its clients are in region ${move.region}` } }),
+  };
+}

@@ -1,0 +1,167 @@
+/**
+ * `opengslb servers`: lists the servers of services with their status, and adds, changes or removes them on every
+ * node.
+ */
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { parseTarget, type Target } from '../../../api/http/shapes.ts';
+import { endpointText } from '../../../projections/servers/endpoint.ts';
+import type { NodeClient } from '../../client/client.ts';
+import {
+  changeServer,
+  type ServerAttributes,
+  type ServerChange,
+  type ShownServer,
+  serversOf,
+  servicesOf,
+  tryChangeServer,
+} from '../../client/node-api.ts';
+import { applyToNodes, type ChangeFlags, requireReason, serviceName, withChangeFlags } from '../../terminal/change.ts';
+import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
+import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
+import { requestOne } from '../../terminal/node-selection.ts';
+import { filledColumns, plain, style } from '../../terminal/table.ts';
+
+interface ListFlags extends NodeFlags {
+  readonly service?: string;
+  readonly region?: string;
+  readonly status?: string;
+}
+
+interface ServerFlags extends ChangeFlags, ServerAttributes {
+  readonly reason?: string;
+}
+
+type Endpoint = Target & { readonly port: number };
+
+export function serversCommand(): Command {
+  const example = 'opengslb servers set app.example.com 192.0.2.7:80 --weight 20';
+  return commandWith('servers', 'Manage servers', 'opengslb servers list', example)
+    .addCommand(listCommand())
+    .addCommand(addCommand())
+    .addCommand(setCommand())
+    .addCommand(removeCommand());
+}
+
+function listCommand(): Command {
+  const examples = ['opengslb servers list', 'opengslb servers list --service app.example.com --status unhealthy'];
+  return withNodeFlags(commandWith('list', 'List servers and their status', ...examples))
+    .option('--service <name>', 'only servers of this service', serviceName)
+    .option('--region <name>', 'only servers of this region')
+    .addOption(new Option('--status <status>', 'only servers with this status').choices(Object.keys(statuses)))
+    .action(async (flags: ListFlags) => {
+      const servers = (await requestOne(flags, (client) => allServers(client, flags.service))).filter(
+        ({ region, health }) => (flags.region ?? region) === region && (flags.status ?? health.status) === health.status,
+      );
+      if (flags.json) printJson({ servers });
+      else process.stdout.write(servers.length === 0 ? 'no servers\n' : `${serverRows(servers)}\n`);
+    });
+}
+
+async function allServers(client: NodeClient, service: string | undefined): Promise<readonly ShownServer[]> {
+  const names = service === undefined ? (await servicesOf(client)).map(({ name }) => name) : [service];
+  const servers: ShownServer[] = [];
+  for (const name of names) servers.push(...(await serversOf(client, name)));
+  return servers;
+}
+
+function serverRows(servers: readonly ShownServer[]): string {
+  const rows = servers.map(({ service, address, port, dns_name: dnsName = '', region, weight, source, health }) => [
+    plain(service),
+    plain(endpointText(address, port)),
+    plain(dnsName),
+    plain(region),
+    statusCell(health.status),
+    String(weight),
+    plain(source),
+    plain(health.decided_by),
+    plain(health.reason),
+  ]);
+  return filledColumns(['service', 'server', 'DNS name', 'region', 'status', 'weight', 'source', 'decided by', 'reason'], rows);
+}
+
+/** Overwatches of a newer version may have others. */
+const statuses: Readonly<Record<string, (text: string) => string>> = {
+  healthy: style.good,
+  unhealthy: style.bad,
+  draining: style.odd,
+  stale: style.odd,
+  unknown: style.odd,
+};
+
+function statusCell(status: string): string {
+  return (statuses[status] ?? style.odd)(plain(status));
+}
+
+function addCommand(): Command {
+  const example = 'opengslb servers add app.example.com 10.0.0.9:80 --region eu --weight 50';
+  return withServerFlags(commandWith('add', 'Add a server', example))
+    .requiredOption('--region <name>', 'region of the service')
+    .option('--weight <number>', 'weight for the weighted algorithm; default: 100', weight)
+    .option('--host <name>', 'Host header and TLS server name for health checks')
+    .action((service: string, server: Endpoint, flags: ServerFlags) => {
+      return applyServerChange(
+        { kind: 'add', service, body: { address: server.address, port: server.port, ...changedFields(flags) } },
+        flags,
+      );
+    });
+}
+
+function setCommand(): Command {
+  const example = 'opengslb servers set app.example.com 192.0.2.7:80 --weight 20';
+  return withServerFlags(commandWith('set', 'Change a server', example))
+    .option('--region <name>', 'region name')
+    .option('--weight <number>', 'weight for the weighted algorithm', weight)
+    .option('--host <name>', 'Host header and TLS server name for health checks')
+    .action((service: string, server: Endpoint, flags: ServerFlags) => {
+      const body = changedFields(flags);
+      if (Object.keys(body).length === 0) {
+        throw new CommandFailure('no change given', exitCodes.usage, 'use --weight, --region or --host');
+      }
+      return applyServerChange({ kind: 'set', target: { service, target: endpointText(server.address, server.port) }, body }, flags);
+    });
+}
+
+function removeCommand(): Command {
+  const example = 'opengslb servers remove app.example.com 10.0.0.9:80';
+  const command = commandWith('remove', 'Remove a server', example);
+  return withServerFlags(command).action((service: string, server: Endpoint, flags: ServerFlags) => {
+    return applyServerChange({ kind: 'remove', target: { service, target: endpointText(server.address, server.port) } }, flags);
+  });
+}
+
+function withServerFlags(command: Command): Command {
+  return withChangeFlags(command)
+    .argument('<service>', 'service name', serviceName)
+    .argument('<server>', 'ADDRESS:PORT, with an IPv6 address in brackets', serverEndpoint)
+    .option('--reason <text>', 'reason, required with --force');
+}
+
+function changedFields({ region, weight: share, host }: ServerFlags): ServerAttributes {
+  return { ...(region !== undefined && { region }), ...(share !== undefined && { weight: share }), ...(host !== undefined && { host }) };
+}
+
+const done: Readonly<Record<ServerChange['kind'], string>> = { add: 'added', set: 'changed', remove: 'removed' };
+
+function applyServerChange(change: ServerChange, flags: ServerFlags): Promise<void> {
+  const { force = false, reason } = flags;
+  requireReason(force, reason);
+  const options = { force, ...(reason !== undefined && { reason }) };
+  return applyToNodes(flags, {
+    apply: async (client, key) => {
+      const server = await changeServer(client, change, { ...options, key });
+      return server?.repeated ? `already ${done[change.kind]}` : done[change.kind];
+    },
+    preview: (client) => tryChangeServer(client, change, options),
+  });
+}
+
+function serverEndpoint(text: string): Endpoint {
+  const { address, port } = parseTarget(text) ?? { address: '', port: null };
+  if (port !== null) return { address, port };
+  throw new InvalidArgumentError('Expected ADDRESS:PORT, with an IPv6 address in brackets.');
+}
+
+function weight(text: string): number {
+  if (/^\d{1,7}$/.test(text) && Number(text) <= 1_000_000) return Number(text);
+  throw new InvalidArgumentError('Expected a whole number from 0 to 1000000.');
+}

@@ -1,0 +1,149 @@
+/** `opengslb changes` and `opengslb undo`: who changed what, where and why; and a new change that restores the previous values. */
+
+import { type Command, InvalidArgumentError } from 'commander';
+import { entryText, reversed } from '../../../history/change-text.ts';
+import { changeOf, changesOf, type ShownChange, tryUndoChange, undoChange } from '../../client/changes.ts';
+import type { NodeClient } from '../../client/client.ts';
+import { type NodeOutcome, noneReachable, requestEach } from '../../client/many-nodes.ts';
+import { shiftsOf } from '../../client/traffic-moves.ts';
+import { applyToNodes, type ChangeFlags, requireReason, withChangeFlags } from '../../terminal/change.ts';
+import { confirmationRows } from '../../terminal/confirmations.ts';
+import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
+import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
+import { nodesOf } from '../../terminal/node-selection.ts';
+import { momentOf, plain, style } from '../../terminal/table.ts';
+
+/** As many as a node lists. */
+const listedMax = 1_000;
+
+/** A change, and a node that has it. */
+interface Found {
+  readonly change: ShownChange;
+  readonly client: NodeClient;
+}
+
+export function changesCommand(): Command {
+  return withNodeFlags(commandWith('changes', 'List who changed what, where and why', 'opengslb changes', 'opengslb changes --limit 100'))
+    .argument('[id]', 'one change, with its status on each overwatch', changeId)
+    .option('--limit <number>', 'number of changes, newest first', limit, 20)
+    .action(async (id: string | undefined, flags: NodeFlags & { readonly limit: number }) => {
+      const clients = await nodesOf(flags);
+      if (id !== undefined) {
+        const { change } = await findChange(clients, id);
+        if (flags.json) return printJson({ change });
+        return print([...changeLines(change), ...confirmationRows(change.overwatches).map(indented)]);
+      }
+      const changes = (await listChanges(clients, flags.limit)).map(({ change }) => change);
+      if (flags.json) return printJson({ changes });
+      print(changes.length === 0 ? ['no changes'] : changes.flatMap((change) => [...changeLines(change), ...statusLines(change)]));
+    });
+}
+
+export function undoCommand(): Command {
+  const examples = ['opengslb undo --dry-run', 'opengslb undo --reason "wrong server"'];
+  return withChangeFlags(commandWith('undo', 'Restore the values before a change', ...examples))
+    .argument('[id]', 'change; default: the newest one that applies and can be undone', changeId)
+    .option('--reason <text>', 'reason, required with --force')
+    .action(async (id: string | undefined, flags: ChangeFlags & { readonly reason?: string }) => {
+      const { force = false, reason } = flags;
+      requireReason(force, reason);
+      const clients = await nodesOf(flags);
+      const { change, client: holder, outdated } = await findChange(clients, id ?? (await newestToUndo(clients)));
+      for (const { endpoint } of outdated) warn(`${endpoint} has an earlier release, which cannot undo: check the result there`);
+      const undo = { id: change.id, force, reason };
+      const restored = change.entries.map((entry) => indented(plain(entryText(reversed(entry)))));
+      await applyToNodes(change.only_this_node ? { ...flags, onlyThisNode: true } : flags, {
+        clients: change.only_this_node ? [holder] : clients.filter((client) => !outdated.includes(client)),
+        apply: async (client, key) => ((await undoChange(client, undo, key)).repeated ? 'already undone' : 'undone'),
+        preview: (client) => tryUndoChange(client, undo),
+        notes: (client) => abortNotes(client, change),
+        summary: { text: [`undo of ${headline(change)}`, ...restored].join('\n'), fields: { undoes: change } },
+      });
+    });
+}
+
+/** An undo of the end or the replacement of an aborted shift restores its abort too. */
+export async function abortNotes(client: NodeClient, { entries }: Pick<ShownChange, 'entries'>): Promise<readonly string[]> {
+  const names = entries.flatMap(({ section, name }) => (section === 'shift' ? name : []));
+  const shifts = names.length === 0 ? [] : (await shiftsOf(client)).shifts;
+  return shifts.flatMap(({ service, aborted }) =>
+    aborted !== null && names.includes(service) ? `the shift of ${service} stays aborted: start a new one to move clients` : [],
+  );
+}
+
+/** The values of the nodes that returned one. Throws if there is none. */
+function valuesOf<T>(outcomes: readonly NodeOutcome<T>[]): readonly [T, ...T[]] {
+  const [first, ...others] = outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : []));
+  const errors = outcomes.flatMap((outcome) => (outcome.ok ? [] : [outcome.error]));
+  if (first !== undefined) return [first, ...others];
+  const rejected = errors.filter(({ kind }) => kind === 'rejected');
+  const known = rejected.find(({ reason }) => reason !== 'unknown-route');
+  if (known !== undefined || rejected[0] === undefined) throw known ?? noneReachable(errors);
+  throw new CommandFailure(`${rejected[0].endpoint} lists no changes`, exitCodes.failed, 'select an overwatch of version 0.2.0 or later');
+}
+
+/** Of all nodes, because one may have changes for itself only. */
+async function listChanges(clients: readonly NodeClient[], count: number): Promise<readonly Found[]> {
+  const outcomes = await requestEach(clients, async (client) => (await changesOf(client, count)).map((change) => ({ change, client })));
+  const [first, ...others] = valuesOf(outcomes);
+  for (const outcome of outcomes) if (!outcome.ok) warn(`the changes of ${outcome.endpoint} are not listed: ${outcome.error.message}`);
+  const all = [...first];
+  for (const found of others.flat()) {
+    if (all.some(({ change }) => change.id === found.change.id)) continue;
+    const older = all.findIndex(({ change }) => change.at < found.change.at);
+    all.splice(older < 0 ? all.length : older, 0, found);
+  }
+  return all.slice(0, count);
+}
+
+async function findChange(clients: readonly NodeClient[], id: string) {
+  const outcomes = await requestEach(clients, async (client) => ({ change: await changeOf(client, id), client }));
+  const lacksRoute = outcomes.map((outcome) => !outcome.ok && outcome.error.reason === 'unknown-route');
+  return { ...valuesOf(outcomes)[0], outdated: clients.filter((_, index) => lacksRoute[index]) };
+}
+
+const hasExpired = ({ entries }: ShownChange) => entries.every(({ expires_at: end }) => end !== undefined && Date.parse(end) <= Date.now());
+
+async function newestToUndo(clients: readonly NodeClient[]): Promise<string> {
+  const found = (await listChanges(clients, listedMax)).find(
+    ({ change }) => change.status !== 'replaced' && !hasExpired(change) && change.entries.every(({ previous }) => previous !== undefined),
+  );
+  if (found !== undefined) return found.change.id;
+  throw new CommandFailure('there is no change to undo', exitCodes.failed, 'list changes with "opengslb changes"');
+}
+
+function headline({ id, at, node, actor, reason, undoes, only_this_node: isLocal }: ShownChange): string {
+  const who = `${actor === undefined ? '' : `by ${actor.name} `}on ${node}${isLocal ? ', only on this node' : ''}`;
+  const why = `${undoes === undefined ? '' : `, undo of ${undoes}`}${reason === undefined ? '' : `: ${reason}`}`;
+  return `${style.strong(plain(id))}  ${momentOf(at).replace(/\.\d+Z$/, 'Z')}  ${plain(`${who}${why}`)}`;
+}
+
+function changeLines(change: ShownChange): readonly string[] {
+  const { id, entries, entry_count: count } = change;
+  const texts = entries.map(
+    (entry) => `${entryText(entry)}${entry.expires_at === undefined ? '' : `, until ${momentOf(entry.expires_at)}`}`,
+  );
+  const more = count - entries.length;
+  const rest = 'overwatches' in change ? `${more} more are not stored any longer` : `${more} more: opengslb changes ${id}`;
+  return [headline(change), ...[...texts, ...(more > 0 ? [rest] : [])].map(plain).map(indented)];
+}
+
+function statusLines(change: ShownChange): readonly string[] {
+  const { status, status_reason: reason } = change;
+  if (status === 'applied') return hasExpired(change) ? [indented(style.dim('expired'))] : [];
+  const text = plain(reason === undefined ? status : `${status}${status === 'replaced' ? '' : ':'} ${reason}`);
+  return [indented(status === 'replaced' ? style.dim(text) : style.odd(text))];
+}
+
+const indented = (line: string) => `  ${line}`;
+const print = (lines: readonly string[]) => void process.stdout.write(`${lines.join('\n')}\n`);
+
+function changeId(text: string): string {
+  if (/^[0-9a-f]{12}$/.test(text)) return text;
+  throw new InvalidArgumentError('Expected the 12 hex digits of a change, as "opengslb changes" lists them.');
+}
+
+function limit(text: string): number {
+  if (/^[1-9]\d*$/.test(text) && Number(text) <= listedMax) return Number(text);
+  throw new InvalidArgumentError(`Expected a whole number from 1 to ${listedMax}.`);
+}

@@ -1,0 +1,178 @@
+/** `opengslb events`: follows the events of a node, or exports all of them as NDJSON for replay. */
+
+import { once } from 'node:events';
+import { setTimeout } from 'node:timers/promises';
+import { type Command, Help, InvalidArgumentError, Option } from 'commander';
+import { catalogue } from '../../../events/event.ts';
+import { eventToLine, readLine } from '../../../events/ndjson.ts';
+import type { NodeClient } from '../../client/client.ts';
+import { eventPages, isDropped, latestEvents } from '../../client/events.ts';
+import { type EventsPage, eventsOf, type ShownEvent } from '../../client/node-api.ts';
+import { NodeError } from '../../client/node-error.ts';
+import { serviceName } from '../../terminal/change.ts';
+import { jsonOutput } from '../../terminal/compatibility.ts';
+import { eventLine } from '../../terminal/event-text.ts';
+import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
+import { momentText, nodeMoment } from '../../terminal/moment-flag.ts';
+import { commandWith, type NodeFlags, warn, withNodeFlags } from '../../terminal/node-flags.ts';
+import { requestOne } from '../../terminal/node-selection.ts';
+import { progress } from '../../terminal/progress.ts';
+import { changesCommand } from './events-changes.ts';
+
+/** Polling interval. */
+const pollMs = 1_000;
+
+interface TailFlags extends NodeFlags {
+  readonly follow?: true;
+  readonly from?: number;
+  readonly since?: string;
+  readonly until?: string;
+  readonly type?: string;
+  readonly service?: string;
+}
+
+interface ExportFlags extends NodeFlags {
+  readonly from?: number;
+  readonly to?: number;
+}
+
+export function eventsCommand(): Command {
+  const examples = [
+    'opengslb events --since 10m',
+    'opengslb events changes --since 10m',
+    'opengslb events --type override.set --since 1d',
+    'opengslb events tail --follow',
+    'opengslb events export > node.ndjson',
+  ];
+  const tail = tailCommand();
+  return commandWith('events', 'Read the event log', ...examples)
+    .configureHelp({ visibleOptions: () => new Help().visibleOptions(tail) })
+    .addCommand(tail, { isDefault: true })
+    .addCommand(changesCommand())
+    .addCommand(exportCommand());
+}
+
+function tailCommand(): Command {
+  const examples = ['opengslb events tail --since 10m', 'opengslb events tail --follow --type override.set'];
+  return withNodeFlags(commandWith('tail', 'Show the latest events', ...examples))
+    .option('--follow', 'new events until Ctrl-C')
+    .option('--from <position>', 'first position; negative: last matches; default: -10', position)
+    .addOption(
+      new Option('--since <moment>', 'first event: time, duration before now, or position').argParser(momentText).conflicts('from'),
+    )
+    .addOption(new Option('--until <moment>', 'last event').argParser(momentText).conflicts('follow'))
+    .addOption(new Option('--type <type>', 'only events of this type').choices(catalogue.map(({ type }) => type)))
+    .option('--service <name>', 'only events about this service', serviceName)
+    .action(async (flags: TailFlags) => {
+      // Uses the same node throughout, because positions are valid within one log only.
+      const { client, page } = await requestOne(flags, async (first) => ({
+        client: first,
+        page: await firstPage(first, flags),
+      }));
+      let shown = page.events.length;
+      await show(page, flags);
+      for (let next = page.next; flags.follow || next <= page.last; ) {
+        const more = flags.follow ? await nextPage(client, flags, next) : await getEvents(client, flags, next);
+        await show(more, flags);
+        shown += more.events.length;
+        if (!flags.follow && more.next <= next) break;
+        next = more.next;
+      }
+      if (shown === 0) warn('no event matches the options');
+    });
+}
+
+function firstPage(client: NodeClient, flags: TailFlags): Promise<EventsPage> {
+  const { type, service, since, until, from = since === undefined ? -10 : undefined } = flags;
+  if (from === undefined || from > 0 || (type ?? service) === undefined) return getEvents(client, flags, from, since);
+  return latestEvents(client, -from, { type, service, until: nodeMoment(until, 'end') });
+}
+
+const getEvents = (
+  client: NodeClient,
+  { type, service, until }: TailFlags,
+  from: number | undefined,
+  since?: string,
+): Promise<EventsPage> => eventsOf(client, { from, since: nodeMoment(since), until: nodeMoment(until, 'end'), type, service });
+
+/** Waits until an unreachable node is back, and reports that once. */
+async function nextPage(client: NodeClient, flags: TailFlags, from: number): Promise<EventsPage> {
+  for (let unreachable = false; ; ) {
+    await setTimeout(pollMs);
+    try {
+      const page = await getEvents(client, flags, from).catch((error: unknown) => {
+        if (isDropped(error)) return getEvents(client, flags, undefined);
+        throw error;
+      });
+      if (unreachable) warn(`${client.endpoint} responds again`);
+      if (page.oldest !== null && page.oldest > from) warn(`events ${from} to ${page.oldest - 1} were deleted from the log`);
+      return page;
+    } catch (error) {
+      if (!(error instanceof NodeError) || error.kind === 'rejected') throw error;
+      if (!unreachable) warn(`${error.message}; retrying`);
+      unreachable = true;
+    }
+  }
+}
+
+async function show({ events }: Pick<EventsPage, 'events'>, { json }: TailFlags): Promise<void> {
+  for (const event of events) await print(json ? eventToLine(jsonOutput(event)) : eventLine(event));
+}
+
+/** Respects backpressure of the output. */
+async function print(line: string): Promise<void> {
+  if (!process.stdout.write(`${line}\n`)) await once(process.stdout, 'drain');
+}
+
+function exportCommand(): Command {
+  const examples = ['opengslb events export > node.ndjson', 'opengslb events export --from 1 --to 5000 > part.ndjson'];
+  return withNodeFlags(commandWith('export', 'Export events as NDJSON', ...examples))
+    .option('--from <position>', 'first position; default: oldest event', position)
+    .option('--to <position>', 'last position; default: newest event', position)
+    .action(async (flags: ExportFlags) => {
+      const { from, to } = flags;
+      const count = await requestOne(flags, (client) => writeEvents(client, from, to));
+      warn(`${count} events exported; "opengslb log verify" requires a log export, because this one has no hash chain`);
+    });
+}
+
+/** Reports the first position of the log: deleted events are not in an export. */
+async function writeEvents(client: NodeClient, from: number | undefined, to: number | undefined): Promise<number> {
+  const line = progress();
+  let count = 0;
+  try {
+    for await (const { events, oldest, to: last } of eventPages(client, { from, to })) {
+      if (count === 0 && from === undefined && oldest !== null && oldest > 1) warn(`events before ${oldest} were deleted from the log`);
+      await printAll(events);
+      count += events.length;
+      line.show(() => `exported ${count} events, up to position ${events.at(-1)?.position ?? 0} of ${last}`);
+    }
+  } catch (error) {
+    // Written output cannot be undone, so another node's log must not be appended to it.
+    if (count === 0 || !(error instanceof NodeError)) throw error;
+    throw new NodeError(
+      'rejected',
+      client.endpoint,
+      `export aborted after ${count} events: ${error.message}`,
+      'restart the export, or continue it with --from',
+    );
+  } finally {
+    line.clear();
+  }
+  return count;
+}
+
+async function printAll(events: readonly ShownEvent[]): Promise<void> {
+  const lines = events.map(eventToLine);
+  for (const [index, reading] of lines.map(readLine).entries()) {
+    if (!('problem' in reading)) continue;
+    const remedy = 'use the command line of the version that the node runs';
+    throw new CommandFailure(`event ${events[index]?.position} cannot be read again: ${reading.problem}`, exitCodes.failed, remedy);
+  }
+  if (lines.length > 0) await print(lines.join('\n'));
+}
+
+function position(text: string): number {
+  if (/^-?[1-9]\d{0,14}$/.test(text)) return Number(text);
+  throw new InvalidArgumentError('Expected a position from 1, or a negative number to count from the end.');
+}

@@ -1,0 +1,88 @@
+/** `opengslb explain NAME --all`: the answers of all overwatches at one moment, side by side, with the reason for each server. */
+import { answerText, variantTexts } from '../../client/answer-text.ts';
+import type { NodeClient } from '../../client/client.ts';
+import { stateOf } from '../../client/history.ts';
+import { type AnswersQuery, answersOf, type ServiceAnswers } from '../../client/node-api.ts';
+import { NodeError } from '../../client/node-error.ts';
+import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
+import { type NodeFlags, printJson } from '../../terminal/node-flags.ts';
+import { notRunningText, recomputedText } from '../../terminal/past.ts';
+import { beforeLog, commonMoment, failIfIncomplete, failureOf, overwatchesOf } from '../../terminal/side-by-side.ts';
+import { columns, filledColumns, momentOf, plain, style } from '../../terminal/table.ts';
+
+/** 4 if the nodes that were running answered differently. */
+export async function explainAll(name: string, flags: NodeFlags & AnswersQuery): Promise<void> {
+  const query = { at: commonMoment(flags.at), client: flags.client, selection: flags.selection };
+  const outcomes = await overwatchesOf(flags, (client) => answersAt(client, name, query));
+  const found = outcomes.flatMap((outcome) => (outcome.ok ? [{ endpoint: outcome.endpoint, answers: outcome.value }] : []));
+  const running = found.filter(({ answers }) => answers?.not_running === undefined);
+  const differ = new Set(running.map(({ answers }) => textOf(answers))).size > 1;
+  if (flags.json) {
+    const nodes = outcomes.map((outcome) =>
+      outcome.ok ? { endpoint: outcome.endpoint, answers: outcome.value } : failureOf(outcome.error),
+    );
+    printJson({ nodes, compared: running.length, differ });
+  } else {
+    const rows = outcomes.map((outcome) => {
+      if (!outcome.ok) return [plain(outcome.endpoint), '', style.bad('unknown'), plain(outcome.error.message)];
+      const { at, not_running: notRunning, recomputed } = outcome.value ?? {};
+      const notes = [notRunning && `not compared: ${notRunningText(notRunning)}`, recomputed && recomputedText(recomputed)];
+      const time = query.at === undefined || at === undefined ? '' : momentOf(at);
+      return [outcome.endpoint, time, plain(textOf(outcome.value)), notes.filter(Boolean).join('; ')];
+    });
+    const result =
+      running.length < 2 ? 'not compared: fewer than two nodes' : `the answers of ${running.length} nodes ${differ ? 'differ' : 'agree'}`;
+    const parts = [
+      `${style.strong(plain(name))}: ${result}`,
+      filledColumns(['node', 'at', 'answer', 'details'], rows),
+      ...serverRows(found),
+    ];
+    process.stdout.write(`${parts.join('\n\n')}\n`);
+  }
+  if (differ) return void (process.exitCode = exitCodes.difference);
+  failIfIncomplete(outcomes);
+  if (found.every(({ answers }) => answers === null))
+    throw new CommandFailure(`no node has the service ${name} at that moment`, exitCodes.failed, 'opengslb state lists the services');
+}
+
+/** null: the node did not have the service. */
+async function answersAt(client: NodeClient, name: string, query: AnswersQuery): Promise<ServiceAnswers | null> {
+  try {
+    return await answersOf(client, name, query);
+  } catch (error) {
+    if (!(error instanceof NodeError) || error.reason !== 'unknown-service') throw error;
+    if (query.at === undefined || (await stateOf(client, { at: query.at, service: name })).position > 0) return null;
+    throw beforeLog(client);
+  }
+}
+
+/** With a client, what that client receives. */
+function textOf(answers: ServiceAnswers | null): string {
+  if (answers === null) return answerText(null);
+  const ofClient = Object.entries(answers.client?.families ?? {}).map(([family, { nodata, variants, selected, selected_cname: cname }]) =>
+    selected === undefined
+      ? answerText({ [family]: { tier: variants.length === 0 ? null : 'healthy', nodata, variants } })
+      : variantTexts(selected, cname).join(' '),
+  );
+  return `${answers.client === undefined ? answerText(answers.families) : ofClient.join(' | ')}, TTL ${answers.ttl} s`;
+}
+
+function serverRows(nodes: readonly { readonly endpoint: string; readonly answers: ServiceAnswers | null }[]): readonly string[] {
+  const byNode = nodes.map(({ endpoint, answers }) => ({
+    endpoint,
+    byAddress: new Map(answers?.candidates.map((each) => [each.address, each])),
+  }));
+  const addresses = new Set(byNode.flatMap(({ byAddress }) => [...byAddress.keys()]));
+  const rows = [...addresses].flatMap((address) =>
+    byNode.map(({ endpoint, byAddress }, index) => {
+      const { answers, standby, explanation = 'no such server' } = byAddress.get(address) ?? {};
+      return [
+        index === 0 ? plain(address) : '',
+        endpoint,
+        answers ? style.good('yes') : style.odd(standby ? 'standby' : 'no'),
+        plain(explanation),
+      ];
+    }),
+  );
+  return rows.length === 0 ? [] : [columns(['address', 'node', 'answered', 'reason'], rows)];
+}

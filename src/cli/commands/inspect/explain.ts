@@ -1,0 +1,235 @@
+/**
+ * `opengslb explain NAME`: shows the DNS answers of a name at any moment, for all clients or one, with the source, time and
+ * events of each server's effective status.
+ */
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { canonicalAddress, canonicalNetwork } from '../../../base/values/scalars.ts';
+import { networkOfClient } from '../../../history/client-location.ts';
+import { endpointText } from '../../../projections/servers/endpoint.ts';
+import { answerText, familiesText, textsByRegion, variantTexts } from '../../client/answer-text.ts';
+import { decaysIfAny, decayText } from '../../client/drain-decay.ts';
+import { eventsAt } from '../../client/events.ts';
+import {
+  type AnswersCandidate,
+  type AnswersClient,
+  answersOf,
+  answersShape,
+  type ServiceAnswers,
+  type ShownEvent,
+} from '../../client/node-api.ts';
+import { type Moves, movesOf } from '../../client/traffic-moves.ts';
+import { dnsNameLines, inactiveRegionsLines } from '../../terminal/answer-text.ts';
+import { serviceName } from '../../terminal/change.ts';
+import { causeText } from '../../terminal/event-text.ts';
+import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
+import { momentText, nodeMoment } from '../../terminal/moment-flag.ts';
+import { drainLines, shiftLines } from '../../terminal/move-rows.ts';
+import { commandWith, printJson } from '../../terminal/node-flags.ts';
+import {
+  askPast,
+  notRunningText,
+  type PastFlags,
+  type RecordedLog,
+  recomputedText,
+  recordedEvents,
+  withPastFlags,
+} from '../../terminal/past.ts';
+import { filledColumns, momentOf, plain, style } from '../../terminal/table.ts';
+import { explainAll } from './explain-all.ts';
+
+/** Limit of events shown per effective status; the newest are kept. */
+const eventsShownMax = 5;
+
+interface ExplainFlags extends PastFlags {
+  readonly all?: true;
+  readonly at?: string;
+  readonly client?: string;
+  readonly selection?: number;
+}
+
+export function explainCommand(): Command {
+  const examples = [
+    'opengslb explain app.example.com',
+    'opengslb explain app.example.com --client 192.0.2.70 --at 03:12',
+    'opengslb explain app.example.com --at 03:12 --all',
+  ];
+  return withPastFlags(commandWith('explain', 'Explain a DNS answer at any moment', ...examples))
+    .argument('<name>', 'service name', serviceName)
+    .option('--at <moment>', 'time, duration before now, or position; default: now', momentText)
+    .option('--client <address>', 'client address or network, such as 192.0.2.0/24', clientOf)
+    .option('--selection <number>', 'selection number of a query log entry, with --client', selectionOf)
+    .addOption(new Option('--all', 'all nodes and their peers side by side; exit code 4 if they differ').conflicts('log'))
+    .action(async (name: string, flags: ExplainFlags) => {
+      if (flags.selection !== undefined && flags.client === undefined)
+        throw new CommandFailure('--selection requires --client', exitCodes.usage, 'add the client of the query log entry with --client');
+      if (flags.all) return explainAll(name, flags);
+      const { origin, found } = await askPast(
+        flags,
+        async (client) => {
+          const { at, client: address, selection } = flags;
+          const answers = await answersOf(client, name, { at: nodeMoment(at), client: address, selection });
+          const moves = at === undefined ? movesIn(answers, await movesOf(client)) : undefined;
+          const [decay] = at === undefined ? await decaysIfAny(client, { service: answers.name }) : [];
+          return { answers, moves, decay, events: await eventsAt(client, answers.candidates.flatMap(causePositions)) };
+        },
+        (log) => explainRecorded(log, name, flags),
+      );
+      const { answers, events, moves, decay } = found;
+      if (flags.json) printJson({ endpoint: origin, answers, ...moves, decay, events: [...events.values()] });
+      else
+        process.stdout.write(
+          `${aliasText(name, answers)}${explanation(origin, answers, events, moves, flags.at !== undefined || flags.log !== undefined)}`,
+        );
+      if (!flags.json && decay !== undefined) process.stdout.write(`\n${decayText(decay)}\n`);
+    });
+}
+
+async function explainRecorded(log: RecordedLog, name: string, { at, client, selection }: ExplainFlags) {
+  const network = client === undefined ? undefined : networkOfClient(client);
+  const explained = await log.explain(await log.moment(at), name, network === undefined ? undefined : { network, selection });
+  if (explained === undefined)
+    throw new CommandFailure(
+      `there was no service ${name} at that moment`,
+      exitCodes.failed,
+      'opengslb state --log SOURCE lists the services',
+    );
+  const answers = answersShape.parse(explained);
+  return {
+    answers,
+    moves: undefined,
+    decay: undefined,
+    events: await recordedEvents(log.source, answers.candidates.flatMap(causePositions)),
+  };
+}
+
+/** Those that apply to the name. */
+function movesIn({ name, candidates }: ServiceAnswers, { drains, shifts }: Moves): Moves {
+  const regions = new Set(candidates.flatMap(({ servers }) => servers.map(({ region }) => region)));
+  const drainOf = (service: string | null, region: string) => drains.find((drain) => drain.region === region && drain.service === service);
+  return {
+    drains: [...regions].flatMap((region) => drainOf(name, region) ?? drainOf(null, region) ?? []),
+    shifts: shifts.filter(({ service }) => service === name),
+  };
+}
+
+function aliasText(asked: string, { name }: ServiceAnswers): string {
+  return asked === name ? '' : `${plain(asked)} is an alias of ${plain(name)}\n`;
+}
+
+function causePositions({ servers }: AnswersCandidate): readonly number[] {
+  return servers.flatMap(({ health }) => health.causes.slice(-eventsShownMax));
+}
+
+function explanation(
+  origin: string,
+  answers: ServiceAnswers,
+  events: ReadonlyMap<number, ShownEvent>,
+  moves: Moves | undefined,
+  isPast: boolean,
+): string {
+  const { name, behind, algorithm, ttl, families, candidates, client, not_running: notRunning } = answers;
+  const hasAnswer = Object.values(families).some(({ tier, variants }) => tier !== null || variants.length > 0);
+  const { byDefault, regions } = textsByRegion(families, familiesText);
+  const label = regions.length === 0 ? '' : 'default answer ';
+  const head = `${style.strong(plain(name))}: ${label}${style.strong(plain(byDefault))}${hasAnswer ? `, TTL ${ttl} s` : ''}, ${plain(algorithm)} (${plain(origin)})`;
+  const time = isPast && answers.at !== undefined ? [`at ${momentOf(answers.at)}, after event #${answers.position}`] : [];
+  const down = notRunning === undefined ? [] : [style.bad(`${notRunningText(notRunning)}: it would have answered as follows`)];
+  const recomputed = answers.recomputed === undefined ? [] : [style.odd(recomputedText(answers.recomputed))];
+  const records = client === undefined ? answers.records.map((record) => `  ${plain(record)}`) : [];
+  const rows = candidates.map(({ address, tier, answers: isAnswered, standby, explanation, servers }) => [
+    plain(address),
+    plain([...new Set(servers.flatMap(({ dns_name: dnsName = [] }) => dnsName))].join(', ')),
+    plain([...new Set(servers.map(({ region }) => region))].join(', ')),
+    isAnswered ? style.good('yes') : style.odd(standby ? 'standby' : 'no'),
+    plain(tier ?? '-'),
+    plain(explanation),
+  ]);
+  const subsets = Object.entries(families).flatMap(([family, { variants, subset_of: all }]) =>
+    all === undefined
+      ? []
+      : [
+          `${plain(family)}: each response contains ${variants.reduce((most, { addresses }) => Math.max(most, addresses.length), 0)} of ${all} addresses, in rotation`,
+        ],
+  );
+  const proxies =
+    behind === undefined ? [] : [`  clients receive the reverse proxies of ${plain(behind)}; the servers below are behind them`];
+  const parts = [
+    head,
+    ...time,
+    ...down,
+    ...recomputed,
+    ...records,
+    ...proxies,
+    ...regions.map(([region, text]) => `  region ${plain(region)}: ${plain(text)}`),
+    ...inactiveRegionsLines(answers),
+    ...dnsNameLines(answers),
+    ...subsets,
+    ...drainLines(moves?.drains ?? []),
+    ...shiftLines(moves?.shifts ?? []),
+    ...(client === undefined ? [] : ['', ...clientLines(client)]),
+    ...stageLines(answers),
+    '',
+    candidates.length === 0
+      ? 'no servers'
+      : filledColumns(['address', 'DNS name', 'region', behind === undefined ? 'answered' : 'for proxies', 'tier', 'reason'], rows),
+  ];
+  for (const candidate of candidates) parts.push('', ...serverDetails(name, candidate, events));
+  return `${parts.join('\n')}\n`;
+}
+
+/** The client's answer, by address family if there are several. */
+function clientLines({ network, explanation, country_database: database, families }: AnswersClient): readonly string[] {
+  const address = style.strong(plain(network.replace(/\/(?:32|128)$/, '')));
+  const lines = Object.entries(families).flatMap(([family, of]) => {
+    const { region, nodata, variants, scope, scope_network: within, records, selected: addresses, selected_cname: cname } = of;
+    const answer = answerText({ [family]: { tier: variants.length === 0 ? null : 'healthy', nodata, variants } });
+    const regionText = region === null ? 'default answer' : `region ${plain(region)}`;
+    const scopeText = scope === 0 ? 'ECS scope 0' : `ECS scope ${plain(within)}`;
+    const selected = addresses === undefined ? '' : `; selected: ${style.strong(plain(variantTexts(addresses, cname).join(' ')))}`;
+    return [
+      `  ${plain(family)}: ${plain(answer)} (${regionText}; ${scopeText})${selected}`,
+      ...records.map((record) => `    ${plain(record)}`),
+    ];
+  });
+  const note = database === undefined ? [] : [style.odd(`  the country may have been another one: ${plain(database)}`)];
+  return [`${address}: ${plain(explanation)}`, ...note, ...lines];
+}
+
+function stageLines({ stages = [], client }: ServiceAnswers): readonly string[] {
+  const title = client === undefined ? 'regions for clients of an unknown place' : 'regions for this client';
+  const lines = stages.map(({ stage, family, explanation }) => plain(`  ${`${family ?? ''} ${stage}`.trim().padEnd(10)} ${explanation}`));
+  return lines.length === 0 ? [] : ['', `${title}:`, ...lines];
+}
+
+function clientOf(text: string): string {
+  const canonical = canonicalAddress(text) ?? canonicalNetwork(text);
+  if (canonical !== undefined) return canonical;
+  throw new InvalidArgumentError('Expected a client address or network, such as 192.0.2.70 or 2001:db8::/56.');
+}
+
+function selectionOf(text: string): number {
+  if (/^\d{1,15}$/.test(text)) return Number(text);
+  throw new InvalidArgumentError('Expected a whole number, as in the query log.');
+}
+
+function serverDetails(service: string, { servers }: AnswersCandidate, events: ReadonlyMap<number, ShownEvent>): readonly string[] {
+  return servers.flatMap(({ address, port, agent, overruled, health: { status, decided_by: decidedBy, since, causes, votes } }) => {
+    const title = `${style.strong(plain(endpointText(address, port)))}: ${plain(status)} since ${momentOf(since)}, decided by ${plain(decidedBy)}`;
+    const hidden = causes.length - eventsShownMax;
+    const earlier = hidden > 0 ? [`  ${hidden} earlier events not shown`] : [];
+    return [
+      title,
+      ...votes.map(voteText),
+      ...causes
+        .slice(-eventsShownMax)
+        .map((position) => `  ${causeText(position, events.get(position), { service, address, port, agent })}`),
+      ...earlier,
+      ...(overruled === undefined ? [] : [style.odd(`  overruled: ${plain(overruled.text)}; reported since ${momentOf(overruled.since)}`)]),
+    ];
+  });
+}
+
+function voteText({ site, ok, error }: AnswersCandidate['servers'][number]['health']['votes'][number]): string {
+  const found = ok === null ? 'no vote' : ok ? 'check succeeded' : 'check failed';
+  return `  vantage point ${plain(site)}: ${found}${error === null ? '' : `: ${plain(error)}`}`;
+}

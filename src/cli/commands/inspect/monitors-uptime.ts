@@ -1,0 +1,88 @@
+/** `opengslb monitors uptime` and `incidents`: the history of monitors in a period. */
+import type { Command } from 'commander';
+import { durationText } from '../../../base/values/duration.ts';
+import { activeMonitors, idOf } from '../../client/monitors.ts';
+import { incidentsOf, listUptime, type PeriodQuery, type ShownUptime, uptimeOf } from '../../client/uptime.ts';
+import { momentText, nodeMoment } from '../../terminal/moment-flag.ts';
+import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
+import { nodesOf } from '../../terminal/node-selection.ts';
+import { columns, minuteOf, momentOf, plain, style } from '../../terminal/table.ts';
+
+interface PeriodFlags extends NodeFlags {
+  readonly since: string;
+  readonly until?: string;
+}
+
+function withPeriod(command: Command): Command {
+  return withNodeFlags(command)
+    .option('--since <moment>', 'beginning of the period', momentText, '30d')
+    .option('--until <moment>', 'end of the period (default: now)', momentText);
+}
+
+const periodOf = ({ since, until }: PeriodFlags): PeriodQuery => ({ from: nodeMoment(since), to: nodeMoment(until, 'end') });
+
+async function nodeWithHistory(flags: NodeFlags): ReturnType<typeof activeMonitors> {
+  const found = await activeMonitors(await nodesOf(flags));
+  const { state, holder = 'another node' } = found.shown.lease;
+  if (state === 'standby') warn(`this node is a standby, and without PostgreSQL it knows only its own checks; ${plain(holder)} is active`);
+  return found;
+}
+
+/** Rounded down, so that any time down shows. */
+export function percent(share: number | null): string {
+  return share === null ? 'no data' : `${Math.floor(share * 100_000 + 1e-7) / 1_000}%`;
+}
+
+const lengthText = (seconds: number): string => durationText(Math.round(seconds) * 1_000);
+
+export function uptimeLines({ from, to, uptime, seconds, response_ms: response }: ShownUptime): string[] {
+  const states = (['up', 'degraded', 'down', 'maintenance', 'no_data'] as const).filter((state) => seconds[state] >= 0.5);
+  const percentiles = response && (['p50', 'p95', 'p99'] as const).map((name) => `${name} ${Number(response[name].toPrecision(3))} ms`);
+  return [
+    `uptime from ${minuteOf(from)} to ${minuteOf(to)}: ${style.strong(percent(uptime))}`,
+    states.map((state) => `${state.replace('_', ' ')} ${lengthText(seconds[state])}`).join(', '),
+    ...(percentiles === null ? [] : [`response time ${percentiles.join(', ')}`]),
+  ];
+}
+
+const stripSteps = 30;
+const legend = '. up   s degraded   X down   m maintenance   - no data';
+
+export function uptimeCommand(): Command {
+  const examples = ['opengslb monitors uptime', 'opengslb monitors uptime shop --since 365d'];
+  return withPeriod(commandWith('uptime', 'Show uptime and response times', ...examples))
+    .argument('[monitor]', 'monitor id, or its name')
+    .action(async (word: string | undefined, flags: PeriodFlags) => {
+      const { client, shown } = await nodeWithHistory(flags);
+      if (word !== undefined) {
+        const one = await uptimeOf(client, idOf(word, shown), periodOf(flags));
+        return flags.json ? printJson(one) : void process.stdout.write(`${uptimeLines(one).join('\n')}\n`);
+      }
+      const all = await listUptime(client, periodOf(flags), stripSteps);
+      if (flags.json) return printJson(all);
+      const rows = all.monitors.map(({ id, uptime, strip }) => {
+        return [plain(id), percent(uptime), plain(strip).replaceAll('u', '.').replaceAll('d', style.bad('X'))];
+      });
+      const table = rows.length === 0 ? 'no monitors' : `${columns(['id', 'uptime', 'history'], rows)}\n\n${legend}`;
+      process.stdout.write(`from ${minuteOf(all.from)} to ${minuteOf(all.to)}\n${table}\n`);
+    });
+}
+
+export function incidentsCommand(): Command {
+  return withPeriod(commandWith('incidents', 'List the incidents of a monitor', 'opengslb monitors incidents shop --since 7d'))
+    .argument('<monitor>', 'monitor id, or its name')
+    .action(async (word: string, flags: PeriodFlags) => {
+      const { client, shown } = await nodeWithHistory(flags);
+      const found = await incidentsOf(client, idOf(word, shown), periodOf(flags));
+      if (flags.json) return printJson(found);
+      const rows = found.incidents.map(({ start, end, status, cause }) => [
+        momentOf(start),
+        ...(end === null ? ['continues', ''] : [momentOf(end), lengthText((Date.parse(end) - Date.parse(start)) / 1_000)]),
+        status === 'down' ? style.bad(status) : style.odd(plain(status)),
+        plain(cause),
+      ]);
+      const table = rows.length === 0 ? 'no incidents' : columns(['start', 'end', 'duration', 'status', 'cause'], rows);
+      const more = found.total > rows.length ? `\n${found.total - rows.length} earlier incidents are not shown: pass --until` : '';
+      process.stdout.write(`${table}${more}\n`);
+    });
+}

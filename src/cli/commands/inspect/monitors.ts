@@ -1,0 +1,166 @@
+/** `opengslb monitors`: shows the monitors of a datacenter and their results, and runs a check on request. */
+import type { Command } from 'commander';
+import { certificateRemedy } from '../../../events/health/certificate-remedy.ts';
+import type { NodeClient } from '../../client/client.ts';
+import {
+  activeMonitors,
+  idOf,
+  listMonitors,
+  monitorOf,
+  resultsOf,
+  runMonitor,
+  type ShownMonitor,
+  type ShownMonitors,
+  type ShownResult,
+  testWebhook,
+} from '../../client/monitors.ts';
+import { type ShownWebhook, versionOf, webhooksOf } from '../../client/node-api.ts';
+import { listUptime, unlessRejected, uptimeOf } from '../../client/uptime.ts';
+import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
+import { canonicalTime, momentText } from '../../terminal/moment-flag.ts';
+import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
+import { nodesOf, requestOne } from '../../terminal/node-selection.ts';
+import { columns, minuteOf, momentOf, plain, style } from '../../terminal/table.ts';
+import { pauseCommand, resumeCommand } from './monitor-pauses.ts';
+import { incidentsCommand, percent, uptimeCommand, uptimeLines } from './monitors-uptime.ts';
+
+export function monitorsCommand(): Command {
+  return commandWith('monitors', 'Show monitors and run checks', 'opengslb monitors list')
+    .addCommand(listCommand())
+    .addCommand(showCommand())
+    .addCommand(uptimeCommand())
+    .addCommand(incidentsCommand())
+    .addCommand(runCommand())
+    .addCommand(pauseCommand())
+    .addCommand(resumeCommand())
+    .addCommand(notifyCommand());
+}
+
+function listCommand(): Command {
+  return withNodeFlags(commandWith('list', 'List monitors', 'opengslb monitors list')).action(async (flags: NodeFlags) => {
+    const { client, shown } = await activeMonitors(await nodesOf(flags));
+    const day = await unlessRejected(listUptime(client, { from: '-24h' }));
+    const shares = day && new Map(day.monitors.map(({ id, uptime }) => [id, uptime]));
+    if (flags.json) printJson({ ...shown, monitors: shown.monitors.map((monitor) => ({ ...monitor, uptime: shares?.get(monitor.id) })) });
+    else process.stdout.write(`${monitorRows(shown, shares)}\n`);
+  });
+}
+
+/** Empty: this node runs the monitors. */
+function leaseNote(lease: ShownMonitors['lease']): string[] {
+  const others = {
+    standby: `standby: ${plain(lease.holder ?? 'another node')} runs the monitors`,
+    unknown: 'the store of the lease fails: see "lease store failed" in the log of the node',
+  };
+  return Object.hasOwn(others, lease.state) ? [style.odd(others[lease.state as keyof typeof others])] : [];
+}
+
+/** Also shown by `opengslb status`. `shares`: the uptime in the last 24 hours by id. */
+export function monitorRows({ monitors, lease, webhooks }: ShownMonitors, shares?: ReadonlyMap<string, number | null>): string {
+  const failing = webhooks.flatMap(({ name, waiting, error }) => {
+    return error === null ? [] : [style.bad(`webhook ${plain(name)} fails, ${waiting} changes wait: ${plain(error)}`)];
+  });
+  const note = [...leaseNote(lease), ...failing];
+  if (monitors.length === 0) return [...note, 'no monitors'].join('\n');
+  const rows = monitors.map((monitor) => [
+    plain(monitor.id),
+    plain(monitor.name),
+    statusText(monitor),
+    minuteOf(monitor.since),
+    ...(shares ? [percent(shares.get(monitor.id) ?? null)] : []),
+    monitor.last === null ? '' : `${monitor.last.timings.total.toFixed(1)} ms`,
+    monitor.status === 'up' && monitor.failing !== true ? '' : plain(monitor.reason),
+  ]);
+  return [...note, columns(['id', 'name', 'status', 'since', ...(shares ? ['uptime 24h'] : []), 'last check', 'details'], rows)].join('\n');
+}
+
+function statusText({ status, failing, maintenance, pause }: ShownMonitor): string {
+  const word = failing === true ? `${status}, failing` : status;
+  const text = word === 'up' ? style.good(word) : word === 'down' ? style.bad(word) : style.odd(plain(word));
+  if (pause) return `${text}, paused until ${minuteOf(pause.until)} (${plain(pause.reason)})`;
+  return maintenance ? `${text}, maintenance` : text;
+}
+
+interface ShowFlags extends NodeFlags {
+  readonly since?: string;
+}
+
+function showCommand(): Command {
+  const examples = ['opengslb monitors show shop', 'opengslb monitors show shop --since 24h'];
+  return withNodeFlags(commandWith('show', 'Show a monitor and its results', ...examples))
+    .argument('<monitor>', 'monitor id, or its name')
+    .option('--since <moment>', 'time or age of the oldest result, such as 1h', momentText)
+    .action(async (word: string, flags: ShowFlags) => {
+      const { client, shown } = await activeMonitors(await nodesOf(flags));
+      const id = idOf(word, shown);
+      const monitor = await monitorOf(client, id);
+      const from = flags.since && canonicalTime(flags.since);
+      const recorded = from === undefined ? undefined : await resultsOf(client, id, from);
+      const history = await unlessRejected(uptimeOf(client, id, { from: from ?? '-24h' }));
+      if (flags.json) return printJson({ ...monitor, uptime: history?.uptime, ...recorded });
+      const head = `${style.strong(plain(monitor.name))} ${statusText(monitor)} since ${minuteOf(monitor.since)}: ${plain(monitor.reason)}`;
+      const results = recorded?.results ?? (monitor.last === null ? [] : [monitor.last]);
+      const missed =
+        recorded?.missed.map(({ from: first, checks, reason }) => `${momentOf(first)}: ${checks} missed, ${plain(reason)}`) ?? [];
+      const rows = results.map((result) => [momentOf(result.scheduled_at), ...resultCells(result)]);
+      const table = rows.length === 0 ? 'no results' : columns(['scheduled', ...resultHeads], rows);
+      const lines = [...leaseNote(shown.lease), head, plain(monitor.url), ...(history ? uptimeLines(history) : []), '', table, ...missed];
+      process.stdout.write(`${lines.join('\n')}\n`);
+    });
+}
+
+function runCommand(): Command {
+  const description = 'Run a check now';
+  return withNodeFlags(commandWith('run', description, 'opengslb monitors run shop'))
+    .argument('<monitor>', 'monitor id, or its name')
+    .action(async (word: string, flags: NodeFlags) => {
+      const result = await requestOne(flags, async (client) => runMonitor(client, idOf(word, await listMonitors(client))));
+      if (flags.json) printJson(result);
+      else process.stdout.write(`${columns(resultHeads, [resultCells(result)])}\n`);
+      const remedy = certificateRemedy(result.error) ?? 'compare the timings of the phases';
+      if (!result.ok) throw new CommandFailure(`the check failed: ${result.error}`, exitCodes.failed, remedy);
+    });
+}
+
+/** The first overwatch that responds, or the active monitor node. */
+async function senderOf(
+  nodes: readonly NodeClient[],
+): Promise<{ readonly client: NodeClient; readonly webhooks: readonly ShownWebhook[] }> {
+  const first = await Promise.any(nodes.map(async (client) => ({ client, ...(await versionOf(client)) }))).catch(() => undefined);
+  if (first?.mode === 'overwatch') return { client: first.client, webhooks: await webhooksOf(first.client) };
+  const { client, shown } = await activeMonitors(nodes);
+  return { client, webhooks: shown.webhooks };
+}
+
+function notifyCommand(): Command {
+  const description = 'Send a test notification to webhooks';
+  return withNodeFlags(commandWith('notify', description, 'opengslb monitors notify chat'))
+    .argument('[webhook]', 'name of the webhook')
+    .action(async (webhook: string | undefined, flags: NodeFlags) => {
+      const { client, webhooks } = await senderOf(await nodesOf(flags));
+      const names = webhook === undefined ? webhooks.map(({ name }) => name) : [webhook];
+      if (names.length === 0) throw new CommandFailure('there are no webhooks', exitCodes.failed, 'add webhooks: to the configuration');
+      const results = await Promise.all(names.map(async (name) => ({ webhook: name, ...(await testWebhook(client, name)) })));
+      if (flags.json) printJson({ webhooks: results });
+      else {
+        const rows = results.map(({ webhook, accepted, error }) => [
+          plain(webhook),
+          accepted && error === null ? style.good('accepted') : style.bad(plain(error ?? '')),
+        ]);
+        process.stdout.write(`${columns(['webhook', 'result'], rows)}\n`);
+      }
+      const failed = results.filter(({ accepted, error }) => !accepted || error !== null).length;
+      if (failed > 0)
+        throw new CommandFailure(`${failed} of ${results.length} webhooks failed`, exitCodes.failed, 'check its URL and template');
+    });
+}
+
+const phases = ['dns', 'connect', 'tls', 'first_byte', 'transfer', 'total'] as const;
+const resultHeads = ['result', ...phases.map((phase) => phase.replace('_', ' ')), 'address'];
+
+function resultCells({ ok, error, warning, http_status: status, address, timings }: ShownResult): string[] {
+  const words = [status === null ? '' : String(status), plain(error ?? warning ?? '')].filter((word) => word !== '');
+  const result = !ok ? style.bad(words.join(' ')) : warning === null ? style.good(words.join(' ') || 'ok') : style.odd(words.join(' '));
+  const times = phases.map((phase) => (timings[phase] === null ? '-' : `${timings[phase].toFixed(1)} ms`));
+  return [result, ...times, plain(address ?? '')];
+}

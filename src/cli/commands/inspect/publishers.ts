@@ -1,0 +1,53 @@
+/** `opengslb publishers`: shows the publishers of an overwatch, and the records that they would change. */
+import type { Command } from 'commander';
+import { listPublishers, publisherChanges, type ShownPublishers } from '../../client/publishers.ts';
+import { exitCodes } from '../../terminal/failure.ts';
+import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
+import { requestOne } from '../../terminal/node-selection.ts';
+import { columns, plain, style } from '../../terminal/table.ts';
+
+export function publishersCommand(): Command {
+  return commandWith('publishers', 'Show publishers and their differences', 'opengslb publishers list')
+    .addCommand(
+      withNodeFlags(commandWith('list', 'List publishers', 'opengslb publishers list')).action(async (flags: NodeFlags) => {
+        const shown = await requestOne(flags, listPublishers);
+        if (flags.json) printJson(shown);
+        else process.stdout.write(`${publisherRows(shown)}\n`);
+      }),
+    )
+    .addCommand(withNodeFlags(commandWith('diff', 'Show records that would change', 'opengslb publishers diff')).action(showChanges));
+}
+
+function publisherRows({ publishers }: ShownPublishers): string {
+  if (publishers.length === 0) return 'no publishers';
+  const paint = { active: style.good, failing: style.bad } as const;
+  const rows = publishers.map(({ name, state, summary }) => {
+    const text = plain(state);
+    return [plain(name), Object.hasOwn(paint, state) ? paint[state as keyof typeof paint](text) : style.odd(text), plain(summary)];
+  });
+  return [columns(['publisher', 'state', 'details'], rows), ...publishers.flatMap(({ problems }) => problemLines(problems))].join('\n');
+}
+
+function problemLines(problems: ShownPublishers['publishers'][number]['problems']): readonly string[] {
+  return problems.map(({ message, remedy }) => `${style.odd(plain(message))}\n  ${plain(remedy)}`);
+}
+
+/** The exit code tells scripts whether there is a difference. */
+async function showChanges(flags: NodeFlags): Promise<void> {
+  const shown = await requestOne(flags, publisherChanges);
+  const changes = shown.publishers.flatMap(({ name, changes: ofZone }) => ofZone.map((change) => ({ publisher: name, ...change })));
+  const failed = shown.publishers.filter(({ error }) => error !== null);
+  if (failed.length > 0) process.exitCode = exitCodes.failed;
+  else if (changes.length > 0) process.exitCode = exitCodes.difference;
+  if (flags.json) return printJson(shown);
+  const text = (addresses: readonly string[]) => plain(addresses.join(' ')) || 'none';
+  const rows = changes.map(({ publisher, name, type, before, after }) => [plain(publisher), plain(name), type, text(before), text(after)]);
+  // A zone that cannot be read may have differences.
+  const none = failed.length === 0 ? ['no changes'] : [];
+  const lines = [
+    ...(rows.length === 0 ? none : [columns(['publisher', 'name', 'type', 'now', 'then'], rows)]),
+    ...shown.publishers.flatMap(({ problems }) => problemLines(problems)),
+    ...failed.map(({ name, error }) => style.bad(`${plain(name)}: ${plain(error ?? '')}`)),
+  ];
+  process.stdout.write(`${lines.join('\n')}\n`);
+}

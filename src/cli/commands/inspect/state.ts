@@ -1,0 +1,99 @@
+/** `opengslb state`: shows services, servers, agents and overrides of a node at any moment. */
+import type { Command } from 'commander';
+import { endpointText, targetText } from '../../../projections/servers/endpoint.ts';
+import { answerText } from '../../client/answer-text.ts';
+import { entriesMax, type ShownState, stateOf, stateShape } from '../../client/history.ts';
+import { serviceName } from '../../terminal/change.ts';
+import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
+import { momentText, nodeMoment } from '../../terminal/moment-flag.ts';
+import { commandWith, printJson } from '../../terminal/node-flags.ts';
+import { askPast, notRunningText, type PastFlags, recomputedText, withPastFlags } from '../../terminal/past.ts';
+import { columns, momentOf, plain, style } from '../../terminal/table.ts';
+
+interface StateFlags extends PastFlags {
+  readonly at?: string;
+  readonly service?: string;
+}
+
+export function stateCommand(): Command {
+  const examples = ['opengslb state', 'opengslb state --at 03:12 --service app.example.com'];
+  return withPastFlags(commandWith('state', 'Show the whole state at any moment', ...examples))
+    .option('--at <moment>', 'time, duration before now, or position; default: now', momentText)
+    .option('--service <name>', 'only this service, with its servers', serviceName)
+    .action(async (flags: StateFlags) => {
+      const { at, service } = flags;
+      const { origin, found } = await askPast(
+        flags,
+        (client) => stateOf(client, { at: nodeMoment(at), service }),
+        async (log) => stateShape.parse(await log.overview(await log.moment(at), { service, servicesMax: entriesMax })),
+      );
+      if (service !== undefined && found.services.length === 0)
+        throw new CommandFailure(
+          `there was no service ${service} at that moment`,
+          exitCodes.failed,
+          'run the command without --service to see all',
+        );
+      if (flags.json) printJson({ source: origin, ...found });
+      else process.stdout.write(`${stateText(origin, found, service !== undefined)}\n`);
+    });
+}
+
+const paints = { critical: style.bad, warning: style.odd, notice: style.dim } as const;
+
+function stateText(origin: string, state: ShownState, withServers: boolean): string {
+  const { totals, services, agents, overrides, position, at, not_running: notRunning } = state;
+  const severities = (['critical', 'warning', 'notice'] as const).filter((severity) => totals[severity] > 0);
+  const counts = [
+    totals.services === 1 ? '1 service' : `${totals.services} services`,
+    ...severities.map((severity) => paints[severity](`${totals[severity]} ${severity}`)),
+  ];
+  const place = position === 0 ? 'before the first event' : `after event #${position}`;
+  const parts = [`${style.strong(momentOf(at))} ${place} (${plain(origin)}): ${counts.join(', ')}`];
+  if (notRunning !== undefined) parts.push(style.bad(`${notRunningText(notRunning)}: this would have been its state`));
+  if (state.recomputed !== undefined) parts.push(style.odd(recomputedText(state.recomputed)));
+  const rows = services.map(({ name, families, problems }) => [plain(name), plain(answerText(families)), problemsText(problems)]);
+  if (rows.length > 0) parts.push(columns(['service', 'answer', 'problems'], rows));
+  if (services.length < totals.services) parts.push(`${totals.services - services.length} more services without worse problems`);
+  if (withServers) parts.push(...services.map(serverRows));
+  if (overrides.length > 0) parts.push(overrideRows(overrides));
+  const unusual = agents.filter(({ status, cordon }) => status !== 'healthy' || cordon !== null);
+  if (unusual.length > 0) parts.push(agentRows(unusual));
+  return parts.join('\n\n');
+}
+
+function problemsText(problems: ShownState['services'][number]['problems']): string {
+  const texts = problems.map(({ severity, text }) =>
+    Object.hasOwn(paints, severity) ? paints[severity as keyof typeof paints](plain(text)) : plain(text),
+  );
+  return texts.length === 0 ? style.good('none') : texts.join('; ');
+}
+
+function serverRows({ servers }: ShownState['services'][number]): string {
+  const rows = servers.map(({ address, port, region, answers, health }) => [
+    plain(endpointText(address, port)),
+    plain(region),
+    answers ? style.good('yes') : style.odd('no'),
+    plain(health.status),
+    momentOf(health.since),
+    plain(health.reason),
+  ]);
+  return columns(['server', 'region', 'answered', 'status', 'since', 'reason'], rows);
+}
+
+function overrideRows(overrides: ShownState['overrides']): string {
+  const rows = overrides.map(({ service, address, port, action, by, since, until, reason, only_this_node: isLocal }) => [
+    plain(service),
+    plain(targetText(address, port)),
+    `${plain(action)}${isLocal === true ? style.odd(', only on this node') : ''}`,
+    plain(by),
+    momentOf(since),
+    until === null ? 'never' : momentOf(until),
+    plain(reason),
+  ]);
+  return columns(['overridden', 'server', 'override', 'set by', 'since', 'expires', 'reason'], rows);
+}
+
+function agentRows(agents: ShownState['agents']): string {
+  const rows = agents.map(({ agent, region, status, cordon }) => [plain(agent), plain(region), plain(status), plain(cordon ?? '')]);
+  return columns(['agent', 'region', 'status', 'cordoned'], rows);
+}

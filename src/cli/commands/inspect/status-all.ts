@@ -1,0 +1,223 @@
+/** `opengslb status --all`: compares the nodes of a context and their peers, and states what it compared. */
+
+import { commonSections, type Difference, excerptsOf, remedyOf } from '../../../history/node-differences.ts';
+import { overrideSubject } from '../../../projections/drift/override-subject.ts';
+import type { NodeClient } from '../../client/client.ts';
+import { driftOf, driftWarnings, sectionDifferences, sectionsOf } from '../../client/drift.ts';
+import { type NodeOutcome, noneReachable } from '../../client/many-nodes.ts';
+import type { NodeError } from '../../client/node-error.ts';
+import { answerTextsOf, type NodeStatus, statusOf } from '../../client/node-status.ts';
+import { counted, delayProblems } from '../../client/problems.ts';
+import { differencesBetween } from '../../comparison/differences.ts';
+import { emptiedServices } from '../../comparison/emptied-services.ts';
+import { findingExitCode } from '../../terminal/compatibility.ts';
+import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
+import { type NodeFlags, printJson } from '../../terminal/node-flags.ts';
+import { failureOf, overwatchesOf } from '../../terminal/side-by-side.ts';
+import { columns, plain, style } from '../../terminal/table.ts';
+
+/** Longer lists are for `--json`. */
+const differencesShown = 40;
+const notesShown = 10;
+
+async function readNode(client: NodeClient) {
+  const [status, sections, drift] = await Promise.all([statusOf(client), sectionsOf(client), driftOf(client)]);
+  return { client, status, sections, drift, answers: await answerTextsOf(client, status.services) };
+}
+type ReadNode = Awaited<ReturnType<typeof readNode>>;
+
+/**
+ * 4 if nodes differ; otherwise 3 if a node is unreachable or not ready, because its data is unknown or incomplete; otherwise 1, as without
+ * `--all`, if a service is emptied. Servers that fail on all nodes are no finding of a comparison.
+ */
+export async function statusOfAll(flags: NodeFlags): Promise<void> {
+  const outcomes = await overwatchesOf(flags, readNode);
+  const answered = outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : []));
+  const failed = outcomes.flatMap((outcome) => (outcome.ok ? [] : [outcome.error]));
+  const described = answered.flatMap(({ client, sections }) => (sections === undefined ? [] : [{ client, sections }]));
+  const ofStatus = differencesBetween(answered.map(({ status, answers }) => ({ ...status, answers })));
+  const known = new Set(ofStatus.map(({ kind, subject }) => `${kind} ${subject}`));
+  const ofSections = (await sectionDifferences(described)).filter(({ kind, subject }) => !known.has(`${kind} ${subject}`));
+  const differences = [...ofStatus, ...ofSections];
+  const compared = {
+    nodes: answered.map(({ client }) => client.endpoint),
+    sections: described.length < 2 ? [] : commonSections(described),
+    nodes_with_sections: described.map(({ client }) => client.endpoint),
+  };
+  const notes = notesOf(answered);
+  const emptied = emptiedServices(answered);
+  const overridden = new Set(
+    answered.flatMap(({ status }) => status.overrides.flatMap(({ service, only_this_node: isLocal }) => (isLocal ? service : []))),
+  );
+  if (flags.json) {
+    const nodes = outcomes.map((outcome) =>
+      outcome.ok ? { ...outcome.value.status, answers: Object.fromEntries(outcome.value.answers) } : failureOf(outcome.error),
+    );
+    printJson({ nodes, differences, compared, notes, emptied: emptied.map(({ service, text, remedy }) => ({ service, text, remedy })) });
+  } else {
+    // Sections name the setting itself.
+    const others = ofStatus.filter(({ kind }) => kind !== 'settings' || described.length < answered.length || ofSections.length === 0);
+    const critical = emptied.slice(0, notesShown).map(({ service, text }) => style.bad(plain(`critical  ${service}: ${text}`)));
+    const criticalLines = [...critical, ...moreLine(emptied.length - notesShown, 'more critical problem')].join('\n');
+    const late = lateLines(answered.map(({ status }) => status));
+    const parts = [nodeRows(outcomes), criticalLines, late, differenceRows([...ofSections, ...others]), noteLines(notes)];
+    const except =
+      overridden.size === 0
+        ? ''
+        : style.odd(`\nnot compared: the answers of ${counted(overridden.size, 'name')} with an override for one node`);
+    const scope = `${scopeText(compared, failed, differences.length === 0)}${except}`;
+    process.stdout.write(`${[...parts, scope].filter((part) => part !== '').join('\n\n')}\n`);
+  }
+  const hasSuspended = answered.some(({ drift }) => (drift?.suspended_count ?? 0) > 0);
+  // An earlier release does not tell.
+  const peerCounts = answered.flatMap(({ drift }) => drift?.peers.length ?? []);
+  const arePeers = peerCounts.length > 0 && !peerCounts.includes(0);
+  if (differences.length > 0)
+    throw new CommandFailure('the nodes differ', exitCodes.difference, remedyOf(differences, { hasSuspended, arePeers }));
+  const [worst] = emptied;
+  if (worst?.isDifference) throw new CommandFailure(`${worst.service}: ${worst.text}`, exitCodes.difference, worst.remedy);
+  if (failed.length === outcomes.length) throw noneReachable(failed);
+  const ofPeer = failed.find(({ reason }) => reason === 'peer-unreachable');
+  const exitCode = failed.length > 0 ? exitCodes.unreachable : findingExitCode(exitCodes.unreachable);
+  const statuses = answered.map(({ status }) => status);
+  const remedy = unavailableRemedy(statuses, failed.length, ofPeer?.remedy);
+  failIfUnavailable(failed.length + statuses.filter(({ ready }) => !ready).length, outcomes.length, exitCode, remedy);
+  if (worst !== undefined) throw new CommandFailure(`${worst.service}: ${worst.text}`, findingExitCode(exitCodes.failed), worst.remedy);
+}
+
+const startRemedy = 'start them, wait until they are ready, or remove them from the context';
+
+/** A node with late checks runs already, and waiting may never make it ready. */
+export function unavailableRemedy(
+  nodes: readonly Pick<NodeStatus, 'endpoint' | 'ready' | 'delays'>[],
+  unreachable: number,
+  ofOthers: string = startRemedy,
+): string {
+  const unready = nodes.filter(({ ready }) => !ready);
+  const late = unready.flatMap(({ endpoint, delays }) =>
+    delays.length === 0 ? [] : `${endpoint} runs, but its checks are late: ${delays.map(({ remedy }) => remedy).join('; ')}`,
+  );
+  if (late.length === 0) return ofOthers;
+  return [...late, ...(unreachable + unready.length > late.length ? [`other nodes: ${ofOthers}`] : [])].join('\n    ');
+}
+
+/** A node that serves nothing is a failure of the command, so that scripts can rely on its exit code. */
+export function failIfUnavailable(unavailable: number, all: number, exitCode: number, remedy: string = startRemedy): void {
+  if (unavailable === 0) return;
+  throw new CommandFailure(
+    all === 1 ? 'the node is not ready' : `${unavailable} of ${all} nodes are unreachable or not ready`,
+    exitCode,
+    remedy,
+  );
+}
+
+function nodeRows(outcomes: readonly NodeOutcome<ReadNode>[]): string {
+  const rows = outcomes.map((outcome) => {
+    if (!outcome.ok) return [plain(outcome.endpoint), style.bad(outcome.error.kind), '', '', '', '', '', '', plain(outcome.error.message)];
+    const { endpoint, node, version, ready, missing, unsigned, position, services, overrides, agents, delays } = outcome.value.status;
+    const notes = [missing, delays.length > 0 ? 'checks are late' : null, unsigned].filter((note) => note !== null);
+    const readiness = !ready ? style.bad('not ready') : missing === null && delays.length === 0 ? style.good('ready') : style.odd('ready');
+    return [
+      endpoint,
+      readiness,
+      plain(node ?? '-'),
+      plain(version),
+      String(position),
+      String(services.length),
+      String(overrides.length),
+      String(agents.filter(({ status }) => status === 'healthy').length),
+      plain(notes.join(', ')),
+    ];
+  });
+  return columns(['endpoint', 'status', 'node', 'version', 'position', 'services', 'overrides', 'healthy agents', 'details'], rows);
+}
+
+export function lateLines(nodes: readonly Pick<NodeStatus, 'endpoint' | 'delays'>[]): string {
+  return nodes
+    .flatMap(({ endpoint, delays }) => delayProblems(endpoint, delays))
+    .map(({ severity, subject, text }) => `${style.odd(severity.padEnd(8))}  ${plain(`${subject}: ${text}`)}`)
+    .join('\n');
+}
+
+function differenceRows(differences: readonly Difference[]): string {
+  if (differences.length === 0) return '';
+  const rows = differences.slice(0, differencesShown).flatMap(({ kind, subject, versions }) => {
+    const excerpts = excerptsOf(versions.map(({ value }) => value));
+    return versions.map(({ nodes }, index) => [
+      index === 0 ? plain(`${kind} ${subject}`) : '',
+      style.odd(plain(excerpts[index] ?? '')),
+      nodes.join(' '),
+    ]);
+  });
+  return [columns(['difference', 'value', 'nodes'], rows), ...moreLine(differences.length - differencesShown, 'more difference')].join(
+    '\n',
+  );
+}
+
+const moreLine = (count: number, what: string) => (count > 0 ? [`${counted(count, what)}: opengslb status --all --json`] : []);
+
+interface Note {
+  readonly subject: string;
+  readonly text: string;
+  readonly command: string | undefined;
+  readonly nodes: readonly string[];
+}
+
+/** Findings that are no difference by themselves. */
+function notesOf(nodes: readonly ReadNode[]): readonly Note[] {
+  const notes = new Map<string, Note>();
+  for (const { status, drift, answers } of nodes) {
+    const local = status.overrides
+      .filter((override) => override.only_this_node === true)
+      .map((override) => ({
+        subject: overrideSubject(override),
+        text: `${override.action}, for this node only, so its answer is not compared: ${answers.get(override.service) ?? 'not served'}`,
+        command: undefined,
+      }));
+    const cutOff = (drift?.peers ?? [])
+      .filter(({ name, connection }) => connection === 'unreachable' && nodes.some((other) => other.status.node === name))
+      .map(({ name, error }) => ({ subject: `peer ${name}`, text: `running, but unreachable: ${error}`, command: 'opengslb peers list' }));
+    for (const note of [...(drift === undefined ? [] : driftWarnings({ ...drift, emptied: [] })), ...cutOff, ...local]) {
+      const key = JSON.stringify(note);
+      notes.set(key, { ...note, nodes: [...(notes.get(key)?.nodes ?? []), status.endpoint] });
+    }
+  }
+  return [...notes.values()];
+}
+
+function noteLines(notes: readonly Note[]): string {
+  const lines = notes
+    .slice(0, notesShown)
+    .flatMap(({ subject, text, command, nodes }) => [
+      style.odd(plain(`${subject}: ${text} (at ${nodes.join(', ')})`)),
+      ...(command === undefined ? [] : [`  ${style.dim(plain(command))}`]),
+    ]);
+  return [...lines, ...moreLine(notes.length - notesShown, 'more note')].join('\n');
+}
+
+function scopeText(
+  { nodes, sections, nodes_with_sections: described }: Record<'nodes' | 'sections' | 'nodes_with_sections', readonly string[]>,
+  failed: readonly NodeError[],
+  agree: boolean,
+): string {
+  const missing = failed.length === 0 ? [] : [style.bad(plain(`not compared: ${failed.map(({ endpoint }) => endpoint).join(', ')}`))];
+  if (nodes.length < 2) return ['not compared: fewer than two nodes responded', ...missing].join('\n');
+  const line = (what: string, count: number) =>
+    agree ? style.good(`${what} of ${count} nodes agree`) : `compared on ${count} nodes: ${what}`;
+  const earlier = nodes.filter((node) => !described.includes(node));
+  const ofSections = plain(sections.map((section) => sectionWords[section] ?? `${section}s`).join(', '));
+  return [
+    ...(earlier.length === 0
+      ? [line(`answers, agents, ${ofSections}`, nodes.length)]
+      : [
+          line('answers, algorithms, TTLs, overrides, agents and signing keys', nodes.length),
+          ...(sections.length === 0 ? [] : [line(ofSections, described.length)]),
+          style.odd(
+            `not compared on ${earlier.join(', ')} (an earlier release): records, zones, regions, servers, networks and other settings`,
+          ),
+        ]),
+    ...missing,
+  ].join('\n');
+}
+
+const sectionWords: Readonly<Record<string, string>> = { configuration: 'settings', network: 'client networks', key: 'DNSSEC keys' };

@@ -1,0 +1,267 @@
+/**
+ * `opengslb status`: shows what is wrong on all nodes of a context, then their services; with `--all`, the differences between them.
+ */
+
+import type { Command } from 'commander';
+import { unavailableText } from '../../client/answer-text.ts';
+import { causesOfNodes, linesOf, warningCount, withoutDrained } from '../../client/causes.ts';
+import type { NodeClient } from '../../client/client.ts';
+import { driftOf } from '../../client/drift.ts';
+import { type NodeOutcome, noneReachable, requestEach } from '../../client/many-nodes.ts';
+import { activeMonitors } from '../../client/monitors.ts';
+import { checkDelaysOf, readinessOf, versionOf, webhooksOf } from '../../client/node-api.ts';
+import { type NodeStatus, statusOf } from '../../client/node-status.ts';
+import {
+  counted,
+  countProblems,
+  delayProblems,
+  firstOf,
+  type NodeView,
+  problemsOfNodes,
+  type SeenProblem,
+  serviceOverviewOf,
+} from '../../client/problems.ts';
+import { type Moves, movesOf } from '../../client/traffic-moves.ts';
+import { findingExitCode } from '../../terminal/compatibility.ts';
+import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
+import { drainLines, shiftLines } from '../../terminal/move-rows.ts';
+import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
+import { nodesOf } from '../../terminal/node-selection.ts';
+import { overrideRows } from '../../terminal/override-rows.ts';
+import { filledColumns, plain, style } from '../../terminal/table.ts';
+import { monitorRows } from './monitors.ts';
+import { failIfUnavailable, statusOfAll, unavailableRemedy } from './status-all.ts';
+
+interface StatusFlags extends NodeFlags {
+  readonly all?: true;
+}
+
+export function statusCommand(): Command {
+  const examples = ['opengslb status', 'opengslb status --all --context production'];
+  return withNodeFlags(commandWith('status', 'Show node status', ...examples))
+    .option('--all', 'comparison of all nodes and their peers; exit code 4 if they differ')
+    .action(async (flags: StatusFlags) => {
+      if (flags.all) return statusOfAll(flags);
+      const nodes = await nodesOf(flags);
+      // The first response decides, so that an unreachable node delays the status only once.
+      const isMonitor = await Promise.any(nodes.map(versionOf)).then(
+        ({ mode }) => mode === 'monitor',
+        () => false,
+      );
+      if (isMonitor) return statusOfMonitors(nodes, flags);
+      return statusOfNodes(nodes, flags);
+    });
+}
+
+/** Exit code 3 before 1: without all nodes, the status of the services is incomplete. */
+async function statusOfNodes(clients: readonly NodeClient[], { json }: StatusFlags): Promise<void> {
+  const outcomes = await requestEach(clients, async (client): Promise<NodeView & { readonly moves: Moves }> => {
+    const [status, overview, drift, webhooks, moves] = await Promise.all([
+      statusOf(client),
+      serviceOverviewOf(client),
+      driftOf(client),
+      webhooksOf(client),
+      movesOf(client),
+    ]);
+    return { status, overview, drift, webhooks, moves };
+  });
+  const [first, ...others] = outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : []));
+  const errors = outcomes.flatMap((outcome) => (outcome.ok ? [] : [outcome.error]));
+  if (first === undefined) throw errors.find(({ kind }) => kind === 'rejected') ?? noneReachable(errors);
+  const problems = problemsOfNodes(outcomes);
+  const nodes = [first, ...others] as const;
+  const unavailable = outcomes.flatMap((outcome) => nodeProblem(outcome.ok ? { ...outcome, value: outcome.value.status } : outcome) ?? []);
+  if (json) {
+    const shown = nodes.map(({ status: { endpoint, node, ready, version, position } }) => ({ endpoint, node, ready, version, position }));
+    printJson({
+      ...first.status,
+      ...first.moves,
+      unavailable,
+      problems,
+      problem_counts: countProblems(problems, nodes),
+      causes: causesOfNodes(nodes),
+      nodes: shown,
+    });
+  } else process.stdout.write(statusText(nodes, first.moves, problems, clients.length - unavailable.length, clients.length));
+  const statuses = nodes.map(({ status }) => status);
+  failIfUnavailable(unavailable.length, clients.length, findingExitCode(exitCodes.unreachable), unavailableRemedy(statuses, errors.length));
+  const { critical } = countProblems(problems, nodes);
+  if (critical === 0) return;
+  throw new CommandFailure(
+    counted(critical, 'critical problem'),
+    findingExitCode(exitCodes.failed),
+    'run the command that is shown with each problem',
+  );
+}
+
+async function statusOfMonitors(nodes: readonly NodeClient[], { json }: StatusFlags): Promise<void> {
+  const [{ client, shown }, readiness, delays] = await Promise.all([
+    activeMonitors(nodes),
+    requestEach(nodes, readinessOf),
+    requestEach(nodes, checkDelaysOf),
+  ]);
+  const late = delays.flatMap(({ endpoint, ...outcome }) =>
+    delayProblems(endpoint, outcome.ok ? outcome.value : []).map((problem) => ({ ...problem, nodes: [endpoint] })),
+  );
+  const problems = readiness.flatMap((outcome) => nodeProblem(outcome) ?? []);
+  if (json) printJson({ endpoint: client.endpoint, ...shown, unavailable: problems, problems: late });
+  else {
+    const lines = problems.map(({ endpoint, problem }) => style.bad(`${endpoint}: ${plain(problem)}`));
+    lines.push(...late.flatMap((problem) => problemLines(problem, nodes.length)));
+    process.stdout.write(`${[`monitor node at ${client.endpoint}`, ...lines, '', monitorRows(shown)].join('\n')}\n`);
+  }
+  failIfUnavailable(problems.length, nodes.length, exitCodes.unreachable);
+}
+
+interface NodeProblem {
+  readonly endpoint: string;
+  /** Why the node does not serve. */
+  readonly problem: string;
+}
+
+/** Undefined: the node is ready. */
+function nodeProblem(outcome: NodeOutcome<Pick<NodeStatus, 'ready'> & { readonly message?: string | undefined }>): NodeProblem | undefined {
+  const { endpoint } = outcome;
+  if (!outcome.ok) return { endpoint, problem: outcome.error.message };
+  return outcome.value.ready ? undefined : { endpoint, problem: `not ready: ${outcome.value.message ?? 'no reason given'}` };
+}
+
+/** Longer lists are for `--json`: the status fits on a screen. */
+const problemsShown = 10;
+const servicesShown = 20;
+
+/** What is wrong comes first, then the services, and last the details of the nodes. */
+function statusText(
+  nodes: readonly [NodeView, ...NodeView[]],
+  { drains, shifts }: Moves,
+  problems: readonly SeenProblem[],
+  available: number,
+  all: number,
+): string {
+  const [{ status, overview }] = nodes;
+  const { services, agents, leases } = status;
+  const overrides = nodes.flatMap((node, index) => node.status.overrides.filter(({ only_this_node: isLocal }) => index === 0 || isLocal));
+  const { lines, unlisted } = linesOf(problems, nodes);
+  const counts = { ...countProblems(problems, nodes), warning: warningCount(lines, nodes) };
+  const parts = [summary(problems, counts, overview.totals?.services ?? services.length, available, all)];
+  parts.push(...drainLines(drains), ...shiftLines(shifts), '');
+  for (const problem of lines.slice(0, problemsShown)) parts.push(...problemLines(problem, nodes.length));
+  const more = Math.max(0, lines.length - problemsShown) + unlisted;
+  if (more > 0) parts.push(`${counted(more, 'more problem')}: opengslb status --json, or opengslb state for all services`);
+  if (lines.length > 0) parts.push('');
+  parts.push(services.length === 0 ? 'no services' : serviceRows(services, withoutDrained(problems, nodes)));
+  parts.push('', overrides.length === 0 ? 'no overrides' : overrideRows(overrides));
+  const trusted = agents.filter(({ status: agentStatus }) => agentStatus !== 'revoked');
+  if (trusted.length > 0) parts.push('', agentsText(trusted));
+  parts.push('', ...nodes.map((node) => nodeLine(node.status)), ...leases.map(leaseLine));
+  return `${parts.join('\n')}\n`;
+}
+
+function summary(
+  problems: readonly SeenProblem[],
+  counts: ReturnType<typeof countProblems>,
+  services: number,
+  available: number,
+  all: number,
+): string {
+  const failed = counts.critical - problems.filter(({ severity, isService }) => severity === 'critical' && !isService).length;
+  const warnings = counts.warning;
+  const ready = `${available} of ${all} ${all === 1 ? 'node is' : 'nodes are'} ready`;
+  const text = [
+    `${services - failed} of ${counted(services, 'service')} ${services === 1 ? 'works' : 'work'}`,
+    ready,
+    ...(warnings === 0 ? [] : [counted(warnings, 'warning')]),
+  ].join(', ');
+  if (failed > 0 || available < all) return style.bad(text);
+  return warnings === 0 ? style.good(text) : style.odd(text);
+}
+
+const severityStyles = { critical: style.bad, warning: style.odd, notice: style.dim } as const;
+
+function problemLines({ severity, subject, text, command, nodes }: SeenProblem, all: number): readonly string[] {
+  const where = nodes.length === all || nodes[0] === subject ? '' : ` (only at ${nodes.join(', ')})`;
+  return [
+    `${severityStyles[severity](severity.padEnd(8))}  ${plain(`${subject === '' ? '' : `${subject}: `}${text}${where}`)}`,
+    ...(command === undefined ? [] : [`          ${style.dim(plain(command))}`]),
+  ];
+}
+
+/** Of many services, only those with problems. */
+function serviceRows(services: NodeStatus['services'], problems: readonly SeenProblem[]): string {
+  const ranks = new Map(problems.map(({ subject }, rank) => [subject, rank]));
+  const rankOf = ({ name }: { readonly name: string }) => ranks.get(name) ?? problems.length;
+  const inOrder = [...services].sort((a, b) => rankOf(a) - rankOf(b));
+  const shown = services.length <= servicesShown ? inOrder : inOrder.filter(({ name }) => ranks.has(name)).slice(0, servicesShown);
+  const rows = shown.map(
+    ({ name, behind, algorithm, tiers, nodata, active_fallback_cname: cname, servers, candidates, ttl, dns_names: dnsNames }) => [
+      name,
+      behind === undefined ? tierText(tiers, nodata, cname) : proxiedText(tiers, behind),
+      algorithm,
+      `${ttl} s`,
+      String(servers),
+      Object.entries(candidates)
+        .filter(([, count]) => count > 0)
+        .map(([tier, count]) => `${count} ${tier}`)
+        .join(', '),
+      firstOf(dnsNames.map(({ name: dnsName, addresses }) => `${addresses.length} of ${plain(dnsName)}`)),
+    ],
+  );
+  const hidden = services.length - shown.length;
+  return [
+    ...(rows.length === 0
+      ? []
+      : [filledColumns(['service', 'active tier', 'algorithm', 'TTL', 'servers', 'addresses', 'from DNS names'], rows)]),
+    ...(hidden === 0 ? [] : [`${hidden} ${rows.length === 0 ? 'services without problems' : 'more services'}`]),
+  ].join('\n');
+}
+
+function nodeLine(status: NodeStatus): string {
+  const { endpoint, node, version, position } = status;
+  return `${style.strong(plain(node ?? endpoint))} at ${endpoint}: ${readinessText(status)}, opengslb ${plain(version)}, log position ${position}`;
+}
+
+function leaseLine({ name, holder, own }: NodeStatus['leases'][number]): string {
+  return `${plain(name)}: ${holder === null ? 'no known holder' : plain(holder)}${own ? ', this node' : ''}`;
+}
+
+/** Number of agents per status, with the names of agents that have problems, as far as they fit. An agent that left in order has none. */
+function agentsText(all: NodeStatus['agents']): string {
+  const agents = all.filter(({ status }) => status !== 'left');
+  const healthy = agents.filter(({ status }) => status === 'healthy').length;
+  const others = agents.filter(({ status }) => status !== 'healthy').map(({ agent_id: id, status }) => `${plain(id)} ${plain(status)}`);
+  const unauthenticated = agents.filter(({ unauthenticated }) => unauthenticated).length;
+  const cordoned = all.filter(({ cordon }) => cordon != null).map(({ agent_id: id }) => plain(id));
+  const withoutUdp = agents.filter(({ udp_blocked: isBlocked }) => isBlocked === true).map(({ agent_id: id }) => plain(id));
+  return [
+    `${agents.length} ${agents.length === 1 ? 'agent' : 'agents'}, ${healthy === agents.length ? style.good('all healthy') : style.odd(`${healthy} healthy: ${firstOf(others)}`)}`,
+    ...(agents.length === all.length ? [] : [`${all.length - agents.length} left`]),
+    ...(cordoned.length === 0 ? [] : [style.odd(`cordoned: ${firstOf(cordoned)}`)]),
+    ...(unauthenticated === 0 ? [] : [style.odd(`${unauthenticated} unauthenticated`)]),
+    ...(withoutUdp.length === 0
+      ? []
+      : [style.odd(`UDP blocked: ${withoutUdp.slice(0, 5).join(', ')}${withoutUdp.length > 5 ? ' ...' : ''}`)]),
+  ].join('; ');
+}
+
+function readinessText({ ready, missing }: Pick<NodeStatus, 'ready' | 'missing'>): string {
+  const why = missing === null ? '' : ` (${plain(missing)})`;
+  if (!ready) return style.bad(`not ready${why}`);
+  return why === '' ? style.good('ready') : style.odd(`ready${why}`);
+}
+
+/** The active tier; of both address families if they differ. */
+function tierText(tiers: Readonly<Record<string, string | null>>, nodata: boolean | undefined, cname: string | undefined): string {
+  if (cname !== undefined) return style.bad(`CNAME ${plain(cname)} (fallback)`);
+  const active = [...new Set(Object.values(tiers))];
+  if (active.length === 0) return style.bad('no addresses');
+  const textOf = (tier: string | null) =>
+    tier === null ? style.bad(unavailableText(nodata)) : tier === 'healthy' ? style.good(tier) : style.odd(tier);
+  return active.map(textOf).join(', ');
+}
+
+/** Clients receive the reverse proxies, whatever the status of the servers behind them. */
+function proxiedText(tiers: Readonly<Record<string, string | null>>, behind: string): string {
+  const active = [...new Set(Object.values(tiers))].map((tier) => tier ?? 'no server');
+  const text = `${active.join(', ') || 'no server'}, behind ${plain(behind)}`;
+  return active.every((tier) => tier === 'healthy') && active.length > 0 ? style.good(text) : style.odd(text);
+}

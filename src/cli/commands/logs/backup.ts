@@ -1,0 +1,138 @@
+/** `opengslb backup` and `opengslb restore`: save and restore the data directory of a running or stopped node on this host. */
+import { resolve } from 'node:path';
+import { promisify } from 'node:util';
+import { type Command, Option } from 'commander';
+import { type BackupContents, readBackup } from '../../../engine/backup/read-backup.ts';
+import { type Restored, restoreBackup } from '../../../engine/backup/restore.ts';
+import { writeBackup } from '../../../engine/backup/write-backup.ts';
+import { bytesOf } from '../../../engine/log/ndjson-source.ts';
+import { dataFolderOf } from '../../../nodes/restores.ts';
+import { hostPath } from '../../../platform/host-path.ts';
+import { version } from '../../../platform/version.ts';
+import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
+import { withOutput } from '../../terminal/new-file.ts';
+import { commandWith, printJson, warn } from '../../terminal/node-flags.ts';
+import { progress } from '../../terminal/progress.ts';
+import { moment, plain, style } from '../../terminal/table.ts';
+
+interface BackupFlags {
+  readonly dataDir: string;
+  readonly config?: string;
+  readonly json?: true;
+}
+
+interface RestoreFlags extends BackupFlags {
+  readonly dryRun?: true;
+  readonly force?: true;
+}
+
+function withBackupFlags(command: Command): Command {
+  return command
+    .option('--data-dir <directory>', 'data directory of a running or stopped node', hostPath('/var/lib/opengslb'))
+    .addOption(new Option('--config <file>', 'configuration file that names the data directory').conflicts('dataDir'))
+    .option('--json', 'output as JSON');
+}
+
+export function backupCommand(): Command {
+  const examples = [
+    'opengslb backup node.tar.gz',
+    'opengslb backup monitor.tar.gz --data-dir /var/lib/opengslb-monitor',
+    'opengslb backup - | gpg --encrypt --recipient ops@example.com > node.tar.gz.gpg',
+  ];
+  const command = commandWith('backup', 'Back up a node with its keys', ...examples);
+  return withBackupFlags(command.argument('<file>', 'new file; -: standard output')).action(backUp);
+}
+
+export function restoreCommand(): Command {
+  const examples = ['opengslb restore node.tar.gz --dry-run', 'opengslb restore node.tar.gz'];
+  const command = commandWith('restore', 'Restore a node from a backup', ...examples);
+  return withBackupFlags(command.argument('<file>', 'backup, with which a running node restarts; -: standard input'))
+    .option('--dry-run', 'only verify the backup')
+    .option('--force', 'also replace the data of a node with another name or other DNSSEC keys')
+    .action(restore);
+}
+
+async function backUp(file: string, flags: BackupFlags): Promise<void> {
+  if (file === '-' && (flags.json || process.stdout.isTTY))
+    throw new CommandFailure('a backup cannot share standard output with --json or a terminal', exitCodes.usage, 'pass the name of a file');
+  const folder = await selectedFolder(flags);
+  const line = progress();
+  const onProgress = (share: number) => line.show(() => `writing: ${Math.floor(100 * share)} %`);
+  const contents = await withOutput(file, (write) => writeBackup({ folder, version, now: new Date(), write, onProgress }))
+    .catch(withRemedy)
+    .finally(line.clear);
+  // The last bytes are delivered, or rejected, only now.
+  if (file === '-') await promisify<string, void>(process.stdout.write.bind(process.stdout))('').catch(withRemedy);
+  rejectMissingKeys(contents, 'everything else was saved');
+  if (flags.json) printJson({ file, dataDir: folder, ...contents });
+  else if (file !== '-') {
+    process.stdout.write(`${style.good('saved')}: ${contentsText(file, contents)}`);
+    warn('the file contains private keys: encrypt it before it leaves this host');
+  }
+}
+
+async function restore(file: string, flags: RestoreFlags): Promise<void> {
+  const line = progress();
+  const onProgress = (share: number) => line.show(() => `reading: ${Math.floor(100 * share)} %`);
+  if (flags.dryRun) {
+    const contents = await readBackup(bytesOf(file), file, { onProgress }).finally(line.clear);
+    rejectMissingKeys(contents, 'everything else is valid');
+    if (flags.json) printJson({ file, ...contents });
+    else process.stdout.write(`${style.good('valid')}: ${contentsText(file, contents)}nothing was changed\n`);
+    return;
+  }
+  const folder = await selectedFolder(flags);
+  const onRestart = () => {
+    line.clear();
+    warn('waiting for the running node to restart');
+  };
+  const restored = await restoreBackup(file, { folder, force: flags.force === true, now: new Date(), onProgress, onRestart })
+    .catch(withRemedy)
+    .finally(line.clear);
+  if (!restored.restarted) rejectMissingKeys(restored, 'everything else was restored');
+  if (flags.json) printJson({ file, dataDir: folder, ...restored });
+  else process.stdout.write(restoredText(file, folder, restored));
+}
+
+async function selectedFolder({ dataDir, config }: BackupFlags): Promise<string> {
+  if (config === undefined) return resolve(dataDir);
+  const { readConfiguration } = await import('../../../inputs/configuration/read.ts');
+  const { configuration } = readConfiguration({ path: config, environment: process.env });
+  if (configuration.mode === 'agent')
+    throw new CommandFailure('an agent has no log', exitCodes.usage, 'copy its agent.state_dir and its certificate');
+  return dataFolderOf(configuration);
+}
+
+const remedies: Readonly<Record<string, string>> = {
+  EACCES: 'run the command as root, or as the user of the node',
+  ENOSPC: 'free some space, or write to another disk',
+};
+
+function withRemedy(error: NodeJS.ErrnoException): never {
+  // Other commands succeed if their reader ends early.
+  if (error.code === 'EPIPE' || error.code === 'ERR_STREAM_DESTROYED')
+    throw new CommandFailure('the pipe was closed before the end of the backup', exitCodes.failed, 'check the command that reads it');
+  const remedy = remedies[error.code ?? ''];
+  throw remedy === undefined ? error : Object.assign(error, { remedy });
+}
+
+function rejectMissingKeys({ missingKeys: [first, ...others] }: BackupContents, result: string): void {
+  if (first === undefined) return;
+  const keys = `${plain(first)}${others.length === 0 ? '' : ` and ${others.length} more`}`;
+  throw new CommandFailure(
+    `the backup lacks a DNSSEC key that the node needs to start: ${keys}; ${result}`,
+    exitCodes.failed,
+    'keep your earlier backups, and copy the key from one of them or from another overwatch to the data directory',
+  );
+}
+
+function contentsText(file: string, { node, events, files, position, at, hash }: BackupContents): string {
+  const amount = `${events.toLocaleString('en')} events and ${files.length.toLocaleString('en')} files of ${plain(node)}`;
+  return `${plain(file)}, ${amount}\nlast event: position ${position}, ${moment(at)}: ${hash}\n`;
+}
+
+function restoredText(file: string, folder: string, restored: Restored): string {
+  const previous = restored.previousData === null ? '' : `previous data: ${plain(restored.previousData)}\n`;
+  const next = restored.restarted ? 'the node has restarted with the backup' : `no node runs in ${plain(folder)}: start it now`;
+  return `${style.good('restored')}: ${contentsText(file, restored)}${previous}${next}\nlater changes may be undone: compare the overwatches with "opengslb status --all"\n`;
+}

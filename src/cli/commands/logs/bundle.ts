@@ -1,0 +1,98 @@
+/** `opengslb bundle`: writes a part of the log to one file, from a running node or from the log of a stopped one. */
+import { Readable } from 'node:stream';
+import { createGzip } from 'node:zlib';
+import type { Command } from 'commander';
+import { writeChecked } from '../../../engine/log/read-back.ts';
+import type { BundleEnd, BundleHeader } from '../../../events/bundle.ts';
+import { bundleText } from '../../../history/write-bundle.ts';
+import { version } from '../../../platform/version.ts';
+import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
+import { momentText, nodeMoment } from '../../terminal/moment-flag.ts';
+import { withOutput } from '../../terminal/new-file.ts';
+import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
+import { requestOne } from '../../terminal/node-selection.ts';
+import { openRecordedLog, recordedPeriod, restoreIn } from '../../terminal/past.ts';
+import { progress } from '../../terminal/progress.ts';
+import { moment, plain, seconds } from '../../terminal/table.ts';
+
+interface BundleFlags extends NodeFlags {
+  readonly from?: string;
+  readonly to?: string;
+  readonly redact?: true;
+  readonly output: string;
+  readonly log?: string;
+}
+
+export function bundleCommand(): Command {
+  const examples = [
+    'opengslb bundle --from -2h',
+    'opengslb bundle --from -2h --to now --redact --output public.bundle',
+    'opengslb bundle --log /var/lib/opengslb --from 2026-12-23T03:00Z',
+  ];
+  return withNodeFlags(commandWith('bundle', 'Save an incident in one file', ...examples))
+    .option('--from <moment>', 'first time or position; default: beginning of the log', momentText)
+    .option('--to <moment>', 'last time or position; default: now', momentText)
+    .option('--redact', 'pseudonyms for names, addresses, keys and text')
+    .option('--output <file>', 'output file; -: standard output', 'incident.bundle')
+    .option('--log <path>', 'data directory of a stopped node; with --redact also a bundle')
+    .action(run);
+}
+
+async function run(flags: BundleFlags): Promise<void> {
+  const { output, json, log } = flags;
+  const line = progress();
+  let bytes = 0;
+  const summary = await withOutput(output, async (write): Promise<Summary> => {
+    const counting = (chunk: Uint8Array) => {
+      bytes += chunk.length;
+      line.show(() => `writing: ${(bytes / 1024 / 1024).toFixed(1)} MiB`);
+      return write(chunk);
+    };
+    const { first, last } = await writeChecked(log === undefined ? await fromNode(flags) : fromLog(log, flags), counting, !flags.redact);
+    if (first && last && 'header' in first && 'end' in last) return { file: output, bytes, header: first.header, ...last.end };
+    throw new CommandFailure('the bundle is incomplete: the node ended the response', exitCodes.failed, 'repeat the command');
+  }).finally(line.clear);
+  if (output === '-') return;
+  if (json) printJson(summary);
+  else process.stdout.write(summaryText(summary));
+}
+
+async function fromNode(flags: BundleFlags): Promise<AsyncIterable<Uint8Array>> {
+  const { from, to, redact } = flags;
+  return requestOne(flags, (client) =>
+    client.download({ path: '/bundle', query: { from: nodeMoment(from), to: nodeMoment(to, 'end'), redact } }),
+  );
+}
+
+async function* fromLog(path: string, { from, to, redact }: BundleFlags): AsyncGenerator<Uint8Array> {
+  const opened = await openRecordedLog(path, { skipBad: false });
+  const { source, log, close } = opened;
+  const restore = log && restoreIn(path, log);
+  try {
+    const period = await recordedPeriod({ from, to }, opened);
+    const text = Readable.from(
+      bundleText(source, { ...period, redact: redact === true, version, ...(restore !== undefined && { restore }) }),
+    );
+    const compressed = createGzip();
+    text.on('error', (error) => compressed.destroy(error));
+    yield* text.pipe(compressed);
+  } finally {
+    await close();
+  }
+}
+
+interface Summary extends BundleEnd {
+  readonly file: string;
+  readonly bytes: number;
+  readonly header: BundleHeader;
+}
+
+function summaryText({ file, bytes, header, events, position, at, digest }: Summary): string {
+  const size = `${Math.ceil(bytes / 1024).toLocaleString('en')} KiB`;
+  return [
+    `${plain(file)}: ${events.toLocaleString('en')} events of ${plain(header.node)}, ${size}${header.redacted ? ', redacted' : ''}`,
+    `${moment(header.from)} to ${moment(at)} (${seconds(at - header.from)})`,
+    `state digest at position ${position}: ${digest}`,
+    `show it with: opengslb replay ${plain(file)}\n`,
+  ].join('\n');
+}

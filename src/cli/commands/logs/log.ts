@@ -1,0 +1,175 @@
+/** `opengslb log verify|export|import|repair`: verifies the integrity of a log, moves it between nodes, and repairs it. */
+
+import { Command, InvalidArgumentError, Option } from 'commander';
+import { type ExportOptions, exportLines, isComplete } from '../../../engine/log/export.ts';
+import { importLog } from '../../../engine/log/import.ts';
+import type { EventLog } from '../../../engine/log/log.ts';
+import { withStoppedLog } from '../../../engine/log/offline-log.ts';
+import { writeChecked } from '../../../engine/log/read-back.ts';
+import { type RepairReport, repairLog } from '../../../engine/log/repair.ts';
+import { type PublishedHead, type VerificationReport, verifyLog } from '../../../engine/log/verify.ts';
+import { catalogue } from '../../../events/event.ts';
+import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
+import { momentText } from '../../terminal/moment-flag.ts';
+import { withOutput } from '../../terminal/new-file.ts';
+import { recordedPeriod, warnOfUncheckedEnd } from '../../terminal/past.ts';
+import { progress } from '../../terminal/progress.ts';
+import { moment, plain, style } from '../../terminal/table.ts';
+
+export function logCommand(): Command {
+  const command = new Command('log')
+    .description('Manage the log of a stopped node')
+    .addHelpText('after', '\nExample:\n  opengslb log verify replay-fixtures/outage.ndjson\n');
+  return command.addCommand(verifyCommand()).addCommand(exportCommand()).addCommand(importCommand()).addCommand(repairCommand());
+}
+
+const count = (events: number) => events.toLocaleString('en');
+
+function verifyCommand(): Command {
+  return new Command('verify')
+    .description('Verify the hash chain of a log')
+    .argument('<path>', 'data directory of a stopped node, bundle, NDJSON file, or - for standard input')
+    .option('--head <position:hash>', 'last head that the node published before the export', publishedHead)
+    .option('--json', 'output as JSON')
+    .addHelpText('after', '\nExample:\n  opengslb log verify replay-fixtures/outage.ndjson\n')
+    .action(async (path: string, { json, head }: { readonly json?: true; readonly head?: PublishedHead }) => {
+      const line = progress();
+      const onProgress = (events: number) => line.show(() => `verifying: ${count(events)} events`);
+      const report = await verifyLog(path, onProgress, head).finally(line.clear);
+      process.stdout.write(json ? `${JSON.stringify({ source: path, ...report })}\n` : verificationText(path, report));
+      if (report.problem !== null) process.exitCode = exitCodes.difference;
+      else if (!report.endChecked && head?.position !== report.position) warnOfUncheckedEnd(path);
+    });
+}
+
+function publishedHead(text: string): PublishedHead {
+  const [, position, hash] = /^(\d{1,15}):([0-9a-f]{64})$/.exec(text) ?? [];
+  if (position === undefined || hash === undefined) throw new InvalidArgumentError('expected POSITION:HASH, as in the log line "log head"');
+  return { position: Number(position), hash };
+}
+
+function verificationText(path: string, { node, begins, batches, events, position, at, hash, problem }: VerificationReport): string {
+  const amount = `${count(events)} events in ${count(batches)} batches`;
+  const upTo = position === 0 ? 'position 0' : `position ${position}, ${moment(at)}: ${hash}`;
+  const from =
+    (begins?.position ?? 1) === 1
+      ? ''
+      : `first event: position ${begins?.position}, ${moment(begins?.at ?? 0)}; no earlier one was verified\n`;
+  if (problem === null)
+    return `${style.good('valid')}: ${path}, ${amount}${node === null ? '' : ` of ${plain(node)}`}\n${from}last event: ${upTo}\n`;
+  const isCompared = problem.code !== 'log-dropped' && problem.code !== 'log-before-head';
+  return `${isCompared ? style.bad('invalid') : style.odd('not compared')}: ${plain(problem.error)}\nhash chain complete up to ${upTo}\n${style.dim('what to do:')} ${plain(problem.remedy)}\n`;
+}
+
+interface ExportFlags {
+  readonly output?: string;
+  readonly from?: string;
+  readonly to?: string;
+  readonly type?: string;
+  readonly service?: string;
+  readonly redact?: true;
+}
+
+function exportCommand(): Command {
+  return new Command('export')
+    .description('Export a log as NDJSON')
+    .argument('<directory>', 'data directory of a stopped node')
+    .option('--output <file>', 'output file; - or default: standard output')
+    .option('--from <moment>', 'first time or position', momentText)
+    .option('--to <moment>', 'last time or position', momentText)
+    .addOption(new Option('--type <type>', 'only events of this type').choices(catalogue.map(({ type }) => type)))
+    .option('--service <name>', 'only events about this service')
+    .option('--redact', 'pseudonyms for names, addresses, keys and text')
+    .addHelpText('after', '\nExample:\n  opengslb log export /var/lib/opengslb --output incident.ndjson\n')
+    .action(runExport);
+}
+
+async function runExport(directory: string, flags: ExportFlags): Promise<void> {
+  const { output = '-' } = flags;
+  await withStoppedLog(directory, async (log) => {
+    const options = await exportOptions(flags, log);
+    await withOutput(output, (write) => writeChecked(exportText(log, options), write, isComplete(options)));
+    if (!isComplete(options)) process.stderr.write('note: a partial or redacted export cannot be verified or imported\n');
+  });
+}
+
+async function exportOptions({ type, service, redact, ...period }: ExportFlags, log: EventLog): Promise<ExportOptions> {
+  const { from, to } = await recordedPeriod(period, { end: async () => log.synced });
+  return {
+    ...(from && ('position' in from ? { from: from.position } : { since: from.at })),
+    ...(period.to !== undefined && ('position' in to ? { to: to.position } : { until: to.at })),
+    ...(type !== undefined && { type }),
+    ...(service !== undefined && { service }),
+    ...(redact && { redact }),
+  };
+}
+
+async function* exportText(log: EventLog, options: ExportOptions): AsyncGenerator<string> {
+  const line = progress();
+  let lines = 0;
+  try {
+    for await (const batch of exportLines(log, options)) {
+      if (batch.length === 0) continue;
+      lines += batch.length;
+      yield `${batch.join('\n')}\n`;
+      line.show(() => `exporting: ${count(lines)} lines`);
+    }
+  } finally {
+    line.clear();
+  }
+  if (lines === 0) throw new CommandFailure('no event matches the options', exitCodes.failed, 'check --from, --to, --type and --service');
+}
+
+function importCommand(): Command {
+  return new Command('import')
+    .description('Import a complete export')
+    .argument('<file>', 'complete export; -: standard input')
+    .argument('<directory>', 'new log directory')
+    .option('--json', 'output as JSON')
+    .addHelpText('after', '\nExample:\n  opengslb log import incident.ndjson /tmp/incident/log\n')
+    .action(async (file: string, directory: string, { json }: { readonly json?: true }) => {
+      const line = progress();
+      const imported = await importLog(file, directory, (events) => line.show(() => `importing: ${count(events)} events`)).finally(
+        line.clear,
+      );
+      const text = `${count(imported.events)} events of ${plain(imported.node)}, up to position ${imported.position}: ${imported.hash}\n`;
+      process.stdout.write(json ? `${JSON.stringify({ directory, ...imported })}\n` : text);
+      if (!imported.endChecked) warnOfUncheckedEnd(file);
+    });
+}
+
+interface RepairFlags {
+  readonly dryRun?: boolean;
+  readonly acceptLoss?: boolean;
+  readonly json?: true;
+}
+
+function repairCommand(): Command {
+  return new Command('repair')
+    .description('Repair the log of a stopped node')
+    .argument('<directory>', 'data directory of a stopped node')
+    .option('--dry-run', 'only show what would change')
+    .option('--accept-loss', 'repair even if events are lost')
+    .option('--json', 'output as JSON')
+    .addHelpText('after', '\nExample:\n  opengslb log repair /var/lib/opengslb --dry-run\n')
+    .action(async (directory: string, { dryRun = false, acceptLoss = false, json }: RepairFlags) => {
+      const report = await repairLog(directory, { dryRun, acceptLoss, now: new Date() });
+      process.stdout.write(json ? `${JSON.stringify({ directory, ...report })}\n` : repairText(directory, report));
+      if (report.result === 'planned' || report.result === 'loss') process.exitCode = exitCodes.difference;
+    });
+}
+
+function repairText(directory: string, { result, problem, first, last, events, lost, oldLog }: RepairReport): string {
+  if (result === 'valid') return `${style.good('valid')}: ${directory}, nothing to repair\n`;
+  const lines = [
+    `${result === 'repaired' ? style.good('repaired') : style.bad('damaged')}: ${problem}`,
+    `kept: ${count(events)} events, positions ${first} to ${last}`,
+    lost === null ? 'lost: nothing' : style.bad(`lost: positions ${lost.from} to ${lost.to}, perhaps later ones`),
+  ];
+  if (oldLog !== null) lines.push(`old log: ${oldLog}`);
+  else lines.push('nothing was changed');
+  if (result === 'loss') lines.push(`${style.dim('what to do:')} restore a backup that has these events, or repeat with --accept-loss`);
+  else if (result === 'planned')
+    lines.push(`${style.dim('what to do:')} repeat without --dry-run${lost === null ? '' : ', with --accept-loss'}`);
+  return `${lines.join('\n')}\n`;
+}

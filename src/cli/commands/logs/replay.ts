@@ -1,0 +1,233 @@
+/**
+ * `opengslb replay FILE|DIR|URL`: replays events and shows how answers changed, why, and for how long clients were
+ * affected.
+ */
+
+import { Command } from 'commander';
+import { formatTime } from '../../../base/format-time.ts';
+import type { ReplaySource } from '../../../engine/log/offline-log.ts';
+import { type ReplayReport, replay } from '../../../engine/replay.ts';
+import { isAfter } from '../../../history/moments/moment.ts';
+import { notRunningAt } from '../../../history/not-running.ts';
+import { stateAt } from '../../../history/past-state.ts';
+import { periodStartOf, recomputedBetween } from '../../../history/recomputed.ts';
+import { whatIf } from '../../../history/what-if/what-if.ts';
+import { version } from '../../../platform/version.ts';
+import type { ServiceSummary } from '../../../projections/explain/timeline.ts';
+import { initialState } from '../../../projections/state.ts';
+import { counted } from '../../client/problems.ts';
+import { findingExitCode, jsonOutput } from '../../terminal/compatibility.ts';
+import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
+import { momentText } from '../../terminal/moment-flag.ts';
+import { warn } from '../../terminal/node-flags.ts';
+import {
+  emptyPeriodText,
+  notRunningText,
+  openRecordedLog,
+  recomputedText,
+  recordedPeriod,
+  restoreIn,
+  shareText,
+} from '../../terminal/past.ts';
+import { progress } from '../../terminal/progress.ts';
+import { writeReportPage } from '../../terminal/report-page.ts';
+import { moment, plain, seconds, style } from '../../terminal/table.ts';
+import { entryLines } from '../../terminal/timeline-text.ts';
+import { type PolicyOptions, policiesOf, printWhatIf } from './what-if.ts';
+
+interface ReplayOptions extends PolicyOptions {
+  readonly json?: true;
+  readonly skipBad?: true;
+  readonly service?: string;
+  readonly html?: string;
+  readonly from?: string;
+  readonly to?: string;
+}
+
+export function replayCommand(): Command {
+  return new Command('replay')
+    .description('Replay an event log')
+    .argument(
+      '<path>',
+      'bundle, NDJSON file, - for standard input, data directory of a stopped node, or URL of a PostgreSQL database with events',
+    )
+    .option('--json', 'output as JSON')
+    .option('--skip-bad', 'skip and count invalid lines')
+    .option('--service <name>', 'only this service')
+    .option('--html <file>', 'also write a page that shows the bundle or NDJSON file without a server')
+    .option('--from <moment>', 'first moment: time, duration before now, or position', momentText)
+    .option('--to <moment>', 'last moment', momentText)
+    .option('--set <path=value>', 'what-if: replace a setting (repeatable)', collect)
+    .option('--config <file>', 'what-if: replace the configuration')
+    .option('--sweep <path=values>', 'what-if: compare values of a setting, such as 1..5')
+    .addHelpText(
+      'after',
+      [
+        '\nExample:',
+        '  opengslb replay replay-fixtures/outage.ndjson',
+        '  opengslb replay /var/lib/opengslb --from 03:00 --to 03:15',
+        '  opengslb replay replay-fixtures/outage.ndjson --set failure_threshold=5',
+        '  opengslb replay replay-fixtures/outage.ndjson --sweep failure_threshold=1..5',
+        "  opengslb replay 'postgres://reader@db/history?node=ow-1&from=2026-12-23T10:00Z'\n",
+      ].join('\n'),
+    )
+    .action(run);
+}
+
+function collect(setting: string, before: readonly string[] = []): readonly string[] {
+  return [...before, setting];
+}
+
+async function run(path: string, options: ReplayOptions): Promise<void> {
+  const policies = policiesOf(options);
+  const opened = await openRecordedLog(path, { skipBad: options.skipBad === true });
+  const { name, source, log } = opened;
+  const line = progress();
+  const restore = log && restoreIn(path, log);
+  const restoring = restore === undefined ? {} : { restore };
+  try {
+    if (options.html !== undefined) rejectReport(opened, options);
+    const { from, to } = await recordedPeriod(options, opened);
+    if (policies !== undefined) {
+      const report = await whatIf(source, {
+        policies,
+        from,
+        to,
+        ...restoring,
+        onProgress: (events) => line.show(() => progressText(events, opened.progress())),
+      });
+      line.clear();
+      if (report.events === 0) warn(await emptyPeriodText(opened));
+      printWhatIf(name, report, options);
+      return;
+    }
+    const began = performance.now();
+    const state = from === undefined ? initialState() : await stateAt(source, from, restoring);
+    const start = periodStartOf(state);
+    const replayed = await replay(source, {
+      onProgress: (events) => line.show(() => progressText(events, opened.progress())),
+      state,
+      isIncluded: (event) => !isAfter(event, to),
+    });
+    const isPart = (options.from ?? options.to) !== undefined;
+    // The digests about a part can be before and after it.
+    const hasOtherVersion = [start, state].some((edge) => edge.position > 0 && edge.version !== version);
+    const report =
+      isPart && hasOtherVersion ? { ...replayed, recomputed: await recomputedBetween(source, start, state, restoring) } : replayed;
+    line.clear();
+    if (report.events === 0 && isPart) warn(await emptyPeriodText(opened));
+    const shown = options.service === undefined ? report : onlyOf(report, options.service);
+    const bad = opened.bad();
+    const atEnd = options.to !== undefined && 'at' in to ? await notRunningAt(source, { ...state, at: to.at }) : undefined;
+    if (atEnd !== undefined) warn(notRunningText(atEnd));
+    if (options.json) process.stdout.write(`${JSON.stringify(jsonOutput({ source: name, ...shown, badLines: bad }))}\n`);
+    else process.stdout.write(reportText(name, shown, performance.now() - began));
+    if (bad.count > 0 && !options.json) process.stdout.write(invalidLinesText(bad));
+    if (options.service !== undefined && shown.services.length === 0)
+      throw new CommandFailure(
+        `the log has no service ${options.service}`,
+        exitCodes.failed,
+        'run the command without --service to see all',
+      );
+    if (options.html !== undefined) {
+      await writeReportPage(opened.file ?? path, options.html);
+      warn(`${options.html} shows this in a browser, without a server`);
+    }
+    const bundle = opened.bundle?.();
+    const isSame = bundle?.end === undefined || bundle.end.position !== report.position || bundle.end.digest === report.digest;
+    if (!isSame) warn(`the state differs from that in the bundle, which version ${bundle.header.version} wrote`);
+    // Another version may have had other rules. The same one must give the same result.
+    if (!isSame && bundle.header.version === version) process.exitCode = exitCodes.difference;
+    else if (report.recomputed.some((period) => period.version === version)) process.exitCode = findingExitCode(exitCodes.difference);
+  } finally {
+    line.clear();
+    await opened.close();
+  }
+}
+
+const comparesItself = 'omit it: the page can compare settings itself';
+const containsAll = 'omit it: the page contains the whole file; save a part of the log with "opengslb bundle" to show less';
+
+/** The page contains the whole file, and must not look shorter than it is. */
+const withoutReport: Readonly<Record<string, string>> = {
+  set: comparesItself,
+  config: comparesItself,
+  sweep: comparesItself,
+  from: containsAll,
+  to: containsAll,
+  service: containsAll,
+};
+
+function rejectReport({ name, bundle }: ReplaySource, options: ReplayOptions): void {
+  const option = Object.keys(options).find((each) => each in withoutReport);
+  if (option !== undefined) throw new CommandFailure(`--html cannot be used with --${option}`, exitCodes.usage, withoutReport[option]);
+  if (bundle === undefined)
+    throw new CommandFailure(
+      `${name} is no file`,
+      exitCodes.usage,
+      'save a part of the log with "opengslb bundle" first, and pass that file',
+    );
+}
+
+function progressText(events: number, bytes: { read: number; all: number } | undefined): string {
+  return `replaying: ${events.toLocaleString('en')} events${shareText(bytes)}`;
+}
+
+function onlyOf(report: ReplayReport, service: string): ReplayReport {
+  const isIt = (entry: { readonly service: string }) => entry.service === service;
+  return { ...report, timeline: report.timeline.filter(isIt), services: report.services.filter(isIt) };
+}
+
+function reportText(path: string, report: ReplayReport, tookMs: number): string {
+  if (report.from === null || report.to === null) return `${path}: no events\n`;
+  const { from, to } = report;
+  const span = `${moment(from)} to ${moment(to)} (${seconds(to - from)})`;
+  const parts = [`${style.strong(path)}: ${report.events.toLocaleString('en')} events of ${plain(report.node ?? '')}, ${span}`];
+  for (const { since, until } of report.notRunning)
+    parts.push(style.bad(notRunningText({ since: formatTime(since), until: formatTime(until) })));
+  for (const { since, until, version } of report.recomputed)
+    parts.push(style.odd(recomputedText({ version, since: formatTime(since), until: formatTime(until ?? to) })));
+  for (const summary of report.services) {
+    const proxied = summary.behind === undefined ? '' : ` (servers behind ${plain(summary.behind)})`;
+    parts.push(`\n${style.strong(plain(summary.service))}${proxied}: ${counted(summary.changes, 'change')}, ${availabilityText(summary)}`);
+    for (const entry of report.timeline) if (entry.service === summary.service) parts.push(entryLines(entry, from));
+  }
+  return `${parts.join('\n')}\n\n${ending(report, tookMs)}`;
+}
+
+function availabilityText({ outages, withoutHealthyMs, beforeFirstHealthyMs, uncheckedMs, answer }: ServiceSummary): string {
+  const isHealthy = answer === null || Object.values(answer).some((family) => family?.tier === 'healthy');
+  const isUnchecked = uncheckedMs > 0 && uncheckedMs === withoutHealthyMs;
+  if (outages === 0 && !isHealthy) return isUnchecked ? style.odd('not checked yet') : style.bad('no healthy server');
+  const first = beforeFirstHealthyMs === 0 ? '' : `first healthy server after ${roundedSeconds(beforeFirstHealthyMs)}, `;
+  if (outages === 0) return `${first}${style.good('no outage')}`;
+  const outageMs = withoutHealthyMs - beforeFirstHealthyMs;
+  return `${first}${style.bad(`${counted(outages, 'outage')}, ${roundedSeconds(outageMs)} without a healthy server`)}`;
+}
+
+/** Tenths of a second are precise enough for a summary. */
+function roundedSeconds(ms: number): string {
+  return ms < 60_000 ? `${(ms / 1_000).toFixed(1)} s` : seconds(ms);
+}
+
+function ending(report: ReplayReport, tookMs: number): string {
+  const { recordedDigests: recorded, digest, position, at } = report;
+  const rate = Math.round(report.events / Math.max(1, tookMs)) * 1000;
+  const lines = [`state digest at position ${position}, ${moment(at)}: ${digest}`];
+  if (recorded.firstDifference !== null) {
+    const { position: where, at: when } = recorded.firstDifference;
+    lines.push(style.odd(`answers differ from those recorded by the node since position ${where} (${moment(when)})`));
+  } else if (recorded.compared > 0) {
+    lines.push(`answers match those recorded by the node (${counted(recorded.compared, 'comparison')})`);
+  }
+  if (tookMs > 1000) lines.push(`${rate.toLocaleString('en')} events per second`);
+  return `${lines.join('\n')}\n`;
+}
+
+function invalidLinesText(bad: {
+  readonly count: number;
+  readonly first: readonly { readonly line: number; readonly problem: string }[];
+}): string {
+  const lines = bad.first.slice(0, 10).map(({ line, problem }) => `  line ${line}: ${plain(problem)}`);
+  return `${style.odd(`${bad.count} invalid lines skipped`)}\n${lines.join('\n')}\n`;
+}

@@ -1,0 +1,104 @@
+/**
+ * `opengslb config migrate FILE`: converts a configuration of the original OpenGSLB. The result is validated first, and written only if a
+ * node would start with it.
+ */
+import { chmodSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+import type { Command } from 'commander';
+import { type Change, migrateConfiguration } from '../../../inputs/configuration/migration/migrate.ts';
+import { ConfigurationError } from '../../../inputs/configuration/problem.ts';
+import { readConfiguration } from '../../../inputs/configuration/read.ts';
+import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
+import { commandWith, printJson, warn } from '../../terminal/node-flags.ts';
+import { columns, plain, style } from '../../terminal/table.ts';
+
+export function configMigrateCommand(): Command {
+  return commandWith('migrate', 'Convert a file of the original OpenGSLB', 'opengslb config migrate config/minimal.yaml')
+    .argument('<file>', 'configuration file of the original')
+    .option('--output <file>', 'new file; default: standard output')
+    .option('--force', 'replace an existing file')
+    .option('--json', 'output as JSON')
+    .action(migrate);
+}
+
+interface MigrateOptions {
+  readonly output?: string;
+  readonly force?: true;
+  readonly json?: true;
+}
+
+interface Validated {
+  readonly warnings: readonly string[];
+  /** What the user must solve in the original file. */
+  readonly problems: readonly string[];
+}
+
+function migrate(file: string, { output, force, json }: MigrateOptions): void {
+  const { text, changes } = migrateConfiguration(file);
+  const { warnings, problems } = validate(text, output ?? basename(file));
+  const isValid = problems.length === 0;
+  if (isValid && output !== undefined) write(output, text, force === true);
+  if (json) printJson({ valid: isValid, changes, warnings, problems, ...(output === undefined ? { text } : { output }) });
+  else {
+    // Without a file, standard output contains the configuration only.
+    (output === undefined && isValid ? process.stderr : process.stdout).write(`${tableOf(changes)}\n`);
+    warnings.forEach(warn);
+    if (isValid) process.stdout.write(output === undefined ? text : `${style.good('written')}: ${plain(output)}\n`);
+  }
+  if (isValid) return;
+  if (json) process.exitCode = exitCodes.failed;
+  else {
+    const count = problems.length === 1 ? 'a problem is' : `${problems.length} problems are`;
+    throw new CommandFailure(
+      `${count} left, and nothing was written:\n${problems.join('\n')}`,
+      exitCodes.failed,
+      `correct ${plain(file)}, then repeat the command`,
+    );
+  }
+}
+
+/** Files on this host are not validated: the configuration may be for another one. `name`: the file in the messages. */
+function validate(text: string, name: string): Validated {
+  const folder = mkdtempSync(join(tmpdir(), 'opengslb-migrate-'));
+  const path = join(folder, 'configuration.yaml');
+  try {
+    writeFileSync(path, text, { mode: 0o600 });
+    const { warnings } = readConfiguration({ path, environment: process.env, hostProblems: () => [] });
+    return { warnings: warnings.map((line) => line.replace(path, plain(name))), problems: [] };
+  } catch (error) {
+    if (!(error instanceof ConfigurationError)) throw error;
+    // Lines of the new text would not help: the user corrects the original file.
+    const problems = error.problems.map(({ path: setting, message, remedy }) =>
+      plain(`${setting}: ${message}${remedy === undefined ? '' : `; ${remedy}`}`),
+    );
+    return { warnings: [], problems };
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+}
+
+function write(output: string, text: string, replace: boolean): void {
+  try {
+    // A replaced file keeps its mode.
+    if (replace && statSync(output, { throwIfNoEntry: false })?.isFile()) chmodSync(output, 0o600);
+    writeFileSync(output, text, { mode: 0o600, flag: replace ? 'w' : 'wx' });
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
+    throw new CommandFailure(`${plain(output)} exists`, exitCodes.failed, 'choose another file, or replace it with --force');
+  }
+}
+
+const actions: Readonly<Record<Change['action'], string>> = {
+  set: 'changed',
+  removed: 'removed',
+  lost: style.bad('not available'),
+  check: style.odd('check'),
+};
+
+function tableOf(changes: readonly Change[]): string {
+  if (changes.length === 0) return 'no changes are needed';
+  const valuesOf = ({ before, after }: Change) => [before, after].filter((value) => value !== undefined).join(' -> ');
+  const rows = changes.map((change) => [plain(change.path), actions[change.action], plain(valuesOf(change)), plain(change.reason)]);
+  return columns(['SETTING', 'ACTION', 'VALUE', 'REASON'], rows);
+}

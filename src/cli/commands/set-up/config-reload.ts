@@ -1,0 +1,34 @@
+/** `opengslb config reload`: every node of the context reads its own configuration files again. */
+import type { Command } from 'commander';
+import { reloadConfiguration } from '../../client/node-api.ts';
+import { applyToNodes, type ChangeFlags, idempotencyKey, requireReason } from '../../terminal/change.ts';
+import { commandWith, warn, withNodeFlags } from '../../terminal/node-flags.ts';
+
+interface ReloadFlags extends ChangeFlags {
+  readonly reason?: string;
+}
+
+export function configReloadCommand(): Command {
+  return withNodeFlags(commandWith('reload', 'Reload the configuration of nodes', 'opengslb config reload'))
+    .option('--force', 'bypass of safety checks')
+    .option('--reason <text>', 'reason, required with --force')
+    .option('--key <key>', 'idempotency key of an earlier request', idempotencyKey)
+    .action(reload);
+}
+
+async function reload({ reason, ...flags }: ReloadFlags): Promise<void> {
+  const { force = false } = flags;
+  requireReason(force, reason);
+  const variables = new Set<string>();
+  await applyToNodes(flags, {
+    apply: async (client, key) => {
+      const outcome = await reloadConfiguration(client, reason, { key, force });
+      for (const change of outcome.replaced_changes) warn(`the file affects a change at run time: ${change}`);
+      for (const name of outcome.environment_variables) variables.add(name);
+      const result = outcome.position === null ? 'unchanged' : 'reloaded';
+      const settings = outcome.restart_required;
+      return settings.length === 0 ? result : `${result}; restart the node to apply ${settings.join(', ')}`;
+    },
+  });
+  if (variables.size > 0) warn(`environment variables keep their values until a restart: ${[...variables].join(', ')}`);
+}

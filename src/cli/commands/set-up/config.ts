@@ -1,0 +1,99 @@
+/** `opengslb config validate FILE`: reports everything that a start with this configuration would reject. */
+import type { Command } from 'commander';
+import type { Configuration } from '../../../events/settings/configuration.ts';
+import { ConfigurationError, type Problem } from '../../../inputs/configuration/problem.ts';
+import { type ReadConfiguration, type ReadConfigurationOptions, readConfiguration } from '../../../inputs/configuration/read.ts';
+import { counted } from '../../client/problems.ts';
+import { exitCodes } from '../../terminal/failure.ts';
+import { commandWith, printJson, warn } from '../../terminal/node-flags.ts';
+import { style } from '../../terminal/table.ts';
+import { configExportCommand } from './config-export.ts';
+import { configMigrateCommand } from './config-migrate.ts';
+import { configReloadCommand } from './config-reload.ts';
+
+export function configCommand(): Command {
+  const example = 'opengslb config validate config/minimal.yaml';
+  return commandWith('config', 'Manage configurations', example)
+    .addCommand(
+      commandWith('validate', 'Validate a configuration file', example)
+        .argument('<file>', 'configuration file, or - for standard input')
+        .option('--no-host', 'without the files, folders and addresses of this host')
+        .option('--json', 'output as JSON')
+        .action(validate),
+    )
+    .addCommand(configMigrateCommand())
+    .addCommand(configExportCommand())
+    .addCommand(configReloadCommand());
+}
+
+interface ValidateOptions {
+  readonly json?: true;
+  readonly host: boolean;
+}
+
+async function validate(path: string, { json, host }: ValidateOptions): Promise<void> {
+  const found = host ? await readWithHost(path) : await readWithoutHost(path);
+  if (json) printJson(asJson(found));
+  if (found instanceof ConfigurationError) {
+    if (!json) throw found;
+    process.exitCode = exitCodes.failed;
+    return;
+  }
+  if (json) return;
+  found.warnings.forEach(warn);
+  const files = found.files.length === 1 ? '' : ` (${found.files.length} files)`;
+  process.stdout.write(`${style.good('valid')}: ${path}${files}, ${found.configuration.mode} with ${contentsOf(found.configuration)}\n`);
+  if (host) for (const note of found.notes) process.stdout.write(`note: ${note}\n`);
+}
+
+function contentsOf({ mode, domains, agent, monitor }: Configuration): string {
+  const counts = {
+    overwatch: [domains.length, 'service'],
+    agent: [agent?.backends.length ?? 0, 'backend'],
+    monitor: [monitor?.monitors.length ?? 0, 'monitor'],
+  } as const;
+  const [count, what] = counts[mode];
+  const others = monitor?.from_database === true ? ' and those of the database' : '';
+  return `${counted(count, what)}${others}`;
+}
+
+async function readWithoutHost(path: string): Promise<ReadConfiguration | ConfigurationError> {
+  const { capacityProblems } = await import('../../../inputs/health/scheduling/capacity.ts');
+  return read(path, (configuration) => capacityProblems(configuration, Number.POSITIVE_INFINITY));
+}
+
+/** Also finds what a start on this host would reject. */
+async function readWithHost(path: string): Promise<ReadConfiguration | ConfigurationError> {
+  // Other commands do not need these modules.
+  const { hostProblems, logProblems } = await import('../../../nodes/host-problems.ts');
+  const found = read(path, hostProblems);
+  if (found instanceof ConfigurationError) return found;
+  const ofLog = await logProblems(found.configuration);
+  return ofLog.length === 0 ? found : read(path, (configuration) => [...hostProblems(configuration), ...ofLog]);
+}
+
+function read(path: string, hostProblems: NonNullable<ReadConfigurationOptions['hostProblems']>): ReadConfiguration | ConfigurationError {
+  try {
+    return readConfiguration({ path, environment: process.env, hostProblems });
+  } catch (error) {
+    if (error instanceof ConfigurationError) return error;
+    throw error;
+  }
+}
+
+/** Both results have the same keys, so that scripts need no case distinction. */
+interface ValidationResult {
+  readonly valid: boolean;
+  readonly problems: readonly Problem[];
+  readonly problems_not_listed: number;
+  readonly warnings: readonly string[];
+  readonly files: readonly string[];
+}
+
+function asJson(found: ReadConfiguration | ConfigurationError): ValidationResult {
+  if (found instanceof ConfigurationError) {
+    const files = [...new Set(found.problems.map(({ file }) => file))];
+    return { valid: false, problems: found.problems, problems_not_listed: found.omitted, warnings: [], files };
+  }
+  return { valid: true, problems: [], problems_not_listed: 0, warnings: found.warnings, files: found.files };
+}

@@ -1,0 +1,40 @@
+/** `opengslb init`: sets up the first overwatch, for one zone. */
+import { type Command, Option } from 'commander';
+import { domainName } from '../../../base/values/scalars.ts';
+import { cidr } from '../../../events/settings/fields.ts';
+import { containerHostFiles, withWildcard } from '../../../nodes/install/container-host.ts';
+import { firstOverwatch, overwatchFiles } from '../../../nodes/install/overwatch-files.ts';
+import { commandWith } from '../../terminal/node-flags.ts';
+import { asked, completeSetup, newNodeOf, parsedBy, type SetupFlags, withSetupFlags } from '../../terminal/node-setup.ts';
+import { runInForeground } from '../run/run-node.ts';
+
+interface InitFlags extends SetupFlags {
+  readonly zone?: string;
+  readonly serverNetwork?: readonly string[];
+}
+
+const zoneName = parsedBy(
+  domainName.refine((name) => `hostmaster.${name}`.length <= 253),
+  'a DNS name such as gslb.example.com',
+);
+const network = parsedBy(cidr, 'a network such as 192.0.2.0/24');
+
+export function initCommand(): Command {
+  const command = commandWith('init', 'Set up the first overwatch', 'opengslb init --zone gslb.example.com --address 192.0.2.53')
+    .addOption(new Option('--zone <name>', 'zone that is delegated to the overwatches').env('OPENGSLB_ZONE').argParser(zoneName))
+    .option(
+      '--server-network <cidr>',
+      'network of servers (repeatable; default: private networks)',
+      (text, before: readonly string[] = []) => [...before, network(text)],
+    );
+  return withSetupFlags(command).action(async (flags: InitFlags) => {
+    const zone = flags.zone ?? (await asked('--zone', 'zone to serve, such as gslb.example.com', zoneName));
+    const node = await newNodeOf('overwatch', flags);
+    const first = firstOverwatch(zone, flags.serverNetwork);
+    const files = flags.containers
+      ? containerHostFiles(node, withWildcard(first, zone), flags.privateAddress)
+      : overwatchFiles(node, first);
+    completeSetup({ mode: 'overwatch', node, files, nameserver: 'ns1' }, flags);
+    if (flags.foreground) await runInForeground({ config: node.config, mode: 'overwatch' });
+  });
+}

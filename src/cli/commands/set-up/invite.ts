@@ -1,0 +1,70 @@
+/** `opengslb invite`: creates join tokens on one overwatch. Standard output has only the tokens, one on each line. */
+import { type Command, InvalidArgumentError } from 'commander';
+import { z } from 'zod';
+import { requestEach } from '../../client/many-nodes.ts';
+import { serviceName } from '../../terminal/change.ts';
+import { commandWith, durationFlag, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
+import { nodesOf, requestOne } from '../../terminal/node-selection.ts';
+import { minuteOf, plain } from '../../terminal/table.ts';
+
+interface Backend {
+  readonly service: string;
+  readonly port?: number;
+}
+
+interface InviteFlags extends NodeFlags {
+  readonly count?: number;
+  readonly ttl?: string;
+  readonly service?: readonly Backend[];
+  readonly region?: string;
+  readonly healthPath?: string;
+}
+
+export function inviteCommand(): Command {
+  const agent = commandWith('agent', 'Invite agents for some services', 'opengslb invite agent --service app.example.com:443 --count 4')
+    .requiredOption('--service <name[:port]>', 'domain, and port of its backend (repeatable; default port: 80)', addBackend)
+    .option('--region <name>', 'only region (default: selected at the join)')
+    .option('--health-path <path>', 'path of the health checks (default: /health)');
+  return commandWith('invite', 'Create tokens for "opengslb join"', 'opengslb invite overwatch')
+    .addCommand(inviting('overwatch', commandWith('overwatch', 'Invite an overwatch', 'opengslb invite overwatch --ttl 10m')))
+    .addCommand(inviting('agent', agent))
+    .addCommand(cancelCommand());
+}
+
+function addBackend(text: string, before: readonly Backend[] = []): readonly Backend[] {
+  const [, service = '', port] = /^(.*?)(?::(\d+))?$/s.exec(text) ?? [];
+  return [...before, { service: serviceName(service), ...(port !== undefined && { port: Number(port) }) }];
+}
+
+function countFlag(text: string): number {
+  if (/^(?:[1-9]\d?|100)$/.test(text)) return Number(text);
+  throw new InvalidArgumentError('Expected a number from 1 to 100.');
+}
+
+const issued = z.object({ tokens: z.array(z.string()), expires_at: z.string() });
+
+function inviting(role: 'overwatch' | 'agent', command: Command): Command {
+  command
+    .option('--count <number>', 'number of tokens, one for each node (default: 1)', countFlag)
+    .option('--ttl <duration>', 'lifetime of the tokens, at most 7d (default: 1h)', durationFlag);
+  return withNodeFlags(command).action(async (flags: InviteFlags) => {
+    const { count, ttl, service: backends, region, healthPath } = flags;
+    const body = { role, count, ttl, backends, region, health_path: healthPath };
+    const answer = await requestOne(flags, (client) => client.request({ method: 'POST', path: '/invitations', body, shape: issued }));
+    if (flags.json) return printJson(answer);
+    process.stdout.write(`${answer.tokens.map(plain).join('\n')}\n`);
+    warn(`a token is a secret, and admits one ${role} until ${minuteOf(answer.expires_at)}: opengslb join TOKEN --address IP`);
+  });
+}
+
+function cancelCommand(): Command {
+  const command = commandWith('cancel', 'Cancel all unused join tokens', 'opengslb invite cancel');
+  return withNodeFlags(command).action(async (flags: NodeFlags) => {
+    const request = { method: 'DELETE', path: '/invitations', shape: z.object({ cancelled: z.int() }) } as const;
+    const outcomes = await requestEach(await nodesOf(flags), (client) => client.request(request));
+    const results = outcomes.flatMap((outcome) => (outcome.ok ? [{ endpoint: outcome.endpoint, ...outcome.value }] : []));
+    if (flags.json) printJson({ results });
+    else for (const { endpoint, cancelled } of results) process.stdout.write(`${endpoint}: ${cancelled} cancelled\n`);
+    for (const outcome of outcomes) if (!outcome.ok) throw outcome.error;
+  });
+}

@@ -1,0 +1,50 @@
+/** `opengslb join TOKEN`: sets up an overwatch or an agent with what its inviter sends. */
+import { readFileSync } from 'node:fs';
+import type { Command } from 'commander';
+import { agentFiles } from '../../../nodes/install/agent-files.ts';
+import { containerHostFiles } from '../../../nodes/install/container-host.ts';
+import { overwatchFiles } from '../../../nodes/install/overwatch-files.ts';
+import { InviterUnreachable, parseJoinToken, redeemToken } from '../../../nodes/install/redeem-token.ts';
+import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
+import { commandWith } from '../../terminal/node-flags.ts';
+import { completeSetup, newNodeOf, type SetupFlags, withSetupFlags } from '../../terminal/node-setup.ts';
+import { runInForeground } from '../run/run-node.ts';
+
+interface JoinFlags extends SetupFlags {
+  readonly region?: string;
+}
+
+export function joinCommand(): Command {
+  const examples = ['opengslb join TOKEN --address 198.51.100.53', 'opengslb join - --address 192.0.2.10 --region eu < token'];
+  const command = commandWith('join', 'Set up a node with a join token', ...examples)
+    .argument('<token>', 'token from "opengslb invite", or - for standard input (safer)')
+    .option('--region <name>', 'region of an agent');
+  return withSetupFlags(command).action(async (argument: string, flags: JoinFlags) => {
+    const token = parseJoinToken((argument === '-' ? readFileSync(0, 'utf8') : argument).trim());
+    if (token === undefined)
+      throw new CommandFailure('this is not a join token', exitCodes.usage, 'copy one whole line from "opengslb invite"');
+    const { role: mode } = token;
+    const { region, dnsPort, apiPort, peerPort, containers } = flags;
+    const ofOtherRole =
+      mode === 'agent'
+        ? { '--dns-port': dnsPort, '--api-port': apiPort, '--peer-port': peerPort, '--containers': containers }
+        : { '--region': region };
+    const [unused] = Object.entries(ofOtherRole).find(([, value]) => value !== undefined) ?? [];
+    if (unused !== undefined)
+      throw new CommandFailure(`the token is for an ${mode}, which has no ${unused}`, exitCodes.usage, 'leave it out');
+
+    const node = await newNodeOf(mode, flags);
+    const { admission, certificate } = await redeemToken(token, node, { region, containers }).catch((error) => {
+      throw error instanceof InviterUnreachable ? new CommandFailure(error.message, exitCodes.unreachable, error.remedy) : error;
+    });
+    if (admission.role === 'agent') completeSetup({ mode, node, files: agentFiles(node, admission) }, flags);
+    else {
+      const { nameserver, notes } = admission;
+      const files = containers
+        ? containerHostFiles(node, admission, flags.privateAddress, certificate)
+        : overwatchFiles(node, admission, certificate);
+      completeSetup({ mode, node, files, nameserver, notes }, flags);
+    }
+    if (flags.foreground) await runInForeground({ config: node.config, mode });
+  });
+}

@@ -1,0 +1,74 @@
+/** `opengslb peers`: lists the peers of an overwatch, and removes one for good. */
+import type { Command } from 'commander';
+import { z } from 'zod';
+import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
+import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
+import { requestOne } from '../../terminal/node-selection.ts';
+import { ago, filledColumns, plain, style } from '../../terminal/table.ts';
+
+export function peersCommand(): Command {
+  return commandWith('peers', 'List or remove overwatches', 'opengslb peers list').addCommand(listCommand()).addCommand(removeCommand());
+}
+
+const peer = z.looseObject({
+  name: z.string(),
+  url: z.string(),
+  fingerprint: z.string(),
+  connection: z.string(),
+  error: z.string().nullable(),
+  synced_at: z.string().nullable(),
+  clock_offset_ms: z.number().nullable(),
+});
+const listed = z.looseObject({ node: z.string(), identity_problem: z.string().nullish(), peers: z.array(peer), generated_at: z.string() });
+
+function listCommand(): Command {
+  return withNodeFlags(commandWith('list', 'List the peers of an overwatch', 'opengslb peers list')).action(async (flags: NodeFlags) => {
+    const list = await requestOne(flags, (client) => client.request({ path: '/peers', shape: listed }));
+    if (flags.json) return printJson(list);
+    const rows = list.peers.map(({ name, url, connection, error, synced_at: syncedAt, clock_offset_ms: offset }) => [
+      plain(name),
+      plain(url),
+      (connection === 'connected' ? style.good : style.bad)(plain(connection)),
+      syncedAt === null ? 'not since the start' : ago(Date.parse(list.generated_at) - Date.parse(syncedAt)),
+      offset === null ? '' : `${offset > 0 ? '+' : ''}${offset} ms`,
+      plain(error ?? ''),
+    ]);
+    const table = filledColumns([`peer of ${plain(list.node)}`, 'url', 'connection', 'last sync', 'clock offset', 'error'], rows);
+    process.stdout.write(`${rows.length > 0 ? table : `${plain(list.node)} has no peers. Add one: opengslb invite overwatch`}\n`);
+    if (list.identity_problem) process.stdout.write(`${style.bad(plain(list.identity_problem))}\n`);
+  });
+}
+
+const removed = z.looseObject({
+  name: z.string(),
+  next_steps: z.array(z.string()),
+  change: z.looseObject({ overwatches: z.array(z.looseObject({ node: z.string(), status: z.string() })) }),
+});
+
+function removeCommand(): Command {
+  const command = commandWith('remove', 'Remove an overwatch for good', 'opengslb peers remove ns3 --reason "site closed"')
+    .argument('<peer>', 'name, URL or fingerprint')
+    .option('--reason <text>', 'reason, listed with the change');
+  return withNodeFlags(command).action(async (wanted: string, flags: NodeFlags & { readonly reason?: string }) => {
+    const request = {
+      method: 'DELETE',
+      path: `/peers/${encodeURIComponent(wanted)}`,
+      query: { reason: flags.reason },
+      shape: removed,
+    } as const;
+    const answer = await requestOne(flags, (client) => client.request(request));
+    const { name, next_steps: steps, change } = answer;
+    const nodes = (isMissing: boolean) =>
+      change.overwatches.flatMap(({ node, status }) => ((status === 'missing') === isMissing ? node : []));
+    const lines = [
+      `Removed ${name} on ${nodes(false).join(', ')}. It still has its keys:`,
+      ...steps.map((step, index) => `${index + 1}. ${step}`),
+    ];
+    if (flags.json) printJson(answer);
+    else process.stdout.write(`${lines.map(plain).join('\n')}\n`);
+    if (nodes(true).length > 0) {
+      const remedy = 'the removal follows when they are reachable; rotate the keys only after that';
+      throw new CommandFailure(`${name} is still trusted by ${nodes(true).join(', ')}`, exitCodes.unreachable, remedy);
+    }
+  });
+}

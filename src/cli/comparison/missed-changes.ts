@@ -1,0 +1,97 @@
+/** Compares the intent of nodes, also of those that are no peers. Of two values for one subject the newer wins. */
+import { z } from 'zod';
+import { eventsOfEntry, requestOfChange } from '../../commands/intent/changes-as-commands.ts';
+import { isExpired } from '../../commands/intent/intent-values.ts';
+import { changeSchema, type IntentChange } from '../../events/intent/intent.ts';
+import { isSame } from '../../projections/configuration/configuration.ts';
+import {
+  allEntries,
+  changesOf,
+  type Entry,
+  entriesIn,
+  entriesOf,
+  type Intent,
+  isVoid,
+  mergeInto,
+  rivalOf,
+  subjectKey,
+  wins,
+} from '../../projections/intent/intent.ts';
+import type { NodeClient } from '../client/client.ts';
+import { NodeError } from '../client/node-error.ts';
+
+/** Their times are milliseconds from now. */
+const changes = z.array(changeSchema(z.int()));
+const intentShape = z.looseObject({ changes, unshared: changes, suspended: z.record(z.string(), z.string()) });
+export type NodeIntent = z.output<typeof intentShape>;
+
+/** Undefined: the node runs a release without intent. */
+export async function intentOf(client: NodeClient): Promise<NodeIntent | undefined> {
+  try {
+    return await client.request({ path: '/intent', shape: intentShape });
+  } catch (error) {
+    if (error instanceof NodeError && error.reason === 'unknown-route') return undefined;
+    throw error;
+  }
+}
+
+export const mergeOn = (client: NodeClient, merged: readonly IntentChange[]): Promise<unknown> =>
+  client.request({ method: 'POST', path: '/intent', body: { changes: merged }, shape: z.looseObject({}) });
+
+export function unionOf(nodes: readonly NodeIntent[]): Intent {
+  return nodes.reduce((union: Intent, node) => mergeInto(union, [...node.changes, ...node.unshared]), new Map());
+}
+
+/** The entries that a node needs, also if it has their values. */
+export function lackedBy(node: NodeIntent, union: Intent): readonly IntentChange[] {
+  const own = mergeInto(new Map(), node.changes);
+  return changesOf([...allEntries(union)].filter((entry) => wins(entry, rivalOf(entriesOf(own, entry), entry))));
+}
+
+export interface MissedChange {
+  readonly change: IntentChange;
+  /** Whether the node has an older value of its own. */
+  readonly replaces: boolean;
+  /** Why it does not apply, although the node has it. */
+  readonly suspended: string | undefined;
+}
+
+/** The changes whose values a node does not have or does not apply, oldest first. */
+export function missedChanges(node: NodeIntent, union: Intent): readonly MissedChange[] {
+  const own = unionOf([node]);
+  const ownOf = (entry: Entry) => rivalOf(entriesOf(own, entry), entry);
+  // Servers that were added in the same order have different numbers for it.
+  const valueIn = (entry: Entry | undefined) =>
+    entry === undefined || isExpired(entry, 0) ? null : (Object(entry.value).settings ?? entry.value);
+  const isOther = (entry: Entry) =>
+    ownOf(entry)?.change.id !== entry.change.id &&
+    !(
+      isSame(valueIn(entry), valueIn(ownOf(entry))) &&
+      (valueIn(entry) === null || (entry.until === undefined) === (ownOf(entry)?.until === undefined))
+    );
+  const missed = [...allEntries(union)].filter(
+    (entry) => !isVoid(entriesOf(union, entry), entry) && (isOther(entry) || Object.hasOwn(node.suspended, subjectKey(entry))),
+  );
+  return changesOf(missed)
+    .sort((a, b) => (a.version < b.version ? -1 : 1))
+    .map((change) => {
+      const entries = entriesIn(change);
+      return {
+        change,
+        replaces: entries.some((entry) => entry.value !== null && isOther(entry) && valueIn(ownOf(entry)) !== null),
+        suspended: entries.flatMap((entry) =>
+          Object.hasOwn(node.suspended, subjectKey(entry)) ? `${subjectKey(entry)}: ${node.suspended[subjectKey(entry)]}` : [],
+        )[0],
+      };
+    });
+}
+
+/** In the form of a command. An event for a changed setting has only that setting. */
+export function asCommand(change: IntentChange, now: number) {
+  const { at, actor, reason, entries } = change;
+  const events = entries.flatMap(({ until, ...entry }) => {
+    const settings = { [entry.setting ?? '']: Object(entry.value).to };
+    return eventsOfEntry({ ...entry, ...(until !== undefined && { until: now + until }) }, reason, settings);
+  });
+  return { ...requestOfChange(change), actor, at: now + at, age_ms: Math.max(0, -at), events };
+}

@@ -1,0 +1,156 @@
+/**
+ * Selects the nodes, the token and the timeout. The command line takes precedence over the environment, and the
+ * environment over the settings file:
+ *
+ *     nodes     --api | --context   OPENGSLB_API | OPENGSLB_CONTEXT   the file's `context`, or its only one   this machine
+ *     token     --token             OPENGSLB_TOKEN                    the context's
+ *     timeout   --timeout           OPENGSLB_TIMEOUT                  the context's                           10s
+ *
+ * A context's token is sent only to the nodes of that context: with nodes given by URL, the file is not opened.
+ */
+
+import { existsSync } from 'node:fs';
+import { closestMatch } from '../../base/closest-match.ts';
+import { canonicalDuration, durationMs, durationPattern, durationText } from '../../base/values/duration.ts';
+import type { Environment } from '../../inputs/configuration/environment.ts';
+import { truncateText } from '../../platform/truncate-text.ts';
+import { endpointExpected, parseEndpoint } from '../client/endpoint.ts';
+import { clientLimits } from '../client/limits.ts';
+import { isToken, tokenExpected } from '../client/token.ts';
+import { SettingsError } from './settings-error.ts';
+import type { ContextSettings, SettingsFile } from './settings-file.ts';
+import { settingsPath } from './settings-path.ts';
+
+/** As given on the command line. */
+export interface ClientFlags {
+  readonly api?: readonly string[];
+  readonly token?: string;
+  readonly timeout?: string;
+  readonly context?: string;
+}
+
+export interface ClientSettings {
+  readonly endpoints: readonly string[];
+  readonly token?: string;
+  /** The trusted certificates, in PEM. Omitted: those of the system. */
+  readonly ca?: string;
+  readonly timeoutMs: number;
+  /** The source of the node selection, for messages: `--api`, `context production`. */
+  readonly source: string;
+  /** About the settings file. */
+  readonly warnings?: readonly string[];
+}
+
+interface Nodes {
+  readonly endpoints: readonly string[];
+  readonly source: string;
+  readonly context?: ContextSettings;
+  readonly warnings?: readonly string[] | undefined;
+}
+
+/** Rejects with a `SettingsError`, or a `ConfigurationError` for a file. */
+export async function clientSettings(flags: ClientFlags, environment: Environment): Promise<ClientSettings> {
+  const { context, endpoints, source, warnings } = await selectNodes(flags, environment);
+  const token = await selectToken(flags, environment, context);
+  const timeoutMs = selectTimeout(flags, environment, context);
+  const ca = context?.caFile && (await import('./settings-file.ts')).readCaFile(context.caFile);
+  return {
+    endpoints,
+    source,
+    timeoutMs,
+    ...(ca && { ca }),
+    ...(token !== undefined && { token }),
+    ...(warnings !== undefined && { warnings }),
+  };
+}
+
+/** The nodes of the first source that names any. */
+async function selectNodes(flags: ClientFlags, environment: Environment): Promise<Nodes> {
+  const byFlag = await explicitNodes({ api: flags.api, apiName: '--api', context: flags.context, contextName: '--context' }, environment);
+  if (byFlag !== undefined) return byFlag;
+  const { OPENGSLB_API: api, OPENGSLB_CONTEXT: context } = environment;
+  const written = api?.split(/[\s,]+/).filter((text) => text !== '');
+  const variables = { api: written, apiName: 'OPENGSLB_API', context, contextName: 'OPENGSLB_CONTEXT' };
+  return (await explicitNodes(variables, environment)) ?? defaultContext(await readSettings(environment)) ?? localNode;
+}
+
+/** Its parser takes long to load, so it is loaded only if there is a file. */
+async function readSettings(environment: Environment): Promise<SettingsFile> {
+  const path = settingsPath(environment);
+  if (!existsSync(path)) return { path, contexts: new Map(), text: '' };
+  return (await import('./settings-file.ts')).readSettingsFile(path, environment);
+}
+
+const localNode: Nodes = { endpoints: ['http://127.0.0.1:8080'], source: 'default' };
+
+interface NodeOptions {
+  readonly api: readonly string[] | undefined;
+  readonly apiName: string;
+  readonly context: string | undefined;
+  readonly contextName: string;
+}
+
+async function explicitNodes(
+  { api = [], apiName, context = '', contextName }: NodeOptions,
+  environment: Environment,
+): Promise<Nodes | undefined> {
+  if (api.length > 0 && context !== '') {
+    throw new SettingsError(`${apiName} and ${contextName} exclude each other`, 'use only one of them');
+  }
+  if (context !== '') return inContext(await readSettings(environment), context, contextName);
+  if (api.length === 0) return undefined;
+  if (api.length > clientLimits.endpointsMax) {
+    throw new SettingsError(`${apiName}: more than ${clientLimits.endpointsMax} nodes`, 'use fewer nodes');
+  }
+  const endpoints = api.map((text) => {
+    const endpoint = parseEndpoint(text);
+    if (endpoint === undefined) throw new SettingsError(`${apiName}: invalid node URL`, endpointExpected);
+    return endpoint;
+  });
+  return { endpoints: [...new Set(endpoints)], source: apiName };
+}
+
+function inContext(file: SettingsFile, name: string, option: string): Nodes {
+  const context = file.contexts.get(name);
+  if (context !== undefined)
+    return { endpoints: [...new Set(context.endpoints)], source: `context ${name}`, context, warnings: file.warnings };
+  const closest = closestMatch(name, [...file.contexts.keys()]);
+  const known = file.contexts.size === 0 ? 'add contexts to this file' : `known contexts: ${[...file.contexts.keys()].join(', ')}`;
+  const remedy = closest === undefined ? known : `did you mean ${closest}?`;
+  throw new SettingsError(`${option}: unknown context ${JSON.stringify(truncateText(name, 64))} in ${file.path}`, remedy);
+}
+
+function defaultContext(file: SettingsFile): Nodes | undefined {
+  const name = file.current ?? (file.contexts.size === 1 ? [...file.contexts.keys()][0] : undefined);
+  if (name !== undefined) return inContext(file, name, 'context');
+  if (file.contexts.size === 0) return undefined;
+  throw new SettingsError(
+    `no default context in ${file.path}`,
+    `select one with "opengslb context use NAME" or --context: ${[...file.contexts.keys()].join(', ')}`,
+  );
+}
+
+async function selectToken(
+  flags: ClientFlags,
+  environment: Environment,
+  context: ContextSettings | undefined,
+): Promise<string | undefined> {
+  const token = flags.token ?? (environment.OPENGSLB_TOKEN || undefined);
+  if (token !== undefined) {
+    if (isToken(token)) return token;
+    throw new SettingsError(`${flags.token === undefined ? 'OPENGSLB_TOKEN' : '--token'} is not a valid token`, tokenExpected);
+  }
+  return context?.tokenFile === undefined ? context?.token : (await import('./settings-file.ts')).readTokenFile(context.tokenFile);
+}
+
+function selectTimeout(flags: ClientFlags, environment: Environment, context: ContextSettings | undefined): number {
+  const text = flags.timeout ?? (environment.OPENGSLB_TIMEOUT || context?.timeout);
+  if (text === undefined) return clientLimits.timeoutMsDefault;
+  // A number without a unit means seconds, as in the original's client.
+  const written = /^\d{1,6}$/.test(text) ? `${text}s` : canonicalDuration(text);
+  const ms = durationPattern.test(written) ? durationMs(written) : Number.NaN;
+  if (ms >= clientLimits.timeoutMsMin && ms <= clientLimits.timeoutMsMax) return ms;
+  const where = flags.timeout !== undefined ? '--timeout' : environment.OPENGSLB_TIMEOUT ? 'OPENGSLB_TIMEOUT' : 'timeout of the context';
+  const range = `from ${durationText(clientLimits.timeoutMsMin)} to ${durationText(clientLimits.timeoutMsMax)}`;
+  throw new SettingsError(`${where}: invalid timeout`, `expected a duration such as 5s, ${range}`);
+}

@@ -1,0 +1,106 @@
+/**
+ * Translates a service into settings of the Docker Engine API, and into a description that is stored as a label of the container. Another
+ * description means that the container must be replaced. Pure.
+ */
+import { createHash } from 'node:crypto';
+import { deployedServiceLabel } from '../../inputs/discovery/docker/derived-names.ts';
+import type { DefinedDeployment, DefinedService } from './definition.ts';
+
+/** Not below `opengslb.`: the agent reports containers with such labels as backends. */
+export const deploymentLabel = 'opengslb-deployment';
+export const descriptionLabel = 'opengslb-deployment-description';
+
+/** Settings by name, as text. */
+export type Description = Readonly<Record<string, string>>;
+
+export function describeService(service: DefinedService): Description {
+  const { image, command, environment, ports, volumes, labels, health, restart, networks } = service;
+  const entries = (prefix: string, values: Readonly<Record<string, string>>, textOf = (value: string, _name: string) => value) =>
+    Object.entries(values).map(([name, value]) => [`${prefix} ${name}`, textOf(value, name)] as const);
+  return Object.fromEntries([
+    ['image', image],
+    ...(command === undefined ? [] : [['command', JSON.stringify(command)] as const]),
+    // Programs that read all labels, such as Traefik, need not get the secrets.
+    ...entries('environment', environment, (value, name) =>
+      createHash('sha256').update(`${service.name} ${name} ${value}`).digest('hex').slice(0, 16),
+    ),
+    ...ports.map(
+      ({ address, host, protocol, container }) =>
+        [`port ${address}:${host ?? `(free, for ${container})`}/${protocol}`, String(container)] as const,
+    ),
+    ...volumes.map(({ source, target, readOnly }) => [`volume ${target}`, readOnly ? `${source} (read-only)` : source] as const),
+    ...entries('label', labels),
+    ...(health === undefined ? [] : [['health', JSON.stringify(health)] as const]),
+    ['restart', restart],
+    ['networks', networks.join(', ')],
+  ]);
+}
+
+/** A Docker volume. */
+export interface MountedVolume {
+  readonly source: string;
+  /** Path in the container. */
+  readonly target: string;
+}
+
+const nanoseconds = (ms: number) => ms * 1_000_000;
+
+/**
+ * The body of `POST /containers/create`. It has only the first network: older engines accept no more. `keptVolumes` are no part of the
+ * definition, and so of no description.
+ */
+export function containerSettings(
+  service: DefinedService,
+  { name, networks }: Pick<DefinedDeployment, 'name' | 'networks'>,
+  keptVolumes: readonly MountedVolume[] = [],
+) {
+  const { image, command, environment, ports, volumes, labels, health, restart } = service;
+  const portKey = ({ container, protocol }: DefinedService['ports'][number]) => `${container}/${protocol}`;
+  const bindings = Object.fromEntries(
+    ports.map((port) => [
+      portKey(port),
+      ports
+        .filter((other) => portKey(other) === portKey(port))
+        .map(({ address, host }) => ({ HostIp: address, HostPort: String(host ?? '') })),
+    ]),
+  );
+  const [first] = service.networks;
+  return {
+    Image: image,
+    ...(command !== undefined && { Cmd: command }),
+    Env: Object.entries(environment).map(([variable, value]) => `${variable}=${value}`),
+    Labels: {
+      ...labels,
+      [deploymentLabel]: name,
+      [deployedServiceLabel]: service.name,
+      [descriptionLabel]: JSON.stringify(describeService(service)),
+    },
+    ...(health !== undefined && {
+      Healthcheck: {
+        Test: ['CMD', ...health.command],
+        Interval: nanoseconds(health.interval),
+        Timeout: nanoseconds(health.timeout),
+        Retries: health.retries,
+        StartPeriod: nanoseconds(health.startPeriod),
+      },
+    }),
+    ExposedPorts: Object.fromEntries(Object.keys(bindings).map((key) => [key, {}])),
+    HostConfig: {
+      PortBindings: bindings,
+      Mounts: [...volumes, ...keptVolumes.map((volume) => ({ ...volume, readOnly: false }))].map(({ source, target, readOnly }) => ({
+        Type: source.startsWith('/') ? 'bind' : 'volume',
+        Source: source,
+        Target: target,
+        ReadOnly: readOnly,
+      })),
+      RestartPolicy: { Name: restart },
+      NetworkMode: first ?? 'none',
+    },
+    ...(first !== undefined && { NetworkingConfig: { EndpointsConfig: { [first]: endpointSettings(first, networks) } } }),
+  };
+}
+
+/** The gateway of the network with the highest priority is the default route. */
+export function endpointSettings(network: string, networks: DefinedDeployment['networks']): object {
+  return networks.get(network)?.gateway === true ? { GwPriority: 1 } : {};
+}

@@ -1,0 +1,45 @@
+/** Runs a file that exports a deployment, and validates what it exports. */
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { ProgramError } from '../../base/program-error.ts';
+import { errorCode } from '../../platform/error-code.ts';
+import { type DefinedDeployment, parseDeployment } from './definition.ts';
+import { registerPackage } from './package-resolver.ts';
+
+/** Rejects with a `ProgramError`. */
+export async function loadDeployment(file: string): Promise<DefinedDeployment> {
+  const path = resolve(file);
+  if (!existsSync(path)) throw new ProgramError(`there is no file ${path}`, 'check the path');
+  registerPackage();
+  let exported: { readonly default?: unknown };
+  try {
+    exported = await import(pathToFileURL(path).href);
+  } catch (cause) {
+    throw loadError(file, cause);
+  }
+  if (exported.default === undefined)
+    throw new ProgramError(`${file} has no default export`, 'write: export default defineServices({ ... })');
+  return parseDeployment(exported.default, file);
+}
+
+/**
+ *     error of Node                        cause
+ *     unknown extension .ts                Node before 22.18 does not remove types
+ *     unsupported TypeScript syntax        it removes types, but does not translate enums for example
+ *     any other                            the file itself
+ */
+function loadError(file: string, cause: unknown): ProgramError {
+  const code = errorCode(cause);
+  if (code === 'ERR_UNKNOWN_FILE_EXTENSION') {
+    const plain = file.replace(/\.[cm]?tsx?$/, '.mjs');
+    const remedy = `update Node to 22.18 or newer, or remove the types and rename the file to ${plain}`;
+    return new ProgramError(`Node ${process.versions.node} cannot run TypeScript: ${file}`, remedy, cause);
+  }
+  const message = cause instanceof Error ? cause.message : String(cause);
+  const remedy =
+    code === 'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX'
+      ? 'use only TypeScript that Node can run, without enums and namespaces'
+      : 'correct the file';
+  return new ProgramError(`${file} failed: ${message}`, remedy, cause);
+}

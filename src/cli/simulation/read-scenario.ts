@@ -1,0 +1,105 @@
+/** Reads a scenario from a YAML file, or one of those that the package contains, and validates its names against a configuration. */
+import { existsSync, readdirSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { closestMatch } from '../../base/closest-match.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import { formatProblem, type Path, type Problem, pathText, problemList, quoted } from '../../inputs/configuration/problem.ts';
+import { readDocument } from '../../inputs/configuration/read-document.ts';
+import { folderOf, readArgumentFile } from '../../inputs/configuration/source-file.ts';
+import { locationAt, type MapTree } from '../../inputs/configuration/tree.ts';
+import { publishingParties } from './published-zone.ts';
+import { anyServer, otherServers, overwatchNames, type Scenario, type Step, scenario as schema } from './scenario.ts';
+import { actionOf, endpointsOf, selectServers } from './steps.ts';
+
+const shippedFolder = fileURLToPath(new URL('../../../config/scenarios/', import.meta.url));
+
+export interface ReadScenario {
+  readonly scenario: Scenario;
+  /** The configuration that it brings; undefined: none. */
+  readonly configurationPath: string | undefined;
+  /** Values that are valid but probably unintended, one line each, with their location. */
+  readonly warnings: readonly string[];
+  /** Throws a `ConfigurationError` if a step names a server or node that does not exist. */
+  validate(configuration: Configuration): void;
+}
+
+/** Names of the scenarios in the package. */
+export function shippedScenarios(): readonly string[] {
+  return readdirSync(shippedFolder)
+    .filter((file) => file.endsWith('.yaml') && !file.startsWith('configuration'))
+    .map((file) => file.slice(0, -'.yaml'.length))
+    .sort();
+}
+
+/** `source`: a path, or the name of a scenario in the package. Throws a `ConfigurationError`. */
+export function readScenario(source: string): ReadScenario {
+  const isName = /^\w[\w-]*$/.test(source) && !existsSync(source);
+  const file = isName ? resolve(shippedFolder, `${source}.yaml`) : source;
+  const problems = problemList('scenario');
+  const remedyOfName = `the scenarios are ${shippedScenarios().join(', ')}`;
+  const text = readArgumentFile(file, (message, remedy, line = 1) =>
+    problems.report({ file: isName ? source : file, line, column: 1, path: '', message, remedy: isName ? remedyOfName : remedy }),
+  )?.text;
+  if (text === undefined) return problems.fail();
+  const { value, tree, warnings } =
+    readDocument(schema, { text, file, environment: process.env, report: problems.report }) ?? problems.fail();
+  problems.failIfAny();
+  const empty = tree.entries.size === 0 ? [formatProblem({ ...tree.location, path: '', message: 'is empty, so nothing fails' })] : [];
+  const late = value.steps.flatMap(({ at }, index) => (at > value.duration ? [['steps', index, 'at']] : []));
+  const neverRuns = { message: 'is after the end of the scenario, so the step never runs', remedy: 'increase duration' };
+  return {
+    scenario: value,
+    configurationPath: value.configuration === undefined ? undefined : resolve(folderOf(file), value.configuration),
+    warnings: [
+      ...warnings,
+      ...empty,
+      ...late.map((path) => formatProblem({ ...locationAt(tree, path), path: pathText(path), ...neverRuns })),
+    ],
+    validate(configuration) {
+      const ownNames = `copy ${file} and name your own in it, or omit --config`;
+      for (const problem of unknownNames(value, configuration, tree)) problems.report(isName ? { ...problem, remedy: ownNames } : problem);
+      problems.failIfAny();
+    },
+  };
+}
+
+function* unknownNames(scenario: Scenario, configuration: Configuration, tree: MapTree): Generator<Problem> {
+  const endpoints = endpointsOf(configuration, scenario);
+  const addresses = [...new Set(endpoints.map(({ address }) => address))];
+  const overwatches = overwatchNames(scenario);
+  const agents = scenario.agents.map(({ name }) => name);
+  const nodes = [...overwatches, ...agents];
+  const parties = [...nodes, 'overwatches', 'agents', 'servers', 'clients', ...publishingParties];
+  const unknown = (path: Path, name: string, kind: string, known: readonly string[]): Problem => {
+    const intended = closestMatch(name, known);
+    const remedy = intended === undefined ? `known are ${known.slice(0, 10).join(', ')}` : `did you mean ${intended}?`;
+    return { ...locationAt(tree, path), path: pathText(path), value: quoted(name), message: `unknown ${kind}`, remedy };
+  };
+  const services = configuration.domains.map(({ name }) => name);
+  for (const [agent, { region, backends }] of scenario.agents.entries()) {
+    const regions = configuration.regions.map(({ name }) => name);
+    if (!regions.includes(region)) yield unknown(['agents', agent, 'region'], region, 'region', regions);
+    for (const [index, { service }] of backends.entries())
+      if (!services.includes(service)) yield unknown(['agents', agent, 'backends', index, 'service'], service, 'service', services);
+  }
+  for (const [index, step] of scenario.steps.entries()) {
+    const action = actionOf(step);
+    const path = ['steps', index, action];
+    const server = serverOf(step);
+    if (server !== undefined && server !== otherServers && selectServers(server, endpoints, endpoints[0]).length === 0)
+      yield unknown(path, server, 'server', [...addresses, 'all', anyServer, otherServers]);
+    if (step.crash !== undefined && !nodes.includes(step.crash)) yield unknown(path, step.crash, 'node', nodes);
+    if (step.drain !== undefined && !agents.includes(step.drain)) yield unknown(path, step.drain, 'agent', agents);
+    const node = step.disk_full ?? step.clock_step?.node ?? step.late_updates;
+    if (node !== undefined && !overwatches.includes(node)) yield unknown(path, node, 'overwatch', overwatches);
+    for (const party of step.partition ?? [])
+      if (!parties.includes(party) && selectServers(party, endpoints, undefined).length === 0)
+        yield unknown(path, party, 'party', [...parties, ...addresses]);
+  }
+}
+
+/** The server that a step names, if it names one. */
+function serverOf({ down, slow, failing, flapping, override }: Step): string | undefined {
+  return down ?? (slow ?? failing ?? flapping ?? override)?.server;
+}

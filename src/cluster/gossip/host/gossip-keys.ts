@@ -1,0 +1,183 @@
+/**
+ * Gossip keys of this node: generated, changed at run time, and stored. Changes made with `gossip-key` are written to a file that
+ * only this user can read, and synced to disk before they apply, so that a restart does not return to a retired key. A change
+ * that cannot be stored is rejected. A damaged file stops the start, because the configured key may be retired.
+ *
+ *     line 1       fingerprint of the configured key at the time of the last change
+ *     line 2       primary key, in base64
+ *     others       decryption keys
+ */
+import { randomBytes } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { replaceSynced } from '../../../platform/synced-files.ts';
+import {
+  addKey,
+  type GossipKey,
+  type KeyChange,
+  type KeyError,
+  type KeyRing,
+  keyBytes,
+  keyErrorOf,
+  keyRing,
+  keyText,
+  parseKey,
+  removeKey,
+  useKey,
+} from '../wire/key-ring.ts';
+import { type Gossip, GossipError, type GossipKeyOutcome, type GossipKeys, type GossipKeyView, type GossipOptions } from './gossip.ts';
+import type { KeyAction } from './gossip-commands.ts';
+
+/** In base64; the first one is the primary key. */
+type KeyTexts = readonly [string, ...string[]];
+
+/** Generates a key of 32 random bytes, in base64. */
+export function generateGossipKey(): string {
+  return keyText(randomBytes(keyBytes));
+}
+
+/** Creates a key ring from validated keys. Throws if one is invalid. */
+export function ringOf([first, ...others]: KeyTexts): KeyRing {
+  return others.reduce((ring, text) => changedOrThrow(addKey(ring, keyOrThrow(text))), keyRing(keyOrThrow(first)));
+}
+
+function keyOrThrow(text: string): GossipKey {
+  const key = parseKey(text);
+  if (key === undefined) throw new Error(keyErrorOf(text)?.message);
+  return key;
+}
+
+function changedOrThrow(change: KeyChange): KeyRing {
+  if ('error' in change) throw new Error(change.error.message);
+  return change;
+}
+
+export function keyViews({ keys }: KeyRing): readonly GossipKeyView[] {
+  return keys.map(({ fingerprint }, index) => ({ fingerprint, primary: index === 0 }));
+}
+
+const changes: Readonly<Record<KeyAction, (ring: KeyRing, key: GossipKey) => KeyChange>> = {
+  install: addKey,
+  use: useKey,
+  remove: removeKey,
+};
+
+/** Returns the new key ring, and the outcome to report. */
+export function changeKeys(ring: KeyRing, action: KeyAction, text: string): { readonly ring: KeyRing; readonly outcome: GossipKeyOutcome } {
+  const error = keyErrorOf(text);
+  if (error !== undefined) return { ring, outcome: { error } };
+  const key = keyOrThrow(text);
+  const changed = changes[action](ring, key);
+  if ('error' in changed) return { ring, outcome: changed };
+  const fingerprints = ({ keys }: KeyRing) => keys.map(({ fingerprint }) => fingerprint).join();
+  const isChanged = fingerprints(ring) !== fingerprints(changed);
+  return { ring: changed, outcome: { keys: keyViews(changed), fingerprint: key.fingerprint, changed: isChanged } };
+}
+
+export interface StoredKeys {
+  texts(): KeyTexts;
+  /** Fingerprints of the configured and the primary key, if they differ. Then the configuration should be updated. */
+  readonly mismatch: { readonly configured: string; readonly primary: string } | undefined;
+  /** The keys of a gossip that was started with `texts`; changes are stored. */
+  of(running: GossipKeys): GossipKeys;
+}
+
+/**
+ * Selects the keys for the start of a node:
+ *
+ *     stored keys   configured key                        keys
+ *     none          any                                   the configured key
+ *     some          unchanged since they were stored      the stored keys: they were changed at run time
+ *     some          changed, and stored                   the configured key becomes primary; the others only decrypt
+ *     some          changed, and not stored               the configured key
+ *
+ * Throws a `GossipError` if the file is damaged or cannot be read. `startGossip` validates the configured key.
+ */
+export function openStoredKeys(file: string, configured: string): StoredKeys {
+  const configuredFingerprint = fingerprintOf(configured);
+  let texts = selectKeys(readStored(file), configured, configuredFingerprint);
+
+  /** Synchronous up to the running member, so that changes reach it in the order in which they were stored. */
+  async function change(running: GossipKeys, action: KeyAction, key: string): Promise<GossipKeyOutcome> {
+    const { ring, outcome } = changeKeys(ringOf(texts), action, key);
+    if ('error' in outcome) return outcome;
+    if (outcome.changed) {
+      const byFingerprint = new Map([...texts, key].map((text) => [fingerprintOf(text), text]));
+      const next = ring.keys.map(({ fingerprint }) => byFingerprint.get(fingerprint) as string) as unknown as KeyTexts;
+      const error = store(file, [configuredFingerprint, ...next]);
+      if (error !== undefined) return { error };
+      texts = next;
+    }
+    return running[action](key);
+  }
+
+  return {
+    texts: () => texts,
+    mismatch: texts[0] === configured ? undefined : { configured: configuredFingerprint, primary: fingerprintOf(texts[0]) },
+    of: (running) => ({
+      list: running.list,
+      install: (key) => change(running, 'install', key),
+      use: (key) => change(running, 'use', key),
+      remove: (key) => change(running, 'remove', key),
+    }),
+  };
+}
+
+type StartGossip = (options: GossipOptions) => Promise<Gossip>;
+
+/** Returns a `startGossip` that uses the stored keys instead of the configured one. */
+export function withStoredKeys(stored: StoredKeys, start: StartGossip): StartGossip {
+  return async (options) => {
+    const [key, ...otherKeys] = stored.texts();
+    const gossip = await start({ ...options, key, otherKeys });
+    return { ...gossip, keys: stored.of(gossip.keys) };
+  };
+}
+
+interface StoredFile {
+  readonly configuredFingerprint: string;
+  readonly texts: KeyTexts;
+}
+
+function selectKeys(stored: StoredFile | undefined, configured: string, configuredFingerprint: string): KeyTexts {
+  if (stored === undefined) return [configured];
+  if (stored.configuredFingerprint === configuredFingerprint) return stored.texts;
+  if (stored.texts.includes(configured)) return [configured, ...stored.texts.filter((text) => text !== configured)];
+  return [configured];
+}
+
+function readStored(file: string): StoredFile | undefined {
+  let lines: readonly string[];
+  try {
+    lines = readFileSync(file, 'utf8').trimEnd().split('\n');
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    const reason = error instanceof Error ? error.message : String(error);
+    throw new GossipError(
+      'gossip-keys-unusable',
+      `cannot read stored gossip keys: ${reason}`,
+      `make ${file} readable for this user`,
+      error,
+    );
+  }
+  const [configuredFingerprint = '', first, ...others] = lines;
+  if (first !== undefined && [first, ...others].every((text) => keyErrorOf(text) === undefined))
+    return { configuredFingerprint, texts: [first, ...others] };
+  throw new GossipError(
+    'gossip-keys-unusable',
+    `stored gossip keys are damaged: ${file}`,
+    'set gossip.encryption_key to the primary key of the other members, and delete the file',
+  );
+}
+
+function store(file: string, lines: readonly string[]): KeyError | undefined {
+  try {
+    replaceSynced(file, `${lines.join('\n')}\n`, 0o600);
+    return undefined;
+  } catch (error) {
+    const reason = error instanceof Error ? error.message : String(error);
+    return { message: `cannot write ${file}: ${reason}`, remedy: 'make its folder writable for this user' };
+  }
+}
+
+/** Empty for an invalid key. */
+export const fingerprintOf = (text: string): string => parseKey(text)?.fingerprint ?? '';

@@ -1,0 +1,393 @@
+/**
+ * Messages between agents and overwatches, inside memberlist user messages: their fields in wire order, their encoding, and the
+ * checks of a received message. Decoding returns a validated message or a reason, never an exception (I9). `isAuthentic` and
+ * `checkReplay` must follow, because only the decoded message identifies the key.
+ *
+ *     hello      agent -> overwatch   starts the enrollment                                  TCP
+ *     challenge  overwatch -> agent   certificate and nonce                                  TCP
+ *     enroll     agent -> overwatch   certificate and token proofs                           TCP, authenticated
+ *     accept     overwatch -> agent   token proofs of the overwatch                          TCP, authenticated
+ *     reject     overwatch -> agent   rejection reason; not authenticated, a hint only       TCP
+ *     heartbeat  agent -> overwatch   liveness, and the claims if they changed               UDP if it fits, authenticated
+ *     ack        overwatch -> agent   the claims are stored on disk                          UDP, authenticated
+ *     leave      agent -> overwatch   the agent stops                                        TCP, authenticated
+ *     latency    agent -> overwatch   latencies to client networks                           UDP, authenticated
+ *     peers      overwatch -> agent   the other overwatches, and removed ones                UDP if it fits, authenticated
+ *     peers-ack  agent -> overwatch   the list is stored; the gossip keys of the agent       UDP, authenticated
+ *     unserved   overwatch -> agent   backends whose labels cannot apply there               UDP or TCP, authenticated
+ *     connections  agent -> overwatch   counts of the connections of backends                UDP, authenticated
+ *     checks     overwatch -> agent   source ports of its checks, and draining backends      UDP or TCP, authenticated
+ *
+ *     0x4f 'O'   version 1   type   MessagePack array: the fields by position   [MAC, 16 bytes, over all before it]
+ */
+import { Decoder, Encoder } from '@msgpack/msgpack';
+import { agentRejectionReasons } from '../../events/agents/agents.ts';
+import { containerLabelsMax, hostDescriptionMax } from '../../events/agents/heartbeats.ts';
+import { reportedNetworksMax } from '../../events/clients/latency.ts';
+import { checkedEndpoint, measuredEndpoint } from './connection-fields.ts';
+import { identityLimits } from './limits.ts';
+import { computeMac, type Direction, macBytes, nonceBytes, proofBytes, verifyMac } from './proofs.ts';
+import {
+  address,
+  boolean,
+  bytes,
+  decimal,
+  type Field,
+  integer,
+  invalid,
+  isWellFormed,
+  listOf,
+  network,
+  nullable,
+  oneOf,
+  optional,
+  type RecordOf,
+  recordOf,
+  service,
+  text,
+  type ValueOf,
+} from './wire-fields.ts';
+
+const { agentBytesMax, overwatchBytesMax, labelBytesMax, reasonBytesMax, certificateBytesMax, servicesMax, backendsMax } = identityLimits;
+
+const agent = text(1, agentBytesMax);
+const overwatch = text(1, overwatchBytesMax);
+const label = text(0, labelBytesMax);
+const nonce = bytes(nonceBytes);
+const certificate = bytes(1, certificateBytesMax);
+const proofs = listOf(recordOf({ service, proof: bytes(proofBytes) }), servicesMax);
+/** The previous certificate, and the signature (ECDSA in DER) of its key over the present one. */
+const rotation = nullable(recordOf({ previousCertificate: certificate, signature: bytes(1, 80) }));
+const count = integer(0, Number.MAX_SAFE_INTEGER);
+/** A percentage, or a rate. */
+const amount = decimal(1e9);
+const durationMs = integer(0, identityLimits.intervalMsMax);
+
+/** Weight reduction starts at `threshold`, takes `bleedMs`, and ends at `leave` or below. */
+const bleeding = recordOf({ threshold: amount, leave: amount, bleedMs: durationMs });
+
+const backend = recordOf(
+  {
+    service,
+    address,
+    port: integer(1, 65_535),
+    weight: integer(0, identityLimits.weightMax),
+    healthy: boolean,
+    /** Reason of the drain; null: not draining. */
+    draining: nullable(text(1, reasonBytesMax)),
+  },
+  /** Only for an overwatch that `readsLabels`. See `labelledBackend` in `events/agents/heartbeats.ts`. */
+  {
+    labels: optional(listOf(text(1, containerLabelsMax.bytes), containerLabelsMax.count)),
+    derived: optional(recordOf({ name: service, project: nullable(text(1, 255)) })),
+  },
+);
+
+const restart = recordOf({
+  container: text(1, 128),
+  reason: text(1, reasonBytesMax),
+  at: integer(0, Number.MAX_SAFE_INTEGER),
+});
+
+/** See `hostDescription` in `events/agents/heartbeats.ts`. */
+const host = recordOf({
+  publicAddresses: listOf(address, hostDescriptionMax.addresses),
+  privateAddress: nullable(address),
+  priority: integer(0, 100),
+  capabilities: listOf(text(1, 64), hostDescriptionMax.capabilities),
+  restarts: listOf(restart, hostDescriptionMax.restarts),
+});
+
+/** Complete claims of the agent about its backends; a backend that is missing is no longer claimed. */
+const claims = recordOf(
+  {
+    missedThreshold: integer(1, 1_000),
+    /** Null: signals do not reduce weights. */
+    predictive: nullable(recordOf({ cpu: bleeding, memory: bleeding, errorRate: bleeding })),
+    backends: listOf(backend, backendsMax),
+  },
+  /** Null: the agent does not describe its host. */
+  { host: nullable(host) },
+);
+
+/** In percent, percent, and failures of backends per minute; null: not measurable. */
+const signals = recordOf({ cpu: nullable(amount), memory: nullable(amount), errorRate: nullable(amount) });
+
+/** Average round-trip time in microseconds, and the number of measurements. */
+const networkLatency = recordOf({ network, rttUs: integer(0, 60_000_000), samples: integer(1, Number.MAX_SAFE_INTEGER) });
+
+/** The first 16 hex digits of a digest. */
+const shortDigest = text(16, 16);
+/** Identifies a peer by the fingerprint with which it became a member. It authenticates nothing. */
+export const peerIdOf = (fingerprint: string): string => fingerprint.slice(0, 16);
+
+/** `address`: host and port of its gossip. `overwatch`: null: it has not responded since the start of the sender. */
+const peer = recordOf({
+  id: shortDigest,
+  overwatch: nullable(recordOf({ name: overwatch, address: text(3, 300), fingerprint: bytes(32) })),
+});
+
+export const unservedMax = 32;
+
+const layouts = {
+  hello: { agent, agentNonce: nonce },
+  challenge: { overwatch, certificate, rotation, agentNonce: nonce, overwatchNonce: nonce },
+  enroll: {
+    agent,
+    region: label,
+    version: label,
+    certificate,
+    rotation,
+    agentNonce: nonce,
+    overwatchNonce: nonce,
+    boot: count,
+    sequence: count,
+    proofs,
+  },
+  accept: {
+    overwatch,
+    agentNonce: nonce,
+    accepted: proofs,
+    declined: listOf(recordOf({ service, reason: oneOf(agentRejectionReasons) }), servicesMax),
+  },
+  reject: { overwatch, agentNonce: nonce, reason: oneOf(agentRejectionReasons) },
+  heartbeat: {
+    agent,
+    boot: count,
+    sequence: count,
+    intervalMs: integer(1, identityLimits.intervalMsMax),
+    signals: nullable(signals),
+    claims: nullable(claims),
+  },
+  /** `ttlSeconds`: the longest TTL of answers with backends of the agent; null: no answer contains them. */
+  ack: { overwatch, boot: count, sequence: count, ttlSeconds: nullable(integer(0, 2 ** 31 - 1)) },
+  leave: { agent, boot: count, sequence: count },
+  latency: { agent, boot: count, sequence: count, networks: listOf(networkLatency, reportedNetworksMax) },
+  'latency-ack': { overwatch, boot: count, sequence: count },
+  /** With the mark of the heartbeat that it answers. */
+  peers: {
+    overwatch,
+    boot: count,
+    sequence: count,
+    digest: shortDigest,
+    members: listOf(peer, identityLimits.peersMax),
+    removed: listOf(shortDigest, identityLimits.removedPeersMax),
+  },
+  /** `gossipKeys`: fingerprints, the primary key first. */
+  'peers-ack': { agent, boot: count, sequence: count, digest: shortDigest, gossipKeys: nullable(listOf(shortDigest, 64)) },
+  /** The first backends that get no requests because of their labels. It answers each heartbeat of an agent that has sent labels. */
+  unserved: {
+    overwatch,
+    boot: count,
+    sequence: count,
+    backends: listOf(recordOf({ service, address, port: integer(1, 65_535), reason: text(1, 2_000), remedy: text(1, 2_000) }), unservedMax),
+  },
+  /** Only for an overwatch that `readsConnections`. */
+  connections: { agent, boot: count, sequence: count, endpoints: listOf(measuredEndpoint, backendsMax) },
+  /** With the mark of the latest `connections` message. */
+  checks: { overwatch, boot: count, sequence: count, endpoints: listOf(checkedEndpoint, backendsMax) },
+} as const;
+
+/** Fields at the end that a sender may omit; null then. */
+const added = {
+  /** Only for an agent after 0.1: earlier ones reject the message. */
+  accept: { readsLabels: optional(boolean), readsConnections: optional(boolean) },
+  ack: {
+    /** The first backend whose claim has no effect, and why. */
+    rejected: nullable(recordOf({ reason: oneOf(agentRejectionReasons), service, address })),
+    /** Derived names of the agent that another application has too. */
+    contested: optional(listOf(service, backendsMax)),
+  },
+} as const;
+
+type Layouts = typeof layouts;
+type Added = typeof added;
+export type MessageType = keyof Layouts;
+export type MessageOf<T extends MessageType> = { readonly type: T } & RecordOf<Layouts[T] & (T extends keyof Added ? Added[T] : unknown)>;
+export type AgentMessage = { [T in MessageType]: MessageOf<T> }[MessageType];
+export type Claims = ValueOf<typeof claims>;
+export type Signals = ValueOf<typeof signals>;
+export type Rotation = NonNullable<ValueOf<typeof rotation>>;
+
+const firstByte = 0x4f;
+const version = 1;
+const headBytes = 3;
+
+/** Message type byte. Numbers are never reused. */
+const codes: Readonly<Record<MessageType, number>> = {
+  hello: 1,
+  challenge: 2,
+  enroll: 3,
+  accept: 4,
+  reject: 5,
+  heartbeat: 6,
+  ack: 7,
+  leave: 8,
+  latency: 9,
+  'latency-ack': 10,
+  peers: 11,
+  'peers-ack': 12,
+  unserved: 13,
+  connections: 14,
+  checks: 15,
+};
+
+/** Message types that end with a MAC. */
+export const isAuthenticated: Readonly<Record<MessageType, boolean>> = {
+  hello: false,
+  challenge: false,
+  enroll: true,
+  accept: true,
+  reject: false,
+  heartbeat: true,
+  ack: true,
+  leave: true,
+  latency: true,
+  'latency-ack': true,
+  peers: true,
+  'peers-ack': true,
+  unserved: true,
+  connections: true,
+  checks: true,
+};
+
+const directions: Readonly<Record<MessageType, Direction>> = {
+  hello: 'from-agent',
+  challenge: 'from-overwatch',
+  enroll: 'from-agent',
+  accept: 'from-overwatch',
+  reject: 'from-overwatch',
+  heartbeat: 'from-agent',
+  ack: 'from-overwatch',
+  leave: 'from-agent',
+  latency: 'from-agent',
+  'latency-ack': 'from-overwatch',
+  peers: 'from-overwatch',
+  'peers-ack': 'from-agent',
+  unserved: 'from-overwatch',
+  connections: 'from-agent',
+  checks: 'from-overwatch',
+};
+
+const types = Object.keys(layouts) as MessageType[];
+const typeOf = new Map(types.map((type) => [codes[type], type]));
+const fieldsOf = Object.fromEntries(
+  types.map((type) => [type, recordOf(layouts[type], type === 'ack' || type === 'accept' ? added[type] : undefined)]),
+) as unknown as Record<MessageType, Field<Record<string, unknown>>>;
+const encoder = new Encoder();
+const decoder = new Decoder({ useBigInt64: false });
+
+/** Encodes a message without a MAC. */
+export function encodePlain(message: AgentMessage): Uint8Array {
+  if (isAuthenticated[message.type]) throw new Error(`a ${message.type} message needs a MAC`);
+  return encodeBody(message);
+}
+
+/** Encodes a message with a MAC under the shared key. */
+export function encodeAuthenticated(message: AgentMessage, key: Uint8Array): Uint8Array {
+  if (!isAuthenticated[message.type]) throw new Error(`a ${message.type} message has no MAC`);
+  const body = encodeBody(message);
+  return new Uint8Array(Buffer.concat([body, computeMac(key, directions[message.type], body)]));
+}
+
+/** Outgoing fields must be valid: anything else is an internal error, and throws. */
+function encodeBody(message: AgentMessage): Uint8Array {
+  const fields = fieldsOf[message.type];
+  const values = fields.write(message as unknown as Record<string, unknown>);
+  const encoded = new Uint8Array(Buffer.concat([Uint8Array.of(firstByte, version, codes[message.type]), encoder.encode(values)]));
+  const isReadable = encoded.length <= identityLimits.messageBytesMax - macBytes && readBody(message.type, encoded) !== invalid;
+  if (!isReadable) throw new Error(`a ${message.type} message has invalid fields`);
+  return encoded;
+}
+
+/** Whether the bytes start like one of these messages, not like the JSON of an original agent. */
+export function isAgentMessage(received: Uint8Array): boolean {
+  return received[0] === firstByte;
+}
+
+/** Whether the message fits into a datagram. */
+export function fitsDatagram(encoded: Uint8Array): boolean {
+  return encoded.length <= identityLimits.datagramBytesMax;
+}
+
+/** The authenticated bytes, and the MAC. */
+export interface MessageMac {
+  readonly over: Uint8Array;
+  readonly mac: Uint8Array;
+}
+
+export type Decoded =
+  | { readonly message: AgentMessage; readonly mac: MessageMac | undefined }
+  | { readonly rejected: 'malformed' | 'too-large' | 'unknown-version' };
+
+/**
+ *     bytes                                     result
+ *     longer than any message                   too-large
+ *     another first byte, or an unknown type    malformed
+ *     another version                           unknown-version
+ *     invalid fields, or trailing bytes         malformed
+ *     anything else                             a message, with its MAC if it has one
+ */
+export function decode(received: Uint8Array): Decoded {
+  if (received.length > identityLimits.messageBytesMax) return { rejected: 'too-large' };
+  if (received.length <= headBytes || received[0] !== firstByte) return { rejected: 'malformed' };
+  if (received[1] !== version) return { rejected: 'unknown-version' };
+  const type = typeOf.get(received[2] ?? 0);
+  if (type === undefined) return { rejected: 'malformed' };
+
+  const over = isAuthenticated[type] ? received.subarray(0, Math.max(received.length - macBytes, 0)) : received;
+  const fields = readBody(type, over);
+  if (fields === invalid) return { rejected: 'malformed' };
+  const message = { type, ...fields } as AgentMessage;
+  return { message, mac: over === received ? undefined : { over, mac: received.subarray(over.length) } };
+}
+
+function readBody(type: MessageType, message: Uint8Array): Record<string, unknown> | typeof invalid {
+  const body = message.subarray(headBytes);
+  if (!isWellFormed(body, identityLimits.nestingMax)) return invalid;
+  try {
+    return fieldsOf[type].read(decoder.decode(body));
+  } catch {
+    return invalid;
+  }
+}
+
+/** Whether the MAC is valid. A message without a MAC is not authenticated. */
+export function isAuthentic(
+  { message, mac }: { readonly message: AgentMessage; readonly mac: MessageMac | undefined },
+  key: Uint8Array,
+): boolean {
+  return mac !== undefined && verifyMac(key, directions[message.type], mac.over, mac.mac);
+}
+
+/**
+ * Position of a message among all messages of its agent: ordered by boot, then by sequence. A receiver stores the highest
+ * accepted mark, so no message is accepted twice or after a later one. A stored mark never decreases: boot numbers rise even
+ * after the agent lost its boot number.
+ */
+export interface Mark {
+  /** Number of the agent's start. */
+  readonly boot: number;
+  /** Number of the message since that start. */
+  readonly sequence: number;
+}
+
+/**
+ *     stored mark       boot of the message   sequence           result
+ *     none              any                   any                newer
+ *     any               lower                 any                too-old-boot
+ *     any               higher                any                newer
+ *     any               the same              higher             newer
+ *     any               the same              the same or lower  replayed
+ */
+export function checkReplay(mark: Mark | undefined, { boot, sequence }: Mark): 'newer' | 'too-old-boot' | 'replayed' {
+  if (mark === undefined) return 'newer';
+  if (boot < mark.boot) return 'too-old-boot';
+  if (boot > mark.boot) return 'newer';
+  return sequence > mark.sequence ? 'newer' : 'replayed';
+}
+
+/** The higher of both. */
+export function highestMark(mark: Mark | undefined, to: Mark): Mark {
+  return mark === undefined || checkReplay(mark, to) === 'newer' ? { boot: to.boot, sequence: to.sequence } : mark;
+}

@@ -1,0 +1,40 @@
+/**
+ * What became of changes on this node:
+ *
+ *     entries of the change that still count   their subjects     status
+ *     none                                     -                  replaced
+ *     some                                     one is suspended   suspended
+ *     some                                     all apply          applied
+ */
+
+import { runSteps } from '../../base/steps.ts';
+import { effectsOf } from '../../commands/intent/intent-effects.ts';
+import type { Configured } from '../../commands/intent/intent-values.ts';
+import type { IntentChange } from '../../events/intent/intent.ts';
+import { type Entry, entriesOf, isRequested, isVoid, rivalOf, subjectKey, wholeEntry, wins } from '../../projections/intent/intent.ts';
+import type { State } from '../../projections/state.ts';
+import type { ChangeStatus } from './intent-protocol.ts';
+
+/** The node must have merged the changes. */
+export function statusesOf(state: State, changes: readonly IntentChange[]): ChangeStatus[] {
+  const requested = changes.map(({ entries }) => entries.filter(isRequested));
+  const { suspended } = runSteps(effectsOf(state as Configured, [], requested.flat()));
+  return changes.map(({ id }, index): ChangeStatus => {
+    const winners = (requested[index] ?? []).flatMap((entry): readonly Entry[] => {
+      const entries = entriesOf(state.intent, entry);
+      const rival = rivalOf(entries, entry);
+      const shared =
+        entry.section === 'local-override' ? wholeEntry(entriesOf(state.intent, { ...entry, section: 'override' })) : undefined;
+      if (shared !== undefined && wins(shared, rival)) return [shared];
+      const winner = rival !== undefined && isVoid(entries, rival) ? wholeEntry(entries) : rival;
+      return winner === undefined ? [] : [winner];
+    });
+    const counting = winners.filter(({ change, superseded }) => change.id === id && superseded === undefined);
+    const later = winners.find(({ change }) => change.id !== id)?.change;
+    if (counting.length === 0 && winners.length > 0) {
+      return { status: 'replaced', reason: later === undefined ? 'by the configuration file' : `by change ${later.id} on ${later.node}` };
+    }
+    const key = counting.map(subjectKey).find((each) => suspended.has(each));
+    return key === undefined ? { status: 'applied' } : { status: 'suspended', reason: `${key}: ${suspended.get(key)}` };
+  });
+}

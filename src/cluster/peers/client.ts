@@ -1,0 +1,141 @@
+/**
+ * Requests to one peer, over connections that stay open. A message is sent only after the certificate of the peer was recognized. If that
+ * has changed, a request without content fetches the proof of its renewal first. Size and time are bounded.
+ */
+
+import type { IncomingMessage } from 'node:http';
+import { Agent, type RequestOptions } from 'node:https';
+import type { Duplex } from 'node:stream';
+import { createSecureContext, type TLSSocket } from 'node:tls';
+import { isTimeout, type JsonResponse, requestJson, timeoutError } from '../../platform/http-request.ts';
+import { truncateText } from '../../platform/truncate-text.ts';
+import { certificatesOf, type Member } from '../../projections/intent/peers.ts';
+import { getOrCreate } from '../../projections/servers/endpoint.ts';
+import type { OwnIdentity } from '../identity/own-certificate.ts';
+import { channelLimits, type Operation, type Peer, PeerError, RemovedError, removedMessage, rotationHeader } from './operation.ts';
+import { certificateOn, type RecognizedPeer, recognizePeer, rotationText, tlsIdentity } from './peer-identity.ts';
+
+export interface PeerClient extends Peer {
+  /** Called whenever the peer has proven a certificate, also in its own requests. */
+  seen(fingerprint: string): void;
+  /** Cancels running requests. */
+  close(): void;
+}
+
+class OtherCertificate extends PeerError {}
+
+/** Hands a connection to a request only if the server has the expected certificate. */
+class PinnedAgent extends Agent {
+  expected: readonly Member[] = [];
+  readonly connecting = new Set<TLSSocket>();
+
+  override createConnection(options: RequestOptions, done: (error: Error | null, socket: Duplex) => void): undefined {
+    const socket = super.createConnection(options) as TLSSocket;
+    const finish = (error: Error | null) => {
+      if (!this.connecting.delete(socket)) return;
+      clearTimeout(timer);
+      if (error !== null) socket.destroy();
+      done(error, socket);
+    };
+    const timer = setTimeout(() => finish(new Error('no TLS handshake')), channelLimits.handshakeMsMax).unref();
+    this.connecting.add(socket);
+    socket.on('error', finish).once('close', () => finish(new Error('connection closed')));
+    socket.once('secureConnect', () =>
+      finish(
+        'unrecognized' in recognizePeer(certificateOn(socket), undefined, this.expected)
+          ? new OtherCertificate('its certificate has changed')
+          : null,
+      ),
+    );
+  }
+}
+
+/** Limits the running requests of each operation. The agent's own limit would not count connections during their handshake. */
+function createTurns(): <T>(path: string, timeoutMs: number, send: (leftMs: number) => Promise<T>) => Promise<T> {
+  const queues = new Map<string, { running: number; readonly waiting: (() => void)[] }>();
+  return async (path, timeoutMs, send) => {
+    const queue = getOrCreate(queues, path, () => ({ running: 0, waiting: [] }));
+    const until = performance.now() + timeoutMs;
+    if (queue.running < channelLimits.requestsPerOperation) queue.running += 1;
+    else await new Promise<void>((resolve) => queue.waiting.push(resolve));
+    try {
+      if (performance.now() >= until) throw timeoutError();
+      return await send(Math.ceil(until - performance.now()));
+    } finally {
+      const next = queue.waiting.shift();
+      if (next === undefined) queue.running -= 1;
+      else next();
+    }
+  };
+}
+
+export function connectPeer(member: Member, identity: OwnIdentity, onRenewed: (fingerprint: string) => void): PeerClient {
+  // The peer is authenticated by its certificate, not by its name or address.
+  const tls = {
+    secureContext: createSecureContext(tlsIdentity(identity)),
+    rejectUnauthorized: false,
+    maxCachedSessions: 0,
+    checkServerIdentity: () => undefined,
+  };
+  const agent = new PinnedAgent({ ...tls, keepAlive: true, timeout: channelLimits.idleMsMax });
+  const inTurn = createTurns();
+  const closing = new AbortController();
+  const headers = identity.rotation === null ? {} : { [rotationHeader]: rotationText(identity.rotation) };
+  const common = { method: 'POST', headers, maxHeaderSize: channelLimits.headBytesMax, signal: closing.signal };
+  let current = certificatesOf(member).at(-1) as string;
+  agent.expected = [member];
+
+  function seen(fingerprint: string): void {
+    if (fingerprint === current || certificatesOf(member).includes(fingerprint)) return;
+    current = fingerprint;
+    agent.expected = [member, { url: member.url, fingerprint }];
+    onRenewed(fingerprint);
+  }
+
+  function checkRenewal({ socket, headers }: IncomingMessage): RecognizedPeer<Member> {
+    const recognized = recognizePeer(certificateOn(socket as TLSSocket), headers[rotationHeader], [member]);
+    if (!('unrecognized' in recognized)) return recognized;
+    throw new PeerError(`certificate fingerprint ${recognized.unrecognized.fingerprint ?? 'none'} does not match the configuration`);
+  }
+
+  async function send(operation: Operation, body: unknown, timeoutMs: number): Promise<JsonResponse> {
+    const url = new URL(operation.path, member.url);
+    const attempt = () => requestJson(url, { ...common, body, agent, timeoutMs, bytesMax: operation.responseBytesMax });
+    try {
+      return await attempt();
+    } catch (error) {
+      if (!(error instanceof OtherCertificate)) throw error;
+      const onResponse = (response: IncomingMessage) => seen(checkRenewal(response).fingerprint);
+      await requestJson(url, { ...common, agent: new Agent(tls), onResponse, timeoutMs, bytesMax: channelLimits.headBytesMax });
+      return attempt();
+    }
+  }
+
+  return {
+    ...member,
+    currentFingerprint: () => current,
+    seen,
+    async request(operation, message, timeoutMs) {
+      const { status, bytes, json } = await inTurn(operation.path, timeoutMs, (leftMs) => send(operation, message, leftMs)).catch(
+        (cause) => {
+          if (cause instanceof PeerError) throw cause;
+          if (isTimeout(cause)) throw new PeerError(`no response within ${timeoutMs} ms`, { cause });
+          throw new PeerError(`request failed: ${cause instanceof Error ? cause.message || cause.name : String(cause)}`, { cause });
+        },
+      );
+      if (bytes === undefined) throw new PeerError('response too long', { status });
+      if (status === 403 && Object(json()).removed === true) throw new RemovedError(removedMessage, { status });
+      if (status === 403) throw new PeerError("rejected this node's certificate: add its fingerprint to the peers there", { status });
+      if (status === 503) throw new PeerError(truncateText(String(Object(json()).error), 300), { status });
+      if (status !== 200) throw new PeerError(`unexpected status ${status}`, { status });
+      const response = operation.response.safeParse(json());
+      if (!response.success) throw new PeerError('invalid response', { status });
+      return response.data;
+    },
+    close() {
+      closing.abort();
+      for (const socket of agent.connecting) socket.destroy();
+      agent.destroy();
+    },
+  };
+}

@@ -1,0 +1,168 @@
+/**
+ * Compares the digests of sections with each peer, soon after they change and once a minute. One request gives both sides the result. Equal
+ * intent does not imply equal answers: files differ, and entries can be suspended.
+ */
+import { z } from 'zod';
+import type { Steps } from '../../base/steps.ts';
+import { effectsOf, subjectsOf } from '../../commands/intent/intent-effects.ts';
+import type { Configured } from '../../commands/intent/intent-values.ts';
+import type { Listener } from '../../engine/engine.ts';
+import type { Clock } from '../../platform/clock.ts';
+import { runInSlices } from '../../platform/run-in-slices.ts';
+import { digestOf, type SectionDigest, sectionsChangedBy } from '../../projections/drift/digests.ts';
+import { type ListedSection, type SectionName, sectionNames } from '../../projections/drift/sections.ts';
+import { isOnlyHere } from '../../projections/overrides/override-origin.ts';
+import type { State } from '../../projections/state.ts';
+import type { Exchange, PeerView } from './exchange.ts';
+import { type Peer, PeerError, type Peers } from './operation.ts';
+
+const limits = {
+  /** Interval between checks for changed digests, and between comparisons without a change. */
+  checkEveryMs: 5_000,
+  compareEveryMs: 60_000,
+  /** The digests of very many names take seconds, and the next check waits so many times as long. */
+  pauseFactor: 10,
+  /** The peer may have to compute its digests first. */
+  requestMsMax: 30_000,
+} as const;
+
+const digestsMessage = z.record(z.string().max(40), z.int());
+type Digests = z.output<typeof digestsMessage>;
+
+const compare = { path: '/v1/drift', request: digestsMessage, response: digestsMessage, requestBytesMax: 4_096, responseBytesMax: 4_096 };
+
+export interface DriftParts {
+  /** With a configuration. */
+  readonly state: State;
+  readonly clock: Clock;
+  readonly channel: Peers;
+  readonly exchange: Pick<Exchange, 'views'>;
+}
+
+export interface PeerDrift extends PeerView {
+  /** Whether each section differs. Undefined: the last comparison failed, or the peer is not connected. */
+  readonly differs: ReadonlyMap<SectionName, boolean> | undefined;
+  /** The first of the comparisons in a row that found a section to differ. */
+  readonly differsSince: ReadonlyMap<SectionName, number>;
+}
+
+export interface Suspension {
+  readonly section: string;
+  readonly name: string;
+  readonly reason: string;
+}
+
+export interface Drift {
+  readonly listener: Listener;
+  /** Computed in slices, and kept until the section changes. */
+  digest(section: ListedSection): Promise<SectionDigest>;
+  suspended(): Promise<readonly Suspension[]>;
+  peers(): readonly PeerDrift[];
+  /** Compares with every connected peer. */
+  compareNow(): Promise<void>;
+  start(): void;
+  stop(): void;
+}
+
+export function createDrift({ state, clock, channel, exchange }: DriftParts): Drift {
+  const digests = new Map<ListedSection, Promise<SectionDigest>>();
+  const results = new WeakMap<Peer, { readonly own: Digests; readonly theirs: Digests; readonly at: number }>();
+  const since = new WeakMap<Peer, ReadonlyMap<SectionName, number>>();
+  const running = new WeakMap<Peer, Promise<void>>();
+  let suspended: Promise<readonly Suspension[]> | undefined;
+  let isStopped = false;
+  let cancel: (() => void) | undefined;
+
+  function digest(section: ListedSection): Promise<SectionDigest> {
+    const known = digests.get(section) ?? runInSlices(digestOf(state, section));
+    digests.set(section, known);
+    return known;
+  }
+
+  async function ownDigests(): Promise<Digests> {
+    const own: Digests = {};
+    for (const section of sectionNames) own[section] = (await digest(section)).digest;
+    return own;
+  }
+
+  function record(peer: Peer, own: Digests, theirs: Digests): void {
+    const at = clock.now();
+    const differing = sectionNames.filter((name) => theirs[name] !== undefined && own[name] !== theirs[name]);
+    results.set(peer, { own, theirs, at });
+    since.set(peer, new Map(differing.map((name) => [name, since.get(peer)?.get(name) ?? at])));
+  }
+
+  async function compareWith(peer: Peer, isForced: boolean): Promise<void> {
+    const own = await ownDigests();
+    const last = results.get(peer);
+    const isCurrent = last && clock.now() - last.at < limits.compareEveryMs && sectionNames.every((name) => own[name] === last.own[name]);
+    if (isCurrent && !isForced) return;
+    try {
+      record(peer, own, await peer.request(compare, own, limits.requestMsMax));
+    } catch (error) {
+      if (!(error instanceof PeerError)) throw error;
+      results.delete(peer);
+    }
+  }
+
+  async function compareAll(isForced: boolean): Promise<void> {
+    const rounds = exchange.views().map(({ peer, connection }) => {
+      // It may return with another file.
+      if (connection !== 'connected') return void results.delete(peer);
+      const round = running.get(peer) ?? compareWith(peer, isForced).finally(() => running.delete(peer));
+      running.set(peer, round);
+      return round;
+    });
+    await Promise.all(rounds);
+  }
+
+  async function check(): Promise<void> {
+    const begun = clock.now();
+    if (exchange.views().length > 0) await ownDigests();
+    if (isStopped) return;
+    const pauseMs = Math.max(limits.checkEveryMs, limits.pauseFactor * (clock.now() - begun));
+    cancel = clock.schedule(clock.now() + Math.min(pauseMs, limits.compareEveryMs), () => void check());
+    await compareAll(false);
+  }
+
+  channel.serve(compare, async (theirs, peer) => {
+    const own = await ownDigests();
+    record(peer, own, theirs);
+    return own;
+  });
+
+  return {
+    listener({ cause, services }) {
+      if (services.length > 0) digests.delete('answer');
+      for (const section of sectionsChangedBy(cause, state)) {
+        digests.delete(section);
+        suspended = undefined;
+      }
+    },
+    digest,
+    suspended: () => (suspended ??= runInSlices(suspensionsOf(state as Configured))),
+    peers: () =>
+      exchange.views().map((view) => {
+        const result = view.connection === 'connected' ? results.get(view.peer) : undefined;
+        // Another release may have other sections.
+        const common = sectionNames.filter((name) => result?.theirs[name] !== undefined);
+        const differs = result && new Map(common.map((name) => [name, result.own[name] !== result.theirs[name]]));
+        return { ...view, differs, differsSince: (result && since.get(view.peer)) ?? new Map() };
+      }),
+    compareNow: () => compareAll(true),
+    start: () => void check(),
+    stop() {
+      isStopped = true;
+      cancel?.();
+    },
+  };
+}
+
+/** Without shared overrides that one for this node hides on purpose. */
+function* suspensionsOf(state: Configured): Steps<readonly Suspension[]> {
+  const { suspended } = yield* effectsOf(state, [], subjectsOf(state.intent));
+  return Array.from(suspended, ([key, reason]) => {
+    const separator = key.indexOf(' ');
+    return { section: key.slice(0, separator), name: key.slice(separator + 1), reason };
+  }).filter(({ section, name }) => section !== 'override' || !isOnlyHere(state, name));
+}

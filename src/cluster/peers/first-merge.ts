@@ -1,0 +1,144 @@
+/**
+ * Once after an upgrade, the changes in the log of the earlier release become entries (`commands/intent/evidence.ts`). Until then the node merges
+ * nothing, or an older change of a peer could replace a newer one here. DNS and local changes do not wait. An entry records that the work
+ * is due, so it is repeated after a crash.
+ */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { z } from 'zod';
+import { type Command, isRejection, type Origin } from '../../commands/command.ts';
+import { keyedChanges } from '../../commands/intent/changes-as-commands.ts';
+import type { Unversioned } from '../../commands/intent/commands-as-changes.ts';
+import { addEvidence, changesFrom, commandsIn, type Evidence, type Execution } from '../../commands/intent/evidence.ts';
+import type { Configured } from '../../commands/intent/intent-values.ts';
+import { unsharedChanges } from '../../commands/intent/unshared-state.ts';
+import type { Engine } from '../../engine/engine.ts';
+import { type EventLog, LogError } from '../../engine/log/log.ts';
+import type { IntentChange } from '../../events/intent/intent.ts';
+import type { Clock } from '../../platform/clock.ts';
+import type { Logger } from '../../platform/logger.ts';
+import { runInSlices } from '../../platform/run-in-slices.ts';
+import { entriesOf, subjectKey, timeOf, wholeEntry } from '../../projections/intent/intent.ts';
+import { exchangeLimits } from './intent-protocol.ts';
+import { isUnsupported, type Peer, PeerError, type Peers } from './operation.ts';
+import { commandsOf } from './outdated-peers.ts';
+
+const listExecutions = {
+  path: '/v1/executions',
+  request: z.object({}),
+  response: z.object({ executions: z.array(z.object({ key: z.string(), age_ms: z.int(), time: z.int().optional() })) }),
+  requestBytesMax: 1024,
+  responseBytesMax: exchangeLimits.transferBytesMax,
+};
+
+const marker = { section: 'upgrade', name: 'log' } as const;
+/** The scan lets other work run after this time. */
+const sliceMs = 5;
+const retryMs = 5_000;
+
+export interface FirstMergeParts {
+  readonly engine: Engine;
+  readonly log: Pick<EventLog, 'read' | 'oldest'>;
+  readonly clock: Clock;
+  readonly channel: Peers;
+  readonly origin: Origin;
+  readonly logger: Pick<Logger, 'info' | 'error'>;
+}
+
+export interface FirstMerge {
+  /** Called when peers can reach this node: of two that are upgraded together, at least one then learns the times of the other. */
+  start(): void;
+  /** Resolves when the evidence is recorded, to the changes and the newer state of this node that they would replace. */
+  beforeMerge(changes: readonly IntentChange[]): Promise<readonly IntentChange[]>;
+  stop(): void;
+}
+
+export async function openFirstMerge(parts: FirstMergeParts, isUpgrade: boolean): Promise<FirstMerge> {
+  const { engine, log, clock, channel, origin, logger } = parts;
+  const state = engine.state as Configured;
+  const execute = (command: Command) =>
+    engine.execute({ actor: { kind: 'system', name: 'overwatch' }, origin, command }, { mayBuffer: true });
+  const mark = (value: number | null) => execute({ kind: 'setEntries', entries: [{ ...marker, value }], force: true });
+  if (isUpgrade) await mark(state.position);
+  const end = wholeEntry(entriesOf(state.intent, marker))?.value;
+  let isStopped = false;
+  let start = () => {};
+  const started = new Promise<void>((resolve) => (start = resolve));
+  let scanned = typeof end === 'number' ? scan(end) : undefined;
+  const recorded = scanned?.then(record);
+
+  async function scan(last: number): Promise<readonly Unversioned[]> {
+    const evidence: Evidence = new Map();
+    let pauseAt = performance.now() + sliceMs;
+    for (let from = log.oldest.position; from <= last && !isStopped; ) {
+      try {
+        for await (const batch of log.read({ from })) {
+          if (batch.first > last || isStopped) break;
+          addEvidence(evidence, batch.events, state);
+          if (performance.now() > pauseAt) pauseAt = await nextTurn().then(() => performance.now() + sliceMs);
+        }
+        break;
+      } catch (error) {
+        if (!(error instanceof LogError)) throw error;
+        // Retention has overtaken the scan. What was read may be outdated by what is lost.
+        evidence.clear();
+        if (error.code === 'log-dropped' && log.oldest.position > from) from = log.oldest.position;
+        else {
+          if (!isStopped) logger.error({ err: error, remedy: 'run opengslb sync' }, 'earlier changes not readable');
+          break;
+        }
+      }
+    }
+    return commandsIn(evidence, origin.node, state);
+  }
+
+  async function executionsAt(peer: Peer): Promise<readonly Execution[]> {
+    const timeoutMs = exchangeLimits.firstMergeMsMax;
+    try {
+      const { executions } = await peer.request(listExecutions, {}, timeoutMs);
+      return executions.map(({ key, age_ms: ageMs, time }) => ({ key, at: clock.now() - ageMs, time }));
+    } catch (error) {
+      if (!isUnsupported(error)) throw error;
+      return (await commandsOf(peer, 0, clock, timeoutMs)).received.map(({ command, at }) => ({ key: command.key, at }));
+    }
+  }
+
+  async function record(commands: readonly Unversioned[]): Promise<void> {
+    await started;
+    const asked = commands.some(({ request }) => request !== undefined) ? channel.peers() : [];
+    const unknown = (error: unknown) => (error instanceof PeerError ? [] : Promise.reject(error));
+    const executions = (await Promise.all(asked.map((peer) => executionsAt(peer).catch(unknown)))).flat();
+    while (!isStopped) {
+      const changes = await runInSlices(changesFrom(commands, executions, state));
+      if (!isRejection(await execute({ kind: 'mergeIntent', from: origin.node, changes })) && !isRejection(await mark(null))) {
+        scanned = undefined;
+        return logger.info({ changes: changes.length }, 'changes of the earlier release shared');
+      }
+      if (!isStopped) await new Promise<void>((resolve) => clock.schedule(clock.now() + retryMs, resolve));
+    }
+    // Nothing is merged before the next start.
+    await new Promise(() => {});
+  }
+
+  channel.serve(listExecutions, async () => {
+    const own = (await scanned)?.flatMap(({ request, at }) => (request === undefined ? [] : [{ key: request.key, at }])) ?? [];
+    const held = keyedChanges(state).map(({ key, change }) => ({ key, at: change.at, time: timeOf(change.version) }));
+    return { executions: [...own, ...held].map(({ at, ...execution }) => ({ ...execution, age_ms: clock.now() - at })) };
+  });
+
+  return {
+    start,
+    async beforeMerge(changes) {
+      await recorded;
+      if (end === undefined || log.oldest.position === 1) return changes;
+      // The log of a peer may reach further back than this one.
+      const older = changes.filter(({ at }) => at <= log.oldest.at).flatMap(({ entries }) => entries);
+      const contested = new Set(older.filter((entry) => entriesOf(state.intent, entry).length === 0).map(subjectKey));
+      const own = contested.size === 0 ? [] : unsharedChanges(state, origin.node);
+      return [
+        ...changes,
+        ...own.filter(({ at, entries }) => at <= log.oldest.at && entries.some((entry) => contested.has(subjectKey(entry)))),
+      ];
+    },
+    stop: () => void (isStopped = true),
+  };
+}

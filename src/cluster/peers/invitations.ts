@@ -1,0 +1,89 @@
+/**
+ * The join tokens that this node has issued and that are unused. The file holds their digests, and is replaced before a change takes
+ * effect, so a crash never revives a token. It is not part of a backup, for the same reason.
+ */
+import { createHash, randomBytes } from 'node:crypto';
+import { z } from 'zod';
+import { actor } from '../../events/event.ts';
+import type { Clock } from '../../platform/clock.ts';
+import { parseJson } from '../../platform/parse-json.ts';
+import { readPrivateFile, SecretsError, withSecretsErrors } from '../../platform/secrets-folder.ts';
+import { replaceSynced } from '../../platform/synced-files.ts';
+
+const invitation = z.object({
+  role: z.enum(['overwatch', 'agent']),
+  /** By the system clock. */
+  expiresAt: z.int(),
+  by: actor,
+  /** Of an agent. */
+  backends: z.array(z.object({ service: z.string(), port: z.int() })),
+  region: z.string().optional(),
+  healthPath: z.string().optional(),
+});
+export type Invitation = z.output<typeof invitation>;
+
+/** All functions throw a `SecretsError` if the file cannot be used. */
+export interface Invitations {
+  /** Returns the secrets. */
+  issue(invitation: Invitation, count: number): readonly string[];
+  pending(): number;
+  /** Uses up the token, unless `admit` throws. Undefined: it is unknown, used or expired. */
+  redeem<T>(secret: string, admit: (invitation: Invitation) => Promise<T>): Promise<T | undefined>;
+  /** Returns their number. */
+  cancelAll(): number;
+}
+
+const stored = z.record(z.string(), invitation);
+const fileBytesMax = 16 * 1024 * 1024;
+const digestOf = (secret: string) => createHash('sha256').update(secret).digest('hex');
+
+export function openInvitations(file: string, clock: Pick<Clock, 'systemNow'>): Invitations {
+  let known: ReadonlyMap<string, Invitation> | undefined;
+  let cancellations = 0;
+
+  function read(): ReadonlyMap<string, Invitation> {
+    const text = withSecretsErrors(file, () => readPrivateFile(file, fileBytesMax))?.toString() ?? '{}';
+    const parsed = stored.safeParse(parseJson(text)).data;
+    if (parsed === undefined) throw new SecretsError('secrets-damaged', `${file} is damaged`, 'delete it, and invite again');
+    return new Map(Object.entries(parsed));
+  }
+
+  function valid(): (readonly [digest: string, Invitation])[] {
+    known ??= read();
+    return [...known].filter(([, { expiresAt }]) => expiresAt > clock.systemNow());
+  }
+
+  function store(all: readonly (readonly [string, Invitation])[]): void {
+    withSecretsErrors(file, () => replaceSynced(file, JSON.stringify(Object.fromEntries(all)), 0o600));
+    known = new Map(all);
+  }
+
+  return {
+    pending: () => valid().length,
+    issue(terms, count) {
+      const secrets = Array.from({ length: count }, () => randomBytes(32).toString('base64url'));
+      store([...valid(), ...secrets.map((secret) => [digestOf(secret), terms] as const)]);
+      return secrets;
+    },
+    async redeem(secret, admit) {
+      const digest = digestOf(secret);
+      const found = valid().find(([each]) => each === digest);
+      if (found === undefined) return undefined;
+      // Before the first `await`, so that a concurrent attempt finds nothing.
+      store(valid().filter(([each]) => each !== digest));
+      const before = cancellations;
+      try {
+        return await admit(found[1]);
+      } catch (error) {
+        if (cancellations === before) store([...valid(), found]);
+        throw error;
+      }
+    },
+    cancelAll() {
+      const count = valid().length;
+      store([]);
+      cancellations += 1;
+      return count;
+    },
+  };
+}

@@ -1,0 +1,80 @@
+/**
+ * Join tokens, and their redemption at the peer port of the inviter. A token is `opengslb-ROLE.URL.FINGERPRINT.SECRET`, in base64url. The
+ * role only selects what `join` asks for: the inviter's record decides.
+ */
+import { z } from 'zod';
+import { sha256 } from '../../base/values/scalars.ts';
+import type { Operation } from './operation.ts';
+
+export interface JoinToken {
+  readonly role: 'overwatch' | 'agent';
+  /** The peer port of the inviter, and its certificate. */
+  readonly url: string;
+  readonly fingerprint: string;
+  /** 32 random bytes in base64url. */
+  readonly secret: string;
+}
+
+const peerUrl = z.url({ protocol: /^https$/ }).max(300);
+
+export function formatJoinToken({ role, url, fingerprint, secret }: JoinToken): string {
+  return [`opengslb-${role}`, Buffer.from(url).toString('base64url'), Buffer.from(fingerprint, 'hex').toString('base64url'), secret].join(
+    '.',
+  );
+}
+
+/** Undefined: it is incomplete, or no join token. */
+export function parseJoinToken(text: string): JoinToken | undefined {
+  const [, role, host = '', pin = '', secret = ''] = /^opengslb-(overwatch|agent)\.([\w-]+)\.([\w-]{43})\.([\w-]{43})$/.exec(text) ?? [];
+  const url = peerUrl.safeParse(Buffer.from(host, 'base64url').toString()).data;
+  if (url === undefined) return undefined;
+  return { role: role as JoinToken['role'], url, fingerprint: Buffer.from(pin, 'base64url').toString('hex'), secret };
+}
+
+const secret = z.string().length(43);
+const request = z.discriminatedUnion('role', [
+  z.object({
+    role: z.literal('overwatch'),
+    secret,
+    name: z.string().min(1).max(253),
+    url: peerUrl,
+    containers: z.literal(true).optional(),
+  }),
+  z.object({ role: z.literal('agent'), secret, region: z.string().max(100).optional() }),
+]);
+export type JoinRequest = z.output<typeof request>;
+
+const forOverwatch = z.object({
+  role: z.literal('overwatch'),
+  /** The settings of the inviter's file that are not those of its host, with references to `secrets`. */
+  settings: z.record(z.string(), z.unknown()),
+  secrets: z.record(z.string().regex(/^[a-z0-9.-]{1,60}$/), z.string()),
+  /** What the operator has to add by hand. */
+  notes: z.array(z.string()),
+  peers: z.array(z.object({ url: peerUrl, fingerprint: sha256 })),
+  /** Omitted: the zones do not derive their nameservers. */
+  nameserver: z.string().optional(),
+});
+export type OverwatchAdmission = z.output<typeof forOverwatch>;
+
+const forAgent = z.object({
+  role: z.literal('agent'),
+  region: z.string(),
+  backends: z.array(z.object({ service: z.string(), port: z.int() })),
+  /** By service, or by the wildcard that covers it. */
+  tokens: z.array(z.tuple([z.string(), z.string()])),
+  healthPath: z.string().optional(),
+  gossip: z.object({ key: z.string(), preset: z.string().optional(), overwatches: z.array(z.string()) }),
+});
+export type AgentAdmission = z.output<typeof forAgent>;
+
+const response = z.union([forOverwatch, forAgent, z.object({ error: z.string(), remedy: z.string() })]);
+export type JoinResponse = z.output<typeof response>;
+
+export const redeem: Operation<JoinRequest, JoinResponse> = {
+  path: '/v1/join',
+  request,
+  response,
+  requestBytesMax: 2 * 1024,
+  responseBytesMax: 128 * 1024 * 1024,
+};

@@ -1,0 +1,97 @@
+/**
+ * What peers can request from each other: JSON over mutually pinned TLS, one POST path for each operation. Invalid messages are rejected
+ * as a whole.
+ */
+import type { z } from 'zod';
+import { ProgramError } from '../../base/program-error.ts';
+
+export interface Operation<Request = unknown, Response = unknown> {
+  readonly path: string;
+  readonly request: z.ZodType<Request>;
+  readonly response: z.ZodType<Response>;
+  readonly requestBytesMax: number;
+  readonly responseBytesMax: number;
+}
+
+/** A client that need not be a peer. It has proven the key of this certificate; null: it sent no valid one. */
+export interface Caller {
+  readonly fingerprint: string | null;
+  readonly address: string;
+}
+
+/** A request to a peer failed; the message is a sentence. `status`: of its response, if there was one. */
+export class PeerError extends ProgramError<undefined> {
+  readonly status: number | undefined;
+
+  constructor(message: string, { cause, status }: { readonly cause?: unknown; readonly status?: number } = {}) {
+    super(message, undefined, cause);
+    this.status = status;
+  }
+}
+
+/** The peer has removed this node. */
+export class RemovedError extends PeerError {}
+
+/** Whether the peer runs a release without the operation. */
+export const isUnsupported = (error: unknown): boolean => error instanceof PeerError && error.status === 404;
+
+/** The error of a request to a peer that has removed this node. */
+export const removedMessage =
+  'this node was removed from the peers, so it receives no changes, and its own stay on it: stop it, and take it out of the delegation';
+
+export interface Peer {
+  readonly url: string;
+  /** Known before it responds, if it has joined or invited. */
+  readonly name?: string | undefined;
+  /** As in the configuration or the intent. */
+  readonly fingerprint: string;
+  /** That of its current certificate, which may have been renewed since. */
+  currentFingerprint(): string;
+  /** Rejects with a `PeerError`. */
+  request<Request, Response>(operation: Operation<Request, Response>, message: Request, timeoutMs: number): Promise<Response>;
+}
+
+/** The connections of a node to its peers. A simulation has them in memory. */
+export interface Peers {
+  /** Without this node itself. A peer is the same object while it is a member. */
+  peers(): readonly Peer[];
+  /** A `PeerError` of the handler becomes the error of the request. */
+  serve<Request, Response>(
+    operation: Operation<Request, Response>,
+    handle: (message: Request, peer: Peer) => Response | Promise<Response>,
+  ): void;
+}
+
+/** The responses of all peers that give one. */
+export async function requestAll<Request, Response>(
+  channel: Peers,
+  operation: Operation<Request, Response>,
+  message: Request,
+  timeoutMs: number,
+): Promise<readonly Response[]> {
+  const none = (error: unknown) => (error instanceof PeerError ? [] : Promise.reject(error));
+  const requests = channel.peers().map((peer) => peer.request(operation, message, timeoutMs).then((response) => [response], none));
+  return (await Promise.all(requests)).flat();
+}
+
+/** Header with the predecessor's signature of a renewed certificate. */
+export const rotationHeader = 'opengslb-rotation';
+
+/** Limits of the channel (I9). */
+export const channelLimits = {
+  /** Longest signature of a certificate over its successor, in base64. */
+  rotationTextMax: 4_096,
+  /** Request line and headers together. */
+  headBytesMax: 8_192,
+  /** Open connections to this node; further ones are closed. */
+  connectionsMax: 256,
+  /** Running requests of one operation to one peer. Further ones wait, and delay no other operation. */
+  requestsPerOperation: 4,
+  /** Timeouts of the TLS handshake or the headers, and of a complete request. */
+  handshakeMsMax: 10_000,
+  requestMsMax: 60_000,
+  /** Idle connections are closed after this time. Digests are compared more often, so one stays open. */
+  idleMsMax: 8_000,
+  /** Fingerprints of unknown clients that are logged. */
+  unknownClientsMax: 1_000,
+} as const;

@@ -1,0 +1,39 @@
+/** Applies suspended entries as soon as they can apply: after the events that may have removed their obstacle. */
+import type { Change, Engine, Listener } from '../../engine/engine.ts';
+import type { Clock } from '../../platform/clock.ts';
+import { changesConfiguration } from '../../projections/configuration/runtime-changes.ts';
+import { entriesOf } from '../../projections/intent/intent.ts';
+import { serverName } from '../../projections/intent/intent-subjects.ts';
+import type { State } from '../../projections/state.ts';
+
+export interface Resumer {
+  readonly listener: Listener;
+  /** For a start, whose file may be another one. */
+  resume(): Promise<unknown>;
+}
+
+export function createResumer(engine: Engine, clock: Clock): Resumer {
+  const resume = () => engine.execute({ actor: { kind: 'system', name: 'peer' }, command: { kind: 'resumeIntent' } });
+  let isDue = false;
+  return {
+    resume,
+    listener(change, state) {
+      if (isDue || !mayResume(change, state)) return;
+      isDue = true;
+      clock.schedule(clock.now(), () => {
+        isDue = false;
+        void resume();
+      });
+    },
+  };
+}
+
+function mayResume({ cause }: Change, { intent }: State): boolean {
+  if ('deadline' in cause) return cause.deadline.kind === 'override-expires' && intent.has('local-override');
+  const { event } = cause;
+  if (event.type === 'agent.pinned' || event.type === 'agent.rotated') return intent.has('revocation');
+  // It ends the cordon of the agent, also one that a peer set later.
+  if (event.type === 'agent.revoked') return intent.has('cordon');
+  if (event.type !== 'server.registered') return changesConfiguration(event);
+  return event.data.source === 'static' && entriesOf(intent, { section: 'server', name: serverName(event.data) }).length > 0;
+}

@@ -1,0 +1,197 @@
+/**
+ * Secrets that all peers hold. An entry of the intent names one by its digest, as `{secret}`; the secret itself is a file in
+ * `secrets/shared`, and travels only through the channel. Two peers exchange what either lacks, so a connection in one direction is enough.
+ * The digest is public, so only random secrets belong here.
+ */
+import { createHash, randomBytes } from 'node:crypto';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { z } from 'zod';
+import { CodedError } from '../../base/program-error.ts';
+import { isRejection, type Origin } from '../../commands/command.ts';
+import type { Engine, Listener } from '../../engine/engine.ts';
+import type { Clock } from '../../platform/clock.ts';
+import type { Logger } from '../../platform/logger.ts';
+import { readPrivateFile, SecretsError, withSecretsErrors } from '../../platform/secrets-folder.ts';
+import { makeSyncedFolder, replaceSynced } from '../../platform/synced-files.ts';
+import { agentTermsOf } from '../../projections/agents/agent-terms.ts';
+import { secretDigest, secretOf, sharedTokensOf, tokenEntry } from '../../projections/agents/shared-tokens.ts';
+import { tokenNameOf } from '../../projections/configuration/wildcards.ts';
+import { changesSection } from '../../projections/intent/intent.ts';
+import { type Operation, type Peer, PeerError, type Peers } from './operation.ts';
+
+export interface SharedSecrets {
+  readonly listener: Listener;
+  /** Undefined: this node has not received it yet. */
+  get(digest: string): string | undefined;
+  /** Stores a secret on disk and returns its digest. Peers receive it once an entry names it. Throws `SecretsError`. */
+  add(secret: string): string;
+  /** Deletes a secret that no entry names. */
+  remove(secret: string): void;
+  /** Exchanges missing secrets with all peers now. Resolves when each has responded or failed. */
+  exchange(): Promise<void>;
+  /** Called after secrets of a peer were stored. */
+  onReceived(listener: () => void): void;
+  /**
+   * The token with which agents prove a service: that of the file, or else a shared one, which is created on first use. The token of a
+   * wildcard covers the services behind it. The caller checks that the service exists.
+   */
+  agentToken(service: string): Promise<string>;
+  start(): void;
+  stop(): void;
+}
+
+export interface SharedSecretsParts {
+  /** A running engine with a configuration. */
+  readonly engine: Engine;
+  readonly clock: Clock;
+  readonly channel: Peers;
+  readonly origin: Origin;
+  /** `DATA_DIR/secrets`. */
+  readonly folder: string;
+  /** Plaintext of the digests in the active configuration. */
+  readonly ofFile: () => ReadonlyMap<string, string>;
+  readonly logger: Pick<Logger, 'error'>;
+}
+
+const sectionsWithSecrets = ['agent-token', 'gossip-key'] as const;
+const secretLengthMax = 200;
+const secretsPerMessage = 1_000;
+const responseMsMax = 2_000;
+/** While this node lacks a secret, and otherwise for peers that cannot connect to it. */
+const intervalsMs = { lacking: 2_000, complete: 20_000 };
+
+const message = z.object({
+  wanted: z.array(secretDigest).max(secretsPerMessage),
+  secrets: z.array(z.string().max(secretLengthMax)).max(secretsPerMessage),
+});
+type Message = z.output<typeof message>;
+const trade: Operation<Message, Message> = {
+  path: '/secrets',
+  request: message,
+  response: message,
+  requestBytesMax: 512 * 1024,
+  responseBytesMax: 512 * 1024,
+};
+
+const digestOf = (secret: string) => createHash('sha256').update(secret).digest('hex');
+
+export function openSharedSecrets({ engine, clock, channel, origin, folder, ofFile, logger }: SharedSecretsParts): SharedSecrets {
+  const { state } = engine;
+  const shared = join(folder, 'shared');
+  const known = new Map<string, string>();
+  const listeners: (() => void)[] = [];
+  let creating: Promise<unknown> = Promise.resolve();
+  let cancel: (() => void) | undefined;
+
+  /** A damaged file counts as missing, so a peer replaces it. */
+  function get(digest: string): string | undefined {
+    if (!known.has(digest)) {
+      const stored = logged(() => withSecretsErrors(join(shared, digest), (path) => readPrivateFile(path, secretLengthMax)))?.toString();
+      if (stored !== undefined && digestOf(stored) === digest) known.set(digest, stored);
+    }
+    return known.get(digest);
+  }
+
+  function add(secret: string): string {
+    const digest = digestOf(secret);
+    withSecretsErrors(shared, () => {
+      makeSyncedFolder(shared);
+      replaceSynced(join(shared, digest), secret, 0o600);
+    });
+    known.set(digest, secret);
+    return digest;
+  }
+
+  let lastProblem: string | undefined;
+  function logged<T>(work: () => T): T | undefined {
+    try {
+      return work();
+    } catch (error) {
+      if (!(error instanceof SecretsError)) throw error;
+      if (lastProblem !== error.message) logger.error({ reason: error.message, remedy: error.remedy }, 'shared secret unavailable');
+      lastProblem = error.message;
+      return undefined;
+    }
+  }
+
+  function named(): readonly string[] {
+    const entries = sectionsWithSecrets.flatMap((section) => [...(state.intent.get(section)?.values() ?? [])].flat());
+    return [...new Set(entries.flatMap((entry) => secretOf(entry) ?? []))];
+  }
+  const lacking = () => named().filter((digest) => get(digest) === undefined);
+
+  /** Stores the secrets that this node lacks, and returns those that the peer lacks. */
+  function reply({ wanted, secrets }: Message): Message {
+    const missing = new Set(lacking());
+    const received = secrets.filter((secret) => missing.has(digestOf(secret)) && logged(() => add(secret)));
+    if (received.length > 0) for (const listener of listeners) listener();
+    return { wanted: lacking().slice(0, secretsPerMessage), secrets: wanted.flatMap((digest) => get(digest) ?? []) };
+  }
+
+  /** The exchange of intent reports peers that cannot be reached. */
+  async function exchangeWith(peer: Peer): Promise<void> {
+    try {
+      const next = reply(await peer.request(trade, reply({ wanted: [], secrets: [] }), responseMsMax));
+      if (next.secrets.length > 0) reply(await peer.request(trade, next, responseMsMax));
+    } catch (error) {
+      if (!(error instanceof PeerError)) throw error;
+    }
+  }
+
+  async function exchange(): Promise<void> {
+    if (named().length > 0) await Promise.all(channel.peers().map(exchangeWith));
+  }
+
+  function exchangeAfter(ms: number): void {
+    cancel?.();
+    cancel = clock.schedule(clock.now() + ms, () => {
+      exchangeAfter(lacking().length > 0 ? intervalsMs.lacking : intervalsMs.complete);
+      void exchange();
+    });
+  }
+
+  async function agentToken(service: string): Promise<string> {
+    const active = state.configuration;
+    const name = active === undefined ? service : tokenNameOf(active, service);
+    const configured = active && agentTermsOf(active.configuration, name)?.token;
+    const current = sharedTokensOf(state.intent, name).flatMap(({ digest, isReplaced }) => (isReplaced ? [] : (get(digest) ?? [])));
+    const existing = (configured && ofFile().get(configured)) ?? current[0];
+    if (existing !== undefined) return existing;
+    const token = randomBytes(32).toString('base64url');
+    const command = { kind: 'setEntries', entries: [tokenEntry(name, add(token))], force: true } as const;
+    const outcome = await engine.execute({ actor: { kind: 'system', name: 'overwatch' }, origin, command });
+    if (isRejection(outcome))
+      throw new CodedError('secrets-unavailable', `cannot create a token for ${name}: ${outcome.error}`, outcome.remedy);
+    return token;
+  }
+
+  channel.serve(trade, reply);
+  return {
+    get,
+    add,
+    remove(secret) {
+      const digest = digestOf(secret);
+      if (named().includes(digest)) return;
+      known.delete(digest);
+      logged(() => withSecretsErrors(join(shared, digest), (path) => rmSync(path, { force: true })));
+    },
+    exchange,
+    onReceived: (listener) => void listeners.push(listener),
+    listener({ cause }) {
+      const isAffected = 'event' in cause && sectionsWithSecrets.some((section) => changesSection(cause.event, section));
+      if (isAffected && cancel !== undefined) exchangeAfter(0);
+    },
+    agentToken(service) {
+      // One at a time, so that concurrent calls create one token.
+      const token = creating.then(() => agentToken(service));
+      creating = token.catch(() => {});
+      return token;
+    },
+    start: () => exchangeAfter(0),
+    stop() {
+      cancel?.();
+      cancel = undefined;
+    },
+  };
+}

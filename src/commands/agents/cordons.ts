@@ -1,0 +1,24 @@
+/**
+ * Decides whether an agent is cordoned or uncordoned.
+ *
+ *     the agent               cordon                                 uncordon
+ *     is unknown, or revoked  rejected: unknown-agent                rejected: unknown-agent
+ *     is not cordoned         agent.cordoned                         nothing
+ *     is cordoned             agent.cordoned if the reason differs   agent.uncordoned
+ */
+
+import { trusted } from '../../projections/agents/trust.ts';
+import type { State } from '../../projections/state.ts';
+import type { CordonAgent, Decision, UncordonAgent } from '../command.ts';
+import { unknownAgent } from './agents.ts';
+
+export function cordonAgent({ agent, reason }: CordonAgent, state: State): Decision {
+  if (trusted(state.trust, agent) === undefined) return unknownAgent(agent);
+  return state.cordons.get(agent)?.reason === reason ? [] : [{ type: 'agent.cordoned', data: { agent, reason } }];
+}
+
+export function uncordonAgent({ agent, reason }: UncordonAgent, state: State): Decision {
+  // A peer may have cordoned an agent that is unknown here.
+  if (state.cordons.has(agent)) return [{ type: 'agent.uncordoned', data: { agent, reason } }];
+  return trusted(state.trust, agent) === undefined ? unknownAgent(agent) : [];
+}

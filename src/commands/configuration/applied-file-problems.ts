@@ -1,0 +1,34 @@
+/** The errors of an applied file that do not depend on what a node has already, and that would get lost in its entries. */
+import { configuration as schema } from '../../events/settings/configuration.ts';
+import type { AppliedFile } from '../command.ts';
+import { type ConfigurationProblem, error } from '../settings/problem.ts';
+import { problemsOfValidPart } from '../settings/validate.ts';
+import { ownerOf } from '../settings/zones.ts';
+
+export function* appliedFileProblems({ regions = [], domains = [], zones = [] }: AppliedFile): Iterable<ConfigurationProblem> {
+  const defaults = schema.parse({});
+  yield* problemsOfValidPart({ ...defaults, regions, domains, dns: { ...defaults.dns, zones } }).filter(
+    ({ severity }) => severity === 'error',
+  );
+  const regionsOf = new Map(domains.map((domain) => [domain.name, domain.regions]));
+  for (const [index, { name: region, servers }] of regions.entries()) {
+    for (const [number, { service, address, dns_name: name }] of servers.entries()) {
+      if (regionsOf.get(service)?.includes(region) === false) {
+        const message = `domain ${service} does not include the region of this server, ${region}`;
+        yield error(
+          ['regions', index, 'servers', number, 'service'],
+          message,
+          `add ${region} to the regions of ${service}, or move the server`,
+        );
+      }
+      if ((address === undefined) === (name === undefined))
+        yield error(['regions', index, 'servers', number], 'a server has either address or dns_name', 'write one of them');
+    }
+  }
+  for (const [index, zone] of zones.entries()) {
+    for (const [number, record] of zone.records.entries()) {
+      const owner = ownerOf(record.name, zone.name);
+      if ('message' in owner) yield error(['dns', 'zones', index, 'records', number, 'name'], owner.message, owner.remedy);
+    }
+  }
+}

@@ -1,0 +1,166 @@
+/**
+ * Makes the regions, servers, domains and static records of a file the intent. Its entries apply to any configuration file, so that all
+ * overwatches serve the same.
+ *
+ *     in the file   on this node             the intent has that entry   difference   entry
+ *     yes           missing or different     any                         added, changed   its settings
+ *     yes           the same                 no                          shared           its settings
+ *     yes           the same                 yes                         none             none
+ *     no            yes, not from an agent   any                         removed, left    "removed", with `prune`
+ *
+ * The last row applies only to sections that the file has: `domains`, `regions` with their servers, and the zones that it lists.
+ */
+
+import { runtimeChangesMax } from '../../events/configuration/runtime-changes.ts';
+import type { IntentEntry, Json } from '../../events/intent/intent.ts';
+import type { Region } from '../../events/settings/regions.ts';
+import { isSame } from '../../projections/configuration/configuration.ts';
+import { closestZoneName, ownerOfSet, recordSetsIn } from '../../projections/configuration/record-sets.ts';
+import { entriesOf, type Subject, subjectKey } from '../../projections/intent/intent.ts';
+import { type Settings, serverName, settingsIn, targetIn, toJson, withoutFileSecrets } from '../../projections/intent/intent-subjects.ts';
+import { getOrCreate } from '../../projections/servers/endpoint.ts';
+import { allServers, serversOf } from '../../projections/servers/registry.ts';
+import { inAnswerOrder } from '../../projections/servers/server-order.ts';
+import type { AppliedFile, ApplyFile, Rejection } from '../command.ts';
+import { type Configured, currentValue, isWanted, liveEntries, serverNamed, settingsOfServer } from '../intent/intent-values.ts';
+
+export interface Difference extends Subject {
+  /** `shared`: this node had it already, but other overwatches may not. `left`: the file lacks it, and it stays. */
+  readonly action: 'added' | 'changed' | 'removed' | 'shared' | 'left';
+  readonly before?: Settings;
+  readonly after?: Settings;
+}
+
+export interface FileSubject extends Subject {
+  readonly settings: Settings;
+  /** Of a server among those of its service, from 0. */
+  readonly position?: number;
+}
+
+/** With their secrets. Servers with a DNS name are no subjects, but have a position. */
+export function subjectsOfFile({ regions = [], domains = [], zones = [] }: AppliedFile): readonly FileSubject[] {
+  const counts = new Map<string, number>();
+  const serversOfRegion = ({ name: region, servers }: Region) =>
+    servers.flatMap(({ service, address, port, weight, host, health_check }): readonly FileSubject[] => {
+      const position = counts.get(service) ?? 0;
+      counts.set(service, position + 1);
+      if (address === undefined) return [];
+      return [
+        { section: 'server', name: serverName({ service, address, port }), settings: { region, weight, host, health_check }, position },
+      ];
+    });
+  return [
+    ...regions.map(({ name, servers: _servers, ...settings }) => ({ section: 'region', name, settings })),
+    ...domains.map(({ name, ...settings }) => ({ section: 'domain', name, settings })),
+    ...regions.flatMap(serversOfRegion),
+    ...Array.from(recordSetsIn(zones), ([name, settings]) => ({ section: 'record', name, settings })),
+  ];
+}
+
+export function fileEntries(command: ApplyFile, state: Configured): readonly IntentEntry[] | Rejection {
+  const { regions = [], domains = [] } = command.file;
+  if (Math.max(regions.length, domains.length) <= runtimeChangesMax) return planOf(command, state).entries;
+  const error = `the file has more than ${runtimeChangesMax} domains or regions`;
+  return { rejected: 'too-many-changes', error, remedy: 'use it as part of the configuration file of each overwatch' };
+}
+
+/** Implements the table above. */
+export function planOf(
+  { file, prune }: Pick<ApplyFile, 'file' | 'prune'>,
+  state: Configured,
+): { readonly entries: readonly IntentEntry[]; readonly differences: readonly Difference[] } {
+  const subjects = subjectsOfFile(file);
+  const moves = movedServers(subjects, state);
+  const entries: IntentEntry[] = [];
+  const differences: Difference[] = [];
+  const addEntry = (subject: Subject, value: Json) =>
+    entries.push({ ...subject, value, previous: { value: currentValue(state, subject) } });
+  for (const { settings, position, ...subject } of subjects) {
+    const move = subject.section === 'server' ? moves.get(subject.name) : undefined;
+    const current = activeSettings(state, subject);
+    const before = current && { ...current, ...(move && { preference: move.before }) };
+    const after = { ...withoutFileSecrets(settings), ...(move && { preference: move.after }) };
+    const value = toJson({ settings: withoutFileSecrets(settings), position });
+    const action = before === undefined ? 'added' : isSame(before, after) ? 'shared' : 'changed';
+    if (action === 'shared' && hasEntry(state, subject, value)) continue;
+    differences.push({
+      ...subject,
+      action,
+      ...(action === 'changed' && { before: before as Settings }),
+      ...(action !== 'shared' && { after }),
+    });
+    addEntry(subject, value);
+  }
+  const listed = new Set(subjects.map(subjectKey));
+  for (const subject of subjectsBeside(file, state)) {
+    if (listed.has(subjectKey(subject))) continue;
+    listed.add(subjectKey(subject));
+    const before = activeSettings(state, subject);
+    differences.push({ ...subject, action: prune ? 'removed' : 'left', ...(prune && before !== undefined && { before }) });
+    if (prune) addEntry(subject, 'removed');
+  }
+  return { entries, differences };
+}
+
+/** The services whose answers may change with these differences. */
+export function servicesIn(differences: readonly Difference[], { configuration }: Configured): readonly string[] {
+  const names = (wanted: string) =>
+    differences.flatMap(({ section, name, action }) => (section === wanted && action !== 'left' && action !== 'shared' ? [name] : []));
+  const regions = new Set(names('region'));
+  const inRegions = [...configuration.domains.values()].filter((domain) => domain.regions.some((region) => regions.has(region)));
+  return [...new Set([...names('domain'), ...names('server').map((name) => targetIn(name).service), ...inRegions.map(({ name }) => name)])];
+}
+
+/** Undefined: it does not exist, or an agent added the domain. */
+function activeSettings(state: Configured, subject: Subject): Settings | undefined {
+  if (subject.section === 'domain' && state.discovered.has(subject.name)) return undefined;
+  const server = subject.section === 'server' ? serverNamed(state, subject.name) : undefined;
+  const settings = subject.section === 'server' ? server && settingsOfServer(server) : settingsIn(state.configuration, subject);
+  return settings && withoutFileSecrets(settings);
+}
+
+/** Whether the intent of the subject is this value for any file, and nothing else. */
+function hasEntry({ intent, at }: Configured, subject: Subject, value: Json): boolean {
+  const entries = liveEntries(entriesOf(intent, subject), at).filter((entry) => entry.setting === undefined || entry.value !== null);
+  return entries.length === 1 && entries[0]?.file === undefined && isSame(entries[0]?.value, value);
+}
+
+/** The subjects in the sections of the file, also those that are suspended here. */
+function* subjectsBeside({ regions, domains, zones = [] }: AppliedFile, state: Configured): Iterable<Subject> {
+  const { configuration: active, intent, discovered, registry } = state;
+  const all = (section: string, existing: Iterable<string>): readonly Subject[] => [
+    ...Array.from(existing, (name) => ({ section, name })),
+    ...Array.from(intent.get(section)?.keys() ?? [], (name) => ({ section, name })).filter((subject) => isWanted(state, subject)),
+  ];
+  if (regions !== undefined) yield* all('region', active.regions.keys());
+  if (domains !== undefined) yield* all('domain', active.domains.keys()).filter(({ name }) => !discovered.has(name));
+  const servers = regions === undefined ? undefined : allServers(registry);
+  if (servers) yield* all('server', servers.filter(({ source, dnsName }) => source !== 'agent' && dnsName === undefined).map(serverName));
+  const apexes = new Set(zones.map(({ name }) => name));
+  const records = all('record', recordSetsIn(active.configuration.dns.zones).keys());
+  yield* records.filter(({ name }) => apexes.has(closestZoneName(active.zones, ownerOfSet(name)) ?? ''));
+}
+
+/** The existing servers whose order within their region changes, with their places from 1. */
+function movedServers(subjects: readonly FileSubject[], state: Configured): ReadonlyMap<string, { before: number; after: number }> {
+  const byService = new Map<string, Map<unknown, string[]>>();
+  for (const { section, name, settings } of subjects) {
+    if (section !== 'server' || serverNamed(state, name)?.region !== settings.region) continue;
+    const byRegion = getOrCreate(byService, targetIn(name).service, () => new Map<unknown, string[]>());
+    getOrCreate(byRegion, settings.region, () => []).push(name);
+  }
+  const moves = new Map<string, { before: number; after: number }>();
+  for (const [service, byRegion] of byService) {
+    const domain = state.configuration.domains.get(service);
+    const lists = [...byRegion.values()].filter(({ length }) => length > 1);
+    if (domain === undefined || lists.length === 0) continue;
+    const now = inAnswerOrder(state.intent, state.configuration, domain, [...serversOf(state.registry, service)]).map(serverName);
+    for (const names of lists) {
+      const wanted = new Map(names.map((name, index) => [name, index + 1]));
+      for (const [index, name] of now.filter((each) => wanted.has(each)).entries()) {
+        if (wanted.get(name) !== index + 1) moves.set(name, { before: index + 1, after: wanted.get(name) ?? 0 });
+      }
+    }
+  }
+  return moves;
+}

@@ -1,0 +1,71 @@
+/**
+ * The settings of a domain or region after a change at run time. Health checks of a region may contain secrets, which come from the
+ * configuration file only. They remain, and so does everything that decides where they are sent.
+ */
+
+import { domainSettings, regionSettings } from '../../events/configuration/runtime-changes.ts';
+import { fileOnlySettings } from '../../events/settings/connection.ts';
+import type { HealthCheck } from '../../events/settings/health-check.ts';
+import { partLists } from '../../events/settings/secret-paths.ts';
+import { isSame } from '../../projections/configuration/configuration.ts';
+import { secretSettings } from '../../projections/health/checks.ts';
+import { hasSecretPath, type Settings } from '../../projections/intent/intent-subjects.ts';
+import { type ChangeAtRunTime, isRejection, type Rejection } from '../command.ts';
+
+type Requested = Extract<ChangeAtRunTime['change'], { readonly settings: unknown }>;
+
+export function settingsAfter(
+  subject: ChangeAtRunTime['subject'],
+  { action, settings }: Requested,
+  before: Settings = {},
+): Settings | Rejection {
+  const requested = action === 'update' ? merged(before, settings) : settings;
+  const checked = subject === 'region' ? withFileSecrets(requested, before.health_check ?? {}, subject) : requested;
+  if (isRejection(checked)) return checked;
+  const parsed = (subject === 'domain' ? domainSettings : regionSettings).safeParse(checked);
+  if (parsed.success) return parsed.data;
+  const [issue] = parsed.error.issues;
+  const error = `${issue?.path.join('.') || subject}: ${issue?.message}`;
+  return { rejected: 'configuration-inconsistent', error, remedy: `correct the settings of the ${subject}` };
+}
+
+/** null restores the default. Health check settings are merged one by one, because those with secrets are not accepted here. */
+function merged(before: Settings, requested: Settings): Settings {
+  const settings: Record<string, unknown> = { ...before };
+  for (const [setting, value] of Object.entries(requested)) {
+    if (value === null) delete settings[setting];
+    else settings[setting] = setting === 'health_check' ? mergedCheck(before.health_check ?? {}, value as HealthCheck) : value;
+  }
+  return settings;
+}
+
+/** New parts replace the previous ones, whichever setting lists them. */
+function mergedCheck(before: HealthCheck, requested: HealthCheck): Settings {
+  const hasParts = partLists.some((list) => Array.isArray(requested[list]));
+  const replaced = hasParts && { all: null, any: null, of: null, ...(!Array.isArray(requested.of) && { at_least: null }) };
+  return merged({ ...before }, { ...replaced, ...requested });
+}
+
+/** These settings decide neither where secrets are sent, nor whether they are encrypted on the way. */
+const harmless: ReadonlySet<string> = new Set([
+  ...([
+    'interval',
+    'retry_interval',
+    'timeout',
+    'failure_threshold',
+    'success_threshold',
+    'expected_status',
+    'expected_body',
+  ] satisfies (keyof HealthCheck)[]),
+]);
+
+export function withFileSecrets(settings: Settings, before: HealthCheck, subject: 'region' | 'server'): Settings | Rejection {
+  const after: HealthCheck = { ...fileOnlySettings(before), ...settings.health_check };
+  const hasSecrets = secretSettings(before).length > 0 || hasSecretPath(before);
+  const changed = Object.keys({ ...before, ...after }).find(
+    (setting) => !harmless.has(setting) && !isSame(Reflect.get(before, setting), Reflect.get(after, setting)),
+  );
+  if (!hasSecrets || changed === undefined) return { ...settings, health_check: after };
+  const error = `health_check.${changed}: the checks of this ${subject} contain secrets, so only the configuration file can change it`;
+  return { rejected: `static-${subject}`, error, remedy: 'change it in the configuration file and reload' };
+}

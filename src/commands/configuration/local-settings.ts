@@ -1,0 +1,103 @@
+/**
+ * The parts of an applied file that only the configuration file of a node can define: zones and their nameservers, servers with a DNS
+ * name, and secrets and key files of health checks. Each must be as in that file.
+ */
+
+import { fileOnlySettings } from '../../events/settings/connection.ts';
+import type { HealthCheck } from '../../events/settings/health-check.ts';
+import { isSame, type NamedServer } from '../../projections/configuration/configuration.ts';
+import { closestZoneName, ownerName, recordSetName } from '../../projections/configuration/record-sets.ts';
+import { secretPathsOf } from '../../projections/health/check-parts.ts';
+import { subjectKey } from '../../projections/intent/intent.ts';
+import { settingsIn } from '../../projections/intent/intent-subjects.ts';
+import { endpointText } from '../../projections/servers/endpoint.ts';
+import type { AppliedFile, ApplyFile, Rejection } from '../command.ts';
+import type { Configured } from '../intent/intent-values.ts';
+import { subjectsOfFile } from './apply-file.ts';
+
+const remedy = 'write it into the configuration file of each overwatch and reload, or remove it from this file';
+const local = (subject: string, what: string): Rejection => ({
+  rejected: 'local-setting',
+  error: `${subject}: ${what} cannot be shared, and the configuration file of this node differs`,
+  remedy,
+});
+
+/** `file`: with this node's digests of its secrets. Returns notes about what is not shared. */
+export function localSettings({ file, prune }: Pick<ApplyFile, 'file' | 'prune'>, state: Configured): readonly string[] | Rejection {
+  const notes: string[] = [];
+  for (const found of [secrets(file, state), namedServers(file, prune, state), zones(file, state)]) {
+    for (const each of found) {
+      if (typeof each !== 'string') return each;
+      notes.push(each);
+    }
+  }
+  return notes;
+}
+
+type Findings = Iterable<string | Rejection>;
+
+function secretsOf(check: HealthCheck = {}): Readonly<Record<string, unknown>> {
+  return { ...fileOnlySettings(check), ...secretPathsOf(check) };
+}
+
+const unset = (settings: object) => Object.fromEntries(Object.keys(settings).map((setting) => [setting, undefined]));
+
+function* secrets({ regions = [] }: AppliedFile, { configuration }: Configured): Findings {
+  for (const subject of subjectsOfFile({ regions })) {
+    const own = secretsOf(settingsIn(configuration.file, subject)?.health_check);
+    for (const [setting, value] of Object.entries({ ...unset(own), ...secretsOf(subject.settings.health_check) })) {
+      const place = `${subjectKey(subject)}, health_check.${setting}`;
+      if (value !== undefined && !isSame(value, own[setting])) yield local(place, 'a secret or a file of a health check');
+      else if (own[setting] !== undefined) yield `${place}: each overwatch uses that of its own configuration file`;
+    }
+  }
+}
+
+function* namedServers({ regions, domains }: AppliedFile, prune: boolean, { configuration }: Configured): Findings {
+  if (regions === undefined) return;
+  const keyOf = ({ service, dns_name: name, port }: NamedServer) => `server ${service} ${endpointText(name, port)}`;
+  const own = new Map([...configuration.file.named.values()].flat().map((server) => [keyOf(server), server]));
+  const others = new Map([...configuration.named.values()].flat().map((server) => [keyOf(server), server]));
+  for (const { name: region, servers } of regions) {
+    for (const { dns_name, ...settings } of servers) {
+      if (dns_name === undefined) continue;
+      const server = { ...settings, dns_name, region };
+      const key = keyOf(server);
+      others.delete(key);
+      yield isSame(server, own.get(key)) ? `${key}: each overwatch uses that of its own configuration file` : local(key, 'a dns_name');
+    }
+  }
+  const regionsOf = new Map(domains?.map(({ name, regions }) => [name, regions]));
+  for (const [key, { service, region }] of others) {
+    // It is removed with its domain, or with its region in that domain.
+    if (domains !== undefined && !(regionsOf.get(service)?.includes(region) ?? !prune)) continue;
+    const error = `${key}: a server with a dns_name cannot be removed at run time`;
+    yield prune
+      ? { rejected: 'local-setting', error, remedy: 'add it to this file, or remove it from the configuration file of each overwatch' }
+      : `${key}: not in the file, and left as it is`;
+  }
+}
+
+function* zones({ zones = [] }: AppliedFile, { configuration }: Configured): Findings {
+  const own = new Map(configuration.file.configuration.dns.zones.map((zone) => [zone.name, zone]));
+  const apexes = new Set(zones.map(({ name }) => name));
+  for (const { name, nameservers, records } of zones) {
+    const zone = own.get(name);
+    if (zone === undefined) yield local(`zone ${name}`, 'a new zone');
+    else if (nameservers.length > 0 && !isSame(nameservers, zone.nameservers)) yield local(`zone ${name}, nameservers`, 'nameservers');
+    for (const record of records) {
+      const owner = ownerName(record.name, name);
+      const key = `record ${recordSetName(record, name)}`;
+      const closest =
+        closestZoneName(apexes, owner) === name ? closestZoneName(configuration.zones, owner) : closestZoneName(apexes, owner);
+      if (closest === name) continue;
+      yield zone?.records.some((each) => isSame(each, record))
+        ? `${key}: each overwatch uses that of its own configuration file`
+        : {
+            rejected: 'configuration-inconsistent',
+            error: `${key}: ${owner} is ${closest === undefined ? 'outside of' : `in the zone ${closest}, not in`} the zone ${name}`,
+            remedy: 'move it to its zone',
+          };
+    }
+  }
+}

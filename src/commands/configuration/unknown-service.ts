@@ -1,0 +1,31 @@
+/** The rejection of a request for a service that the configuration does not contain. */
+import { suspendedChanges } from '../../projections/configuration/runtime-changes.ts';
+import { wildcardsAbove } from '../../projections/configuration/wildcards.ts';
+import type { State } from '../../projections/state.ts';
+import type { Rejection } from '../command.ts';
+
+/**
+ *     the name is               rejection
+ *     an alias of a domain      service-alias, with the domain
+ *     suspended with its change unknown-service, with the reason
+ *     below a wildcard domain   unknown-service, with the wildcard
+ *     any other                 unknown-service
+ */
+export function unknownService(
+  { configuration: active, runtimeChanges }: Pick<State, 'configuration' | 'runtimeChanges'>,
+  service: string,
+): Rejection {
+  const domain = active?.aliases.get(service);
+  if (domain !== undefined) {
+    return { rejected: 'service-alias', error: `${service} is an alias of ${domain}`, remedy: `use ${domain}` };
+  }
+  const suspended = suspendedChanges(runtimeChanges).domains.find(({ name }) => name === service)?.suspended;
+  const wildcard = wildcardsAbove(service).find((name) => active?.domains.has(name));
+  const reason = suspended === undefined ? '' : `, because its change at run time is suspended: ${suspended}`;
+  const other = reason === '' && wildcard !== undefined ? `, but the wildcard ${wildcard}` : reason;
+  return {
+    rejected: 'unknown-service',
+    error: `there is no service ${service}${other}`,
+    remedy: 'GET /api/v1/services lists the services',
+  };
+}

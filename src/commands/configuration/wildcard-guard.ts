@@ -1,0 +1,38 @@
+/** Guards the names that wildcards serve against new names, which take their addresses without any change of a server. */
+import type { NewEvent } from '../../events/event.ts';
+import { answerOf, hasHealthyServer } from '../../projections/answers/answers.ts';
+import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
+import { recordSetsIn } from '../../projections/configuration/record-sets.ts';
+import type { State } from '../../projections/state.ts';
+import type { Rejection } from '../command.ts';
+import { type HiddenNames, hiddenNames } from '../settings/hidden-names.ts';
+
+/** `events`: those that lead to `next`; they may add servers. A wildcard domain without a healthy server has nothing to lose. */
+export function hiddenWildcard(next: ActiveConfiguration, events: readonly NewEvent[], state: State): Rejection | undefined {
+  const before = state.configuration?.configuration;
+  if (before === undefined || before.guards.min_healthy_servers === 0) return undefined;
+  const added = new Set(events.flatMap(({ type, data }) => (type === 'server.registered' ? [data.service] : [])));
+  const [hidden, ...others] = hiddenNames(before, next.configuration, (domain, when) => {
+    const answer = when === 'before' ? answerOf(state, domain) : undefined;
+    return when === 'before' ? answer !== undefined && hasHealthyServer(answer) : state.registry.has(domain) || added.has(domain);
+  });
+  if (hidden === undefined) return undefined;
+  const { wildcard, lost, by } = hidden;
+  const domain = next.domains.get(next.aliases.get(wildcard) ?? wildcard);
+  // Aliases may have other records, but cannot be domains or delegations.
+  const allowsAliases =
+    !next.domains.has(by) && ['A', 'AAAA', 'CNAME', 'NS'].every((type) => !recordSetsIn(next.configuration.dns.zones).has(`${by} ${type}`));
+  const keep =
+    domain === undefined || !allowsAliases || next.aliases.has(by)
+      ? `give ${lost.join(', ')} addresses in the same change, with opengslb apply`
+      : `first keep them with: opengslb domains set '${domain.name}' 'aliases=${[...(domain.aliases ?? []), ...lost].join(',')}'`;
+  return {
+    rejected: 'would-hide-wildcard',
+    error: `${hiddenText(hidden)}${others.length === 0 ? '' : `; ${others.length} more new names do the same`}`,
+    remedy: `${keep}; or use force with a reason if no client needs them`,
+  };
+}
+
+export function hiddenText({ wildcard, lost, by }: HiddenNames): string {
+  return `${by} hides the wildcard ${wildcard} (RFC 4592), so these names lose their addresses: ${lost.join(', ')}`;
+}

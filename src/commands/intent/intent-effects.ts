@@ -1,0 +1,194 @@
+/**
+ * The events that make a node follow its intent. Like a controller, this compares what is wanted with what exists, so the result does not
+ * depend on the order in which entries arrived, and a second pass changes nothing. Guards ran where a change was accepted, and do not run
+ * again. A subject that cannot apply here is suspended: it stays as it is, and applies in a later pass.
+ */
+
+import { z } from 'zod';
+import type { Steps } from '../../base/steps.ts';
+import { agentCordoned, agentForgotten } from '../../events/agents/agents.ts';
+import { geoMappingSet } from '../../events/clients/geo.ts';
+import type { NewEvent } from '../../events/event.ts';
+import { overrideCleared, overrideSet } from '../../events/overrides/overrides.ts';
+import { claimedServers } from '../../projections/agents/claims.ts';
+import { trusted } from '../../projections/agents/trust.ts';
+import { type Entry, entriesOf, type Intent, type Section, type Subject, subjectKey, wholeEntry } from '../../projections/intent/intent.ts';
+import { targetIn } from '../../projections/intent/intent-subjects.ts';
+import { decidingEntry, isOnlyHere } from '../../projections/overrides/override-origin.ts';
+import { overrideOn } from '../../projections/overrides/overrides.ts';
+import { serversOf } from '../../projections/servers/registry.ts';
+import { appliedPosition } from '../../projections/servers/server-order.ts';
+import { revokeAgent } from '../agents/agents.ts';
+import { withoutAgent } from '../agents/claims.ts';
+import { isRejection, type Rejection } from '../command.ts';
+import { drainEffects } from '../traffic-moves/region-drains.ts';
+import { shiftEffects } from '../traffic-moves/shifts.ts';
+import { serverEffects } from './intent-servers.ts';
+import { settingsEffects } from './intent-settings.ts';
+import { type Configured, fieldsOf, isExpired } from './intent-values.ts';
+
+export interface Effects {
+  readonly events: readonly NewEvent[];
+  /** By `subjectKey`, why the subject does not apply here. */
+  readonly suspended: ReadonlyMap<string, string>;
+  /** The same for what to do about it, where that is known. */
+  readonly remedies: ReadonlyMap<string, string>;
+}
+
+/** The events for one subject, or why it is suspended. `isNew`: its entries have just changed. */
+type Rule = (name: string, state: Configured, isNew: boolean) => readonly NewEvent[] | string | Rejection;
+
+const none: Rule = () => [];
+const shiftRule: Rule = (name, state) => shiftEffects(name, state) ?? invalid;
+
+/** Domains, regions and records apply together, first: `intent-settings.ts`. Challenges, peers, serials and secrets are read where they are used. */
+const rules: Readonly<Record<Section, Rule>> = {
+  override: overrideEffects,
+  'local-override': overrideEffects,
+  cordon: cordonEffects,
+  drain: (name, state) => drainEffects(name, state) ?? invalid,
+  shift: shiftRule,
+  'shift-abort': shiftRule,
+  revocation: revocationEffects,
+  'forgotten-agent': forgottenEffects,
+  'agent-token': none,
+  'gossip-key': none,
+  network: networkEffects,
+  server: serverEffects,
+  domain: none,
+  region: none,
+  record: none,
+  challenge: none,
+  peer: none,
+  serial: none,
+  upgrade: none,
+};
+
+const invalid = 'this release cannot apply its value';
+
+export function subjectsOf(intent: Intent, sections: Iterable<string> = intent.keys()): readonly Subject[] {
+  return [...sections].flatMap((section) => Array.from(intent.get(section)?.keys() ?? [], (name) => ({ section, name })));
+}
+
+/** `changed`: the subjects whose entries are new; `others`: further ones to compare. */
+export function* effectsOf(state: Configured, changed: readonly Subject[], others: readonly Subject[] = []): Steps<Effects> {
+  const given = [...changed, ...others];
+  const ofSettings = yield* settingsEffects(state, given);
+  const suspended = new Map(ofSettings.suspended);
+  const remedies = new Map(ofSettings.remedies);
+  const dependents = ofSettings.events.length === 0 ? [] : subjectsOf(state.intent, ['server', 'network']);
+  const newKeys = new Set(changed.map(subjectKey));
+  const events = new Map<string, NewEvent>();
+  for (const [key, subject] of new Map([...given, ...dependents].map((each) => [subjectKey(each), each]))) {
+    const rule = Object.hasOwn(rules, subject.section) ? rules[subject.section as Section] : () => invalid;
+    const effects = rule(subject.name, ofSettings.state, newKeys.has(key));
+    if (typeof effects === 'string') suspended.set(key, effects);
+    else if (isRejection(effects)) {
+      suspended.set(key, effects.error);
+      remedies.set(key, effects.remedy);
+    } else {
+      // A local and a shared override have the same effects.
+      for (const event of effects) events.set(JSON.stringify([event.type, event.data]), byAuthor(event, state, subject));
+    }
+    if (subject.section === 'override' && isOnlyHere(state, subject.name))
+      suspended.set(key, 'an override for this node only takes precedence');
+    yield;
+  }
+  const inPhase = (phase: number) => [...events.values()].filter(({ type }) => (phases[type] ?? 1) === phase);
+  // A primary may be chosen as soon as a server is registered, and entries arrive in any order.
+  const positionOf = ({ type, data }: NewEvent) => (type === 'server.registered' ? appliedPosition(state.intent, data) : undefined) ?? 0;
+  const byPosition = inPhase(1)
+    .map((event) => ({ event, position: positionOf(event) }))
+    .sort((a, b) => a.position - b.position)
+    .map(({ event }) => event);
+  return { events: [...inPhase(0), ...ofSettings.events, ...byPosition, ...inPhase(2)], suspended, remedies };
+}
+
+/** No server answers in between that should not, and no service is without servers in between. */
+const phases: Partial<Record<NewEvent['type'], number>> = {
+  'override.set': 0,
+  'agent.cordoned': 0,
+  'region.drained': 0,
+  'server.deregistered': 2,
+};
+
+function byAuthor(event: NewEvent, state: Configured, subject: Subject): NewEvent {
+  // A shift and its abort have different authors, which their events name.
+  if (event.type.startsWith('shift.')) return event;
+  const entries = subject.section.endsWith('override') ? [decidingEntry(state, subject.name)] : entriesOf(state.intent, subject);
+  const [newest] = entries.flatMap((entry) => entry?.change ?? []).sort((a, b) => (a.version < b.version ? 1 : -1));
+  return newest?.actor === undefined ? event : { ...event, actor: newest.actor };
+}
+
+function overrideEffects(name: string, state: Configured, isNew: boolean): ReturnType<Rule> {
+  const entry = decidingEntry(state, name);
+  if (entry === undefined) return [];
+  const cleared = overrideCleared.data.safeParse({ ...targetIn(name), reason: entry.change.reason ?? null }).data;
+  if (cleared === undefined) return invalid;
+  const known = overrideOn(state.overrides, cleared.authority, cleared.service, cleared.address, cleared.port);
+  if (entry.value === null || isExpired(entry, state.at)) {
+    return known === undefined ? [] : [{ type: 'override.cleared', data: cleared, cause: known.position }];
+  }
+  const data = overrideSet.data.safeParse({ ...fieldsOf(entry.value), ...targetIn(name), until: entry.until ?? null }).data;
+  if (data === undefined) return invalid;
+  if (known?.action === data.action && known.reason === data.reason && known.until === data.until) return [];
+  return known === undefined && data.action === 'up' && !isNew && mayHaveEnded(entry, state) ? [] : [{ type: 'override.set', data }];
+}
+
+/** An `up` ends by itself when another agent takes the server over. One that a local override only hid applies again. */
+function mayHaveEnded({ name, change }: Entry, { intent, registry }: Configured): boolean {
+  const local = wholeEntry(entriesOf(intent, { section: 'local-override', name }));
+  if (local === undefined || local.change.version <= change.version) return true;
+  const { service, address } = targetIn(name);
+  return [...serversOf(registry, service)].some(
+    (each) => each.address === address && each.agent !== undefined && each.updatedAt > change.at,
+  );
+}
+
+function storedValue({ intent }: Configured, section: Section, name: string): Entry['value'] {
+  return wholeEntry(entriesOf(intent, { section, name }))?.value ?? null;
+}
+
+/** Also for an agent that has not enrolled here yet, so that it never receives clients in between. */
+function cordonEffects(agent: string, state: Configured): ReturnType<Rule> {
+  const entry = wholeEntry(entriesOf(state.intent, { section: 'cordon', name: agent }));
+  const known = state.cordons.get(agent);
+  if (entry === undefined || entry.value === null) {
+    return known === undefined ? [] : [{ type: 'agent.uncordoned', data: { agent, reason: entry?.change.reason || 'uncordoned' } }];
+  }
+  const data = agentCordoned.data.safeParse({ ...fieldsOf(entry.value), agent }).data;
+  if (data === undefined) return invalid;
+  return known?.reason === data.reason ? [] : [{ type: 'agent.cordoned', data }];
+}
+
+const revocation = z.object({ reason: z.string().min(1).max(1_000), past: z.array(z.string()) });
+
+function revocationEffects(name: string, state: Configured): ReturnType<Rule> {
+  const [agent = '', fingerprint] = name.split(' ');
+  const value = revocation.safeParse(storedValue(state, 'revocation', name)).data;
+  if (value === undefined) return invalid;
+  const pin = trusted(state.trust, agent);
+  if (pin === undefined || ![fingerprint, ...value.past].includes(String(pin.fingerprint))) return [];
+  const decision = revokeAgent({ kind: 'revokeAgent', agent, reason: value.reason, force: true }, state);
+  return isRejection(decision) ? decision.error : decision;
+}
+
+/** An agent that has enrolled or reported here since the change is alive, and stays. So does its cordon, in case it returns. */
+function forgottenEffects(agent: string, state: Configured): ReturnType<Rule> {
+  const entry = wholeEntry(entriesOf(state.intent, { section: 'forgotten-agent', name: agent }));
+  const data = agentForgotten.data.safeParse({ ...fieldsOf(entry?.value ?? null), agent }).data;
+  if (entry === undefined || data === undefined) return invalid;
+  const pin = trusted(state.trust, agent);
+  if (pin === undefined || Math.max(pin.pinnedAt, state.liveness.get(agent)?.heardAt ?? 0) > entry.change.at) return [];
+  return [{ type: 'agent.forgotten', data }, ...claimedServers(state.claims, state.registry, agent).map(withoutAgent)];
+}
+
+function networkEffects(cidr: string, state: Configured): ReturnType<Rule> {
+  const value = storedValue(state, 'network', cidr);
+  const known = state.geoMappings.find((mapping) => mapping.cidr === cidr);
+  if (value === null) return known === undefined ? [] : [{ type: 'geo_mapping.removed', data: { cidr }, cause: known.position }];
+  const data = geoMappingSet.data.safeParse({ ...fieldsOf(value), cidr }).data;
+  if (data === undefined) return invalid;
+  if (known?.region === data.region && known.comment === data.comment) return [];
+  return state.configuration.regions.has(data.region) ? [{ type: 'geo_mapping.set', data }] : `there is no region named ${data.region}`;
+}

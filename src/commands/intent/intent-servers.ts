@@ -1,0 +1,66 @@
+/**
+ * The events that make a server follow its entries.
+ *
+ *     entry of the whole server   the file lists it   the server exists   effect
+ *     settings                    any                 any                 registered or updated
+ *     "removed"                   any                 yes                 deregistered; that of an agent only by an entry that expires
+ *     null or none                yes                 any                 as in the file, with the changed settings
+ *     null, or superseded         no                  by API              deregistered
+ *     null or none                no                  otherwise           updated with the changed settings
+ */
+
+import type { NewEvent } from '../../events/event.ts';
+import { serverDeregistered, serverUpdated } from '../../events/servers/servers.ts';
+import { isSame } from '../../projections/configuration/configuration.ts';
+import { secretPathsOf } from '../../projections/health/check-parts.ts';
+import { type Entry, entriesOf, wholeEntry } from '../../projections/intent/intent.ts';
+import { type Settings, settingsIn, targetIn, withoutFileSecrets } from '../../projections/intent/intent-subjects.ts';
+import { isRejection, type Rejection } from '../command.ts';
+import { withFileSecrets } from '../configuration/changed-settings.ts';
+import { serverProblem } from '../servers/servers.ts';
+import { anotherFile } from './intent-settings.ts';
+import { type Configured, fittingEntries, isExpired, liveEntries, serverNamed, settingsOfServer, settingsWith } from './intent-values.ts';
+
+export function serverEffects(name: string, state: Configured): readonly NewEvent[] | string | Rejection {
+  const subject = { section: 'server', name };
+  const unexpired = entriesOf(state.intent, subject).filter((entry) => !isExpired(entry, state.at));
+  const entries = liveEntries(entriesOf(state.intent, subject), state.at);
+  if (unexpired.length === 0) return [];
+  const { configuration: active } = state;
+  const { service, address, port } = targetIn(name);
+  const backend = serverDeregistered.data.safeParse({ service, address, port }).data;
+  if (backend === undefined) return 'its name is invalid';
+  const known = serverNamed(state, name);
+  const current = known && settingsOfServer(known);
+  const ofFile = settingsIn(active.file, subject);
+  const listed = active.domains.get(service)?.regions.includes(ofFile?.region as string) ? ofFile : undefined;
+
+  function wantedBy(some: readonly Entry[]): Settings | undefined {
+    const whole = wholeEntry(some);
+    if (whole?.value === 'removed' && known?.source === 'agent' && whole.until === undefined) return current;
+    return settingsWith(some, listed ?? (known?.source === 'api' && wholeEntry(unexpired) !== undefined ? undefined : current));
+  }
+
+  const shared = wantedBy(entries);
+  const hasOwnCheck = entries.some(({ setting, value }) => setting === 'health_check' && value !== null);
+  const wanted = shared === undefined || hasOwnCheck ? shared : withSecretsOf(ofFile, shared);
+  if (wanted !== undefined && isRejection(wanted)) return wanted;
+  if (isSame(wanted, current)) return [];
+  if (!isSame(shared, wantedBy(fittingEntries(entries, state, subject)))) return anotherFile;
+  if (wanted === undefined) return [{ type: 'server.deregistered', data: backend }];
+  if (!active.domains.has(service)) return `there is no domain ${service}`;
+  const parsed = serverUpdated.data.safeParse({ ...wanted, ...backend, agent: known?.agent });
+  if (!parsed.success) return `${parsed.error.issues[0]?.path.join('.')}: ${parsed.error.issues[0]?.message}`;
+  const { data } = parsed;
+  const problem = isSame(wanted, listed) ? undefined : serverProblem(active, data, known);
+  if (problem !== undefined) return problem;
+  if (known !== undefined) return [{ type: 'server.updated', data }];
+  return [{ type: 'server.registered', data: { ...data, source: listed === undefined ? 'api' : 'static' } }];
+}
+
+/** Entries contain no secrets, so those of the file remain. */
+function withSecretsOf(ofFile: Settings | undefined, wanted: Settings): Settings | Rejection {
+  const check = ofFile?.health_check;
+  if (ofFile === undefined || check === undefined || isSame(ofFile, withoutFileSecrets(ofFile))) return wanted;
+  return withFileSecrets({ ...wanted, health_check: { ...secretPathsOf(check), ...wanted.health_check } }, check, 'server');
+}

@@ -1,0 +1,159 @@
+/**
+ * The events that make domains, regions and static records follow their entries. They apply together, because they refer to each other, and the result
+ * must be as valid as a configuration file. Those that validation names are suspended, until the others are valid.
+ */
+
+import type { Steps } from '../../base/steps.ts';
+import { serviceName } from '../../base/values/scalars.ts';
+import { domainChanged, recordSettings, recordType, regionChanged } from '../../events/configuration/runtime-changes.ts';
+import type { Event, NewEvent } from '../../events/event.ts';
+import { isSame } from '../../projections/configuration/configuration.ts';
+import { withDiscovered } from '../../projections/configuration/discovered-domains.ts';
+import { recordSetOf } from '../../projections/configuration/record-sets.ts';
+import {
+  type ConfigurationChange,
+  changedSections,
+  configurationAfter,
+  type Edit,
+  editEvent,
+  type RuntimeChange,
+} from '../../projections/configuration/runtime-changes.ts';
+import { secretPathsOf } from '../../projections/health/check-parts.ts';
+import { entriesOf, type Subject, subjectKey } from '../../projections/intent/intent.ts';
+import { hasSecretPath, type Settings, settingsIn, withoutFileSecrets } from '../../projections/intent/intent-subjects.ts';
+import { copyOfServers, evolveRegistry } from '../../projections/servers/registry.ts';
+import { isRejection } from '../command.ts';
+import { domainConsequences } from '../configuration/apply-configuration.ts';
+import { settingsAfter } from '../configuration/changed-settings.ts';
+import { blamed, inconsistenciesOf } from '../configuration/consistency.ts';
+import { discoveredUnder } from '../configuration/discovered-domains.ts';
+import { type Configured, fittingEntries, liveEntries, settingsWith } from './intent-values.ts';
+
+export const anotherFile = 'the configuration file of this node defines it differently from the file where it was changed';
+
+/** `settings`: null: removed; undefined: as in the file. */
+interface Wanted extends Subject {
+  readonly section: Edit['section'];
+  readonly settings: Settings | null | undefined;
+}
+
+interface SettingsEffects {
+  readonly events: readonly NewEvent[];
+  readonly suspended: ReadonlyMap<string, string>;
+  readonly remedies: ReadonlyMap<string, string>;
+  /** With the configuration and the servers after the events. */
+  readonly state: Configured;
+}
+
+/** If any of the subjects is of these sections, all are compared: a suspended one may have waited for it. */
+export function* settingsEffects(state: Configured, subjects: readonly Subject[]): Steps<SettingsEffects> {
+  const suspended = new Map<string, string>();
+  const remedies = new Map<string, string>();
+  let candidates: Wanted[] = [];
+  for (const section of subjects.some(isOfSettings) ? changedSections : []) {
+    const changes: readonly RuntimeChange<unknown>[] = state.runtimeChanges[`${section}s`] ?? [];
+    const current = new Map(changes.map((change) => [change.name, change]));
+    for (const name of state.intent.get(section)?.keys() ?? []) {
+      const wanted = differenceOf(state, section, name, current.get(name));
+      if (typeof wanted === 'string') suspended.set(subjectKey({ section, name }), wanted);
+      else if (wanted !== undefined) candidates.push(wanted);
+      yield;
+    }
+  }
+  while (candidates.length > 0) {
+    const event = eventOf(candidates, state);
+    const { configuration: next = state.configuration } = configurationAfter(state, placed(event, state) as ConfigurationChange);
+    const problems = yield* inconsistenciesOf(next);
+    if (problems.length === 0) {
+      const services = new Set(candidates.flatMap(({ section, name }) => (section === 'domain' ? [name] : [])));
+      const events = candidates.every(({ section }) => section === 'region')
+        ? [event]
+        : yield* domainConsequences(services, event, next, state);
+      const configuration = withDiscovered(next, discoveredUnder(next, state).kept);
+      return { events, suspended, remedies, state: { ...state, configuration, registry: registryAfter(events, state) } };
+    }
+    const remedyOf = new Map(problems.map(({ error, remedy }) => [error, remedy]));
+    // The error that no domain is left names none.
+    const suspects = next.configuration.domains.length === 0 ? candidates.filter(({ section }) => section === 'domain') : [];
+    const all = [...blamed((suspects.length > 0 ? suspects : candidates).map(subjectKey), problems)];
+    // Domains may fit once the removal of their region is suspended.
+    const regions = all.filter(([key]) => key.startsWith('region '));
+    for (const [key, reason] of regions.length > 0 ? regions : all) {
+      suspended.set(key, reason);
+      remedies.set(key, remedyOf.get(reason) ?? 'change the settings');
+    }
+    candidates = candidates.filter((candidate) => !suspended.has(subjectKey(candidate)));
+  }
+  return { events: [], suspended, remedies, state };
+}
+
+const isOfSettings = ({ section }: Subject) => changedSections.some((each) => each === section);
+
+/** Undefined: the subject follows its entries. A text: why it cannot. */
+function differenceOf(
+  state: Configured,
+  section: Wanted['section'],
+  name: string,
+  current: RuntimeChange<unknown> | undefined,
+): Wanted | string | undefined {
+  const subject = { section, name };
+  const entries = liveEntries(entriesOf(state.intent, subject), state.at);
+  const ofFile = settingsIn(state.configuration.file, subject);
+  const base = ofFile && withoutFileSecrets(ofFile);
+  const wanted = settingsWith(entries, base);
+  if (isSame(wanted, base)) return current && { section, name, settings: undefined };
+  const applied = current?.settings as Settings | null | undefined;
+  if (current !== undefined && current.suspended === undefined && isSame(wanted ?? null, applied && withoutFileSecrets(applied)))
+    return undefined;
+  if (!isSame(wanted, settingsWith(fittingEntries(entries, state, subject), base))) return anotherFile;
+  if (!isValidName(section, name)) return 'its name is invalid';
+  if (wanted === undefined) return { section, name, settings: null };
+  const settings = section === 'record' ? validRecords(name, wanted) : validSettings(section, wanted, ofFile);
+  if (typeof settings === 'string') return settings;
+  // Defaults were completed.
+  if (isSame(settings, ofFile)) return current && { section, name, settings: undefined };
+  return current?.suspended === undefined && isSame(settings, applied) ? undefined : { section, name, settings };
+}
+
+function isValidName(section: Wanted['section'], name: string): boolean {
+  if (section !== 'record') return (section === 'domain' ? domainChanged : regionChanged).data.shape.name.safeParse(name).data === name;
+  const [owner, type] = name.split(' ');
+  return `${serviceName.safeParse(owner).data} ${recordType.safeParse(type).data}` === name;
+}
+
+function validSettings(section: 'domain' | 'region', wanted: Settings, ofFile: Settings | undefined): Settings | string {
+  const secretPath = hasSecretPath(ofFile?.health_check) && {
+    health_check: { ...secretPathsOf(ofFile?.health_check), ...wanted.health_check },
+  };
+  const settings = settingsAfter(section, { action: 'replace', settings: { ...wanted, ...secretPath } }, ofFile);
+  return isRejection(settings) ? settings.error : settings;
+}
+
+function validRecords(name: string, wanted: Settings): Settings | string {
+  const [owner = '', type] = name.split(' ');
+  const records = recordSettings.safeParse(wanted).data?.records;
+  return records?.every((record) => record.type === type) ? recordSetOf(owner, records) : 'its records are invalid';
+}
+
+function eventOf(wanted: readonly Wanted[], { intent }: Configured): NewEvent {
+  const changes = wanted.flatMap((subject) => entriesOf(intent, subject)).map(({ change }) => change);
+  const { actor } = changes.reduce((newest, change) => (change.version > newest.version ? change : newest));
+  const edits = wanted.map(
+    ({ section, name, settings }): Edit =>
+      settings === undefined ? { section, name, action: 'reset', reason: null } : { section, name, action: 'changed', settings },
+  );
+  return { ...editEvent(edits), ...(actor && { actor }) };
+}
+
+function placed(event: NewEvent, { position, at }: Configured): Event {
+  return { ...event, position, at } as Event;
+}
+
+function registryAfter(events: readonly NewEvent[], state: Configured): Configured['registry'] {
+  const registry = new Map(Array.from(state.registry, ([service, servers]) => [service, copyOfServers(servers)]));
+  for (const event of events.map((each) => placed(each, state))) {
+    if (event.type === 'server.registered' || event.type === 'server.updated' || event.type === 'server.deregistered')
+      evolveRegistry(registry, event);
+  }
+  return registry;
+}

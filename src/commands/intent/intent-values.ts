@@ -1,0 +1,114 @@
+/**
+ * The values of entries in each section, and the settings that the entries of a domain, region or server add up to. null is a tombstone
+ * in every section.
+ *
+ *     section                    name                       value of the whole subject
+ *     override, local-override   SERVICE TARGET AUTHORITY   {action, reason}
+ *     cordon                     AGENT                      {reason}
+ *     drain                      SERVICE REGION             {to, from, over_ms, reason}: shares that it keeps; * for all services
+ *     shift                      SERVICE                    {id, to, steps, every_ms, reason}
+ *     shift-abort                SERVICE ID                 {node, reason, percent}
+ *     revocation                 AGENT FINGERPRINT          {reason, past}: earlier fingerprints, for a peer that missed a renewal
+ *     forgotten-agent            AGENT                      {reason}
+ *     gossip-key                 FINGERPRINT, or primary    see `projections/keys/shared-keys.ts`
+ *     agent-token                SERVICE                    see `projections/agents/shared-tokens.ts`
+ *     network                    CIDR                       {region, comment}
+ *     domain, region             NAME                       {settings}, "removed", or null: as in the file
+ *     record                     OWNER TYPE                 the same
+ *     challenge                  OWNER HOLDER               see `projections/intent/challenges.ts`
+ *     server                     SERVICE ENDPOINT           the same, with the `order` of its addition or its `position` in an applied file
+ *     peer                       FINGERPRINT                {url, name, nameserver, address}, and two settings: `projections/intent/peers.ts`
+ *     serial                     ZONE, or . for all         a number
+ *     upgrade                    log                        the last position of an earlier release, until the first merge has read it
+ *
+ * The value of a setting is {to}, {} for its default, or null: as in the whole subject.
+ */
+import { z } from 'zod';
+import type { IntentEntry, Json } from '../../events/intent/intent.ts';
+import { type ActiveConfiguration, isSame } from '../../projections/configuration/configuration.ts';
+import { type Entry, entriesOf, isVoid, type Subject, wholeEntry } from '../../projections/intent/intent.ts';
+import { fileDigestOf, type Settings, settingsIn, targetIn, toJson, withoutFileSecrets } from '../../projections/intent/intent-subjects.ts';
+import { type Server, serverOf } from '../../projections/servers/registry.ts';
+import { appliedPosition, serverOrder } from '../../projections/servers/server-order.ts';
+import type { State } from '../../projections/state.ts';
+
+export type Valued = NonNullable<IntentEntry['previous']>;
+
+/** A state with a configuration. */
+export type Configured = State & { readonly configuration: ActiveConfiguration };
+
+const wholeValue = z.object({ settings: z.record(z.string(), z.unknown()) });
+
+/** None if the value is no object, as one from a peer may be. */
+export const fieldsOf = (value: Json): Settings => (typeof value === 'object' && value !== null && !Array.isArray(value) ? value : {});
+
+export const isExpired = ({ until }: Valued, now: number): boolean => until !== undefined && until <= now;
+
+/** The entries of a subject that still count, whether or not they fit the file of this node. */
+export function liveEntries(entries: readonly Entry[], now: number): readonly Entry[] {
+  return entries.filter((entry) => entry.superseded === undefined && !isExpired(entry, now) && !isVoid(entries, entry));
+}
+
+/** Those that were made for the file of this node, or for any. */
+export function fittingEntries(entries: readonly Entry[], { configuration }: Configured, subject: Subject): readonly Entry[] {
+  const digest = entries.some(({ file }) => file !== undefined) ? fileDigestOf(configuration.file, subject) : undefined;
+  return entries.filter(({ file = digest }) => file === digest);
+}
+
+/** The settings after these live entries, not validated; undefined: the subject does not exist. `base`: the settings without entries. */
+export function settingsWith(entries: readonly Entry[], base: Settings | undefined): Settings | undefined {
+  const value = wholeEntry(entries)?.value ?? null;
+  const whole = value === null ? base : wholeValue.safeParse(value).data?.settings;
+  return whole && entries.reduce(withSetting, whole);
+}
+
+/** `health_check.interval` names a setting inside another. */
+function withSetting(settings: Settings, { setting, value }: Pick<Entry, 'setting' | 'value'>): Settings {
+  if (setting === undefined || value === null) return settings;
+  const [name = '', inner] = setting.split('.');
+  const { [name]: before, ...others } = settings;
+  const after = inner === undefined ? fieldsOf(value).to : withSetting({ ...(before as Settings) }, { setting: inner, value });
+  return after === undefined ? others : { ...others, [name]: after };
+}
+
+export function serverNamed({ registry }: Pick<State, 'registry'>, name: string): Server | undefined {
+  const { service, address, port } = targetIn(name);
+  return port === null ? undefined : serverOf(registry, service, address, port);
+}
+
+export function settingsOfServer({ region, weight, host, healthCheck }: Server): Settings {
+  return { region, weight, host, health_check: healthCheck };
+}
+
+/** Whether an entry defines the whole subject, even if it is suspended here. */
+export function isWanted({ intent, at }: Configured, subject: Subject): boolean {
+  return wholeValue.safeParse(wholeEntry(liveEntries(entriesOf(intent, subject), at))?.value).success;
+}
+
+/** Whether an entry replaces the subject in any configuration file, as those of an applied file do. */
+function isForAnyFile({ intent, at }: Configured, subject: Subject): boolean {
+  const whole = wholeEntry(liveEntries(entriesOf(intent, subject), at));
+  return whole !== undefined && whole.value !== null && whole.file === undefined;
+}
+
+/** For an entry that changes the subject as it is on this node. */
+export function fileOf(state: Configured, subject: Subject): Pick<IntentEntry, 'file'> {
+  return isForAnyFile(state, subject) ? {} : { file: fileDigestOf(state.configuration.file, subject) };
+}
+
+/** The entry of a whole domain, region, server or record set that describes it as it is on this node. */
+export function currentValue(state: Configured, subject: Subject): Json {
+  const { configuration: active, intent } = state;
+  const ofFile = settingsIn(active.file, subject);
+  const server = subject.section === 'server' ? serverNamed(state, subject.name) : undefined;
+  const isDiscovered = subject.section === 'domain' && state.discovered.has(subject.name);
+  const settings = subject.section === 'server' ? server && settingsOfServer(server) : settingsIn(active, subject);
+  const isOfAgent = isDiscovered || (server !== undefined && server.source !== 'api' && ofFile === undefined);
+  if (isOfAgent || (isSame(settings, ofFile) && !isForAnyFile(state, subject))) return null;
+  // A server of the file is also missing while its domain does not use its region.
+  if (settings === undefined)
+    return subject.section !== 'server' || wholeEntry(entriesOf(intent, subject))?.value === 'removed' ? 'removed' : null;
+  const position = server && appliedPosition(intent, server);
+  const order = server && position === undefined ? (serverOrder(intent, server) ?? server.registeredAt) : undefined;
+  return toJson({ settings: withoutFileSecrets(settings), order, position });
+}

@@ -1,0 +1,241 @@
+/**
+ * Commands on the intent: changes that consist of entries, such as an undo; the merge of a peer's changes; and the version, origin and
+ * serials that every change gets.
+ */
+
+import { createHash } from 'node:crypto';
+import type { Steps } from '../../base/steps.ts';
+import type { IdempotencyKey, NewEvent } from '../../events/event.ts';
+import type { IntentChange, IntentEntry } from '../../events/intent/intent.ts';
+import { namesOf } from '../../projections/configuration/configuration.ts';
+import { ownerOfSet } from '../../projections/configuration/record-sets.ts';
+import {
+  allEntries,
+  entriesIn,
+  entriesOf,
+  isNewTo,
+  isRequested,
+  isShared,
+  isVoid,
+  nextTime,
+  rivalOf,
+  type Subject,
+  subjectKey,
+  subjectsIn,
+  versionOf,
+  wins,
+  withEntry,
+} from '../../projections/intent/intent.ts';
+import { fileDigestOf, sectionsOfFile, serverName, targetIn } from '../../projections/intent/intent-subjects.ts';
+import { allZones, nextSerial } from '../../projections/intent/serials.ts';
+import { decidingEntry, isSet } from '../../projections/overrides/override-origin.ts';
+import type { CommandEnvelope, Decision, MergeIntent, Origin, Rejection, UndoChange } from '../command.ts';
+import { beyondLimits, lostNames } from '../configuration/runtime-changes.ts';
+import { resumedDrain } from '../traffic-moves/region-drains.ts';
+import { abortedVersion } from '../traffic-moves/shifts.ts';
+import { effectsOf, subjectsOf } from './intent-effects.ts';
+import { wholeSubject } from './intent-entries.ts';
+import { type Configured, currentValue, liveEntries, serverNamed } from './intent-values.ts';
+
+/** Tombstones count too. At this size the intent takes about half of the largest checkpoint that the log can store (I9). */
+const subjectsMax = 100_000;
+/** If a change affects more zones, it raises the serials of all. */
+const zonesMax = 100;
+
+/** The effects of a change, and the entries that describe it. */
+export interface IntentDecision {
+  readonly events: readonly NewEvent[];
+  readonly entries: readonly IntentEntry[];
+}
+
+/** The event that shares the entries. */
+export function changeEvent(
+  entries: readonly IntentEntry[],
+  { command, actor, reason }: CommandEnvelope,
+  origin: Origin,
+  request: IdempotencyKey | undefined,
+  state: Configured,
+): NewEvent {
+  const version = versionOf(nextTime(state), origin.id);
+  const change: IntentChange = {
+    id: changeId(version, request),
+    version,
+    node: origin.node,
+    at: state.at,
+    actor,
+    ...(reason !== undefined && { reason }),
+    ...(request !== undefined && { request }),
+    ...(command.kind === 'undoChange' && { undoes: command.id }),
+    entries: [...entries.map((entry) => withSeenFile(entry, state)), ...serialEntries(entries, state)],
+  };
+  return { type: 'intent.changed', data: { change } };
+}
+
+function withSeenFile(entry: IntentEntry, { configuration }: Configured): IntentEntry {
+  const isForAnyFile = entry.file === undefined && entry.value !== null && sectionsOfFile.some((section) => section === entry.section);
+  return isForAnyFile ? { ...entry, seen: fileDigestOf(configuration.file, entry) } : entry;
+}
+
+export function changeId(version: string, request: IdempotencyKey | undefined): string {
+  const text = request === undefined ? version : `${request.digest} ${request.key}`;
+  return createHash('sha256').update(text).digest('hex').slice(0, 12);
+}
+
+/** The sections whose subjects belong to one service, and those that change no zone. Others may change any. */
+const ofService: ReadonlySet<string> = new Set(['override', 'server', 'shift', 'shift-abort']);
+const ofNoZone: ReadonlySet<string> = new Set(['local-override', 'agent-token', 'gossip-key', 'serial', 'upgrade']);
+
+function serialEntries(entries: readonly IntentEntry[], state: Configured): readonly IntentEntry[] {
+  const { domains, zones } = state.configuration;
+  const zoneOf = (name: string): string =>
+    zones.has(name) ? name : name.includes('.') ? zoneOf(name.slice(name.indexOf('.') + 1)) : allZones;
+  const names = new Set(
+    entries.flatMap(({ section, name }) => {
+      const domain = ofService.has(section) ? domains.get(targetIn(name).service) : undefined;
+      if (section === 'record' || section === 'challenge') return [zoneOf(ownerOfSet(name))];
+      return ofNoZone.has(section) ? [] : domain === undefined ? [allZones] : namesOf(domain).map(zoneOf);
+    }),
+  );
+  return (names.has(allZones) || names.size > zonesMax ? [allZones] : [...names]).map((zone) => serialEntry(zone, state));
+}
+
+export function serialEntry(zone: string, { intent, at }: Configured): IntentEntry {
+  return { section: 'serial', name: zone, value: nextSerial(intent, zone, at) };
+}
+
+/** Overrides, drains, aborts and revocations are accepted at any size. */
+export function beyondLimit(entries: readonly IntentEntry[], { intent }: Configured): Rejection | undefined {
+  const added = entries.filter(
+    (entry) => !/override|drain|abort|revocation|serial/.test(entry.section) && entriesOf(intent, entry).length === 0,
+  );
+  if (added.length === 0 || subjectsIn(intent) + added.length <= subjectsMax) return undefined;
+  const error = `the limit of ${subjectsMax} subjects that were ever changed at run time is reached`;
+  return { rejected: 'too-many-changes', error, remedy: 'add new names and servers to the configuration file' };
+}
+
+/** A view of the state with these changes. Only the sections that they touch are copied. */
+export function withChanges(state: Configured, changes: readonly IntentChange[]): Configured {
+  const intent = new Map(state.intent);
+  for (const entry of changes.flatMap(entriesIn)) {
+    const known = intent.get(entry.section);
+    const section = known === undefined || known === state.intent.get(entry.section) ? new Map(known) : known;
+    intent.set(entry.section, section.set(entry.name, withEntry(section.get(entry.name) ?? [], entry)));
+  }
+  return { ...state, intent };
+}
+
+/** A change that consists of these entries. It is rejected unless all of them apply on this node. */
+export function* commitEntries(entries: readonly IntentEntry[], force: boolean, state: Configured): Steps<IntentDecision | Rejection> {
+  const draft = { id: '', version: versionOf(nextTime(state), ''), node: '', at: state.at, entries: [...entries] };
+  const { events, suspended, remedies } = yield* effectsOf(withChanges(state, [draft]), entries);
+  const keys = new Set(entries.map(subjectKey));
+  // The first is the cause: others may only refer to it.
+  const [key, reason] = [...suspended].find(([each]) => keys.has(each)) ?? [];
+  if (key !== undefined && reason !== undefined) {
+    const error = /^(?:domain|region|record) [^:]+: /.test(reason) ? reason : `${key}: ${reason}`;
+    return { rejected: 'configuration-inconsistent', error, remedy: remedies.get(key) ?? 'correct that first' };
+  }
+  const lost = beyondLimits(events, state) ?? (force ? undefined : lostNames(events, state));
+  if (lost !== undefined) return lost;
+  // The servers of a removed domain do not return with a later domain of the same name.
+  const orphans = events
+    .flatMap(({ type, data }): readonly Subject[] =>
+      type === 'server.deregistered' ? [{ section: 'server', name: serverName(data) }] : [],
+    )
+    .filter((subject) => !keys.has(subjectKey(subject)) && serverNamed(state, subject.name)?.source === 'api');
+  return { events, entries: [...entries, ...orphans.map((subject) => wholeSubject(subject, null, state))] };
+}
+
+/** The same entries for this node only. When one is cleared, the shared override applies again. */
+export function onlyHere(entries: readonly IntentEntry[], state: Configured): readonly IntentEntry[] | Rejection {
+  const hasShared = ({ name }: IntentEntry) => {
+    const entry = decidingEntry(state, name);
+    return isSet(entry, state.at) && isShared(entry);
+  };
+  const local = entries
+    .filter((entry) => entry.value !== null || !hasShared(entry))
+    .map((entry) => ({ ...entry, section: 'local-override', ...(hasShared(entry) && { previous: { value: null } }) }));
+  if (local.length > 0) return local;
+  const remedy = 'clear it on all overwatches, or replace it here with an override for this node only';
+  return { rejected: 'unknown-override', error: 'the override applies to all overwatches, not to this node only', remedy };
+}
+
+/**
+ * The entries that restore the values before a change:
+ *
+ *     its entries                                  result
+ *     all replaced by later changes, or unknown    rejected: unknown-change
+ *     one is final, such as a revocation           rejected: final-change
+ *     a version of a shift that is aborted now     rejected: final-change
+ *     an override of a person, undone by a tool    rejected: outranked
+ *     any other                                    those that no later change replaced
+ */
+export function undoEntries({ id, authority }: UndoChange, state: Configured): readonly IntentEntry[] | Rejection {
+  const entries = [...allEntries(state.intent)].filter(
+    (entry) =>
+      entry.change.id === id && isRequested(entry) && entry.superseded === undefined && !isVoid(entriesOf(state.intent, entry), entry),
+  );
+  if (entries.length === 0) {
+    const isListed = state.history.changes.some((change) => change.id === id);
+    const error = isListed ? `change ${id} was replaced by a later change or a configuration file` : `there is no change ${id}`;
+    return { rejected: 'unknown-change', error, remedy: '"opengslb changes" lists the changes that apply' };
+  }
+  const final = entries.find(({ previous }) => previous === undefined);
+  if (final !== undefined) {
+    const remedy = final.section === 'shift-abort' ? 'start a new shift' : 'add or enroll it again';
+    return { rejected: 'final-change', error: `the change of ${subjectKey(final)} is final`, remedy };
+  }
+  const aborted = entries.map((entry) => abortedVersion(entry, state)).find(Boolean);
+  if (aborted !== undefined) return aborted;
+  if (authority === 'tool' && entries.some(({ section, name }) => section.endsWith('override') && targetIn(name).authority === 'human')) {
+    return { rejected: 'outranked', error: `change ${id} is an override of a person`, remedy: 'undo it with a token of kind human' };
+  }
+  return entries.map(({ section, name, setting, value, until, previous, file }) => {
+    const subject = { section, name };
+    // The undo of a whole subject also ends them, and its own undo brings them back.
+    const hasLaterSettings =
+      setting === undefined &&
+      value !== null &&
+      liveEntries(entriesOf(state.intent, subject), state.at).some((each) => each.setting !== undefined);
+    const restored = { value: null, ...previous };
+    const isOfFile = (file !== undefined || value === null) && restored.value !== null && /^(domain|region|server|record)$/.test(section);
+    return {
+      ...subject,
+      ...(setting !== undefined && { setting }),
+      // A change of an agent's server lasts a short time only.
+      ...(section === 'server' && until !== undefined && { until: state.at + until - (entries[0]?.change.at ?? 0) }),
+      ...restored,
+      ...(section === 'drain' && { value: resumedDrain(name, restored.value, state) }),
+      previous: { value: hasLaterSettings ? currentValue(state, subject) : value, ...(until !== undefined && { until }) },
+      ...(isOfFile && { file: fileDigestOf(state.configuration.file, subject) }),
+    };
+  });
+}
+
+/** Records the entries that win and the changes that are not listed yet, with their effects. */
+export function* mergeIntent({ from, changes: received }: MergeIntent, state: Configured): Steps<Decision> {
+  const isUnlisted = isNewTo(state.history);
+  const changes = received.flatMap((change) => {
+    const shared = change.entries.filter(isShared).map((entry) => withOwnFile(entry, state));
+    const winners = shared.filter((entry) => wins({ ...entry, change }, rivalOf(entriesOf(state.intent, entry), entry)));
+    const entries = isUnlisted({ ...change, entries: shared }) ? shared : winners;
+    return entries.length === 0 ? [] : [{ change: { ...change, entries }, winners }];
+  });
+  if (changes.length === 0) return [];
+  const merged = changes.map(({ change }) => change);
+  const { events } = yield* effectsOf(
+    withChanges(state, merged),
+    changes.flatMap(({ winners }) => winners),
+  );
+  return [...events, { type: 'intent.merged', data: { from, changes: merged } }];
+}
+
+/** An entry that a peer's file has superseded is superseded here too, if this node has the same file. */
+function withOwnFile({ superseded, ...entry }: IntentEntry, { configuration }: Configured): IntentEntry {
+  return superseded !== undefined && superseded === fileDigestOf(configuration.file, entry) ? { ...entry, superseded } : entry;
+}
+
+/** Applies the entries that were suspended and fit now. */
+export function* resumeIntent(state: Configured): Steps<Decision> {
+  return (yield* effectsOf(state, [], subjectsOf(state.intent))).events;
+}

@@ -1,0 +1,120 @@
+/** The entries that change the membership: of a join, of a removal, and those with which a node describes itself. Pure. */
+
+import { joinHostPort, splitHostPort } from '../../base/values/host-port.ts';
+import { canonicalAddress } from '../../base/values/scalars.ts';
+import type { IntentEntry } from '../../events/intent/intent.ts';
+import { isSame } from '../../projections/configuration/configuration.ts';
+import { toJson } from '../../projections/intent/intent-subjects.ts';
+import {
+  certificatesOf,
+  type Member,
+  type MemberValue,
+  membersOf,
+  peerSettings,
+  renewalsIn,
+  retiredNameservers,
+  storedMember,
+} from '../../projections/intent/peers.ts';
+import type { Configured } from './intent-values.ts';
+
+export interface Self {
+  readonly name: string;
+  /** Of its certificate, then of the one before its last renewal. */
+  readonly fingerprints: readonly string[];
+  /** Whether it has received the entries of a peer since its start. */
+  readonly hasMerged: boolean;
+  /** Whether a peer has reported its removal. */
+  readonly isRemoved: boolean;
+}
+
+export const isSelf = (member: Member, { fingerprints }: Self): boolean =>
+  certificatesOf(member).some((each) => fingerprints.includes(each));
+
+/** Where peers reach this node. Undefined: it has no port for them, or listens on all addresses and names none. */
+export function ownUrl(state: Configured, self: Self): string | undefined {
+  const { overwatch } = state.configuration.configuration;
+  const { listenAddress } = peerSettings(overwatch);
+  if (listenAddress === undefined) return undefined;
+  const { host, port = 0 } = splitHostPort(listenAddress);
+  const urlAt = (address: string) => `https://${joinHostPort(address, port)}`;
+  if (overwatch.nameserver_address !== undefined) return urlAt(overwatch.nameserver_address);
+  const isWildcard = ['', '0.0.0.0', '::'].includes(canonicalAddress(host) ?? host);
+  return membersOf(state).find((member) => isSelf(member, self))?.url ?? (isWildcard ? undefined : urlAt(host));
+}
+
+/** The first label that no member has or had, and no name of a zone. */
+function freeNameserver(state: Configured, taken: readonly (string | undefined)[] = []): string {
+  const { domains, aliases, configuration } = state.configuration;
+  const labels = new Set([...taken, ...retiredNameservers(state.intent), ...membersOf(state).map(({ nameserver }) => nameserver)]);
+  const isUsed = (label: string) =>
+    configuration.dns.zones.some(({ name: zone, records }) => {
+      const host = `${label}.${zone}`;
+      return domains.has(host) || aliases.has(host) || records.some(({ name }) => name === label || name === `${host}.`);
+    });
+  let number = 1;
+  // Before the first join, the zones already name ns1.
+  while (labels.has(`ns${number}`) || (number > 1 && isUsed(`ns${number}`))) number += 1;
+  return `ns${number}`;
+}
+
+function ownMember(state: Configured, self: Self, url: string, isAnswering: boolean): Member {
+  const known = membersOf(state).find((member) => isSelf(member, self));
+  const { nameserver_address: address } = state.configuration.configuration.overwatch;
+  return {
+    url,
+    fingerprint: known?.fingerprint ?? (self.fingerprints[0] as string),
+    name: self.name,
+    nameserver: address && (known?.nameserver ?? freeNameserver(state)),
+    address: isAnswering ? address : undefined,
+  };
+}
+
+function entriesFor({ fingerprint, url, name, nameserver, address }: Member, state: Configured): readonly IntentEntry[] {
+  const value = toJson({ url, name, nameserver, address } satisfies MemberValue);
+  const stored = storedMember(state.intent, fingerprint);
+  return stored === null || isSame(stored, value) ? [] : [{ section: 'peer', name: fingerprint, value }];
+}
+
+/** What peers do not know about this node yet: a renewed certificate, and its nameserver. Empty without peers. */
+export function ownEntries(state: Configured, self: Self, isAnswering: boolean): readonly IntentEntry[] {
+  const members = membersOf(state);
+  const [current, previous] = self.fingerprints;
+  if (current === undefined || members.length === 0) return [];
+  const renewals = renewalsIn(state.intent);
+  if (previous !== undefined && !renewals.has(current)) {
+    const [first = previous, ...later] = renewals.get(previous) ?? [];
+    return [{ section: 'peer', name: first, setting: 'renewed', value: [...later, current] }];
+  }
+  const known = members.find((member) => isSelf(member, self));
+  const url = ownUrl(state, self);
+  // Before a merge, it would not know the label that its inviter has reserved, or those that are taken.
+  const takesLabel = self.hasMerged && state.configuration.configuration.overwatch.nameserver_address !== undefined;
+  return (known?.nameserver !== undefined || takesLabel) && url !== undefined
+    ? entriesFor(ownMember(state, self, url, isAnswering), state)
+    : [];
+}
+
+/** For the joiner, for this node and for the peers of its file, so that every member learns of all others. */
+export function joinEntries(
+  state: Configured,
+  self: Self,
+  url: string,
+  joiner: Member,
+): { readonly entries: readonly IntentEntry[]; readonly nameserver: string | undefined } {
+  const known = membersOf(state).find((member) => isSelf(member, self));
+  // The first overwatch is a nameserver already.
+  const own = ownMember(state, self, url, known?.nameserver === undefined || known.address !== undefined);
+  const nameserver = own.nameserver && freeNameserver(state, [own.nameserver]);
+  const listed = membersOf(state).filter((member) => !isSelf(member, self) && storedMember(state.intent, member.fingerprint) === undefined);
+  return { entries: [{ ...joiner, nameserver }, own, ...listed].flatMap((member) => entriesFor(member, state)), nameserver };
+}
+
+/** `current`: the certificate that the peer last presented, which it may not have announced. */
+export function removalEntries(state: Configured, fingerprint: string, current: string): readonly IntentEntry[] {
+  const all = new Set([fingerprint, current, ...(renewalsIn(state.intent).get(fingerprint) ?? [])]);
+  const label = membersOf(state).find((member) => certificatesOf(member).includes(fingerprint))?.nameserver;
+  return [
+    ...Array.from(all, (name) => ({ section: 'peer', name, value: null })),
+    ...(label === undefined ? [] : [{ section: 'peer', name: fingerprint, setting: 'nameserver', value: { to: label } }]),
+  ];
+}

@@ -1,0 +1,86 @@
+/** Sets and clears overrides. */
+
+import type { Override } from '../../projections/overrides/overrides.ts';
+import { targetText } from '../../projections/servers/endpoint.ts';
+import { serversOf } from '../../projections/servers/registry.ts';
+import type { State } from '../../projections/state.ts';
+import type { ClearOverride, Decision, Rejection, SetOverride } from '../command.ts';
+import { unknownService } from '../configuration/unknown-service.ts';
+
+type Target = Pick<SetOverride, 'service' | 'address' | 'port'>;
+
+export function setOverride(command: SetOverride, state: State): Decision {
+  const { service, address, port, action, reason, authority, expiresInMs, onlyDrains = false } = command;
+  const unknown = unknownTarget(command, state);
+  if (unknown !== undefined) return unknown;
+  if (onlyDrains && overridesOn(command, state).some((override) => override.action !== 'drain')) return noDrain(command);
+  const until = expiresInMs === null ? null : state.at + expiresInMs;
+  return [{ type: 'override.set', data: { service, address, port, action, reason, authority, until } }];
+}
+
+function unknownTarget({ service, address, port }: Target, state: State): Rejection | undefined {
+  const servers = [...serversOf(state.registry, service)];
+  if (!state.configuration?.domains.has(service) && servers.length === 0) {
+    return unknownService(state, service);
+  }
+  if (servers.some((server) => server.address === address && (port === null || server.port === port))) return undefined;
+  return {
+    rejected: 'unknown-server',
+    error: `${service} has no server ${targetText(address, port)}`,
+    remedy: `GET /api/v1/services/${service}/answers lists its servers`,
+  };
+}
+
+/**
+ * Clears overrides by this table:
+ *
+ *     authority  overrides of the target      result
+ *     human      any                          all cleared
+ *     tool       tool, with or without human  those of tools cleared
+ *     tool       human only                   rejected: outranked
+ *     any        none that is a drain         with `onlyDrains` rejected: outranked
+ *     any        none                         rejected: unknown-override, or service-alias
+ */
+export function clearOverride(command: ClearOverride, state: State): Decision {
+  const { service, address, port, authority, reason, onlyDrains = false } = command;
+  const found = overridesOn(command, state);
+  const drains = onlyDrains ? found.filter(({ action }) => action === 'drain') : found;
+  const cleared = drains.filter((override) => authority === 'human' || override.authority === 'tool');
+  if (cleared.length > 0) {
+    return cleared.map((override) => {
+      const data = { service, address, port: override.port, authority: override.authority, reason };
+      return { type: 'override.cleared', data, cause: override.position };
+    });
+  }
+  if (state.configuration?.aliases.has(service)) return unknownService(state, service);
+  const target = `${targetText(address, port)} of ${service}`;
+  if (found.length > 0 && drains.length === 0) {
+    return noDrain(command);
+  }
+  if (found.length > 0) {
+    return {
+      rejected: 'outranked',
+      error: `the override on ${target} was set by a person, and a tool cannot clear it`,
+      remedy: 'clear it with a token of kind human',
+    };
+  }
+  return {
+    rejected: 'unknown-override',
+    error: `there is no override on ${target}`,
+    remedy: 'GET /api/v1/overrides lists the overrides with their targets',
+  };
+}
+
+function noDrain({ service, address, port }: Target): Rejection {
+  return {
+    rejected: 'outranked',
+    error: `the override on ${targetText(address, port)} of ${service} is no drain, and this token changes only drains`,
+    remedy: 'change it with a token that permits overrides',
+  };
+}
+
+/** A target without a port includes the overrides on each port of the address. */
+function overridesOn({ service, address, port }: Target, state: State): readonly Override[] {
+  const ofService = [...(state.overrides.get(service)?.values() ?? [])];
+  return ofService.filter((override) => override.address === address && (port === null || override.port === port));
+}

@@ -1,0 +1,45 @@
+/**
+ * Records the addresses of DNS names. The servers with these names are registered, updated and deregistered accordingly, by the same
+ * rules as those of a changed configuration.
+ */
+
+import type { Steps } from '../../base/steps.ts';
+import type { DataOf, NewEvent } from '../../events/event.ts';
+import { backendKey } from '../../projections/agents/claims.ts';
+import type { DnsNames } from '../../projections/servers/dns-names.ts';
+import { serverOf } from '../../projections/servers/registry.ts';
+import type { State } from '../../projections/state.ts';
+import type { Decision, RecordDnsNames } from '../command.ts';
+import { addResolved, eventsBetween, withAgent } from '../configuration/apply-configuration.ts';
+
+/** The same addresses as before are not recorded. A name may not be in the configuration yet: a reload resolves new names first. */
+export function* recordDnsNames({ names, passed = [] }: RecordDnsNames, state: State): Steps<Decision> {
+  const { configuration: active, dnsNames, registry } = state;
+  const isKnown = ({ name, addresses, rotates }: DataOf<'dns_name.resolved'>) => {
+    const known = dnsNames.get(name);
+    return addresses.join() === known?.addresses.join() && rotates === known.rotates;
+  };
+  const changed = names
+    .map(({ name, addresses, rotates }) => ({ name, addresses: [...new Set(addresses)].sort(), ...(rotates && { rotates }) }))
+    .filter((resolved) => resolved.addresses.length > 0 && !isKnown(resolved));
+  if (changed.length === 0) return [];
+  const resolved = changed.map((data): NewEvent => ({ type: 'dns_name.resolved', data }));
+  if (active === undefined) return resolved;
+  const after = new Map(dnsNames);
+  for (const { name, addresses } of changed) after.set(name, { addresses, position: state.position, at: state.at });
+  const isChanged = (name: string) => after.get(name) !== dnsNames.get(name);
+  const services = [...active.named].flatMap(([service, servers]) =>
+    servers.some((server) => isChanged(server.dns_name)) ? [service] : [],
+  );
+  const serversWith = (names: DnsNames) => addResolved(new Map(), active, { dnsNames: names, registry }, services);
+  const others = new Map(yield* eventsBetween(serversWith(dnsNames), serversWith(after)));
+  // Healthy servers are added before others pass weight to them, so that the healthy share of a region never falls in between.
+  const healthy = passed.flatMap((data): readonly NewEvent[] => {
+    const key = backendKey(data);
+    const event = others.get(key);
+    if (event?.type !== 'server.registered' || serverOf(registry, data.service, data.address, data.port) !== undefined) return [];
+    others.delete(key);
+    return [{ type: 'validation.recorded', data }, event];
+  });
+  return [...resolved, ...healthy, ...Array.from(others.values(), (event) => withAgent(event, state))];
+}

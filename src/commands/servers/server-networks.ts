@@ -1,0 +1,108 @@
+/**
+ * Decides whether an address may become a server without being listed in the configuration: registered by API, or
+ * claimed by an agent. A node sends health checks to each server and clients to each healthy one, so this rule limits
+ * both.
+ *
+ *     address                                        contained in                                allowed
+ *     unspecified, multicast or broadcast            -                                           no, also not in the configuration
+ *     address of a server in the configuration       any network                                 yes
+ *     loopback, link-local, cloud metadata, ...      a server network within that special range  yes
+ *     loopback, link-local, cloud metadata, ...      only wider server networks, such as /0      no
+ *     any other                                      a server network                            yes
+ *     any other                                      no server network                           no
+ *
+ * Server networks are `overwatch.server_networks`. The default is the private networks, and loopback if DNS listens on
+ * loopback only. Otherwise a loopback address is useless to clients, and the API of the node listens there.
+ */
+
+import { addressBits, isWithin, networkBits, unmappedAddress, unmappedNetwork } from '../../base/network-bits.ts';
+import { hostOf } from '../../base/values/host-port.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import { type ActiveConfiguration, listsAddress } from '../../projections/configuration/configuration.ts';
+import type { Rejection } from '../command.ts';
+import { isLoopback } from '../settings/listen-host.ts';
+import { unusableAddressProblem } from '../settings/unusable-addresses.ts';
+
+export interface ServerNetworkProblem extends Rejection {
+  readonly rejected: 'server-network';
+}
+
+const privateNetworks = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '100.64.0.0/10', 'fc00::/7'];
+const loopbackNetworks = ['127.0.0.0/8', '::1/128'];
+const localNetworks = [...privateNetworks, ...loopbackNetworks];
+
+/** Ranges that a wider network does not include. */
+const specialRanges = [
+  ...loopbackNetworks.map((cidr) => ({ cidr, kind: 'a loopback address' })),
+  { cidr: '169.254.0.0/16', kind: 'a link-local address, where clouds serve metadata and credentials' },
+  { cidr: 'fe80::/10', kind: 'a link-local address' },
+  // The metadata addresses of Alibaba Cloud, AWS and Google Cloud are in private networks, those of Azure and Oracle
+  // Cloud in public ones.
+  ...['100.100.100.200/32', '168.63.129.16/32', '192.0.0.192/32', 'fd00:ec2::/32', 'fd20:ce::254/128'].map((cidr) => ({
+    cidr,
+    kind: 'an address of cloud metadata services',
+  })),
+  // NAT64 (RFC 6052, RFC 8215), SIIT, Teredo and 6to4.
+  ...['64:ff9b::/96', '64:ff9b:1::/48', '::ffff:0:0:0/96', '2001::/32', '2002::/16'].map((cidr) => ({
+    cidr,
+    kind: 'an address that is translated to IPv4',
+  })),
+].map(({ cidr, kind }) => ({ kind, network: networkBits(cidr) }));
+
+/**
+ * Why the address may not become a server; undefined if it may. `address` is canonical; `networks` replaces
+ * `overwatch.server_networks`.
+ */
+export function serverNetworkProblem(
+  active: ActiveConfiguration,
+  address: string,
+  networks = serverNetworks(active.configuration),
+): ServerNetworkProblem | undefined {
+  const unusable = unusableAddressProblem(address);
+  if (unusable !== undefined) return { rejected: 'server-network', ...unusable };
+  const { configuration } = active;
+  const { special, isOpen } = rangeOf(address, networks);
+  if (isOpen || listsAddress(active, address)) return undefined;
+  const single = `${address}/${address.includes(':') ? 128 : 32}`;
+  return {
+    rejected: 'server-network',
+    error: `${address} is ${special?.kind ?? 'outside overwatch.server_networks'}, and not a server in the configuration`,
+    remedy:
+      configuration.overwatch.server_networks === undefined
+        ? `list it in the configuration, or set overwatch.server_networks: ["${[...networks, single].join('", "')}"]`
+        : `list it in the configuration, or add "${single}" to overwatch.server_networks`,
+  };
+}
+
+type NetworkSettings = Pick<Configuration, 'overwatch' | 'dns'>;
+
+/** The special range that contains the address, if any, and whether one of the networks opens the address. */
+function rangeOf(address: string, networks: readonly string[]) {
+  const bits = unmappedAddress(addressBits(address));
+  const special = specialRanges.find(({ network }) => isWithin(network, bits));
+  // Of two networks that contain the same address, the one with the longer prefix is inside the other.
+  const parsed = parsedNetworks.get(networks) ?? networks.map((cidr) => unmappedNetwork(networkBits(cidr)));
+  parsedNetworks.set(networks, parsed);
+  const isOpen = parsed.some((network) => isWithin(network, bits) && network.prefix >= (special?.network.prefix ?? 0));
+  return { special, isOpen };
+}
+
+/** An applied file has thousands of addresses. */
+const parsedNetworks = new WeakMap<readonly string[], readonly ReturnType<typeof networkBits>[]>();
+
+/**
+ * Why an address of a DNS name in the configuration may not become a server; undefined if it may. The owner of the name may be someone
+ * else, so special ranges require a server network here too.
+ */
+export function resolvedAddressProblem(configuration: NetworkSettings, address: string): string | undefined {
+  const unusable = unusableAddressProblem(address);
+  if (unusable !== undefined) return unusable.error;
+  const { special, isOpen } = rangeOf(address, serverNetworks(configuration));
+  return special === undefined || isOpen ? undefined : `${address} is ${special.kind}, and not in overwatch.server_networks`;
+}
+
+/** As CIDRs. */
+export function serverNetworks({ overwatch, dns }: NetworkSettings): readonly string[] {
+  const isLocal = [dns.listen_address].flat().every((address) => isLoopback(hostOf(address)));
+  return overwatch.server_networks ?? (isLocal ? localNetworks : privateNetworks);
+}

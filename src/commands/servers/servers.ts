@@ -1,0 +1,216 @@
+/**
+ * Registers, updates and deregisters servers by command. A server from the configuration can be changed until the file
+ * changes it, but it can only be removed in the file, which would otherwise restore it.
+ *
+ *     command     exists    source        request                           decision
+ *     register    no        -             address not allowed               rejected: server-network
+ *     register    no        -             region of the domain              server.registered, by api
+ *     register    no        -             none, if the domain has only one  server.registered, by api
+ *     register    no        -             any other region                  rejected: unknown-region
+ *     register    yes       any           any                               rejected: server-exists
+ *     update      no        -             any                               rejected: unknown-server
+ *     update      yes       any           region not of the domain          rejected: unknown-region
+ *     update      yes       any           change                            server.updated, with all attributes
+ *     update      yes       any           no change                         nothing
+ *     deregister  no        -             -                                 rejected: unknown-server
+ *     deregister  yes       static        -                                 rejected: static-server
+ *     deregister  yes       agent or api  -                                 server.deregistered
+ *
+ * All commands are rejected for a service that the configuration does not contain. Registering and updating are also
+ * rejected if a check could take longer than its interval. `server-networks.ts` decides which addresses may be
+ * registered, or be checked in place of a server's own. Checks of a server in the configuration contain secrets, so only
+ * the configuration can send them to another address.
+ */
+
+import { durationMs } from '../../base/values/duration.ts';
+import type { DataOf } from '../../events/event.ts';
+import type { HealthCheck } from '../../events/settings/health-check.ts';
+import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
+import { type AnyCheck, inheritedCheck, singleChecksOf } from '../../projections/health/check-parts.ts';
+import { type CheckedServer, checkSettingsOf, secretSettings } from '../../projections/health/checks.ts';
+import { hasSecretPath } from '../../projections/intent/intent-subjects.ts';
+import { endpointText } from '../../projections/servers/endpoint.ts';
+import { type Server, serverOf, serversIn } from '../../projections/servers/registry.ts';
+import type { State } from '../../projections/state.ts';
+import { type Decision, type DeregisterServer, isRejection, type RegisterServer, type Rejection, type UpdateServer } from '../command.ts';
+import { unknownService } from '../configuration/unknown-service.ts';
+import { partProblems } from '../settings/health-checks.ts';
+import { serverNetworkProblem } from './server-networks.ts';
+
+/** Maximum number of servers of all services together for registration by command (I9). */
+export const serversMax = 20_000;
+
+export const tooManyServers: Rejection = {
+  rejected: 'too-many-servers',
+  error: `the limit of ${serversMax} servers is reached`,
+  remedy: 'deregister unused servers',
+};
+
+type Target = Pick<RegisterServer, 'service' | 'address' | 'port'>;
+
+export function registerServer(command: RegisterServer, state: State): Decision {
+  const active = configurationWith(command.service, state);
+  if (isRejection(active)) return active;
+  const { service, address, port, weight, host, healthCheck } = command;
+  const name = `${endpointText(address, port)} of ${service}`;
+  if (serverOf(state.registry, service, address, port) !== undefined) {
+    return { rejected: 'server-exists', error: `${name} already exists`, remedy: 'update it, or deregister it first' };
+  }
+  if (serversIn(state.registry) >= serversMax) return tooManyServers;
+  const data = { service, address, port, ...attributes(command.region ?? onlyRegion(active, service), weight, host, healthCheck) };
+  return serverProblem(active, data, undefined) ?? [{ type: 'server.registered', data: { ...data, source: 'api' } }];
+}
+
+export function updateServer(command: UpdateServer, state: State): Decision {
+  const known = knownServer(command, state);
+  if (isRejection(known)) return known;
+  const { server, active } = known;
+  const { service, address, port } = server;
+  const region = command.region ?? server.region;
+  const host = changed(command.host, server.host);
+  const healthCheck = changed(command.healthCheck, server.healthCheck);
+  const after = attributes(region, command.weight ?? server.weight, host, healthCheck, server.agent);
+  const problem = serverProblem(active, { service, address, port, ...after }, server);
+  if (problem !== undefined) return problem;
+  const before = attributes(server.region, server.weight, server.host, server.healthCheck, server.agent);
+  return JSON.stringify(before) === JSON.stringify(after) ? [] : [{ type: 'server.updated', data: { service, address, port, ...after } }];
+}
+
+export function deregisterServer(command: DeregisterServer, state: State): Decision {
+  const known = knownServer(command, state);
+  if (isRejection(known)) return known;
+  const { service, address, port, source } = known.server;
+  if (source === 'static') {
+    return {
+      rejected: 'static-server',
+      error: `${endpointText(address, port)} of ${service} is defined in the configuration`,
+      remedy: 'remove it from the configuration and reload; until then, drain it with an override',
+    };
+  }
+  return [{ type: 'server.deregistered', data: { service, address, port } }];
+}
+
+/** Why this node does not accept a server with these attributes; undefined if it does. `known`: the server, if it exists. */
+export function serverProblem(
+  active: ActiveConfiguration,
+  data: DataOf<'server.updated'>,
+  known: Server | undefined,
+): Rejection | undefined {
+  const { service, address, region, host, health_check: healthCheck } = data;
+  return (
+    (known === undefined ? serverNetworkProblem(active, address) : undefined) ??
+    (healthCheck?.address === known?.healthCheck?.address ? undefined : checkAddressProblem(active, healthCheck, known)) ??
+    partsProblem(active, data, known) ??
+    attributeProblem(active, service, { source: known?.source ?? 'api', region, healthCheck, host })
+  );
+}
+
+/** undefined: unchanged; null: removed. */
+function changed<T>(requested: T | null | undefined, known: T | undefined): T | undefined {
+  return requested === undefined ? known : (requested ?? undefined);
+}
+
+/** All properties of a server except its name. */
+export function attributes(
+  region: string,
+  weight: number,
+  host: string | undefined,
+  check: HealthCheck | undefined,
+  agent?: string,
+): Omit<DataOf<'server.updated'>, keyof Target> {
+  return {
+    region,
+    weight,
+    ...(host !== undefined && { host }),
+    ...(check !== undefined && { health_check: check }),
+    ...(agent !== undefined && { agent }),
+  };
+}
+
+/** The active configuration, if it contains the service. */
+function configurationWith(service: string, state: State): ActiveConfiguration | Rejection {
+  if (state.configuration?.domains.has(service)) return state.configuration;
+  return unknownService(state, service);
+}
+
+function knownServer(target: Target, state: State): { readonly server: Server; readonly active: ActiveConfiguration } | Rejection {
+  const { service, address, port } = target;
+  const active = configurationWith(service, state);
+  if (isRejection(active)) return active;
+  const server = serverOf(state.registry, service, address, port);
+  if (server !== undefined) return { server, active };
+  return {
+    rejected: 'unknown-server',
+    error: `${service} has no server ${endpointText(address, port)}`,
+    remedy: `GET /api/v1/services/${service}/servers lists its servers`,
+  };
+}
+
+/** Empty if there are several regions: no region has an empty name. */
+function onlyRegion(active: ActiveConfiguration, service: string): string {
+  const [region = '', ...others] = active.domains.get(service)?.regions ?? [];
+  return others.length === 0 ? region : '';
+}
+
+/** Why the checks may not use this address; undefined if they may. `known`: the server, if it exists. */
+function checkAddressProblem(active: ActiveConfiguration, check: HealthCheck | undefined, known?: Server): Rejection | undefined {
+  if (check?.address === undefined) return undefined;
+  if (known?.source !== 'static') return serverNetworkProblem(active, check.address);
+  return {
+    rejected: 'static-server',
+    error: `${endpointText(known.address, known.port)} of ${known.service} is defined in the configuration, as is the address of its checks`,
+    remedy: 'set health_check.address in the configuration and reload',
+  };
+}
+
+/** The secrets of a region go only to the ports that the configuration lists. */
+function partsProblem(active: ActiveConfiguration, data: DataOf<'server.updated'>, known: Server | undefined): Rejection | undefined {
+  const { health_check: own, region, service, address, port } = data;
+  if (own === undefined) return undefined;
+  const ofRegion = active.regions.get(region)?.health_check ?? {};
+  const check = inheritedCheck(ofRegion, own);
+  const [problem] = partProblems({ path: ['health_check'], own, check });
+  if (problem !== undefined) {
+    return {
+      rejected: 'check-inconsistent',
+      error: `${problem.path.join('.')}: ${problem.message}`,
+      remedy: problem.remedy ?? 'correct it',
+    };
+  }
+  if (known?.source !== 'static' || (secretSettings(check).length === 0 && !hasSecretPath(ofRegion))) return undefined;
+  const portsOf = (each: AnyCheck) => singleChecksOf(each).map((single) => single.port ?? port);
+  const listed = [port, ...portsOf(inheritedCheck(ofRegion, known.healthCheck))];
+  if (portsOf(check).every((each) => listed.includes(each))) return undefined;
+  return {
+    rejected: 'static-server',
+    error: `the checks of ${endpointText(address, port)} of ${service} contain secrets, so only the configuration file can add a port`,
+    remedy: 'add the check in the configuration and reload',
+  };
+}
+
+function attributeProblem(active: ActiveConfiguration, service: string, server: CheckedServer): Rejection | undefined {
+  const { region } = server;
+  const regions = active.domains.get(service)?.regions ?? [];
+  if (!regions.includes(region)) {
+    return {
+      rejected: 'unknown-region',
+      error: region === '' ? `${service} has several regions` : `${service} has no region ${region}`,
+      remedy: `use one of ${regions.join(', ')}`,
+    };
+  }
+  const { intervalMs, timeoutMs } = checkSettingsOf(active, server);
+  const retryMs = durationMs(server.healthCheck?.retry_interval ?? '0ms');
+  if (retryMs > intervalMs) {
+    return {
+      rejected: 'check-inconsistent',
+      error: `the retry interval of ${retryMs} ms is longer than the health check interval of ${intervalMs} ms`,
+      remedy: 'shorten or remove health_check.retry_interval',
+    };
+  }
+  if (timeoutMs <= intervalMs) return undefined;
+  return {
+    rejected: 'check-inconsistent',
+    error: `the health check timeout of ${timeoutMs} ms is longer than the interval of ${intervalMs} ms`,
+    remedy: 'shorten health_check.timeout or lengthen health_check.interval',
+  };
+}

@@ -1,0 +1,134 @@
+/**
+ * Validates the health check settings of regions, servers and backends. A server inherits missing settings from its region, so its rules
+ * apply to both together. A problem is reported once: where the setting is written.
+ */
+
+import { durationMs } from '../../base/values/duration.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import { onlyOnAgents, partsMax } from '../../events/settings/health-check.ts';
+import { partLists } from '../../events/settings/secret-paths.ts';
+import { type AnyCheck, allPartsOf, inheritedCheck, singleChecksOf } from '../../projections/health/check-parts.ts';
+import { type ConfigurationPath, type ConfigurationProblem, error, warning } from './problem.ts';
+
+/** The settings that apply at one place of the configuration. */
+interface ConfiguredCheck {
+  /** Path of `health_check`. */
+  readonly path: ConfigurationPath;
+  /** The settings that are written there. */
+  readonly own: AnyCheck;
+  /** The same with those of the region. */
+  readonly check: AnyCheck;
+}
+
+/** Each `health_check` of the configuration. */
+export function* configuredChecks({ regions, agent }: Configuration): Iterable<ConfiguredCheck> {
+  for (const [regionIndex, { health_check: ofRegion, servers }] of regions.entries()) {
+    yield { path: ['regions', regionIndex, 'health_check'], own: ofRegion, check: ofRegion };
+    for (const [serverIndex, { health_check: own }] of servers.entries()) {
+      const path = ['regions', regionIndex, 'servers', serverIndex, 'health_check'];
+      if (own !== undefined) yield { path, own, check: inheritedCheck(ofRegion, own) };
+    }
+  }
+  for (const [index, { health_check: own }] of (agent?.backends ?? []).entries()) {
+    yield { path: ['agent', 'backends', index, 'health_check'], own, check: own };
+  }
+}
+
+export function* healthCheckProblems(configuration: Configuration): Iterable<ConfigurationProblem> {
+  yield* sharedAddresses(configuration);
+  yield* blockedByMysql(configuration);
+  yield* slowRetries(configuration);
+  for (const configured of configuredChecks(configuration)) {
+    yield* partProblems(configured);
+    yield* unusedConditions(configured);
+    if (configured.path[0] === 'agent') yield* commandProblems(configured, configuration.mode);
+  }
+}
+
+/** The check, and each part that is written there. */
+function withParts({ path, own, check }: ConfiguredCheck): readonly ConfiguredCheck[] {
+  const parts = partLists.some((list) => own[list] !== undefined) ? allPartsOf(check) : [];
+  return [{ path, own, check }, ...parts.map((part) => ({ ...part, path: [...path, ...part.path] }))];
+}
+
+/** Errors in the settings that combine several checks. */
+export function* partProblems(configured: ConfiguredCheck): Iterable<ConfigurationProblem> {
+  for (const { path, own, check } of withParts(configured)) {
+    const [list, second] = partLists.filter((each) => own[each] !== undefined);
+    const { at_least: needed, of } = check;
+    if (second !== undefined) yield error([...path, second], `cannot be used beside ${list}`, `keep one, or make it a part of ${list}`);
+    else if (list === 'of' && needed === undefined) yield error([...path, list], 'requires at_least', 'add the number that must succeed');
+    else if (own.at_least !== undefined && own.at_least > (of?.length ?? 0)) {
+      const message = of === undefined ? 'requires of' : `${needed} checks can never succeed, because of lists only ${of.length}`;
+      yield error([...path, 'at_least'], message, 'list at least so many checks in of');
+    }
+    const count = list === undefined ? 0 : singleChecksOf(check).length;
+    if (count > partsMax) yield error([...path, list as string], `has ${count} checks, the maximum is ${partsMax}`, 'remove some');
+  }
+}
+
+function* unusedConditions(configured: ConfiguredCheck): Iterable<ConfigurationProblem> {
+  for (const { path, own, check } of withParts(configured)) {
+    for (const setting of ['expected_json', 'conditions'] as const) {
+      if (Object.keys(own[setting] ?? {}).length === 0) continue;
+      if (singleChecksOf(check).some(({ type = 'http' }) => type === 'http' || type === 'https')) continue;
+      yield warning([...path, setting], 'has no effect on a check of this type', 'remove it, or use type http or https');
+    }
+  }
+}
+
+function* commandProblems(configured: ConfiguredCheck, mode: Configuration['mode']): Iterable<ConfigurationProblem> {
+  for (const { path, own, check } of withParts(configured)) {
+    const singles = singleChecksOf(check);
+    if (singles[0] === check && check.type === 'command' && !check.command?.[0]) {
+      yield error([...path, 'command'], 'type command requires a program', 'add command: [PROGRAM, ARGUMENT, ...]');
+    }
+    if (own.command === undefined) continue;
+    if (mode !== 'agent') yield error([...path, 'command'], onlyOnAgents, 'move this backend to a file with mode: agent');
+    else if (!singles.some(({ type }) => type === 'command')) {
+      yield error([...path, 'command'], 'is not run, because the check has another type', 'add type: command');
+    }
+  }
+}
+
+/** An inherited value is no problem, and neither is the interval itself: it turns retries off. */
+function* slowRetries(configuration: Configuration): Iterable<ConfigurationProblem> {
+  const { validation } = configuration.overwatch;
+  const defaults: ConfiguredCheck = { path: ['overwatch', 'validation'], own: { retry_interval: validation.retry_interval }, check: {} };
+  for (const { path, own, check } of [defaults, ...configuredChecks(configuration)]) {
+    const interval = check.interval ?? validation.check_interval;
+    if (own.retry_interval === undefined || durationMs(own.retry_interval) <= durationMs(interval)) continue;
+    const message = `${own.retry_interval} is longer than the interval of ${interval}, so it has no effect on checks with that interval`;
+    yield warning([...path, 'retry_interval'], message, 'shorten or remove it');
+  }
+}
+
+/** One address for all servers of a region would give them all the same health status. */
+function* sharedAddresses({ regions }: Configuration): Iterable<ConfigurationProblem> {
+  for (const [index, { health_check: check, servers }] of regions.entries()) {
+    if (check.address === undefined || servers.length < 2) continue;
+    const message = `all ${servers.length} servers of this region are checked at ${check.address}, so they are healthy or unhealthy together`;
+    yield warning(['regions', index, 'health_check', 'address'], message, 'set health_check.address of each server');
+  }
+}
+
+const mysqlPort = 3306;
+
+function isBlocked(check: AnyCheck, serverPort: number): boolean {
+  return singleChecksOf(check).some(({ type, port = serverPort }) => type === 'tcp' && port === mysqlPort);
+}
+
+/** MySQL and MariaDB count each connection that ends before a login, and block the host after `max_connect_errors`. */
+function* blockedByMysql({ regions, agent }: Configuration): Iterable<ConfigurationProblem> {
+  const message = 'MySQL and MariaDB block a host after 100 TCP checks, because each ends without a login';
+  const remedy = 'use health_check.type: mysql';
+  for (const [regionIndex, { health_check: ofRegion, servers }] of regions.entries()) {
+    for (const [serverIndex, { port, health_check: own }] of servers.entries()) {
+      if (!isBlocked(own === undefined ? ofRegion : inheritedCheck(ofRegion, own), port)) continue;
+      yield warning(['regions', regionIndex, 'servers', serverIndex, 'port'], message, remedy);
+    }
+  }
+  for (const [index, { port, health_check: own }] of (agent?.backends ?? []).entries()) {
+    if (isBlocked(own, port)) yield warning(['agent', 'backends', index, 'port'], message, remedy);
+  }
+}

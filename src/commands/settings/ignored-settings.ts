@@ -1,0 +1,170 @@
+/**
+ * Settings that have no effect with the routing algorithms in use. They are probably mistakes, but cannot change answers: a warning each.
+ * Client regions have a file of their own: `client-regions.ts`.
+ */
+
+import { durationMs } from '../../base/values/duration.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import type { Domain } from '../../events/settings/domains.ts';
+import { peerSettings } from '../../projections/intent/peers.ts';
+import { canOverflow } from '../../projections/routing/select-regions.ts';
+import { type ConfigurationProblem, warning } from './problem.ts';
+
+export function* ignoredSettings(configuration: Configuration): Iterable<ConfigurationProblem> {
+  yield* ignoredDomainSettings(configuration);
+  yield* ignoredRegionSettings(configuration);
+  yield* ignoredWeights(configuration);
+  yield* ignoredLatencies(configuration);
+  yield* ignoredTailscale(configuration);
+  yield* ignoredPeers(configuration);
+}
+
+function* ignoredPeers({ overwatch }: Configuration): Iterable<ConfigurationProblem> {
+  const { enabled, key_sync: keySync } = overwatch.dnssec;
+  if (!enabled && keySync.peers.length > 0) {
+    const remedy = 'list them in overwatch.peers, and set overwatch.peer_address';
+    yield warning(['overwatch', 'dnssec', 'key_sync', 'peers'], 'no effect while DNSSEC is disabled', remedy);
+  }
+  if (overwatch.peers?.length && peerSettings(overwatch).listenAddress === undefined) {
+    yield warning(['overwatch', 'peers'], 'peers cannot connect to this node', 'set overwatch.peer_address, such as ":8443"');
+  }
+}
+
+interface DomainSetting {
+  readonly setting: keyof Domain;
+  /** Whether it has another value than the default. */
+  readonly isSet: (domain: Domain) => boolean;
+  readonly hasEffect: (domain: Domain) => boolean;
+  /** The settings that give it an effect. */
+  readonly needs: string;
+}
+
+const uses =
+  (...algorithms: readonly Domain['routing_algorithm'][]) =>
+  ({ routing_algorithm: algorithm }: Domain) =>
+    algorithms.includes(algorithm);
+
+const usesOverflow = (domain: Domain) => domain.overflow === 'proportional' && canOverflow(domain);
+
+/** Every setting of a domain that only some algorithms use. */
+const domainSettings: readonly DomainSetting[] = [
+  {
+    setting: 'failover_between',
+    isSet: ({ failover_between: between }) => between !== 'servers',
+    hasEffect: uses('failover'),
+    needs: 'routing_algorithm: failover',
+  },
+  { setting: 'failback', isSet: ({ failback }) => failback !== 'auto', hasEffect: uses('failover'), needs: 'routing_algorithm: failover' },
+  {
+    setting: 'failback_delay',
+    isSet: ({ failback_delay: delay }) => durationMs(delay) !== durationMs('5m'),
+    hasEffect: (domain) => uses('failover')(domain) && domain.failback === 'delay',
+    needs: 'routing_algorithm: failover with failback: delay',
+  },
+  {
+    setting: 'min_healthy_share',
+    isSet: ({ min_healthy_share: share = 0 }) => share > 0,
+    hasEffect: (domain) => uses('geolocation', 'learned_latency', 'failover')(domain) && !usesOverflow(domain),
+    needs: 'geolocation, learned_latency or failover, without overflow',
+  },
+  {
+    setting: 'overflow',
+    isSet: ({ overflow }) => overflow === 'proportional',
+    hasEffect: canOverflow,
+    needs: 'another algorithm than latency, and with failover also failover_between: regions',
+  },
+  {
+    setting: 'slow_start',
+    isSet: ({ slow_start: duration }) => durationMs(duration) > 0,
+    hasEffect: uses('weighted'),
+    needs: 'routing_algorithm: weighted',
+  },
+  {
+    setting: 'latency_config',
+    isSet: ({ latency_config: settings }) => settings !== undefined,
+    hasEffect: uses('latency'),
+    needs: 'routing_algorithm: latency',
+  },
+];
+
+function* ignoredDomainSettings({ domains }: Configuration): Iterable<ConfigurationProblem> {
+  for (const [index, domain] of domains.entries()) {
+    for (const { setting, isSet, hasEffect, needs } of domainSettings) {
+      if (!isSet(domain) || hasEffect(domain)) continue;
+      const used = `${domain.routing_algorithm}${usesOverflow(domain) ? ' with overflow' : ''}`;
+      yield warning(['domains', index, setting], `ignored: this domain uses ${used}`, `remove it, or use ${needs}`);
+    }
+  }
+}
+
+/** Regions without domains are skipped: these may be added at run time. */
+function* ignoredRegionSettings({ regions, domains }: Configuration): Iterable<ConfigurationProblem> {
+  for (const [index, { name, weight, capacity }] of regions.entries()) {
+    // Readiness compares `capacity` with `weight`, whatever the domains use.
+    const own = weight === undefined || capacity !== undefined ? [] : domains.filter((domain) => domain.regions.includes(name));
+    if (own.length === 0 || own.some((domain) => usesOverflow(domain) || (domain.min_healthy_share ?? 0) > 0)) continue;
+    if (own.every(uses('failover'))) {
+      yield warning(
+        ['regions', index, 'weight'],
+        `ignored: all domains of ${name} use failover`,
+        'remove it, or use routing_algorithm: weighted',
+      );
+    }
+  }
+}
+
+/** Agents that measure latencies, although these do not count: see `projections/clients/latencies.ts`. */
+function* ignoredLatencies({ domains, overwatch }: Configuration): Iterable<ConfigurationProblem> {
+  const { agent_tokens: tokens, latency_learning: learning } = overwatch;
+  const tokenOf = (service: string) => {
+    const configured = Object.hasOwn(tokens, service) ? tokens[service] : undefined;
+    return typeof configured === 'object' ? configured.token : configured;
+  };
+  for (const [index, service] of learning?.services?.entries() ?? []) {
+    if (tokenOf(service) !== undefined) continue;
+    const remedy = 'add a token to overwatch.agent_tokens, or remove it';
+    yield warning(['overwatch', 'latency_learning', 'services', index], `ignored: no agent has a token of ${service}`, remedy);
+  }
+  const learned = domains.filter(({ routing_algorithm: algorithm }) => algorithm === 'learned_latency');
+  if (learning?.services !== undefined || new Set(learned.map(({ name }) => tokenOf(name))).size < 2) return;
+  yield warning(
+    ['overwatch', 'latency_learning'],
+    `latencies count only from agents with the tokens of all ${learned.length} domains with learned_latency`,
+    'list services whose agents may measure for all of them in overwatch.latency_learning.services',
+  );
+}
+
+function* ignoredTailscale({ mode, tailscale, overwatch }: Configuration): Iterable<ConfigurationProblem> {
+  if (mode !== 'overwatch' || tailscale === undefined || overwatch.gossip !== undefined) return;
+  yield warning(['tailscale'], 'ignored: this overwatch has no gossip', 'add overwatch.gossip, or remove tailscale');
+}
+
+const usingWeights: ReadonlySet<string> = new Set([
+  'weighted',
+  'geolocation',
+  'sticky',
+  'latency',
+  'learned_latency',
+] satisfies Domain['routing_algorithm'][]);
+
+/** Different weights with an algorithm that ignores them. A weight of 0 drains a server under every algorithm. */
+function* ignoredWeights({ regions, domains }: Configuration): Iterable<ConfigurationProblem> {
+  const unweighted = domains.filter((domain) => !uses('failover')(domain) || domain.failover_between === 'servers');
+  const algorithmOf = new Map(unweighted.map(({ name, routing_algorithm: algorithm }) => [name, algorithm]));
+  const first = new Map<string, number>();
+  for (const [regionIndex, { servers }] of regions.entries()) {
+    for (const [serverIndex, { service, weight }] of servers.entries()) {
+      const algorithm = algorithmOf.get(service);
+      if (algorithm === undefined || usingWeights.has(algorithm) || weight === 0) continue;
+      if (first.has(service) && first.get(service) !== weight) {
+        algorithmOf.delete(service);
+        yield warning(
+          ['regions', regionIndex, 'servers', serverIndex, 'weight'],
+          `ignored: ${service} uses ${algorithm}, which does not use weights`,
+          'use routing_algorithm: weighted, or give its servers the same weight',
+        );
+      }
+      first.set(service, weight);
+    }
+  }
+}

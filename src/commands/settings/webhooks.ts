@@ -1,0 +1,81 @@
+/** Problems of webhooks: settings that do not fit their template or node, and monitors that no selector reaches. */
+import type { Configuration } from '../../events/settings/configuration.ts';
+import { selectionOf } from '../../projections/monitors/webhook-routing.ts';
+import { type ConfigurationPath, type ConfigurationProblem, error, warning } from './problem.ts';
+
+type Webhook = Configuration['webhooks'][number];
+
+export function* webhookProblems(configuration: Configuration): Iterable<ConfigurationProblem> {
+  const { mode, overwatch, webhooks } = configuration;
+  if (mode === 'agent' && webhooks.length > 0) yield error(['webhooks'], 'agents send no notifications', 'move it to the overwatches');
+  if (mode === 'overwatch' && webhooks.length === 0 && overwatch.notifications !== undefined)
+    yield warning(['overwatch', 'notifications'], 'has no effect without webhooks', 'add webhooks:, or remove it');
+  for (const [index, webhook] of webhooks.entries()) {
+    const path = ['webhooks', index];
+    yield* urlProblems(webhook, [...path, 'url']);
+    yield* templateProblems(webhook, path);
+    if (mode !== 'overwatch') continue;
+    const noMonitor = 'messages of an overwatch are about no monitor';
+    if (webhook.link?.includes('{monitor}')) yield error([...path, 'link'], noMonitor, 'write {cause} for the key of the cause');
+    for (const selector of ['monitors', 'labels'] as const) {
+      if (webhook[selector] !== undefined) yield error([...path, selector], noMonitor, 'remove it: the webhook receives all causes');
+    }
+  }
+  if (mode === 'monitor' && webhooks.length > 0) yield* routingProblems(configuration);
+}
+
+/** The URL may have digests in place of its secrets. */
+function* urlProblems({ template, url }: Webhook, path: ConfigurationPath): Iterable<ConfigurationProblem> {
+  const isSmtp = /^smtps?:/i.test(url);
+  if (isSmtp && template !== 'email') yield error(path, `the template ${template} needs an HTTP URL`, 'add template: email');
+  if (template === 'email' && !/^smtps?:\/\/(?:[^/?#:]+:[^/?#]+@)?[^/?#@]+\/?$/i.test(url)) {
+    const remedy = 'write smtp://HOST:PORT or smtps://HOST:PORT, with a percent-encoded USER:PASSWORD@ for a login';
+    yield error(path, 'expected the URL of a mail server, without path and parameters', remedy);
+  }
+  if (template === 'alertmanager' && !/\/api\/v2\/alerts(?:\?|$)/.test(url))
+    yield error(path, 'this is not the API v2 of Alertmanager', 'end it with /api/v2/alerts');
+  if (template === 'ntfy' && /^https?:\/\/[^/?]*\/?(?:\?|$)/i.test(url))
+    yield error(path, 'the topic is missing', 'add it, as in https://ntfy.sh/TOPIC');
+  if (template === 'discord' && /\/slack\/?(?:\?|$)/.test(url))
+    yield error(path, 'this URL expects the format of Slack', 'remove /slack from its end');
+}
+
+/** Settings that one template requires, and no other has. */
+const owners = [
+  ['routing_key', 'pagerduty'],
+  ['from', 'email'],
+  ['to', 'email'],
+] as const;
+
+function* templateProblems(webhook: Webhook, path: ConfigurationPath): Iterable<ConfigurationProblem> {
+  const { template } = webhook;
+  const unused = (setting: keyof Webhook, remedy: string) =>
+    webhook[setting] === undefined ? [] : [error([...path, setting], `has no effect for the template ${template}`, remedy)];
+  for (const [setting, owner] of owners) {
+    if (template !== owner) yield* unused(setting, `remove it, or write template: ${owner}`);
+    else if (webhook[setting] === undefined) yield error([...path, setting], `required for the template ${owner}`, `add ${setting}:`);
+  }
+  if (template === 'email') yield* [...unused('headers', 'remove it'), ...unused('secret', 'remove it; a login is part of the URL')];
+  if (template === 'alertmanager') yield* unused('repeat_interval', 'set repeat_interval in the route of Alertmanager instead');
+  if (template === 'pagerduty') yield* unused('repeat_interval', 'use an escalation policy of PagerDuty instead');
+}
+
+/** Monitors from a database have no labels, and the notifier checks their ids. */
+function* routingProblems({ monitor, webhooks }: Configuration): Iterable<ConfigurationProblem> {
+  const monitors = monitor?.monitors ?? [];
+  const ids = new Set(monitors.map(({ id }) => id));
+  for (const [index, { monitors: listed = [], labels }] of webhooks.entries()) {
+    for (const [position, id] of listed.entries()) {
+      if (ids.has(id) || monitor?.from_database === true) continue;
+      yield warning(['webhooks', index, 'monitors', position], `there is no monitor ${id}`, 'correct the id, or remove it');
+    }
+    if (labels !== undefined && !monitors.some(selectionOf({ labels })))
+      yield warning(['webhooks', index, 'labels'], 'no monitor has all of these labels', 'add them to a monitor, or correct them');
+  }
+  const selections = webhooks.map(selectionOf);
+  for (const [index, settings] of monitors.entries()) {
+    if (selections.some((receives) => receives(settings))) continue;
+    const remedy = 'select it with monitors or labels of a webhook, or add a webhook without them';
+    yield warning(['monitor', 'monitors', index], `no webhook receives the monitor ${settings.id}`, remedy);
+  }
+}

@@ -1,0 +1,222 @@
+/** A dialog for one command. The effect is shown first; only then can it be applied. */
+import type { ComponentChildren } from 'preact';
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import type { Overview } from '../../../history/overview.ts';
+import { Answer } from '../../parts/answer.tsx';
+import { largestChangesFirst, regionSharesOf, sharesOf } from '../../parts/answer-shares.ts';
+import { Failure, Name } from '../../parts/elements.tsx';
+import { StatusMark } from '../../parts/marks.tsx';
+import { countText } from '../../parts/time-text.ts';
+import { type LiveNode, RequestError } from '../../sources/history-source.ts';
+
+type Families = Overview['services'][number]['families'];
+
+/** What came of a request. It says nothing about others. */
+interface Outcome {
+  readonly settings: string;
+  readonly preview?: Preview;
+  readonly error?: Pick<RequestError, 'message' | 'remedy'>;
+}
+
+interface Preview {
+  readonly changes: readonly { readonly service: string; readonly before: Families | null; readonly after: Families | null }[];
+  /** Set if `changes` may be incomplete. */
+  readonly changed_names?: number;
+  /** How the change would weaken the readiness for the loss of a region. */
+  readonly readiness?: readonly string[];
+}
+
+export interface ChangeRequest {
+  readonly method: string;
+  readonly path: string;
+  readonly query?: Readonly<Record<string, string>>;
+  readonly body?: object;
+}
+
+interface ChangeDialogProps {
+  readonly node: LiveNode;
+  readonly title: ComponentChildren;
+  /** Several, for different names, are sent one after the other. */
+  readonly request: ChangeRequest | readonly ChangeRequest[];
+  /** The fields. */
+  readonly children: ComponentChildren;
+  /** Receives the id of the change, if there is one. */
+  readonly onClose: (change?: string) => void;
+}
+
+const namesShownMax = 5;
+
+export function ChangeDialog({ node, title, request, children, onClose }: ChangeDialogProps) {
+  const element = useRef<HTMLDialogElement>(null);
+  const [outcome, setOutcome] = useState<Outcome>();
+  const result = useRef<HTMLDivElement>(null);
+  const [isSending, setSending] = useState(false);
+  useEffect(() => element.current?.showModal(), []);
+  useEffect(() => void result.current?.scrollIntoView({ block: 'nearest' }), [outcome]);
+  const settings = JSON.stringify(request);
+  const { preview, error } = outcome?.settings === settings ? outcome : {};
+  // A second attempt after a lost response has no second effect. `randomUUID` is missing on pages without HTTPS.
+  const key = useMemo(() => crypto.getRandomValues(new Uint32Array(4)).join('-'), [settings]);
+
+  async function send(isDryRun: boolean): Promise<void> {
+    const previews: Preview[] = [];
+    const changes: (string | undefined)[] = [];
+    setSending(true);
+    try {
+      for (const [index, { method, path, query, body }] of [request].flat().entries()) {
+        const url = `${path}?${new URLSearchParams({ dry_run: String(isDryRun), ...query })}`;
+        if (isDryRun) previews.push(await node.request<Preview>(method, url, body));
+        else changes.push(await node.execute(method, url, `${key}-${index}`, body));
+      }
+      if (isDryRun) setOutcome({ settings, preview: joined(previews) });
+      else onClose(changes.at(-1));
+    } catch (cause) {
+      const problem = cause instanceof RequestError ? cause : new RequestError('internal', String(cause), 'reload the page');
+      const message = `${changes.length === 0 ? '' : `Applied for ${countText(changes.length, 'name')}, then: `}${problem.message}`;
+      setOutcome({ settings, error: { message, remedy: problem.remedy } });
+    }
+    setSending(false);
+  }
+
+  return (
+    <dialog ref={element} onClose={() => onClose()} aria-labelledby="change-title">
+      <form
+        onSubmit={(event) => {
+          event.preventDefault();
+          if (!isSending) void send(preview === undefined);
+        }}
+      >
+        <h2 id="change-title">{title}</h2>
+        <div class="body">
+          {children}
+          <div ref={result} class="result" aria-live="polite">
+            {error !== undefined && <Failure error={error} />}
+            {preview !== undefined && <Effect {...preview} />}
+          </div>
+        </div>
+        <p class="buttons">
+          <button type="button" onClick={() => element.current?.close()}>
+            Cancel
+          </button>
+          <button
+            type="submit"
+            class="main"
+            aria-busy={isSending}
+            onClick={(event) => {
+              // The second click of a double click would apply an effect that was not read yet.
+              if (event.detail > 1) event.preventDefault();
+            }}
+          >
+            {preview === undefined ? 'Preview' : 'Apply'}
+          </button>
+        </p>
+      </form>
+    </dialog>
+  );
+}
+
+interface FieldProps {
+  readonly label: string;
+  readonly value: string;
+  readonly onChange: (value: string) => void;
+  /** Values and their texts. Default: any text, which is required. */
+  readonly choices?: readonly (readonly [string, string])[];
+}
+
+export function Field({ label, value, onChange, choices }: FieldProps) {
+  if (choices === undefined)
+    return (
+      <label>
+        {label}
+        <input type="text" required maxLength={1_000} value={value} onInput={({ currentTarget }) => onChange(currentTarget.value)} />
+      </label>
+    );
+  return (
+    <label>
+      {label}
+      <select value={value} onChange={({ currentTarget }) => onChange(currentTarget.value)}>
+        {choices.map(([choice, text]) => (
+          <option key={choice} value={choice}>
+            {text}
+          </option>
+        ))}
+      </select>
+    </label>
+  );
+}
+
+function joined(previews: readonly Preview[]): Preview {
+  return {
+    changes: previews.flatMap(({ changes }) => changes),
+    changed_names: previews.reduce((sum, { changes, changed_names: count = changes.length }) => sum + count, 0),
+    readiness: [...new Set(previews.flatMap(({ readiness = [] }) => readiness))],
+  };
+}
+
+/** The summary first. Of many names, those that would have no address. */
+function Effect({ changes, changed_names: count = changes.length, readiness = [] }: Preview) {
+  const emptied = changes.filter(({ before, after }) => sharesOf(before).size > 0 && sharesOf(after).size === 0);
+  const shown = [...new Set([...emptied, ...changes])].slice(0, namesShownMax);
+  return (
+    <>
+      <h3>
+        {count === 0 ? 'Clients receive the same addresses as now.' : `The answers for ${countText(count, 'name')} change.`}
+        {emptied.length > 0 && (
+          <em class="critical">
+            {count > changes.length && ' At least'} {countText(emptied.length, 'name')} would have no address.
+          </em>
+        )}
+      </h3>
+      {readiness.map((line) => (
+        <p key={line} class="readiness">
+          <StatusMark of="warning" label="warning" /> {line}
+        </p>
+      ))}
+      {shown.length > 0 && (
+        <table class="effect">
+          {count > shown.length && <caption>{countText(count - shown.length, 'more name')} not shown</caption>}
+          <thead>
+            <tr>
+              {count > 1 && <th scope="col">Name</th>}
+              <th scope="col">Clients receive now</th>
+              <th scope="col">Then</th>
+            </tr>
+          </thead>
+          <tbody>
+            {shown.map(({ service, before, after }) => (
+              <tr key={service}>
+                {count > 1 && (
+                  <th scope="row">
+                    <Name of={service} />
+                  </th>
+                )}
+                <Answers label="Now" families={before} other={after} />
+                <Answers label="Then" families={after} other={before} />
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      )}
+    </>
+  );
+}
+
+interface AnswersProps {
+  readonly label: string;
+  readonly families: Families | null;
+  readonly other: Families | null;
+}
+
+function Answers({ label, families, other }: AnswersProps) {
+  const [otherShares, otherRegions] = [sharesOf(other), regionSharesOf(other ?? {})];
+  return (
+    <td data-label={label}>
+      <Answer shares={largestChangesFirst(sharesOf(families), otherShares)} />
+      {Array.from(regionSharesOf(families ?? {}), ([region, shares]) => (
+        <div key={region}>
+          <small>Clients of {region}:</small> <Answer shares={largestChangesFirst(shares, otherRegions.get(region) ?? otherShares)} />
+        </div>
+      ))}
+    </td>
+  );
+}

@@ -1,0 +1,61 @@
+/** The dialog of the action that a finding offers. */
+import { useState } from 'preact/hooks';
+import type { Remedy } from '../../parts/findings.ts';
+import type { LiveNode } from '../../sources/history-source.ts';
+import { ChangeDialog, type ChangeRequest, Field } from './change-dialog.tsx';
+
+export function remedyText(remedy: Remedy): string {
+  switch (remedy.kind) {
+    case 'drain-region':
+      return `Drain ${remedy.region}`;
+    case 'drain-host':
+      return `Drain ${remedy.target}`;
+    case 'cordon':
+      return `Cordon ${remedy.agent}`;
+    case 'undo':
+      return 'Undo the change';
+  }
+}
+
+const purposes: Readonly<Record<Remedy['kind'], string>> = {
+  'drain-region': 'Clients stay away from the region, also when its health checks pass again, until you undrain it.',
+  'drain-host': 'Clients stay away from it, also when its health checks pass again, until you clear the override of each service.',
+  cordon: 'Clients stay away from all its backends, also when their health checks pass again, until you uncordon it.',
+  undo: 'Restores the earlier values on all overwatches. Failed servers return after their next successful health checks.',
+};
+
+function requestsOf(remedy: Remedy, reason: string): readonly ChangeRequest[] {
+  switch (remedy.kind) {
+    case 'drain-region':
+      return [{ method: 'POST', path: `/regions/${encodeURIComponent(remedy.region)}/drain`, body: { reason } }];
+    case 'drain-host':
+      return remedy.services.map((service) => ({
+        method: 'PUT',
+        path: `/overrides/${encodeURIComponent(service)}/${encodeURIComponent(remedy.target)}`,
+        body: { action: 'drain', reason },
+      }));
+    case 'cordon':
+      return [{ method: 'POST', path: `/overwatch/agents/${encodeURIComponent(remedy.agent)}/cordon`, body: { reason } }];
+    case 'undo':
+      return [{ method: 'POST', path: `/changes/${remedy.change}/undo`, query: { reason } }];
+  }
+}
+
+interface RemedyDialogProps {
+  readonly node: LiveNode;
+  readonly remedy: Remedy;
+  /** Receives the id of the change, if there is one. */
+  readonly onClose: (change?: string) => void;
+}
+
+export function RemedyDialog({ node, remedy, onClose }: RemedyDialogProps) {
+  const [reason, setReason] = useState('');
+  return (
+    <ChangeDialog node={node} title={remedyText(remedy)} request={requestsOf(remedy, reason)} onClose={onClose}>
+      <p>{purposes[remedy.kind]}</p>
+      <div class="fields">
+        <Field label="Reason" value={reason} onChange={setReason} />
+      </div>
+    </ChangeDialog>
+  );
+}

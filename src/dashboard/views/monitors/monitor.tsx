@@ -1,0 +1,209 @@
+/** One monitor: its status, its uptime and response times in a period, and its incidents. */
+import { uptimeText } from '../../../history/uptime/uptime-strip.ts';
+import { useDashboard } from '../../parts/dashboard-context.ts';
+import { Failure, PageLink } from '../../parts/elements.tsx';
+import { useLoaded } from '../../parts/loaded.ts';
+import {
+  ConditionMark,
+  conditionText,
+  dateText,
+  leaseTexts,
+  msText,
+  msTickText,
+  PeriodChoice,
+  Strip,
+  useUptimePeriod,
+} from '../../parts/monitor-elements.tsx';
+import { conditionOf, type Lease, type Monitor, type Phases, phases, runsChecks } from '../../parts/monitor-list.ts';
+import { Legend, TimeChart } from '../../parts/time-chart.tsx';
+import { countText, durationText } from '../../parts/time-text.ts';
+import type { LiveNode } from '../../sources/history-source.ts';
+import { MonitorActions, phaseNames } from './monitor-actions.tsx';
+
+/** As `GET /api/v1/monitors/:id/uptime` returns the period, and each step. */
+interface Step {
+  readonly from: string;
+  readonly to: string;
+  readonly uptime: number | null;
+  readonly seconds: Readonly<Record<'up' | 'degraded' | 'down' | 'maintenance' | 'no_data', number>>;
+  readonly response_ms: Readonly<Record<'p50' | 'p95' | 'p99', number>> | null;
+}
+
+interface Uptime extends Step {
+  readonly steps: readonly (Step & { readonly phases_ms: Phases | null })[];
+}
+
+interface Incident {
+  readonly start: string;
+  readonly end: string | null;
+  readonly status: 'down' | 'degraded';
+  readonly cause: string;
+}
+
+interface IncidentList {
+  /** Newest first. */
+  readonly incidents: readonly Incident[];
+  readonly total: number;
+}
+
+const incidentsMax = 50;
+const dayMs = 86_400_000;
+
+export function MonitorPage({ id, node }: { readonly id: string; readonly node: LiveNode }) {
+  const { revision, address } = useDashboard();
+  const { name: period, query } = useUptimePeriod();
+  const path = `/monitors/${encodeURIComponent(id)}`;
+  const current = useLoaded(() => node.request<Monitor & { readonly lease: Lease }>('GET', path), id, [revision]);
+  const past = useLoaded(
+    () =>
+      Promise.all([
+        node.request<Uptime>('GET', `${path}/uptime?${query}`),
+        node.request<IncidentList>('GET', `${path}/incidents?from=-${period}`),
+      ]),
+    query,
+    [revision],
+  );
+  const back = <PageLink to={{ page: 'monitors', period: address.period }} text="All monitors" />;
+  const { value: monitor, error } = current;
+  if (monitor === undefined) return error === undefined ? <p class="loading">Loading</p> : <Failure error={error} />;
+  const { name, group, url, lease, labels = {} } = monitor;
+  const condition = conditionOf(monitor, error === undefined && runsChecks(lease));
+  const failure = error ?? past.error;
+  const [uptime, incidents] = past.value ?? [];
+  return (
+    <>
+      <section class={`summary monitor ${condition}`}>
+        <p class="of">
+          {back}
+          {group !== null && ` / ${group}`}
+        </p>
+        <h1>
+          <ConditionMark of={condition} /> {name}
+        </h1>
+        <p class="of">{[url, ...Object.entries(labels).map((pair) => pair.join('='))].join(' · ')}</p>
+        <p class="reason">
+          {conditionText(monitor, condition, node.now())}
+          {!runsChecks(lease) && `. ${leaseTexts[lease.state](lease.holder)}`}
+        </p>
+        {failure !== undefined && <Failure error={failure} />}
+        {node.role !== 'viewer' && <MonitorActions node={node} monitor={monitor} />}
+      </section>
+      <section>
+        <header class="section">
+          <h2>History</h2>
+          <PeriodChoice />
+        </header>
+        {uptime !== undefined && (
+          <>
+            <Figures uptime={uptime} expiresAt={monitor.last?.certificate_expires_at ?? null} now={node.now()} />
+            <Strip strip={uptime.steps.map(letterOf).join('')} from={uptime.from} to={uptime.to} />
+            <Ends {...uptime} />
+          </>
+        )}
+      </section>
+      {uptime !== undefined && <PhaseChart uptime={uptime} />}
+      {incidents !== undefined && <Incidents {...incidents} now={node.now()} />}
+    </>
+  );
+}
+
+/** The worst state of a step. */
+function letterOf({ seconds: { down, degraded, maintenance, up } }: Step): string {
+  return 'dsmu'[[down, degraded, maintenance, up].findIndex((seconds) => seconds > 0)] ?? '-';
+}
+
+function Ends({ from, to }: Step) {
+  return (
+    <p class="ends">
+      <small>{dateText(from)}</small> <small>{dateText(to)} UTC</small>
+    </p>
+  );
+}
+
+function Figures({ uptime, expiresAt, now }: { readonly uptime: Uptime; readonly expiresAt: string | null; readonly now: number }) {
+  const { seconds, response_ms: response } = uptime;
+  const time = (of: number) => of >= 1 && durationText(of * 1_000);
+  const leftMs = Date.parse(expiresAt ?? '') - now;
+  const figures = [
+    ['Uptime', uptimeText(uptime.uptime)],
+    ['Down', time(seconds.down)],
+    ['Degraded', time(seconds.degraded)],
+    ['Maintenance', time(seconds.maintenance)],
+    ['No data', time(seconds.no_data)],
+    ['Median response', response !== null && msText(response.p50)],
+    ['95th percentile', response !== null && msText(response.p95)],
+    [
+      `Certificate, ${expiresAt?.slice(0, 10)}`,
+      expiresAt !== null &&
+        (leftMs <= 0 ? 'expired' : leftMs < dayMs ? durationText(leftMs) : countText(Math.floor(leftMs / dayMs), 'day')),
+    ],
+  ] as const;
+  return (
+    <dl class="figures">
+      {figures.map(
+        ([label, text]) =>
+          text !== false && (
+            <div key={label}>
+              <dt>{label}</dt>
+              <dd>{text}</dd>
+            </div>
+          ),
+      )}
+    </dl>
+  );
+}
+
+function PhaseChart({ uptime: { from, to, steps } }: { readonly uptime: Uptime }) {
+  const layers = phases.map((phase) =>
+    steps.some((step) => step.phases_ms?.[phase]) ? { name: phaseNames[phase], color: `var(--phase-${phase})` } : undefined,
+  );
+  if (layers.every((layer) => layer === undefined)) return null;
+  return (
+    <section>
+      <header class="section">
+        <h2>Response time by phase</h2>
+        <p>means of whole hours or days</p>
+        <Legend entries={[...layers, { name: 'Down', color: 'var(--down)' }]} />
+      </header>
+      <TimeChart
+        label="Response time by phase"
+        layers={layers}
+        steps={steps.map(({ phases_ms: ms, seconds, ...step }) => ({
+          from: Date.parse(step.from),
+          to: Date.parse(step.to),
+          values: ms === null ? undefined : phases.map((phase) => ms[phase] ?? 0),
+          failure: seconds.down > 0 ? `down for ${durationText(seconds.down * 1_000)}` : undefined,
+        }))}
+        from={Date.parse(from)}
+        to={Date.parse(to)}
+        heightPx={180}
+        valueText={msText}
+        tickText={msTickText}
+      />
+    </section>
+  );
+}
+
+function Incidents({ incidents, total, now }: IncidentList & { readonly now: number }) {
+  const newest = incidents.slice(0, incidentsMax);
+  return (
+    <section class="incidents" aria-label="Incidents">
+      <h2>Incidents</h2>
+      {newest.length === 0 && <p class="more">None in this period.</p>}
+      <ul>
+        {newest.map(({ start, end, status, cause }) => (
+          <li key={start}>
+            <ConditionMark of={status} />
+            <span>{dateText(start)}</span>
+            <span>
+              {status} for {durationText((end === null ? now : Date.parse(end)) - Date.parse(start))}
+              {end === null && ', ongoing'}
+            </span>
+            <p class="of">{cause}</p>
+          </li>
+        ))}
+      </ul>
+      {total > incidentsMax && <p class="more">{`The newest ${incidentsMax} of ${countText(total, 'incident')}`}</p>}
+    </section>
+  );
+}

@@ -1,0 +1,197 @@
+/**
+ * Keeps the answers DNSSEC-signed: zone keys, signatures and answer table. All answers are signed before DNS opens, and
+ * signatures are renewed on all cores before they are published. When a key changes its stage, the whole table is rebuilt,
+ * so that keys, signatures and denials of a zone always match.
+ *
+ *     event                                          signed                table
+ *     timer, or a step of the system clock           due signatures        renews these names, a few at a time
+ *     key event                                      all affected answers  is rebuilt
+ *     new configuration                              on request            is rebuilt (`published-answers.ts`)
+ */
+
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
+import type { Engine, Listener } from '../../engine/engine.ts';
+import type { Clock, RandomSource } from '../../platform/clock.ts';
+import type { Logger } from '../../platform/logger.ts';
+import { changesConfiguration } from '../../projections/configuration/runtime-changes.ts';
+import { isSigned } from '../../projections/keys/key-rotation.ts';
+import type { AnswerSource, ZoneSigningSource } from '../authority/records-at.ts';
+import { recordsToSign } from '../authority/zone-contents.ts';
+import type { TableWriter } from '../compiled/table-writer.ts';
+import type { Keys } from '../dnssec/keys/keys.ts';
+import { createServedKeyChanges } from '../dnssec/keys/served-key-changes.ts';
+import { openKeys } from '../dnssec/keys/zone-keys.ts';
+import { signMany } from '../dnssec/sign-many.ts';
+import { createSignatureStore, signatureTimes } from '../dnssec/signatures.ts';
+import type { Name } from '../protocol/names.ts';
+import { createPresigner, type Presigner } from './presigner.ts';
+
+export interface SigningParts {
+  /** A running engine with a configuration. */
+  readonly engine: Engine;
+  readonly clock: Clock;
+  readonly random: RandomSource;
+  /** `DATA_DIR/secrets`. */
+  readonly secrets: string;
+  readonly logger: Pick<Logger, 'info' | 'warn' | 'error'>;
+  /**
+   * Time that resolvers compare signatures with; event timestamps may lag behind it. Milliseconds since 1970. Default: the system
+   * clock.
+   */
+  readonly wall?: () => number;
+}
+
+export interface Signing {
+  readonly keys: Keys;
+  readonly signed: ZoneSigningSource;
+  readonly presigner: Presigner;
+  /** Listener for the engine, after the one that publishes answers. */
+  readonly listener: Listener;
+  /** Signs all records before the table is built from them. */
+  signAll(source: AnswerSource): Promise<void>;
+  /** Keeps the table signed from now on. */
+  begin(table: TableWriter): void;
+  stop(): Promise<void>;
+}
+
+/** Names that are renewed before the event loop runs other work. */
+const namesPerTurn = 256;
+
+/** Rejects with a `SecretsError` if a required key is not available. */
+export async function openSigning({ engine, clock, random, secrets, logger, wall = Date.now }: SigningParts): Promise<Signing> {
+  const { state } = engine;
+  let table: TableWriter | undefined;
+  let working: Promise<void> | undefined;
+  let cancel = () => {};
+  let isStopped = false;
+  /** The next work: renewing expiring signatures, or rebuilding the whole table as well. */
+  let due: 'nothing' | 'renewals' | 'layout' = 'nothing';
+
+  const requestWork = (what: 'renewals' | 'layout'): void => {
+    if (due !== 'layout') due = what;
+    if (table === undefined || isStopped) return;
+    working ??= work(table).finally(() => {
+      working = undefined;
+      continueWork();
+    });
+  };
+  const continueWork = (): void => {
+    if (due !== 'nothing') requestWork(due);
+  };
+  let startedAt = clock.now();
+  let firstAnsweredFrom = (_at: number): void => {};
+  const servedChanges = createServedKeyChanges(() => startedAt);
+  const onChange = (zone: string): void => {
+    servedChanges.changed(zone);
+    requestWork('layout');
+  };
+  const keys = await openKeys({ engine, clock, secrets, logger, onChange, servedSince: servedChanges.servedSince });
+  const signingOf: ZoneSigningSource['signingOf'] = (zone) => keys.signingOf(zone.name);
+  const waitsForKey: ZoneSigningSource['waitsForKey'] = (zone) => isSigned(state, zone.name) && keys.signingOf(zone.name) === undefined;
+  const store = createSignatureStore({ signingOf, now: wall, random });
+
+  const logFailure = (error: unknown) => logger.error({ err: error }, 'parallel signing failed, signing on demand');
+
+  /** Yields record sets without a valid signature, and adds their owners to `owners`. */
+  function* needed(source: AnswerSource, owners: Set<Name>): ReturnType<typeof recordsToSign> {
+    for (const [zone, rrset] of recordsToSign(source)) {
+      if (store.tasksFor(zone, rrset).length === 0) continue;
+      owners.add(rrset.owner);
+      yield [zone, rrset];
+    }
+  }
+  /** Returns the number of new signatures. */
+  async function sign(work: ReturnType<typeof recordsToSign>): Promise<number> {
+    try {
+      return await signMany(store, work);
+    } catch (error) {
+      logFailure(error);
+      return 0;
+    }
+  }
+
+  async function work(of: TableWriter): Promise<void> {
+    const what = due;
+    due = 'nothing';
+    const owners = new Set<Name>();
+    const answeredFrom = servedChanges.buildStarted();
+    await sign(needed(of, owners));
+    if (isStopped) return;
+    if (what === 'renewals') return renew(of, owners);
+    if ((await of.replaceZonesInBackground(of.zones, state.at, state.position)) === 'answered') answeredFrom(clock.now());
+  }
+
+  async function renew(of: TableWriter, owners: ReadonlySet<Name>): Promise<void> {
+    let names: Name[] = [];
+    for (const owner of owners) {
+      names.push(owner);
+      if (names.length < namesPerTurn) continue;
+      of.refresh(names);
+      names = [];
+      await yieldToEventLoop();
+      if (isStopped) return;
+    }
+    if (names.length > 0) of.refresh(names);
+  }
+
+  function scheduleRenewal(): void {
+    cancel = clock.schedule(clock.now() + signatureTimes.refreshMs, () => {
+      requestWork('renewals');
+      scheduleRenewal();
+    });
+  }
+
+  return {
+    keys,
+    signed: { signingOf, signatures: store, waitsForKey },
+    presigner: createPresigner(store, logFailure),
+    listener(change, now) {
+      keys.listener(change, now);
+      if (!('event' in change.cause)) return;
+      const { type } = change.cause.event;
+      if (type === 'clock.stepped') requestWork('renewals');
+      // After the new zones are published, because the previous ones are served until then.
+      if (changesConfiguration(change.cause.event)) queueMicrotask(() => table && store.retainZones(table.zones.zones.values()));
+    },
+    async signAll(source) {
+      // `source` contains all changes so far.
+      due = 'nothing';
+      firstAnsweredFrom = servedChanges.buildStarted();
+      const startedAt = performance.now();
+      const count = await sign(withProgress(recordsToSign(source), logger));
+      const ms = Math.round(performance.now() - startedAt);
+      if (count > 0) logger.info({ signatures: count, ms }, 'DNS records signed');
+    },
+    begin(of) {
+      table = of;
+      startedAt = clock.now();
+      firstAnsweredFrom(startedAt);
+      keys.start();
+      scheduleRenewal();
+      continueWork();
+    },
+    async stop() {
+      isStopped = true;
+      cancel();
+      await keys.stop();
+      await working;
+    },
+  };
+}
+
+/** DNS opens after everything is signed, so progress is logged. */
+const progressMs = 5_000;
+/** Record sets between two readings of the clock. */
+const progressAfter = 1_024;
+
+function* withProgress(work: ReturnType<typeof recordsToSign>, logger: Pick<Logger, 'info'>): ReturnType<typeof recordsToSign> {
+  let loggedAt = performance.now();
+  let count = 0;
+  for (const each of work) {
+    yield each;
+    count += 1;
+    if (count % progressAfter !== 0 || performance.now() - loggedAt < progressMs) continue;
+    loggedAt = performance.now();
+    logger.info({ recordSets: count }, 'signing DNS records');
+  }
+}

@@ -1,0 +1,97 @@
+/**
+ * Exchanges the data of a node for that of a backup, which waits unpacked in a folder of the data directory. The name of that folder is its
+ * state. Whichever process renames it first applies it: the running node, otherwise the command. A start completes an interrupted exchange.
+ *
+ *     restore-TIME.ready        verified, and nothing was changed yet
+ *     restore-TIME.applying     its parts replace those of the node, which are moved to before-restore-TIME
+ *     restore-TIME.reverting    the node did not start with them, and the previous parts are moved back
+ *     restore-TIME.failed       the node has its previous data; the file `reason` has the error
+ */
+import { existsSync, lchownSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { renameSynced, syncFolder } from '../../platform/synced-files.ts';
+
+export type RestoreState = 'ready' | 'applying' | 'reverting' | 'failed';
+
+/** The folders that a restore replaces. Snapshots belong to the replaced log. */
+export const restoredFolders = ['log', 'secrets', 'security', 'snapshots'] as const;
+
+/** The path of a staged restore, without its state. */
+export type StagedRestore = string;
+
+export function restoresIn(folder: string, state: RestoreState): readonly StagedRestore[] {
+  const form = new RegExp(`^(restore-[\\dTZ-]+)\\.${state}$`);
+  try {
+    return readdirSync(folder).flatMap(
+      (name) =>
+        form
+          .exec(name)
+          ?.slice(1)
+          .map((staged) => join(folder, staged)) ?? [],
+    );
+  } catch {
+    // There is none yet, or opening the log reports the error.
+    return [];
+  }
+}
+
+export function previousDataOf(staged: StagedRestore): string {
+  return join(dirname(staged), `before-${basename(staged)}`);
+}
+
+/** False: another process was faster. */
+export function changeState(staged: StagedRestore, from: RestoreState, to: RestoreState): boolean {
+  try {
+    renameSynced(`${staged}.${from}`, `${staged}.${to}`);
+    return true;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return false;
+    throw error;
+  }
+}
+
+/** The log must be closed. */
+export function applyRestore(staged: StagedRestore): void {
+  exchange(`${staged}.applying`, dirname(staged), previousDataOf(staged));
+}
+
+export function endRestore(staged: StagedRestore, state: RestoreState): void {
+  rmSync(`${staged}.${state}`, { recursive: true, force: true });
+}
+
+/** Moves back what was replaced so far. The log must be closed. */
+export function revertRestore(staged: StagedRestore, reason: string): void {
+  changeState(staged, 'applying', 'reverting');
+  const previous = previousDataOf(staged);
+  if (existsSync(previous)) {
+    exchange(previous, dirname(staged), join(`${staged}.reverting`, 'rejected'));
+    rmdirSync(previous);
+  }
+  writeFileSync(join(`${staged}.reverting`, 'reason'), reason);
+  changeState(staged, 'reverting', 'failed');
+}
+
+/** Completes what a crash has interrupted, before anything in the data directory is opened. Returns the folders with previous data. */
+export function completeRestores(folder: string): readonly string[] {
+  for (const staged of restoresIn(folder, 'reverting')) revertRestore(staged, 'it was interrupted');
+  return restoresIn(folder, 'applying').map((staged) => {
+    applyRestore(staged);
+    endRestore(staged, 'applying');
+    return previousDataOf(staged);
+  });
+}
+
+/** Moves everything in `source` to `folder`, and what it replaces to `aside`. Can be repeated after any step. */
+function exchange(source: string, folder: string, aside: string): void {
+  for (const name of readdirSync(source)) {
+    if (existsSync(join(folder, name))) {
+      mkdirSync(aside, { recursive: true, mode: 0o700 });
+      // If root is interrupted, the node's user continues.
+      const { uid, gid } = statSync(source);
+      if (process.getuid?.() === 0) lchownSync(aside, uid, gid);
+      renameSynced(join(folder, name), join(aside, name));
+    }
+    renameSync(join(source, name), join(folder, name));
+    syncFolder(folder);
+  }
+}

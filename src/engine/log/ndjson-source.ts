@@ -1,0 +1,109 @@
+/** Reads an NDJSON export or a bundle from a file or a pipe. Inputs are streamed and may have any size; they may be compressed with gzip. */
+
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { pipeline, Readable } from 'node:stream';
+import { createGunzip } from 'node:zlib';
+import { ProgramError } from '../../base/program-error.ts';
+import { readLine } from '../../events/ndjson.ts';
+import { type EventLines, eventLines, textOf, wholeLines, withFirstBytes } from './event-lines.ts';
+import { LogError } from './log.ts';
+
+const chunkBytes = 1 << 18;
+/** An export can end with invalid lines. */
+const linesAtEnd = 100;
+
+/** Position and time of the last event. */
+export interface LogEnd {
+  readonly position: number;
+  readonly at: number;
+}
+
+interface NdjsonOptions {
+  readonly skipBad: boolean;
+  /** The name in errors. Default: the path. */
+  readonly name?: string;
+  /** Receives the number of bytes that were read from the file. */
+  readonly onBytes?: (bytes: number) => void;
+}
+
+export function ndjsonSource(file: string, { skipBad, name = file, onBytes }: NdjsonOptions): EventLines {
+  return eventLines(() => decompressed(bytesOf(file, onBytes), name), { name, skipBad });
+}
+
+/** Returns the lines of each chunk as an array: single lines would cost more than applying them. */
+export async function* linesByChunk(bytes: AsyncIterable<Uint8Array>, name: string): AsyncGenerator<readonly string[]> {
+  for await (const lines of wholeLines(decompressed(bytes, name)))
+    yield textOf(lines)
+      .slice(0, -1)
+      .split('\n')
+      .map((line) => line.trim());
+}
+
+/** The end that a file states, otherwise its last event; zeros: the end of the file has none. */
+export async function lastEventIn(file: string, name: string): Promise<LogEnd> {
+  let last: readonly string[] = [];
+  let stated: readonly string[] = [];
+  for await (const lines of linesByChunk(bytesOf(file), name)) {
+    last = [...last, ...lines].slice(-linesAtEnd);
+    stated = [...stated, ...lines.filter((line) => line.startsWith('{"end"'))].slice(-1);
+  }
+  for (const line of [...stated, ...last.toReversed()]) {
+    const reading = readLine(line);
+    if ('event' in reading) return reading.event;
+    if ('end' in reading) return reading.end;
+  }
+  return { position: 0, at: 0 };
+}
+
+/** Rejects URLs, without repeating their passwords. */
+export function rejectUrl(path: string): void {
+  if (!/^\s*[a-z][a-z\d+.-]+:\/\//i.test(path)) return;
+  const remedy = 'Pass a file or a directory. To read a postgres:// URL, use `opengslb replay`.';
+  throw new LogError('log-closed', 'This command does not support this URL.', remedy);
+}
+
+/** `/dev/stdin` cannot be opened if it is a socket. */
+const isStandardInput = (path: string): boolean => path === '-' || path === '/dev/stdin';
+
+/** A pipe can be read only once. `other`: a directory, a device, or nothing. */
+export async function kindOfInput(path: string): Promise<'file' | 'pipe' | 'other'> {
+  if (isStandardInput(path)) return 'pipe';
+  const found = await stat(path).catch(() => undefined);
+  return found?.isFile() ? 'file' : found?.isFIFO() ? 'pipe' : 'other';
+}
+
+/** The content of a file or a pipe; `-` is standard input. */
+export async function* bytesOf(path: string, onBytes: (bytes: number) => void = () => {}): AsyncGenerator<Uint8Array> {
+  rejectUrl(path);
+  let bytes = 0;
+  for await (const chunk of isStandardInput(path) ? process.stdin : createReadStream(path, { highWaterMark: chunkBytes })) {
+    bytes += (chunk as Buffer).length;
+    onBytes(bytes);
+    yield chunk as Buffer;
+  }
+}
+
+/** Every gzip file begins with these bytes, and no text does. */
+const gzipMark = Uint8Array.of(0x1f, 0x8b);
+
+/** Returns other content than gzip unchanged. */
+export function decompressed(bytes: AsyncIterable<Uint8Array>, name: string): AsyncGenerator<Uint8Array> {
+  return withFirstBytes(bytes, gzipMark.length, async function* (first, all) {
+    if (!gzipMark.every((byte, index) => first[index] === byte)) return yield* all;
+    try {
+      // Without a callback, an error would not end the other stream. Reading reports it.
+      yield* pipeline(Readable.from(all, { objectMode: false }), createGunzip({ chunkSize: chunkBytes }), () => {});
+    } catch (error) {
+      throw isDamage(error)
+        ? new DamagedFileError(`${name} is incomplete or damaged: ${error.message}`, 'create or download the file again')
+        : error;
+    }
+  });
+}
+
+function isDamage(error: unknown): error is Error {
+  return error instanceof Error && 'code' in error && String(error.code).startsWith('Z_');
+}
+
+class DamagedFileError extends ProgramError {}

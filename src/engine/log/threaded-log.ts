@@ -1,0 +1,108 @@
+/**
+ * Opens a log directory for reading. A long read of events continues in another thread, because reading and verifying batches takes as long
+ * as applying their events. A short one ends before a thread would have started.
+ *
+ *     main thread       thread
+ *     position          ->
+ *     next, next, ...   ->
+ *                       <-  for each: verified batches, end or error
+ *     close             ->
+ */
+import { on } from 'node:events';
+import { Worker } from 'node:worker_threads';
+import type { Event } from '../../events/event.ts';
+import { workerUrl } from '../../platform/worker-url.ts';
+import { codec } from './batch-codec.ts';
+import { openLevelLog } from './level-log.ts';
+import { closedLog, type EventLog, LogError, type LogErrorCode, timeGoesBack } from './log.ts';
+import { eventsOf, type PackedRecord } from './packed-records.ts';
+
+export type LogRequest = { readonly from: number } | 'next' | 'close';
+export type ReadReply =
+  | { readonly kind: 'batches'; readonly packed: PackedRecord }
+  | { readonly kind: 'end' }
+  | { readonly kind: 'error'; readonly code: LogErrorCode; readonly message: string; readonly remedy: string };
+
+/** More than the events between two snapshots. */
+const shortReadEvents = 120_000;
+/** Replies that the thread prepares while earlier ones are applied, so that neither thread waits when the other one pauses briefly. */
+const readAhead = 16;
+
+/** The thread starts after `threadAfter` events of a read, and takes over after twice as many. */
+export async function openThreadedLog(directory: string, threadAfter = shortReadEvents): Promise<EventLog> {
+  const log = await openLevelLog({ directory, createIfMissing: false, multithreading: true });
+  const threads = new Set<LogThread>();
+  let isClosing = false;
+  return {
+    ...log,
+    async *readEvents(options) {
+      let thread: LogThread | undefined;
+      let count = 0;
+      try {
+        for await (const events of log.readEvents(options)) {
+          if (isClosing) throw closedLog();
+          count += events.length;
+          const last = events.at(-1) as Event;
+          const isLong = count >= threadAfter && log.end.position - last.position > threadAfter;
+          if (isLong) threads.add((thread ??= startThread(directory)));
+          yield events;
+          if (isLong && thread !== undefined && count >= 2 * threadAfter) return yield* thread.eventsAfter(last);
+        }
+      } finally {
+        await thread?.close();
+        if (thread !== undefined) threads.delete(thread);
+      }
+    },
+    async close() {
+      isClosing = true;
+      // classic-level frees the cache of a shared database when its first user closes it, and any other one would then crash the process.
+      await Promise.all(Array.from(threads, (thread) => thread.close()));
+      await log.close();
+    },
+  };
+}
+
+interface LogThread {
+  /** `last` is the last event of a batch. */
+  eventsAfter(last: Event): AsyncIterable<readonly Event[]>;
+  close(): Promise<void>;
+}
+
+function startThread(directory: string): LogThread {
+  const worker = new Worker(workerUrl(import.meta.url, 'log-thread'), { name: 'log', workerData: directory });
+  const send = (request: LogRequest) => worker.postMessage(request);
+  const ended = new AbortController();
+  worker.on('error', (error) => ended.abort(error));
+  const exited = new Promise<void>((resolve) => worker.once('exit', () => resolve()));
+  return {
+    async *eventsAfter({ position, node, at }) {
+      let latest = at;
+      const decode = (bytes: Uint8Array, first: number, begin: number, end: number) => {
+        const batch = codec.decodeEvents(bytes, first, node, begin, end);
+        if (batch.at < latest) throw timeGoesBack({ first, at: batch.at }, latest);
+        latest = batch.at;
+        return batch.events;
+      };
+      send({ from: position + 1 });
+      for (let requested = 0; requested < readAhead; requested += 1) send('next');
+      try {
+        for await (const [reply] of on(worker, 'message', { signal: ended.signal }) as AsyncIterable<[ReadReply]>) {
+          if (reply.kind === 'end') return;
+          if (reply.kind === 'error') throw new LogError(reply.code, reply.message, reply.remedy);
+          send('next');
+          for (const events of eventsOf(reply.packed, decode)) {
+            yield events;
+            ended.signal.throwIfAborted();
+          }
+        }
+      } catch (error) {
+        throw ended.signal.reason ?? error;
+      }
+    },
+    async close() {
+      ended.abort(closedLog());
+      send('close');
+      await exited;
+    },
+  };
+}

@@ -1,0 +1,24 @@
+/** Events about the latency between clients and the hosts of agents. They contain client networks, never addresses of clients. */
+import { z } from 'zod';
+import { agentName, network } from '../../base/values/scalars.ts';
+import { defineEvent } from '../define-event.ts';
+
+/** Networks in one report of an agent. */
+export const reportedNetworksMax = 1_000;
+
+const networkLatency = z.strictObject({
+  /** Network of clients: /24 for IPv4, /48 for IPv6. */
+  network,
+  /** Average round-trip time in microseconds. */
+  rttUs: z.int().min(0).max(60_000_000),
+  /** Measurements since the agent knows the network. */
+  samples: z.int().min(1),
+});
+
+export const latencyReported = defineEvent({
+  type: 'latency.reported',
+  code: 63,
+  meaning: 'An agent measured another latency to these client networks.',
+  data: z.strictObject({ agent: agentName, networks: z.array(networkLatency).min(1).max(reportedNetworksMax) }),
+  rows: { networks: networkLatency },
+});

@@ -1,0 +1,23 @@
+/** Events about domains that are not in the configuration file. */
+import { z } from 'zod';
+import { agentName, serviceName } from '../../base/values/scalars.ts';
+import { defineEvent } from '../define-event.ts';
+
+/** Maximum number of domains that agents add. */
+export const discoveredDomainsMax = 1_000;
+
+const services = z.array(serviceName).min(1).max(discoveredDomainsMax);
+
+export const domainDiscovered = defineEvent({
+  type: 'domain.discovered',
+  code: 90,
+  meaning: 'An agent claimed backends of new services below a wildcard with `discover`. Each became a domain behind the wildcard.',
+  data: z.strictObject({ agent: agentName, behind: serviceName, services }),
+});
+
+export const domainRemoved = defineEvent({
+  type: 'domain.removed',
+  code: 91,
+  meaning: 'Discovered services are no longer domains: no agent claims them, or the configuration contains or excludes them.',
+  data: z.strictObject({ services }),
+});

@@ -1,0 +1,99 @@
+/** Events about domains, regions and static records that were changed at run time, in addition to the configuration file. */
+import { z } from 'zod';
+import { serviceName } from '../../base/values/scalars.ts';
+import { defineEvent } from '../define-event.ts';
+import { domain } from '../settings/domains.ts';
+import { region } from '../settings/regions.ts';
+import { staticRecord } from '../settings/zones.ts';
+
+/** All settings of a domain except its name, as in the configuration file. */
+export const domainSettings = domain.omit({ name: true });
+export type DomainSettings = z.output<typeof domainSettings>;
+
+/** The same of a region. Its servers have their own events. */
+export const regionSettings = region.omit({ name: true, servers: true });
+export type RegionSettings = z.output<typeof regionSettings>;
+
+/** All static records of one name and type, with absolute names. */
+export const recordSettings = z.strictObject({ records: z.array(staticRecord).min(1) });
+export type RecordSettings = z.output<typeof recordSettings>;
+
+export const recordType = z
+  .string()
+  .toUpperCase()
+  .regex(
+    /^(?:A|AAAA|CAA|CNAME|DS|HTTPS|MX|NS|PTR|SRV|SVCB|TLSA|TXT|TYPE[1-9]\d{0,4})$/,
+    'expected a record type such as A, TXT or TYPE65280',
+  );
+
+/** Maximum number of domains, of regions, and of record sets that are changed at run time. */
+export const runtimeChangesMax = 10_000;
+
+const regionName = region.shape.name;
+/** null: an operator requested it, or the file now contains the same settings. */
+const reason = z.string().max(1_000).nullable();
+
+export const domainChanged = defineEvent({
+  type: 'domain.changed',
+  code: 92,
+  meaning: 'A domain has these settings instead of those in the configuration file. null: it was removed.',
+  data: z.strictObject({ name: serviceName, settings: domainSettings.nullable() }),
+});
+
+export const domainReset = defineEvent({
+  type: 'domain.reset',
+  code: 93,
+  meaning: 'A change of a domain at run time ended. The configuration file applies again. `reason`: why the file replaced the change.',
+  data: z.strictObject({ name: serviceName, reason }),
+});
+
+const suspendedReason = z.string().max(1_000);
+
+export const domainSuspended = defineEvent({
+  type: 'domain.suspended',
+  code: 96,
+  meaning: 'A change of a domain at run time does not fit the configuration file. It applies again after the next `domain.changed`.',
+  data: z.strictObject({ name: serviceName, reason: suspendedReason }),
+});
+
+export const regionChanged = defineEvent({
+  type: 'region.changed',
+  code: 94,
+  meaning: 'A region has these settings instead of those in the configuration file. null: it was removed.',
+  data: z.strictObject({ name: regionName, settings: regionSettings.nullable() }),
+});
+
+export const regionReset = defineEvent({
+  type: 'region.reset',
+  code: 95,
+  meaning: 'A change of a region at run time ended. The configuration file applies again. `reason`: why the file replaced the change.',
+  data: z.strictObject({ name: regionName, reason }),
+});
+
+export const regionSuspended = defineEvent({
+  type: 'region.suspended',
+  code: 97,
+  meaning: 'A change of a region at run time does not fit the configuration file. It applies again after the next `region.changed`.',
+  data: z.strictObject({ name: regionName, reason: suspendedReason }),
+});
+
+/** `reset`: without a reason. `replaced`: reset with one. */
+function editsOf<S extends z.ZodType>(name: z.ZodType<string, string>, settings: S) {
+  const withReasons = z.array(z.strictObject({ name, reason: suspendedReason })).optional();
+  const changed = z.array(z.strictObject({ name, settings: settings.nullable() }));
+  return z.strictObject({ changed, reset: z.array(name), replaced: withReasons, suspended: withReasons });
+}
+
+/** `name`: the owner and the type, such as `www.example.com TXT`. */
+export const recordChange = z.strictObject({ name: z.string().max(300), settings: recordSettings.nullable() });
+
+export const configurationChanged = defineEvent({
+  type: 'configuration.changed',
+  code: 98,
+  meaning: 'Static records changed, or several domains and regions at once, each as by its own `changed`, `reset` or `suspended` event.',
+  data: z.strictObject({
+    domains: editsOf(serviceName, domainSettings),
+    regions: editsOf(regionName, regionSettings),
+    records: editsOf(recordChange.shape.name, recordSettings).optional(),
+  }),
+});

@@ -1,0 +1,99 @@
+/** Events with the results of health checks, by this node and by its vantage points. The health status is derived from several of them. */
+import { z } from 'zod';
+import { address, port, serviceName } from '../../base/values/scalars.ts';
+import { defineEvent } from '../define-event.ts';
+import { vantagePointsMax } from '../settings/vantage-points.ts';
+
+/**
+ * Duration of a phase in microseconds; null if the phase did not run. For a failed phase: the time until the failure.
+ */
+const phase = z.int().nonnegative().nullable();
+
+/**
+ * Values of `error` when this machine has no route to the address, by system error code. Such a check has no
+ * information about the server. These texts are stored in logs and must never change.
+ */
+export const withoutRoute = {
+  ENETUNREACH: 'network unreachable',
+  ENETDOWN: 'network down',
+  EACCES: 'this machine does not permit the connection',
+  EPERM: 'this machine does not permit the connection',
+  EADDRNOTAVAIL: 'this machine has no local address or port left',
+  EAFNOSUPPORT: 'this machine does not speak this address family',
+} as const;
+
+/** Values of `error` when the connection was rejected, by system error code. Must never change. */
+export const connectionRejected = {
+  ECONNREFUSED: 'connection refused',
+  ECONNRESET: 'connection reset',
+} as const;
+
+/** Prefix of `error` after a timeout. Must never change. */
+export const noAnswer = 'no answer';
+/** Of the agent's check of a container. */
+export const closedAtOnce = 'connection closed at once';
+
+/** The stages of a check in order, with their names in `error`. */
+export const stageWords = {
+  /** Monitors only: health checks have addresses. */
+  dns: 'resolving the name',
+  connect: 'connecting',
+  tls: 'TLS handshake',
+  /** Lasts until the response header is complete; on success the end is set to the time of its first byte. */
+  firstByte: 'waiting for the answer',
+  transfer: 'reading the body',
+} as const;
+
+/** The value of `error` for several checks. Must never change. */
+export function partsFailed(all: number, failed: readonly (readonly [name: string, reason: string])[]): string {
+  return `${failed.length} of ${all} checks failed: ${failed.map(([name, reason]) => `${name}: ${reason}`).join('; ')}`;
+}
+
+/** Of several checks, the reason of the first that failed, whose durations the result has. */
+export function firstReason(error: string): string {
+  return /^(?:\d of \d checks failed: [^:]+: )+([^;]*)/.exec(error)?.[1] ?? error;
+}
+
+export function isWithoutRoute(error: string | null): boolean {
+  return error !== null && Object.values<string>(withoutRoute).includes(firstReason(error));
+}
+
+export const validationRecorded = defineEvent({
+  type: 'validation.recorded',
+  code: 20,
+  meaning: 'Result of a health check of a server by the overwatch.',
+  data: z.strictObject({
+    service: serviceName,
+    address,
+    port,
+    ok: z.boolean(),
+    /** HTTP status; null if there was none. */
+    status: z.int().min(100).max(999).nullable(),
+    /** Reason of a failure, as a short sentence; null if the check succeeded. */
+    error: z.string().max(200).nullable(),
+    dnsUs: phase,
+    connectUs: phase,
+    tlsUs: phase,
+    firstByteUs: phase,
+    /** Total duration of the phases, including reading the body if one is expected. */
+    totalUs: z.int().nonnegative(),
+  }),
+});
+
+/** The result of the check of one vantage point. */
+const vote = z.strictObject({
+  /** `name` of the vantage point. */
+  site: z.string().min(1).max(100),
+  /** null: no vote, for example because the vantage point is unreachable. */
+  ok: z.boolean().nullable(),
+  /** Why the check failed, or why there is no vote; null if it succeeded. */
+  error: z.string().max(200).nullable(),
+});
+export type Vote = z.output<typeof vote>;
+
+export const voteRecorded = defineEvent({
+  type: 'vote.recorded',
+  code: 21,
+  meaning: 'The vantage points repeated a failed health check of a server. One vote of each.',
+  data: z.strictObject({ service: serviceName, address, port, votes: z.array(vote).max(vantagePointsMax) }),
+});

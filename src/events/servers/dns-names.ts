@@ -1,0 +1,20 @@
+/** Events about the DNS names that the configuration lists as servers. The servers themselves have their own events. */
+import { z } from 'zod';
+import { address, domainName } from '../../base/values/scalars.ts';
+import { defineEvent } from '../define-event.ts';
+
+export const dnsNameFields = {
+  name: domainName,
+  /** Sorted as text. */
+  addresses: z.array(address).min(1),
+  /** Whether lookups return a different part of the addresses each time. Default: false. */
+  rotates: z.literal(true).optional(),
+};
+
+export const dnsNameResolved = defineEvent({
+  type: 'dns_name.resolved',
+  code: 13,
+  meaning:
+    'The DNS name of a server has other addresses than before, or has begun or ceased to rotate. Lookups with the same result or without any are not recorded.',
+  data: z.strictObject(dnsNameFields),
+});

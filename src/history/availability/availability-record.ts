@@ -1,0 +1,192 @@
+/**
+ * Records when each service was available, and the outages, from the changes of a state. A running node records while it runs
+ * (`live-availability.ts`). For earlier times and recordings, `recordBetween` does the same with the events of the log.
+ *
+ *     servers that fail   healthy servers                                   grade
+ *     none                some                                              up
+ *     none                none, and all were taken out after it was down,   down
+ *                         and none of them works
+ *     none                none, and all were taken out                      maintenance
+ *     none                none, and it has no servers left after a failure  down
+ *     any                 none, and one awaits its first checks             no data
+ *     some                none, or none for the clients of a region         down
+ *     some                some                                              degraded
+ *
+ * A server that was taken out does not count. One that only an `up` override keeps in the answers counts as failed.
+ */
+
+import { runSteps, type Steps } from '../../base/steps.ts';
+import { answerOf, type Candidate } from '../../projections/answers/answers.ts';
+import { unavailableRegionsOf } from '../../projections/answers/client-answers.ts';
+import { type Causes, causesOf } from '../../projections/causes/causes.ts';
+import { isManual } from '../../projections/causes/failed-servers.ts';
+import { servicesOf } from '../../projections/configuration/configuration.ts';
+import { advanceOnce, evolve, provesRunning } from '../../projections/evolve.ts';
+import { isValidationEnabled } from '../../projections/health/checks.ts';
+import { effectiveStatusOf, observedStatusOf } from '../../projections/servers/effective-status.ts';
+import { type Server, serversOf } from '../../projections/servers/registry.ts';
+import type { State } from '../../projections/state.ts';
+import { notRunningAt } from '../not-running.ts';
+import { type PastStateOptions, type StateSource, stateAt } from '../past-state.ts';
+import { followOutages, type OutageSpan } from './outage-spans.ts';
+
+/** A letter of `uptime-strip.ts`. */
+export type Grade = 'u' | 's' | 'd' | 'm' | '-';
+
+export interface AvailabilityRecord {
+  readonly from: number;
+  /** Infinity: it is still continued. */
+  to: number;
+  /** service -> its grades from each time on, in chronological order. Before the first one, there is no data. */
+  readonly grades: Map<string, { readonly at: number; readonly grade: Grade }[]>;
+  readonly outages: Set<OutageSpan>;
+  /** When the node did not run. */
+  readonly gaps: { readonly from: number; readonly to: number }[];
+}
+
+/** Changes within this time are graded together. */
+const settleMs = 250;
+/** Causes are found among all services, so that they are looked for less often: after 1 ms for each service, up to this time. */
+const causesMsMax = 30_000;
+
+export interface Recorder {
+  readonly record: AvailabilityRecord;
+  /** Number of its grades and outages. */
+  readonly size: number;
+  /** When `grade` and `follow` should be called; Infinity: nothing has changed. */
+  readonly gradesDueAt: number;
+  readonly causesDueAt: number;
+  /** Whether outages do not reflect all graded changes yet. */
+  readonly isBehind: boolean;
+  /** Notes that these services may just have changed. */
+  touch(services: Iterable<string>): void;
+  grade(): Steps<void>;
+  /** Returns the function that receives the causes of this moment. */
+  follow(now: number): (causes: Causes) => void;
+  /** The node did not run between these times. */
+  interrupt(from: number, to: number): void;
+}
+
+/** Begins at `from`, with the services of the state as it is. */
+export function createRecorder(state: State, from: number): Recorder {
+  const record: AvailabilityRecord = { from, to: Number.POSITIVE_INFINITY, grades: new Map(), outages: new Set(), gaps: [] };
+  const outages = followOutages(record.outages);
+  const lastGradeOf = (service: string) => record.grades.get(service)?.at(-1)?.grade ?? '-';
+  let touched = new Set(servicesOf(state.configuration));
+  let [touchedSince, size] = [from, 0];
+  /** Times of the changes that outages do not reflect yet. */
+  let unfollowed: { readonly since: number; at: number } | undefined;
+  let runningSince = from;
+
+  return {
+    record,
+    get size() {
+      return size + record.outages.size;
+    },
+    get gradesDueAt() {
+      return touched.size === 0 ? Number.POSITIVE_INFINITY : touchedSince + settleMs;
+    },
+    get causesDueAt() {
+      const waitMs = Math.min(state.configuration?.domains.size ?? 0, causesMsMax);
+      return Math.min(outages.dueAt, unfollowed === undefined ? Number.POSITIVE_INFINITY : unfollowed.since + waitMs);
+    },
+    get isBehind() {
+      return unfollowed !== undefined;
+    },
+    touch(services) {
+      if (touched.size === 0) touchedSince = Math.max(state.at, from);
+      for (const service of services) touched.add(service);
+    },
+    *grade() {
+      const [services, since] = [touched, touchedSince];
+      touched = new Set();
+      for (const service of services) {
+        const [before, at] = [lastGradeOf(service), Math.max(since, state.changedAt.get(service) ?? state.at)];
+        const grade = gradeOf(state, service, before);
+        if (grade !== before) {
+          const known = record.grades.get(service);
+          if (known === undefined) record.grades.set(service, [{ at, grade }]);
+          else known.push({ at, grade });
+          size += 1;
+        }
+        if (grade === 's' || grade === 'd' || !outages.isEmpty) {
+          unfollowed ??= { since, at };
+          unfollowed.at = Math.max(unfollowed.at, at);
+        }
+        yield;
+      }
+    },
+    follow(now) {
+      const { since, at } = unfollowed ?? { since: now, at: now };
+      unfollowed = undefined;
+      return (causes) => outages.follow(causes, Math.max(since, runningSince), at, (service) => lastGradeOf(service) === 'd');
+    },
+    interrupt(stoppedAt, startedAt) {
+      record.gaps.push({ from: stoppedAt, to: startedAt });
+      outages.end(stoppedAt);
+      runningSince = startedAt;
+      unfollowed = { since: startedAt, at: startedAt };
+    },
+  };
+}
+
+/** Implements the table above. */
+function gradeOf(state: State, service: string, before: Grade): Grade {
+  const domain = state.configuration?.domains.get(service);
+  if (domain === undefined) return '-';
+  const counts = { healthy: 0, failed: 0, unknown: 0, out: 0 };
+  for (const server of serversOf(state.registry, service)) {
+    if (!domain.regions.includes(server.region)) continue;
+    const effective = effectiveStatusOf(state, server);
+    const { status, failing } = effective;
+    if (server.weight === 0 || (isManual(effective) && status !== 'healthy')) counts.out += 1;
+    else counts[!failing && (status === 'healthy' || status === 'unknown') ? status : 'failed'] += 1;
+  }
+  const { healthy, failed, unknown, out } = counts;
+  if (failed === 0 && healthy > 0) return 'u';
+  if (failed === 0 && unknown === 0) {
+    const works = (server: Server) => domain.regions.includes(server.region) && observedStatusOf(state, server).status === 'healthy';
+    return before === 'd' && ![...serversOf(state.registry, service)].some(works) ? 'd' : out > 0 ? 'm' : '-';
+  }
+  if (healthy === 0) return failed === 0 || (unknown > 0 && isValidationEnabled(state.configuration)) ? '-' : 'd';
+  const answer = answerOf(state, service);
+  const isHealthy = ({ tier }: Candidate) => tier === 'healthy';
+  return answer?.candidates.some(isHealthy) && unavailableRegionsOf(answer).length === 0 ? 's' : 'd';
+}
+
+/** Rejects with `log-dropped` if the events at the beginning were deleted. */
+export async function recordBetween(source: StateSource, from: number, to: number, options: PastStateOptions): Promise<AvailabilityRecord> {
+  const state = await stateAt(source, { at: from }, options);
+  const recorder = createRecorder(state, from);
+  function settle(now: number, isForced = false): void {
+    if (isForced || now > recorder.gradesDueAt) runSteps(recorder.grade());
+    if (now <= recorder.causesDueAt && !(isForced && recorder.isBehind)) return;
+    runSteps(recorder.grade());
+    recorder.follow(now)(runSteps(causesOf(state, {})));
+  }
+  function passTime(until: number): void {
+    settle(until);
+    for (let fired = advanceOnce(state, until); fired !== undefined; fired = advanceOnce(state, until)) recorder.touch(fired.services);
+    settle(until);
+  }
+
+  reading: for await (const events of source.readEvents(state.position === 0 ? {} : { from: state.position + 1 })) {
+    for (const event of events) {
+      if (event.position <= state.position) continue;
+      if (event.at > to) break reading;
+      const isRestart = event.type === 'node.started' && state.livedAt > 0;
+      if (isRestart) {
+        settle(state.livedAt, true);
+        recorder.interrupt(state.livedAt, event.at);
+      } else if (event.at > state.at && provesRunning(event)) passTime(event.at);
+      recorder.touch(evolve(state, event));
+    }
+    await options.pause?.();
+  }
+  const isRunning = (await notRunningAt(source, { ...state, at: to })) === undefined;
+  if (isRunning) passTime(to);
+  settle(to, true);
+  if (!isRunning) recorder.interrupt(state.livedAt, to);
+  recorder.record.to = to;
+  return recorder.record;
+}

@@ -1,0 +1,41 @@
+/** Outages and the availability of services as JSON, for the API and the dashboard. */
+import { z } from 'zod';
+import { timestamp } from '../answer-shapes.ts';
+
+const count = z.int().nonnegative();
+
+export const outagesSchema = z.strictObject({
+  outages: z
+    .array(
+      z.strictObject({
+        from: timestamp.describe('Its beginning, or that of the period if it began earlier.'),
+        to: timestamp.nullable().describe('null: it still lasts.'),
+        severity: z.enum(['critical', 'warning']).describe('`critical`: a service had no healthy server.'),
+        text: z.string().describe('Its cause, such as `region eu is down`.'),
+        services: count.describe('The most services that it affected at once.'),
+      }),
+    )
+    .describe('One for each cause, in the order of their beginnings.'),
+  omitted: count.optional().describe('Number of outages that are not in the list: those of the fewest services. Omitted: none.'),
+});
+export type Outages = z.output<typeof outagesSchema>;
+export type Outage = Outages['outages'][number];
+
+export const availabilitySchema = z.strictObject({
+  from: timestamp,
+  to: timestamp,
+  services: z.array(
+    z.strictObject({
+      service: z.string(),
+      strip: z
+        .string()
+        .describe(
+          'The worst state of each step. `d`: no healthy server; `s`: some servers failed; `m`: all were taken out; `u`: fine; `-`: no data.',
+        ),
+      availability: z.number().nullable().describe('Share of the time in `u`, `s` and `d` that was not `d`; null: there was none.'),
+      down_seconds: z.number().describe('Time in `d`.'),
+      degraded_seconds: z.number().describe('Time in `s`.'),
+    }),
+  ),
+});
+export type Availability = z.output<typeof availabilitySchema>;

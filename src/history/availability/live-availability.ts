@@ -1,0 +1,99 @@
+/**
+ * The availability records of a running node. It continues one with each change, so that a request reads no log. The time before it
+ * is computed from the log when it is first requested, and kept.
+ */
+import type { Clock } from '../../platform/clock.ts';
+import { runInSlices } from '../../platform/run-in-slices.ts';
+import type { Causes } from '../../projections/causes/causes.ts';
+import type { State } from '../../projections/state.ts';
+import { type AvailabilityRecord, createRecorder } from './availability-record.ts';
+
+/** Grades and outages of one record, beyond one for each service. Then a new record begins, and all but the last one are dropped. */
+const recordSizeMax = 200_000;
+/** A read of the log covers this much more than was requested, so that a request for slightly more needs none. */
+const marginMs = 60_000;
+/** Minimum time between two rounds of work. */
+const pauseMs = 100;
+
+export interface LiveAvailability {
+  /** Receives each change of the state. */
+  listener(change: { readonly services: readonly string[] }): void;
+  /** Records in chronological order, from `from` or the beginning of the log until now. `read` computes one from the log. */
+  recordsSince(from: number, read: (from: number, to: number) => Promise<AvailabilityRecord>): Promise<readonly AvailabilityRecord[]>;
+  stop(): void;
+}
+
+export interface LiveAvailabilityOptions {
+  readonly state: State;
+  readonly clock: Clock;
+  /** Those of the current state. */
+  readonly causes: () => Promise<Causes>;
+  /** Time of the oldest event in the log. */
+  readonly oldestAt: () => number;
+  readonly onError: (error: unknown) => void;
+}
+
+export function followAvailability({ state, clock, causes, oldestAt, onError }: LiveAvailabilityOptions): LiveAvailability {
+  let recorder = createRecorder(state, clock.now());
+  let earlier: readonly AvailabilityRecord[] = [];
+  let settling = Promise.resolve();
+  let reading: Promise<unknown> = Promise.resolve();
+  let timer: { readonly at: number; readonly cancel: () => void } | undefined;
+  let isStopped = false;
+
+  /** `isForced`: without waiting for further changes. */
+  function settle(isForced: boolean): Promise<void> {
+    const work = async () => {
+      if (recorder.size > recordSizeMax + recorder.record.grades.size) {
+        recorder.record.to = clock.now();
+        earlier = [recorder.record];
+        recorder = createRecorder(state, recorder.record.to);
+      }
+      await runInSlices(recorder.grade());
+      const now = clock.now();
+      if (recorder.causesDueAt <= now || (isForced && recorder.isBehind)) recorder.follow(now)(await causes());
+    };
+    settling = settling.then(work).catch(onError).then(schedule);
+    return settling;
+  }
+
+  function schedule(): void {
+    const at = Math.min(recorder.gradesDueAt, recorder.causesDueAt);
+    if (isStopped || at >= (timer?.at ?? Number.POSITIVE_INFINITY)) return;
+    timer?.cancel();
+    const cancel = clock.schedule(Math.max(at, clock.now() + pauseMs), () => {
+      timer = undefined;
+      void settle(false);
+    });
+    timer = { at, cancel };
+  }
+
+  const beginning = () => (earlier[0] ?? recorder.record).from;
+  const isMissing = (from: number) => Math.max(from, oldestAt()) < beginning();
+  schedule();
+
+  return {
+    listener({ services }) {
+      if (services.length === 0) return;
+      recorder.touch(services);
+      schedule();
+    },
+    async recordsSince(from, read) {
+      if (isMissing(from)) {
+        const extended = reading.then(async () => {
+          if (!isMissing(from)) return;
+          const record = await read(Math.max(from - marginMs, oldestAt()), beginning());
+          if (record.to === beginning()) earlier = [record, ...earlier];
+        });
+        reading = extended.catch(() => undefined);
+        await extended;
+      }
+      await settle(true);
+      return [...earlier, recorder.record];
+    },
+    stop() {
+      isStopped = true;
+      timer?.cancel();
+    },
+  };
+}

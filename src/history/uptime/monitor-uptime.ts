@@ -1,0 +1,131 @@
+/** Uptime, response times and incidents of monitors, as the API and the status page show them. */
+import { z } from 'zod';
+import { formatTime } from '../../base/format-time.ts';
+import type { Clock } from '../../platform/clock.ts';
+import { timestamp } from '../answer-shapes.ts';
+import type { UptimeHistory } from './history.ts';
+import { type Durations, durationsOf, edgesOf, type HistoryView, readIncidents, readTimelines, readTimings } from './queries.ts';
+import type { Period } from './timeline.ts';
+import { percentileMs, phaseMeansMs, type Timings } from './timings.ts';
+
+const share = z.number().nullable().describe('Share of the time up or degraded, from 0 to 1, without maintenance and gaps; null: no data.');
+const meanMs = z.number().nullable();
+const figures = z.strictObject({
+  from: timestamp,
+  to: timestamp,
+  uptime: share,
+  seconds: z.strictObject({ up: z.number(), degraded: z.number(), down: z.number(), maintenance: z.number(), no_data: z.number() }),
+  response_ms: z
+    .strictObject({ p50: z.number(), p95: z.number(), p99: z.number() })
+    .nullable()
+    .describe('Percentiles of successful checks, within 2%; null: there is none.'),
+});
+const phasesMs = z.strictObject({ dns: meanMs, connect: meanMs, tls: meanMs, first_byte: meanMs, transfer: meanMs });
+
+export const uptimeSchema = figures.extend({
+  steps: z.array(figures.extend({ phases_ms: phasesMs.nullable().describe('Means of successful checks.') })),
+});
+
+export const incidentsSchema = z.strictObject({
+  incidents: z
+    .array(
+      z.strictObject({
+        start: timestamp,
+        end: timestamp.nullable().describe('null: it continues.'),
+        status: z.enum(['down', 'degraded']),
+        cause: z.string().describe('Of its first check.'),
+      }),
+    )
+    .describe('Newest first, at most 1,000.'),
+  total: z.int().describe('Incidents in the period.'),
+});
+
+export const stripsSchema = z.strictObject({
+  from: timestamp,
+  to: timestamp,
+  monitors: z.array(
+    z.strictObject({
+      id: z.string(),
+      uptime: share,
+      strip: z.string().describe('For each step the first state that occurs in it: d down, s degraded, m maintenance, u up, - no data.'),
+    }),
+  ),
+});
+
+/** Lets other work run; rejects to cancel the query. */
+type Pause = () => Promise<unknown> | undefined;
+
+/** Periods are in milliseconds since 1970. */
+export interface Uptime {
+  of(id: string, period: Period, steps: number, pause?: Pause): Promise<z.output<typeof uptimeSchema>>;
+  incidents(id: string, period: Period, pause?: Pause): Promise<z.output<typeof incidentsSchema>>;
+  strips(ids: readonly string[], period: Period, steps: number, pause?: Pause): Promise<z.output<typeof stripsSchema>>;
+}
+
+const incidentsMax = 1_000;
+/** A query waits until so many events are read. With more, as after an upgrade, the time that is not read yet has no data. */
+const backlogMax = 20_000;
+
+export function createUptime(history: UptimeHistory & HistoryView, clock: Pick<Clock, 'now'>): Uptime {
+  async function run<T>(query: (now: number) => Generator<undefined, T>, pause: Pause = () => new Promise(setImmediate)): Promise<T> {
+    if (history.backlog() <= backlogMax) await history.catchUp();
+    const steps = query(clock.now());
+    for (let step = steps.next(); ; step = steps.next()) {
+      if (step.done) return step.value;
+      await pause();
+    }
+  }
+
+  return {
+    of: (id, period, count, pause) =>
+      run(function* (now) {
+        const edges = edgesOf(period, count);
+        const timeline = (yield* readTimelines(history, [id], period, now)).get(id)!;
+        const timings = yield* readTimings(history, id, edges);
+        const steps = durationsOf(timeline, edges).map((durations, index) => {
+          const step = figuresOf([edges[index]!, edges[index + 1]!], durations, timings.steps[index]!, now);
+          return { ...step, phases_ms: step.response_ms && phaseMeansMs(timings.steps[index]!) };
+        });
+        return { ...figuresOf(period, durationsOf(timeline, period)[0]!, timings.total, now), steps };
+      }, pause),
+    incidents: (id, period, pause) =>
+      run(function* (now) {
+        const all = yield* readIncidents(history, id, period, now);
+        const incidents = all.slice(-incidentsMax).map(({ start, end, state, cause }) => {
+          const status = state === 'd' ? ('down' as const) : ('degraded' as const);
+          return { start: formatTime(start), end: end === null ? null : formatTime(end), status, cause };
+        });
+        return { incidents: incidents.reverse(), total: all.length };
+      }, pause),
+    strips: (ids, period, count, pause) =>
+      run(function* (now) {
+        const edges = edgesOf(period, count);
+        const monitors: z.output<typeof stripsSchema>['monitors'] = [];
+        for (const [id, timeline] of yield* readTimelines(history, ids, period, now)) {
+          const strip = durationsOf(timeline, edges).map(letterOf).join('');
+          if (monitors.push({ id, uptime: shareOf(durationsOf(timeline, period)[0]!), strip }) % 100 === 0) yield;
+        }
+        return { from: formatTime(period[0]), to: formatTime(period[1]), monitors };
+      }, pause),
+  };
+}
+
+const shareOf = ({ u, s, d }: Durations): number | null => (u + s + d === 0 ? null : (u + s) / (u + s + d));
+
+const letterOf = ({ u, s, d, m }: Durations): string => (d > 0 ? 'd' : s > 0 ? 's' : m > 0 ? 'm' : u > 0 ? 'u' : '-');
+
+function figuresOf([from, to]: Period, durations: Durations, timings: Timings, now: number): z.output<typeof figures> {
+  const { u, s, d, m } = durations;
+  const gaps = Math.max(0, Math.min(to, now) - from - u - s - d - m);
+  // Timings are those of whole hours, so they may be from outside the period.
+  const hasResponses = timings.bins.length > 0 && u + s + m > 0;
+  return {
+    from: formatTime(from),
+    to: formatTime(to),
+    uptime: shareOf(durations),
+    seconds: { up: u / 1_000, degraded: s / 1_000, down: d / 1_000, maintenance: m / 1_000, no_data: gaps / 1_000 },
+    response_ms: hasResponses
+      ? { p50: percentileMs(timings, 0.5), p95: percentileMs(timings, 0.95), p99: percentileMs(timings, 0.99) }
+      : null,
+  };
+}

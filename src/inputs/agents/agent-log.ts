@@ -1,0 +1,117 @@
+/**
+ * Problems of agents that a person has to solve, for the log and the status of an overwatch. Any holder of the gossip key can invent
+ * names, so agents without a pin are limited to a few at a time.
+ *
+ *     rejection                                               pinned name    other name
+ *     wrong token of a known service                          reported       reported, up to `unpinnedMax` names
+ *     two hosts with one identity, or a host with a new one   reported       -
+ *     unknown service                                         reported       -
+ *     any other                                               -              -
+ *
+ * Rejected backends of an enrolled agent are logged once for each reason, and again when the first of them changes.
+ */
+
+import { hostOf } from '../../base/values/host-port.ts';
+import { rejectionText } from '../../cluster/identity/rejections.ts';
+import type { AgentRejectionReason } from '../../events/agents/agents.ts';
+import type { EventOf } from '../../events/event.ts';
+import type { Clock } from '../../platform/clock.ts';
+import type { Logger } from '../../platform/logger.ts';
+import { type Sender, sourceText } from './agent-messenger.ts';
+import { agentLimits } from './limits.ts';
+
+const reportedIfPinned: ReadonlySet<AgentRejectionReason> = new Set([
+  'fingerprint-mismatch',
+  'in-use-elsewhere',
+  'superseded-certificate',
+  'too-old-boot',
+  'unknown-service',
+  'wrong-token',
+]);
+const reportedAlways: ReadonlySet<AgentRejectionReason> = new Set(['wrong-token']);
+
+const unpinnedMax = 10;
+/** A rejected agent retries within 30 s, and its rejections are recorded once a minute. */
+const recentMs = 2 * agentLimits.rejectionIntervalMs;
+
+/** Rejections of backends that are remembered, so that each is logged once. */
+const rejectedBackendsMax = 10_000;
+
+/** After one lost message an agent uses TCP for two seconds; more heartbeats over TCP in a row show that UDP is blocked. */
+const heartbeatsOverTcp = 3;
+
+export interface RejectedAgent {
+  /** The name in the message. */
+  readonly agent: string;
+  readonly reason: AgentRejectionReason;
+  readonly address: string | null;
+  readonly at: number;
+  /** Whether an agent of this name has enrolled. Otherwise the sender may have invented the name. */
+  readonly isPinned: boolean;
+}
+
+export interface AgentLog {
+  /** Agents that were rejected in the last minutes. */
+  rejectedAgents(): readonly RejectedAgent[];
+  rejected(rejection: Pick<EventOf<'agent.rejected'>['data'], 'agent' | 'reason' | 'address'>): void;
+  /** `address`: the service and the endpoint of the first of `count` backends. */
+  backendsRejected(rejection: EventOf<'agent.rejected'>['data']): void;
+  /** An agent sends heartbeats without changes over TCP only if UDP does not work. */
+  heartbeat(agent: string, from: Sender): void;
+  /** Whether the last ones came over TCP. */
+  isUdpBlocked(agent: string): boolean;
+}
+
+export interface AgentLogOptions {
+  readonly clock: Pick<Clock, 'now'>;
+  readonly logger: Pick<Logger, 'warn'>;
+  readonly isPinned: (agent: string) => boolean;
+}
+
+export function createAgentLog({ clock, logger, isPinned }: AgentLogOptions): AgentLog {
+  /** The last reported rejection of each agent. */
+  const rejections = new Map<string, RejectedAgent>();
+  /** The first rejected backend, by agent and reason. */
+  const rejectedBackends = new Map<string, string | null>();
+  /** Heartbeats over TCP since the last one over UDP, by agent. */
+  const overTcp = new Map<string, number>();
+  const isRecent = ({ at }: RejectedAgent) => clock.now() - at <= recentMs;
+
+  function hasRoomForUnpinned(): boolean {
+    const unpinned = [...rejections.values()].filter((rejection) => !rejection.isPinned);
+    for (const old of unpinned.filter((rejection) => !isRecent(rejection))) rejections.delete(old.agent);
+    return unpinned.filter(isRecent).length < unpinnedMax;
+  }
+
+  return {
+    // An agent that has enrolled since then has solved its problem.
+    rejectedAgents: () => [...rejections.values()].filter((one) => isRecent(one) && one.isPinned === isPinned(one.agent)),
+    isUdpBlocked: (agent) => (overTcp.get(agent) ?? 0) >= heartbeatsOverTcp,
+    rejected({ agent, reason, address }) {
+      const pinned = isPinned(agent);
+      if (!(pinned ? reportedIfPinned : reportedAlways).has(reason)) return;
+      const last = rejections.get(agent);
+      if (!pinned && last === undefined && !hasRoomForUnpinned()) return;
+      rejections.set(agent, { agent, reason, address, at: clock.now(), isPinned: pinned });
+      if (last?.reason === reason && last.address === address) return;
+      logger.warn({ agent, address, reason, remedy: rejectionText(reason, agent) }, 'agent rejected');
+    },
+    backendsRejected({ agent, reason, address, count }) {
+      const key = `${agent} ${reason}`;
+      if (rejectedBackends.get(key) === address) return;
+      if (rejectedBackends.size >= rejectedBackendsMax) rejectedBackends.clear();
+      rejectedBackends.set(key, address);
+      const [service = '', endpoint = ''] = address?.split(' ') ?? [];
+      const remedy = rejectionText(reason, agent, { service, address: hostOf(endpoint) });
+      logger.warn({ agent, address, reason, backends: count, remedy }, 'agent rejected');
+    },
+    heartbeat(agent, from) {
+      if (from.stream === undefined) return void overTcp.delete(agent);
+      const count = (overTcp.get(agent) ?? 0) + 1;
+      overTcp.set(agent, count);
+      if (count !== heartbeatsOverTcp) return;
+      const remedy = `allow UDP between this host and ${from.address} on the gossip ports; "opengslb agent status" there shows the blocked direction`;
+      logger.warn({ agent, address: sourceText(from), remedy }, 'UDP blocked, agent uses TCP');
+    },
+  };
+}

@@ -1,0 +1,259 @@
+/**
+ * The overwatch's side of the agent protocol. The overwatch joins the gossip with its own certificate, enrolls agents,
+ * reconnects to known agents and removes stale ones. Agent messages become commands; the engine records them as events,
+ * and projections compute the effects.
+ *
+ *     gossip -> dispatcher -+-> enrollment ----> command queue -> engine
+ *                           +-> heartbeats ----> heartbeat batcher -> engine
+ *                           +-> legacy agents -+
+ *                           +-> rejection log -> engine
+ */
+import { randomBytes } from 'node:crypto';
+import { join } from 'node:path';
+import type { Gossip, MemberUpdate, UserMessage } from '../../cluster/gossip/host/gossip.ts';
+import type { OverwatchIdentity } from '../../cluster/identity/handshake.ts';
+import { openOverwatchIdentity } from '../../cluster/identity/node-identity.ts';
+import type { OwnIdentity } from '../../cluster/identity/own-certificate.ts';
+import type { Engine } from '../../engine/engine.ts';
+import type { AgentRejectionReason } from '../../events/agents/agents.ts';
+import { sharedTokensOf } from '../../projections/agents/shared-tokens.ts';
+import { trusted } from '../../projections/agents/trust.ts';
+import { discovererOf, tokenNameOf } from '../../projections/configuration/wildcards.ts';
+import type { State } from '../../projections/state.ts';
+import { createRejoin, createStaleAgentRemoval } from './absent-agents.ts';
+import { createAgentLog, type RejectedAgent } from './agent-log.ts';
+import { createAgentMessenger } from './agent-messenger.ts';
+import { type Announcer, createAnnouncer } from './announcer.ts';
+import { createCommandQueue } from './command-queue.ts';
+import { type ConnectionMessages, createConnectionMessages } from './connection-messages.ts';
+import { createEnrollmentHandler, type EnrollmentCounts } from './enrollment.ts';
+import { createHeartbeatBatcher, createHeartbeatReceiver } from './heartbeats.ts';
+import { createLegacyAgents } from './legacy-agents.ts';
+import { createLogBudget, executeOnBudget } from './limits.ts';
+import { createMessageDispatcher } from './message-dispatcher.ts';
+import { type OverwatchGossipOptions, openOverwatchGossip, type RestartingGossip } from './overwatch-gossip.ts';
+import { createRejectionLog } from './rejection-log.ts';
+import { createSessions } from './sessions.ts';
+
+export interface Agents {
+  readonly gossip: Gossip;
+  /** Fingerprint of this node's certificate, which agents pin. */
+  readonly fingerprint: string;
+  /** Whether an agent is a member of the gossip now. */
+  isConnected(agent: string, address: string): boolean;
+  /** Whether the agent sends its heartbeats over TCP, because UDP does not work. */
+  isUdpBlocked(agent: string): boolean;
+  /** Agents that were rejected in the last minutes. */
+  rejectedAgents(): readonly RejectedAgent[];
+  readonly announcer: Pick<Announcer, 'announce' | 'gossipKeysOf' | 'refresh'>;
+  readonly connections: Omit<ConnectionMessages, 'receive'>;
+  /** Whether the agent has a version without connection counts. */
+  isOutdated(agent: string): boolean;
+  readonly counts: AgentCounts;
+  /**
+   * Starts receiving agent messages. Call it after the log has recorded the start of the node: otherwise the downtime of
+   * the node counts as missing heartbeats.
+   */
+  begin(): void;
+  /** Leaves the gossip in an orderly way. */
+  stop(): Promise<void>;
+}
+
+/** Counters since the start. */
+export interface AgentCounts {
+  readonly enrollments: EnrollmentCounts;
+  readonly rejections: () => ReadonlyMap<AgentRejectionReason, number>;
+  /** Agent messages by type; types of the original protocol begin with `legacy_`. */
+  readonly received: () => readonly (readonly [type: string, count: number])[];
+  readonly sent: () => ReadonlyMap<string, number>;
+  /** Recorded heartbeats without changes, recorded changes, and acknowledgements of changes. */
+  readonly heartbeats: () => { readonly unchanged: number; readonly changes: number; readonly acknowledged: number };
+  readonly droppedCommands: () => number;
+  readonly droppedMessages: () => number;
+  /** Members that joined, and members that left or failed. */
+  readonly membership: { joins: number; leaves: number };
+}
+
+/** `configuration` contains secrets, and a section `overwatch.gossip`. */
+export interface AgentsOptions extends OverwatchGossipOptions {
+  readonly engine: Engine;
+  /** Plaintext of the digests in the active configuration. */
+  readonly secrets: () => ReadonlyMap<string, string>;
+  /** A secret that peers share, by its digest. */
+  readonly sharedSecret?: (digest: string) => string | undefined;
+  /** Default: the certificate in the data folder. */
+  readonly identity?: OwnIdentity;
+  /** See `MessageDispatcherOptions`. */
+  readonly elapsed?: () => number;
+}
+
+/** Creates a member that receives nothing yet. Rejects if the key is missing, the port is in use or the certificate is unavailable. */
+export async function openAgents(options: AgentsOptions): Promise<Agents> {
+  const { engine, world, folder, logger } = options;
+  const { state } = engine;
+  const { clock, random } = world;
+  const stored = () => openOverwatchIdentity({ secrets: join(folder, 'secrets'), node: world.log.node, now: clock.systemNow(), logger });
+  const identity = options.identity ?? stored();
+  const self = currentIdentity(options, identity);
+  const sessions = createSessions(state, identity.certificate);
+  const budget = createLogBudget(clock);
+  const commands = createCommandQueue(executeOnBudget(budget, engine.execute));
+  const batcher = createHeartbeatBatcher(clock, engine.observe);
+  const messenger = createAgentMessenger(() => gossip?.current());
+  const isPinned = (agent: string) => state.trust.has(agent);
+  const log = createAgentLog({ clock, logger, isPinned });
+  const rejections = createRejectionLog({
+    clock,
+    isPinned,
+    observe(event) {
+      engine.observe(event);
+      log.rejected(event.data);
+    },
+    recorded: log.backendsRejected,
+  });
+  const common = { state, clock, commands, budget, batcher, rejections, messenger, sessions };
+  const enrollment = createEnrollmentHandler({ ...common, self });
+  const overwatch = world.log.node;
+  const announcer = createAnnouncer({ ...common, overwatch, agents: () => state.trust.keys() });
+  const heartbeats = createHeartbeatReceiver({
+    ...common,
+    overwatch,
+    observe: engine.observe,
+    received: log.heartbeat,
+    authenticated(message, from, session) {
+      enrollment.testAddress(message.agent, session);
+      announcer.receiveHeartbeat(message, from, session);
+    },
+  });
+  const legacy = createLegacyAgents({ ...common, accepts: () => acceptsLegacy(state) });
+  const connections = createConnectionMessages(overwatch, sessions, messenger);
+  const dispatcher = createMessageDispatcher({
+    enrollment,
+    heartbeats,
+    announcer,
+    connections,
+    legacy,
+    rejections,
+    elapsed: options.elapsed,
+  });
+  const membership = { joins: 0, leaves: 0 };
+  let begun = false;
+  const listeners = {
+    messages: (batch: readonly UserMessage[]) => {
+      if (begun) dispatcher.receive(batch);
+    },
+    members: (updates: readonly MemberUpdate[]) => {
+      messenger.membersChanged(updates);
+      if (begun) legacy.membersChanged(updates);
+      for (const { change } of updates) {
+        if (change === 'joined') membership.joins += 1;
+        else if (change === 'left' || change === 'failed') membership.leaves += 1;
+      }
+    },
+  };
+  let gossip: RestartingGossip | undefined;
+  gossip = await openOverwatchGossip(options, listeners, messenger.clear);
+  const { current, close } = gossip;
+
+  const { isConnected } = messenger;
+  const rejoin = createRejoin({ state, clock, random, isConnected, join: (addresses) => current().join(addresses) });
+  const removal = createStaleAgentRemoval({ state, clock, commands });
+
+  return {
+    get gossip() {
+      return current();
+    },
+    fingerprint: identity.certificate.fingerprint,
+    isConnected,
+    isUdpBlocked: log.isUdpBlocked,
+    rejectedAgents: log.rejectedAgents,
+    announcer,
+    connections,
+    isOutdated: messenger.isOutdated,
+    counts: {
+      enrollments: enrollment.counts,
+      rejections: rejections.counts,
+      received: () => [...dispatcher.counts, ...[...legacy.counts].map(([type, count]) => [`legacy_${type}`, count] as const)],
+      sent: () => messenger.counts,
+      heartbeats: () => ({ unchanged: batcher.recorded, ...heartbeats.counts }),
+      droppedCommands: () => commands.dropped,
+      droppedMessages: () => dispatcher.dropped,
+      membership,
+    },
+    begin() {
+      begun = true;
+      rejoin.start();
+      removal.start();
+    },
+    async stop() {
+      begun = false;
+      dispatcher.stop();
+      rejoin.stop();
+      removal.stop();
+      batcher.stop();
+      rejections.stop();
+      commands.stop();
+      await close();
+    },
+  };
+}
+
+/** The certificate with the active tokens, which a reload may have changed. */
+function currentIdentity(
+  { engine, world, secrets, sharedSecret }: AgentsOptions,
+  { certificate, rotation }: OwnIdentity,
+): () => OverwatchIdentity {
+  const nonceKey = randomBytes(32);
+  let tokens: ReadonlyMap<string, string> = new Map();
+  let sources: readonly unknown[] = [];
+  const nameOf = (service: string) => {
+    const { configuration } = engine.state;
+    return configuration === undefined ? service : tokenNameOf(configuration, service);
+  };
+  /** A replaced token enrolls no further agent, but those that proved it before keep working. */
+  const sharedTokens = (name: string, enrolled: string | undefined) => {
+    const { configuration, intent, trust } = engine.state;
+    if (!hasAgents(configuration, name)) return [];
+    const wasProven = enrolled !== undefined && trusted(trust, enrolled)?.services.includes(name);
+    return sharedTokensOf(intent, name).flatMap(({ digest, isReplaced }) =>
+      isReplaced && !wasProven ? [] : (sharedSecret?.(digest) ?? []),
+    );
+  };
+  return () => {
+    const { configuration } = engine.state;
+    const plaintexts = secrets();
+    if (sources[0] !== configuration || sources[1] !== plaintexts) {
+      const entries = Object.entries(configuration?.configuration.overwatch.agent_tokens ?? {}).filter(([name]) =>
+        hasAgents(configuration, name),
+      );
+      const digests = entries.map(([service, token]) => [service, typeof token === 'string' ? token : token.token] as const);
+      // A digest without its secret must not be accepted as a token: events contain it.
+      tokens = new Map(
+        digests.flatMap(([service, digest]) => {
+          const token = plaintexts.get(digest);
+          return token === undefined ? [] : [[service, token] as const];
+        }),
+      );
+      sources = [configuration, plaintexts];
+    }
+    const replaceLostCertificate = configuration?.configuration.overwatch.agents?.replace_lost_certificate ?? 'when-stale';
+    return {
+      overwatch: world.log.node,
+      certificate,
+      rotation,
+      tokens,
+      nonceKey,
+      replaceLostCertificate,
+      tokenNameOf: nameOf,
+      sharedTokens,
+    };
+  };
+}
+
+function hasAgents(configuration: State['configuration'], name: string): boolean {
+  return configuration !== undefined && (configuration.domains.has(name) || discovererOf(configuration, name) !== undefined);
+}
+
+function acceptsLegacy({ configuration }: State): boolean {
+  return configuration?.configuration.overwatch.gossip?.legacy_agents === 'accept';
+}

@@ -1,0 +1,194 @@
+/**
+ * Enrolls agents. The overwatch answers a `hello` message with a challenge, and an `enroll` message with `accept` or `reject`.
+ * It sends `accept` after the log has recorded the pin.
+ *
+ * The nonce of a challenge is valid for the host to which it was sent, so that an `enroll` message proves the address:
+ *
+ *     hello over   gossip member of that name   challenge sent to         recorded address
+ *     UDP          alive                        the member, over TCP      that of the member
+ *     UDP          none                         the source                the source, without a port
+ *     TCP          at the source                the source, on its stream that of the member
+ *     TCP          elsewhere, or none           the source, on its stream the source, without a port
+ *
+ * An agent first sends `hello` over UDP, and repeats it over TCP. A known agent keeps its recorded address while it, or its member, is
+ * at that host. The repetition may just have been faster, or the member not known yet, so an address without a port is tested again: the
+ * member is asked to enroll, and for a moment all challenges are sent to it.
+ *
+ * `verifyEnrollment` decides first; the command decides again against the state at its execution.
+ *
+ *     verifyEnrollment       commands                        answer
+ *     known                  pinAgent, if anything changed   accept
+ *     first-use              pinAgent                        accept
+ *     rotated                rotateAgent, pinAgent           accept
+ *     replaced               pinAgent                        accept
+ *     rejected               none                            reject, and event agent.rejected
+ *     command rejected       -                               reject, and event agent.rejected
+ *     disk write failed      -                               none: the agent retries
+ */
+
+import { hostOf } from '../../base/values/host-port.ts';
+import type { MessageMac, MessageOf } from '../../cluster/identity/agent-messages.ts';
+import {
+  createChallenge,
+  isOwnNonce,
+  type OverwatchIdentity,
+  type VerifiedEnrollment,
+  verifyEnrollment,
+} from '../../cluster/identity/handshake.ts';
+import { noNonce, nonceKeyFor } from '../../cluster/identity/proofs.ts';
+import { type Command, isRejection, type Rejection } from '../../commands/command.ts';
+import type { RejectionReason } from '../../commands/rejection-reasons.ts';
+import type { AgentRejectionReason } from '../../events/agents/agents.ts';
+import { backoffMs } from '../../platform/backoff.ts';
+import type { Clock } from '../../platform/clock.ts';
+import { isReachable } from '../../projections/agents/agent-terms.ts';
+import { type AgentMessenger, type Sender, sourceText } from './agent-messenger.ts';
+import type { CommandQueue } from './command-queue.ts';
+import { agentLimits, createTokenBucket, type LogBudget } from './limits.ts';
+import type { RejectionLog } from './rejection-log.ts';
+import { recordEnrollment, type Session, type Sessions } from './sessions.ts';
+
+export interface EnrollmentHandler {
+  receiveHello(message: MessageOf<'hello'>, from: Sender): void;
+  receiveEnroll(decoded: { readonly message: MessageOf<'enroll'>; readonly mac: MessageMac | undefined }, from: Sender): void;
+  /** For an authentic heartbeat: tests the address of an agent that was not reached yet, with growing delays. */
+  testAddress(agent: string, session: Session): void;
+  readonly counts: EnrollmentCounts;
+}
+
+export interface EnrollmentCounts {
+  accepted: number;
+  /** Messages dropped by the rate limits. */
+  skipped: number;
+  readonly rejected: Map<AgentRejectionReason, number>;
+}
+
+export interface EnrollmentOptions {
+  readonly clock: Clock;
+  /** Identity with the current tokens. */
+  readonly self: () => OverwatchIdentity;
+  readonly sessions: Sessions;
+  readonly commands: CommandQueue;
+  readonly budget: LogBudget;
+  readonly rejections: RejectionLog;
+  readonly messenger: AgentMessenger;
+}
+
+export function createEnrollmentHandler(options: EnrollmentOptions): EnrollmentHandler {
+  const { clock, self, sessions, commands, budget, rejections, messenger } = options;
+  const counts: EnrollmentCounts = { accepted: 0, skipped: 0, rejected: new Map() };
+  const takeHello = createTokenBucket(clock, agentLimits.enrollmentBurst, agentLimits.enrollmentsPerSecond);
+  const takeEnrollment = createTokenBucket(clock, agentLimits.enrollmentBurst, agentLimits.enrollmentsPerSecond);
+  const takeNewAgent = createTokenBucket(clock, agentLimits.newAgentBurst, agentLimits.newAgentsPerSecond);
+  const takeTest = createTokenBucket(clock, agentLimits.addressTestsPerSecond, agentLimits.addressTestsPerSecond);
+  const addressTests = new WeakMap<Session, { attempts: number; until: number; dueAt: number }>();
+
+  /** Nonces are valid for one address only, which makes the address part of the proof. */
+  const identityAt = (address: string): OverwatchIdentity => {
+    const identity = self();
+    return { ...identity, nonceKey: nonceKeyFor(identity.nonceKey, hostOf(address)) };
+  };
+
+  /** The address to which the nonce of this message was sent. */
+  function challengedAddress(message: MessageOf<'enroll'>, from: Sender): string {
+    const member = messenger.addressOf(message.agent);
+    const isChallenged = member !== undefined && isOwnNonce(identityAt(member), message, clock.systemNow());
+    return isChallenged ? member : from.address;
+  }
+
+  /** The address of the last enrollment, if the agent is still there. */
+  function recordedAddress({ as }: VerifiedEnrollment, { agent }: MessageOf<'enroll'>, address: string): string {
+    const pinned = as === 'known' || as === 'rotated' ? sessions.addressOf(agent) : undefined;
+    if (pinned === undefined || !isReachable(pinned) || isReachable(address)) return address;
+    return [address, hostOf(messenger.addressOf(agent) ?? '')].includes(hostOf(pinned)) ? pinned : address;
+  }
+
+  function reject({ agent, agentNonce }: MessageOf<'enroll'>, from: Sender, reason: AgentRejectionReason): void {
+    counts.rejected.set(reason, (counts.rejected.get(reason) ?? 0) + 1);
+    rejections.record(agent, reason, sourceText(from));
+    messenger.answerPlain(agent, from, { type: 'reject', overwatch: self().overwatch, agentNonce, reason });
+  }
+
+  /** Executes the commands in sequence, then sends `accept`. */
+  function execute([command, ...others]: readonly Command[], message: MessageOf<'enroll'>, from: Sender, verified: VerifiedEnrollment) {
+    const { agent } = message;
+    if (command === undefined) return accept(agent, from, verified);
+    // Uses its own lane, so that claims received meanwhile do not replace it.
+    commands.submit(`\0enrollment of ${agent}`, { command, actor: { kind: 'agent', name: agent, address: from.address } }, (outcome) => {
+      if (!isRejection(outcome)) return execute(others, message, from, verified);
+      const reason = rejectionOf(outcome);
+      if (reason !== undefined) reject(message, from, reason);
+    });
+  }
+
+  function accept(agent: string, from: Sender, { mark, accept: bytes }: VerifiedEnrollment): void {
+    const session = sessions.get(agent);
+    // The agent was revoked after its enrollment was verified: the latest decision applies.
+    if (session === undefined) return;
+    recordEnrollment(session, mark);
+    counts.accepted += 1;
+    messenger.answer(agent, from, 'accept', bytes);
+  }
+
+  return {
+    counts,
+    testAddress(agent, session) {
+      if (isReachable(sessions.addressOf(agent) ?? '')) return void addressTests.delete(session);
+      const now = clock.now();
+      const { attempts, dueAt } = addressTests.get(session) ?? { attempts: 0, dueAt: 0 };
+      if (now < dueAt || messenger.addressOf(agent) === undefined || !takeTest()) return;
+      const delayMs = backoffMs(agentLimits.addressTestRetry, attempts);
+      addressTests.set(session, { attempts: attempts + 1, until: now + agentLimits.addressTestMs, dueAt: now + delayMs });
+      messenger.sendToMember(agent, { type: 'reject', overwatch: self().overwatch, agentNonce: noNonce, reason: 'agent-unknown' });
+    },
+    receiveHello(message, from) {
+      if (!takeHello()) return void (counts.skipped += 1);
+      const session = sessions.get(message.agent);
+      const isTested = session !== undefined && clock.now() < (addressTests.get(session)?.until ?? 0);
+      const member = from.stream === undefined || isTested ? messenger.addressOf(message.agent) : undefined;
+      const challenge = createChallenge(identityAt(member ?? from.address), message, clock.systemNow());
+      if (member === undefined) messenger.answerPlain(message.agent, from, challenge);
+      else messenger.sendToMember(message.agent, challenge);
+    },
+    receiveEnroll(decoded, from) {
+      if (!takeEnrollment()) return void (counts.skipped += 1);
+      const { message } = decoded;
+      const address = challengedAddress(message, from);
+      const result = verifyEnrollment(identityAt(address), decoded, sessions.trustOf(message.agent, address), clock.systemNow());
+      if ('rejected' in result) return reject(message, from, result.rejected);
+      if (result.as === 'first-use' && !takeNewAgent()) return void (counts.skipped += 1);
+      if (!budget.allows(message.agent, 'change')) return reject(message, from, 'over-budget');
+      execute(
+        commandsFor(result, message, recordedAddress(result, message, address), sessions.get(message.agent)?.fingerprint),
+        message,
+        from,
+        result,
+      );
+    },
+  };
+}
+
+function commandsFor(
+  { as, certificate: { fingerprint, der }, services }: VerifiedEnrollment,
+  { agent, region }: MessageOf<'enroll'>,
+  address: string,
+  pinned: string | undefined,
+): readonly Command[] {
+  const certificate = Buffer.from(der).toString('base64');
+  const pin: Command = { kind: 'pinAgent', agent, fingerprint, certificate, region, services, address, legacy: false };
+  if (as !== 'rotated' || pinned === undefined) return [pin];
+  return [{ kind: 'rotateAgent', agent, fingerprint, previous: pinned, certificate }, pin];
+}
+
+const agentRejections: Partial<Record<RejectionReason, AgentRejectionReason>> = {
+  'agent-name-taken': 'fingerprint-mismatch',
+  'agent-revoked': 'revoked',
+  'certificate-superseded': 'superseded-certificate',
+  'no-service-proven': 'unknown-service',
+  'too-many-agents': 'too-many-agents',
+};
+
+/** Undefined: the command could not be executed now, for a reason other than the agent. */
+export function rejectionOf({ rejected }: Rejection): AgentRejectionReason | undefined {
+  return agentRejections[rejected];
+}

@@ -1,0 +1,125 @@
+/**
+ * Keeps a session in memory for each pinned agent: the shared key, and the highest sequence received. Both are derived from
+ * the log when the first message of an agent arrives, and again when another certificate is pinned. The sequence here is
+ * ahead of the projection by the events that are not yet recorded.
+ */
+import { type KeyObject, X509Certificate } from 'node:crypto';
+import { hostOf } from '../../base/values/host-port.ts';
+import { highestMark, type Mark } from '../../cluster/identity/agent-messages.ts';
+import { isP256 } from '../../cluster/identity/certificate.ts';
+import type { KnownAgent, Trust } from '../../cluster/identity/handshake.ts';
+import { deriveSharedKey } from '../../cluster/identity/proofs.ts';
+import { isReplaceable } from '../../commands/agents/server-owner.ts';
+import { agentStatusOf } from '../../projections/agents/agent-status.ts';
+import { type Pin, trusted } from '../../projections/agents/trust.ts';
+import type { State } from '../../projections/state.ts';
+
+export interface Session {
+  readonly fingerprint: string;
+  /** Authenticates all messages between the agent and this node. */
+  readonly key: Uint8Array;
+  mark: Mark | undefined;
+  /** Mark of the last accepted `enroll` message since the node started. */
+  enrollmentMark: Mark | undefined;
+  /** The configuration for which the agent last proved its tokens; initially the one active at its first message. */
+  tokensCheckedFor: State['configuration'];
+}
+
+export interface Sessions {
+  /** Returns the session of an agent with a valid pin and a certificate. */
+  get(agent: string): Session | undefined;
+  /** The recorded address of a trusted agent. */
+  addressOf(agent: string): string | undefined;
+  /** Returns the trust state of this name; `address`: of the agent that uses it now. */
+  trustOf(agent: string, address: string): Trust;
+}
+
+export function createSessions(state: State, own: { readonly fingerprint: string; readonly privateKey: KeyObject }): Sessions {
+  const sessions = new Map<string, Session>();
+
+  function get(agent: string): Session | undefined {
+    const pin = trusted(state.trust, agent);
+    if (pin === undefined || pin.fingerprint === null || pin.certificate === null) {
+      sessions.delete(agent);
+      return undefined;
+    }
+    const known = sessions.get(agent);
+    if (known?.fingerprint === pin.fingerprint) return known;
+    const { fingerprint } = pin;
+    const publicKey = publicKeyIn(pin.certificate);
+    if (publicKey === undefined) return undefined;
+    const key = deriveSharedKey(own.privateKey, publicKey, [fingerprint, own.fingerprint]);
+    const session = { fingerprint, key, mark: markOf(pin), enrollmentMark: undefined, tokensCheckedFor: state.configuration };
+    sessions.set(agent, session);
+    return session;
+  }
+
+  /**
+   *     pin of the name     result
+   *     none                undefined
+   *     revoked             undefined: the certificate stays revoked, a new one with a valid token is accepted
+   *     valid               the agent
+   */
+  function knownAgent(agent: string, address: string): KnownAgent | undefined {
+    const pin = trusted(state.trust, agent);
+    if (pin === undefined) return undefined;
+    const session = pin.fingerprint === null ? undefined : get(agent);
+    return {
+      fingerprint: pin.fingerprint,
+      mark: enrollmentMarkOf(session, session?.mark ?? markOf(pin)),
+      isStale: isReplaceable(state, pin, address),
+      isElsewhere: agentStatusOf(state, pin) === 'healthy' && hostOf(pin.address) !== hostOf(address),
+    };
+  }
+
+  return {
+    get,
+    addressOf: (agent) => trusted(state.trust, agent)?.address,
+    trustOf: (agent, address) => ({
+      agent: knownAgent(agent, address),
+      isSuperseded: (fingerprint) => state.trust.get(agent)?.past.includes(fingerprint) ?? false,
+      isRevoked: (fingerprint) => isRevoked(state.trust.get(agent), fingerprint),
+    }),
+  };
+}
+
+/** A certificate contains the name of its agent, so only the pin of that name can match. */
+function isRevoked(pin: Pin | undefined, fingerprint: string): boolean {
+  return pin !== undefined && pin.revokedAt !== null && pin.fingerprint === fingerprint;
+}
+
+/**
+ * The mark that an `enroll` message must exceed. The nonce of this node proves that it is new. It may arrive later than heartbeats
+ * that were sent after it, so within a boot it is compared with the previous `enroll` message only.
+ */
+function enrollmentMarkOf(session: Session | undefined, mark: Mark | undefined): Mark | undefined {
+  if (mark === undefined) return undefined;
+  const previous = session?.enrollmentMark;
+  return { boot: mark.boot, sequence: previous?.boot === mark.boot ? previous.sequence : -1 };
+}
+
+/** Certificates are validated before they are pinned. A damaged one, or one on another curve, has no key. */
+function publicKeyIn(certificate: string): KeyObject | undefined {
+  try {
+    const { publicKey } = new X509Certificate(Buffer.from(certificate, 'base64'));
+    return isP256(publicKey) ? publicKey : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Undefined for an agent without received messages. */
+function markOf({ boot, sequence }: Pin): Mark | undefined {
+  return boot === 0 && sequence === 0 ? undefined : { boot, sequence };
+}
+
+/** Records that this `enroll` message was accepted. */
+export function recordEnrollment(session: Session, mark: Mark): void {
+  recordMessage(session, mark);
+  session.enrollmentMark = highestMark(session.enrollmentMark, mark);
+}
+
+/** Records that this message was accepted. */
+export function recordMessage(session: Session, { boot, sequence }: Mark): void {
+  session.mark = highestMark(session.mark, { boot, sequence });
+}

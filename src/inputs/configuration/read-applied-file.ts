@@ -1,0 +1,103 @@
+/**
+ * Reads the sections of a configuration that `opengslb apply` shares: `regions`, `domains` and `dns.zones`. Other settings are only
+ * named, so their variables and files need not exist on this host. The node validates the sections against what it has already.
+ */
+
+import type { AppliedFile } from '../../commands/command.ts';
+import { appliedFileProblems } from '../../commands/configuration/applied-file-problems.ts';
+import { configuration as schema } from '../../events/settings/configuration.ts';
+import { dns } from '../../events/settings/dns.ts';
+import { recordSetName } from '../../projections/configuration/record-sets.ts';
+import { endpointText } from '../../projections/servers/endpoint.ts';
+import type { Environment } from './environment.ts';
+import { withServiceNames } from './missing-service.ts';
+import { withoutMeaninglessSettings } from './original-settings.ts';
+import { formatLocation, formatProblem, type Path, type Problem, problemList, type Report } from './problem.ts';
+import { invalidConditions, located, rejectDigests } from './read.ts';
+import { readSources } from './read-sources.ts';
+import { parseTree } from './schema-problems.ts';
+import { isEmpty, locationAt, type MapTree } from './tree.ts';
+import { typedValue } from './typed-values.ts';
+
+export interface ReadAppliedFile {
+  readonly file: AppliedFile;
+  /** The other settings that the file contains. */
+  readonly notApplied: readonly string[];
+  readonly warnings: readonly string[];
+  /** The file and line of the subject with which a message begins, such as `domain www.example.com`. */
+  locate(message: string): string | undefined;
+}
+
+/** Throws a `ConfigurationError` with all problems. */
+export function readAppliedFile(path: string, environment: Environment): ReadAppliedFile {
+  const problems = problemList('file');
+  const warnings = new Set<string>();
+  const report: Report = (problem) => isOfOthers(problem) || problems.report(problem);
+  const warn: Report = (problem) => isOfOthers(problem) || warnings.add(formatProblem(problem));
+  const { tree: whole } = readSources({ path, environment, report, warn });
+  if (whole === undefined) return problems.fail();
+  const { tree, notApplied } = sharedPart(withoutMeaninglessSettings(whole, warn));
+  const written = typedValue(tree, schema, { environment, folder: '.', report, warn });
+  const parsed = parseTree(schema, tree, written);
+  if ('problems' in parsed) {
+    const reported = problems.locations();
+    for (const problem of parsed.problems) if (!reported.has(formatLocation(problem))) problems.report(withServiceNames(problem, written));
+    return problems.fail();
+  }
+  const file: AppliedFile = {
+    regions: 'regions' in written ? parsed.value.regions : undefined,
+    domains: 'domains' in written ? parsed.value.domains : undefined,
+    zones: parsed.value.dns.zones,
+  };
+  if (file.regions === undefined && file.domains === undefined && file.zones?.length === 0) {
+    report({ ...tree.location, path: '', message: 'contains nothing to apply', remedy: 'add regions, domains or dns.zones' });
+  }
+  rejectDigests(tree, written, report);
+  for (const problem of [...appliedFileProblems(file), ...invalidConditions(parsed.value)]) report(located(problem, tree));
+  problems.failIfAny();
+  const locate = (message: string) => {
+    const found = pathsOf(file).get(/^(.+?)[:,] /.exec(message)?.[1] ?? '');
+    return found && formatLocation(locationAt(tree, found));
+  };
+  return { file, notApplied, warnings: [...warnings], locate };
+}
+
+/** Unknown keys are kept, so that the schema reports them. */
+function isOther([section = '', inner = '']: readonly string[]): boolean {
+  if (section === 'dns') return inner !== 'zones' && Object.hasOwn(dns.shape, inner);
+  return section !== 'regions' && section !== 'domains' && Object.hasOwn(schema.shape, section);
+}
+
+const isOfOthers = ({ path }: Problem) => isOther(path.split(/[.[]/));
+
+function sharedPart(whole: MapTree): { readonly tree: MapTree; readonly notApplied: readonly string[] } {
+  const notApplied: string[] = [];
+  const part = (tree: MapTree, above: readonly string[]): MapTree => {
+    const entries = new Map(tree.entries);
+    for (const [key, entry] of tree.entries) {
+      const path = [...above, key];
+      if (isOther(path)) {
+        entries.delete(key);
+        if (!isEmpty(entry.value)) notApplied.push(path.join('.'));
+      } else if (key === 'dns' && entry.value.kind === 'map') entries.set(key, { ...entry, value: part(entry.value, path) });
+    }
+    return { ...tree, entries };
+  };
+  return { tree: part(whole, []), notApplied };
+}
+
+function pathsOf({ regions = [], domains = [], zones = [] }: AppliedFile): ReadonlyMap<string, Path> {
+  const paths = new Map<string, Path>();
+  for (const [index, { name }] of domains.entries()) paths.set(`domain ${name}`, ['domains', index]);
+  for (const [index, { name, servers }] of regions.entries()) {
+    paths.set(`region ${name}`, ['regions', index]);
+    for (const [number, { service, address, dns_name: dnsName = '', port }] of servers.entries())
+      paths.set(`server ${service} ${endpointText(address ?? dnsName, port)}`, ['regions', index, 'servers', number]);
+  }
+  for (const [index, { name, records }] of zones.entries()) {
+    paths.set(`zone ${name}`, ['dns', 'zones', index]);
+    for (const [number, record] of records.entries())
+      paths.set(`record ${recordSetName(record, name)}`, ['dns', 'zones', index, 'records', number]);
+  }
+  return paths;
+}

@@ -1,0 +1,223 @@
+/**
+ * Applies a changed configuration without a restart. A worker thread reads and validates the file, because that takes seconds for a
+ * hundred thousand names; then the difference is applied by the same command as at start. An invalid file, or one that would leave a
+ * name without a healthy server, changes nothing.
+ */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { deserialize } from 'node:v8';
+import { Worker } from 'node:worker_threads';
+import { isRejection, type Sender } from '../../commands/command.ts';
+import { hiddenText } from '../../commands/configuration/wildcard-guard.ts';
+import { hiddenNames } from '../../commands/settings/hidden-names.ts';
+import type { Engine } from '../../engine/engine.ts';
+import { keepEncoding } from '../../events/encoded-value.ts';
+import type { Event } from '../../events/event.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import type { Domain } from '../../events/settings/domains.ts';
+import type { Region } from '../../events/settings/regions.ts';
+import type { Logger } from '../../platform/logger.ts';
+import { truncateText } from '../../platform/truncate-text.ts';
+import { workerUrl } from '../../platform/worker-url.ts';
+import { editsIn } from '../../projections/configuration/runtime-changes.ts';
+import type { State } from '../../projections/state.ts';
+import { logVariables } from './restart-required.ts';
+import type { RedactedConfiguration } from './secrets.ts';
+
+/** What a reload does not change. */
+export interface KeptValues {
+  /** Changed settings that require a restart. */
+  readonly needRestart: readonly string[];
+  /** Environment variables in the configuration: a running process cannot see new values. */
+  readonly variables: readonly string[];
+}
+
+/** `position`: of the last event that the reload appended; null if nothing changed. `replaced`: changes at run time, with the reasons. */
+export type ReloadOutcome =
+  | ({ readonly applied: true; readonly position: number | null; readonly replaced: readonly string[] } & KeptValues)
+  | { readonly applied: false; readonly error: string; readonly remedy: string };
+
+/** Replaced by a reload; read by the health checks. */
+export interface ActiveSecrets {
+  current: RedactedConfiguration['secrets'];
+}
+
+/** Applies the current file. `force` skips the check for names without a healthy server. */
+export type Reload = (request: Sender & { readonly force: boolean }) => Promise<ReloadOutcome>;
+
+export interface ReloadOptions {
+  readonly path: string;
+  readonly engine: Engine;
+  readonly redactionKey: Uint8Array;
+  readonly logger: Logger;
+  /** The configuration at start: settings in `restartRequired` keep these values until the next start. */
+  readonly started: Configuration;
+  /** Plaintext of the digests in the active configuration. */
+  readonly secrets: ActiveSecrets;
+  /** Called with a valid configuration before it is applied. Default: nothing. */
+  readonly beforeApplying?: (configuration: Configuration) => Promise<void>;
+  /** Called after each attempt. */
+  readonly onOutcome?: (outcome: ReloadOutcome) => void;
+}
+
+export function createReload(options: ReloadOptions): Reload {
+  const { path, engine, redactionKey, logger, started, secrets } = options;
+
+  const attempt: Reload = async ({ force, ...sender }) => {
+    const prepared = await prepareConfiguration({ path, redactionKey, started });
+    if ('error' in prepared) return rejected(prepared.error, prepared.remedy);
+    const { configuration, digest, warnings, needRestart, variables } = prepared;
+    for (const warning of warnings) logger.warn(warning);
+    await options.beforeApplying?.(configuration);
+    const before = secrets.current;
+    // Keep both until the command is decided, because applied events look up secrets immediately.
+    secrets.current = new Map([...before, ...prepared.secrets]);
+    const command = { kind: 'applyConfiguration', configuration, checkedDigest: digest, force } as const;
+    const previous = engine.state.configuration;
+    const outcome = await engine.execute({ ...sender, command });
+    // A repeated command changes nothing, so another configuration may be active.
+    secrets.current = isRejection(outcome) || outcome.repeated ? before : prepared.secrets;
+    if (isRejection(outcome)) return rejected(outcome.error, outcome.remedy);
+    warnOfHiddenNames(logger, previous, engine.state);
+    const replaced = replacedIn(outcome.events);
+    return { applied: true, position: outcome.events.at(-1)?.position ?? null, replaced, needRestart, variables };
+  };
+
+  const reload: Reload = async (request) => {
+    const outcome = await attempt(request);
+    options.onOutcome?.(outcome);
+    if (outcome.applied) {
+      logger.info({ position: outcome.position, needRestart: outcome.needRestart }, 'configuration reloaded');
+      logVariables(logger, outcome.variables);
+      logReplaced(logger, outcome.replaced);
+    } else logger.error({ reason: outcome.error, remedy: outcome.remedy }, 'configuration reload rejected');
+    return outcome;
+  };
+
+  /** Reloads are sequential. Each reads the file when it starts, so equal waiting requests are merged. */
+  const waiting = new Map<string, Promise<ReloadOutcome>>();
+  let last: Promise<unknown> = Promise.resolve();
+  return (request) => {
+    const key = JSON.stringify(request);
+    const turn =
+      waiting.get(key) ??
+      last.then(() => {
+        waiting.delete(key);
+        return reload(request);
+      });
+    waiting.set(key, turn);
+    last = turn.catch(() => {});
+    return turn;
+  };
+}
+
+/** The changes at run time that a new configuration file replaced or suspended. */
+export function replacedIn(events: readonly Event[]): readonly string[] {
+  return events.flatMap(editsIn).flatMap((edit) => {
+    if (edit.action === 'changed' || edit.reason === null) return [];
+    return [`${edit.section} ${edit.name}${edit.action === 'suspended' ? ' is suspended' : ''}: ${edit.reason}`];
+  });
+}
+
+export function logReplaced(logger: Pick<Logger, 'warn'>, replaced: readonly string[]): void {
+  if (replaced.length > 0)
+    logger.warn({ count: replaced.length, changes: replaced.slice(0, 10) }, 'configuration file replaced changes at run time');
+}
+
+function warnOfHiddenNames(
+  logger: Pick<Logger, 'warn'>,
+  previous: State['configuration'],
+  { configuration: active, registry }: State,
+): void {
+  if (previous === undefined || active === undefined || previous === active) return;
+  const hidden = hiddenNames(previous.configuration, active.configuration, (domain) => registry.has(domain));
+  if (hidden.length === 0) return;
+  const remedy = 'if clients need these names, give them addresses, such as with aliases of the wildcard';
+  logger.warn({ count: hidden.length, reasons: hidden.slice(0, 10).map(hiddenText), remedy }, 'new names hide a wildcard');
+}
+
+function rejected(error: string, remedy: string): ReloadOutcome & { readonly applied: false } {
+  return { applied: false, error, remedy };
+}
+
+export interface PreparationRequest {
+  readonly path: string;
+  readonly redactionKey: Uint8Array;
+  /** The configuration at start. */
+  readonly started: Configuration;
+}
+
+export interface PreparationProblem {
+  readonly error: string;
+  readonly remedy: string;
+}
+
+interface Findings extends Pick<RedactedConfiguration, 'digest' | 'secrets'>, KeptValues {
+  readonly warnings: readonly string[];
+}
+
+/** The message of the worker thread. */
+export interface PackedConfiguration extends Findings {
+  /** Without domains, and its regions without servers. */
+  readonly settings: Configuration;
+  /** Each a `ConfigurationPiece`, serialized. */
+  readonly pieces: readonly Uint8Array[];
+  /** The complete configuration as encoded for the log. */
+  readonly bytes: Uint8Array;
+}
+
+export type ConfigurationPiece =
+  | { readonly domains: readonly Domain[] }
+  /** `region`: its index. */
+  | { readonly region: number; readonly servers: Region['servers'] };
+
+/** A valid configuration with digests instead of secrets. */
+export interface PreparedConfiguration extends Findings {
+  readonly configuration: Configuration;
+}
+
+/** The result arrives in pieces that each take a few milliseconds to unpack, so that the event loop is not blocked. */
+async function prepareConfiguration(request: PreparationRequest): Promise<PreparedConfiguration | PreparationProblem> {
+  const packed = await readInThread(request);
+  if ('error' in packed) return packed;
+  const { pieces: _pieces, settings: _settings, bytes, ...findings } = packed;
+  const configuration = await unpack(packed);
+  keepEncoding({ bytes, value: configuration });
+  return { ...findings, configuration };
+}
+
+async function readInThread(workerData: PreparationRequest): Promise<PackedConfiguration | PreparationProblem> {
+  const worker = new Worker(workerUrl(import.meta.url, 'configuration-thread'), { name: 'configuration', workerData });
+  try {
+    return await new Promise((resolve, reject) => {
+      worker.once('message', resolve);
+      worker.once('error', reject);
+      worker.once('exit', (code) => reject(new Error(`worker thread exited with code ${code}`)));
+    });
+  } catch (error) {
+    return threadProblem(error as Error);
+  } finally {
+    await worker.terminate();
+  }
+}
+
+/** Any error but a lack of memory is an internal one. Its stack is all that helps to find the cause: errors from a thread can lack a message. */
+export function threadProblem(error: Error & { readonly code?: string }): PreparationProblem {
+  if (error.code === 'ERR_WORKER_OUT_OF_MEMORY')
+    return { error: `cannot read the configuration: ${error.message}`, remedy: 'free memory and reload again' };
+  return {
+    error: `internal error while reading the configuration: ${truncateText(error.stack ?? error.message, 1_000)}`,
+    remedy: 'undo the latest change of the file, and report this error',
+  };
+}
+
+async function unpack({ settings, pieces }: PackedConfiguration): Promise<Configuration> {
+  const domains: Domain[] = [];
+  const regions = settings.regions.map((region) => ({ ...region, servers: [] as Region['servers'][number][] }));
+  for (const bytes of pieces) {
+    const piece = deserialize(bytes) as ConfigurationPiece;
+    if ('domains' in piece) domains.push(...piece.domains);
+    else regions[piece.region]?.servers.push(...piece.servers);
+    await nextTurn();
+  }
+  return { ...settings, domains, regions };
+}

@@ -1,0 +1,252 @@
+/**
+ * Secrets in a configuration: finds them, and replaces each by its digest under a key that only this node has, so that the configuration
+ * can be stored and shown. Equal secrets have equal digests, so changes are visible, but without the key a guess cannot be tested.
+ */
+
+import { createHmac } from 'node:crypto';
+import { keywordsToUrl } from '../../base/values/postgres-keywords.ts';
+import { proxyWords } from '../../base/values/proxy-url.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import type { MonitorSettings } from '../../events/settings/monitor.ts';
+import { pushUrl } from '../../events/settings/push-monitor.ts';
+import { checkSections, pathsInCheck, secretPaths, urlPaths } from '../../events/settings/secret-paths.ts';
+import { configurationDigest } from '../../projections/configuration/configuration.ts';
+import { getOrCreate } from '../../projections/servers/endpoint.ts';
+import type { Path } from './problem.ts';
+
+export interface RedactedConfiguration {
+  readonly configuration: Configuration;
+  /** Digest of the redacted configuration; safe to publish. */
+  readonly digest: string;
+  /** Map from digest to plaintext, for the running node. Never leaves the process. */
+  readonly secrets: ReadonlyMap<string, string>;
+}
+
+export function redactSecrets(configuration: Configuration, key: Uint8Array): RedactedConfiguration {
+  const { redacted, secrets } = redact(configuration, keyedDigest(key));
+  return { configuration: redacted, digest: configurationDigest(redacted), secrets };
+}
+
+/** The same for a simulation, which has no key of its own: the digests depend on the number of each secret, not on its text. */
+export function numberSecrets(configuration: Configuration): RedactedConfiguration {
+  const numbers = new Map<string, number>();
+  const { redacted, secrets } = redact(configuration, (plaintext) => {
+    const number = getOrCreate(numbers, plaintext, () => numbers.size + 1);
+    return number.toString(16).padStart(64, '0');
+  });
+  return { configuration: redacted, digest: configurationDigest(redacted), secrets };
+}
+
+/** The same for monitors from a database. */
+export function redactMonitors(monitors: readonly MonitorSettings[], key: Uint8Array) {
+  const { redacted, secrets } = redact({ monitor: { monitors } }, keyedDigest(key));
+  return { monitors: redacted.monitor.monitors, secrets };
+}
+
+/** The same for some sections of a configuration. Without a key, all secrets have one digest. */
+export function redactSections<C extends object>(sections: C, key: Uint8Array | undefined): C {
+  return redact(sections, key === undefined ? () => '0'.repeat(64) : keyedDigest(key)).redacted;
+}
+
+const keyedDigest = (key: Uint8Array) => (plaintext: string) => createHmac('sha256', key).update(plaintext).digest('hex');
+
+/** `digestOf`: 64 hexadecimal digits. */
+function redact<C extends object>(
+  configuration: C,
+  digestOf: (plaintext: string) => string,
+): { readonly redacted: C; readonly secrets: ReadonlyMap<string, string> } {
+  const redacted = { ...configuration };
+  /**
+   * Objects that belong to this configuration only. All others are shared, because they may be large, and are never
+   * modified.
+   */
+  const own = new Set<object>([redacted]);
+  const secrets = new Map<string, string>();
+  const replacement = (plaintext: string) => {
+    const digestText = `hmac-sha256:${digestOf(plaintext)}`;
+    secrets.set(digestText, plaintext);
+    return digestText;
+  };
+  for (const path of secretLocations(configuration)) replaceAt(redacted, path, own, replacement);
+  for (const path of checkPathLocations(configuration)) {
+    if (hasPathSecret(textAt(configuration, path))) replaceAt(redacted, path, own, (text) => replacePathSecrets(text, replacement));
+  }
+  for (const path of urlLocations(configuration)) {
+    if (hasUrlSecret(textAt(configuration, path))) replaceAt(redacted, path, own, (text) => replaceUrlSecrets(text, replacement));
+  }
+  return { redacted, secrets };
+}
+
+/** The text with the secrets behind its digests. */
+export function restoreSecrets(text: string, secrets: Pick<RedactedConfiguration['secrets'], 'get'>): string {
+  return text.replace(/hmac-sha256:[0-9a-f]{64}/g, (digest) => secrets.get(digest) ?? digest);
+}
+
+/** A copy of a configuration, or of some of its sections, with the secrets at `secretPaths` instead of their digests. */
+export function withSecrets<C extends Partial<Configuration>>(redacted: C, secrets: Pick<RedactedConfiguration['secrets'], 'get'>): C {
+  const restored = { ...redacted };
+  const own = new Set<object>([restored]);
+  for (const path of secretLocations(redacted)) replaceAt(restored, path, own, (text) => restoreSecrets(text, secrets));
+  return restored;
+}
+
+function valueAt(root: unknown, path: Path): unknown {
+  return path.reduce<unknown>((value, step) => Reflect.get(value as object, step), root);
+}
+
+const textAt = (root: object, path: Path): string => String(valueAt(root, path));
+
+function replaceAt(root: object, path: Path, own: Set<object>, replace: (text: string) => string): void {
+  let owner = root;
+  for (const step of path.slice(0, -1)) {
+    const inner = Reflect.get(owner, step) as object;
+    const copy = own.has(inner) ? inner : Array.isArray(inner) ? [...inner] : { ...inner };
+    own.add(copy);
+    Reflect.set(owner, step, copy);
+    owner = copy;
+  }
+  const last = path.at(-1) as string | number;
+  Reflect.set(owner, last, replace(Reflect.get(owner, last) as string));
+}
+
+/*
+ * Locations: the `secretPaths` of the catalogue with their `*` filled in. For storage and display, every health check header counts as a
+ * secret. For the check of file permissions only headers with a sensitive name count, because a `User-Agent` in a world-readable file
+ * does no harm.
+ */
+
+/** Returns every path at which this configuration has a secret. */
+export function secretLocations(configuration: unknown): readonly Path[] {
+  return secretPaths.flatMap((pattern) => fill(pattern, configuration, []));
+}
+
+/** Returns every path at which this configuration has the path of a health check. */
+export function checkPathLocations(configuration: unknown): readonly Path[] {
+  // The servers are searched once, not for each of the paths.
+  return checkSections
+    .flatMap((pattern) => fill(pattern, configuration, [], 'object'))
+    .flatMap((check) => pathsInCheck.flatMap((pattern) => fill(pattern, valueAt(configuration, check), check)));
+}
+
+/** Returns every path at which this configuration has a URL that may contain a secret. */
+export function urlLocations(configuration: unknown): readonly Path[] {
+  return urlPaths.flatMap((pattern) => fill(pattern, configuration, []));
+}
+
+function fill(pattern: readonly string[], value: unknown, path: Path, type: 'string' | 'object' = 'string'): readonly Path[] {
+  const [step, ...rest] = pattern;
+  if (step === undefined) return typeof value === type || typeof value === 'number' ? [path] : [];
+  if (typeof value !== 'object' || value === null) return [];
+  const keys = step === '*' ? Object.keys(value) : Object.hasOwn(value, step) ? [step] : [];
+  return keys.flatMap((key) => {
+    const inner = Reflect.get(value, key);
+    // Most servers do not configure a health check of their own, so no path is created for them.
+    const [next] = rest;
+    if (next !== undefined && next !== '*' && !Object.hasOwn(Object(inner), next)) return [];
+    return fill(rest, inner, [...path, Array.isArray(value) ? Number(key) : key], type);
+  });
+}
+
+const checkPaths = checkSections.flatMap((check) => pathsInCheck.map((path) => [...check, ...path]));
+
+/** Whether a value at this path may contain a secret, including one that was written a level too high or too low. */
+export function mayHoldSecret(path: Path): boolean {
+  if (String(path[0]).startsWith('x-')) return true;
+  return [...secretPaths, ...checkPaths, ...urlPaths].some((pattern) =>
+    pattern.every((step, index) => index >= path.length || step === '*' || step === path[index]),
+  );
+}
+
+const secretHeader = /auth|cookie|token|secret|passw|credential|api[-_]?key|session|signature/i;
+
+/** Whether a secret at this path must not be in a world-readable file. */
+export function mustBePrivate(path: Path): boolean {
+  return path.at(-2) !== 'headers' || secretHeader.test(String(path.at(-1)));
+}
+
+/*
+ * Secrets in the path of a health check, such as `/health?token=...` or `/status/6f1c09...`. Each part of a path counts as a secret unless
+ * it is clearly harmless. After a wrong guess, a digest is shown instead of a harmless part.
+ *
+ *     part                   is not a secret if it contains                                  example
+ *     between two slashes    at most two words of up to 13 letters, or numbers of 3 digits   healthz, server-status, v1
+ *     a parameter's value    up to five letters or three digits                              true, 1
+ *     a parameter alone      as between two slashes                                          verbose
+ */
+
+const word = '(?:(?:[A-Z]?[a-z]){1,13}|v?\\d{1,3})';
+const plainPart = new RegExp(`^[-._~]*(?:${word}(?:[-._~]${word})?)?$`);
+const plainValue = /^(?:[a-z]{0,5}|\d{1,3})$/;
+
+/** The path with each secret replaced. */
+export function replacePathSecrets(path: string, replace: (secret: string) => string): string {
+  const [route = '', ...query] = path.split('?');
+  const parts = route.split('/').map((part) => (plainPart.test(part) ? part : replace(part)));
+  if (query.length === 0) return parts.join('/');
+  const parameters = query
+    .join('?')
+    .split('&')
+    .map((parameter) => {
+      const [name = '', ...value] = parameter.split('=');
+      if (value.length === 0) return plainPart.test(name) ? name : replace(name);
+      const text = value.join('=');
+      return `${name}=${plainValue.test(text) ? text : replace(text)}`;
+    });
+  return `${parts.join('/')}?${parameters.join('&')}`;
+}
+
+export function hasPathSecret(path: string): boolean {
+  return replacePathSecrets(path, () => '') !== path;
+}
+
+/*
+ * Secrets in URLs:
+ *
+ *     scheme             user        password   path and query
+ *     http, https, ws    secret      secret     as the path of a health check
+ *     postgres           no secret   secret     no secret, except for parameters such as `password`
+ *     any other          secret      secret     no secret: it names a service or a DNS name
+ *
+ * Many APIs expect a token as the user, with no password or a fixed one. The login ends at its last @.
+ */
+
+const urlForm = /^([a-z][a-z0-9]*):\/\/(?:([^/?#]*)@)?([^/?#]*)(.*)$/is;
+/** A # or ? does not end the login here. A / in it is invalid, but is still part of a password, unless a parameter follows it. */
+const postgresForm = /^(postgres(?:ql)?):\/\/(?:([^/]*(?:\/(?:(?!\?[\w%]+=).)*)?)@)?([^/?]*)(.*)$/is;
+
+const urlParts = (url: string) => postgresForm.exec(url) ?? urlForm.exec(url) ?? [];
+
+/** The URL with each secret replaced. */
+function replaceUrlSecrets(url: string, replace: (secret: string) => string): string {
+  const [, scheme = '', login, host = '', path = ''] = urlParts(url);
+  if (proxyWords.includes(url) || url === pushUrl) return url;
+  if (scheme === '') return replace(url);
+  const shownLogin = login === undefined ? '' : `${replaceLoginSecrets(scheme, login, replace)}@`;
+  if (/^postgres/i.test(scheme)) return `${scheme}://${shownLogin}${host}${replacePostgresParameters(path, replace)}`;
+  const isPathSecret = /^(?:https?|wss?)$/i.test(scheme);
+  return `${scheme}://${shownLogin}${host}${isPathSecret ? replacePathSecrets(path, replace) : path}`;
+}
+
+/** A name with a percent sign may be any name. */
+function replacePostgresParameters(path: string, replace: (secret: string) => string): string {
+  const secret = /([?&][^?&=/@]*(?:password|secret|_key|%)[^?&=/@]*=)([^&]+)/gi;
+  return path.replace(secret, (_, name: string, value: string) => name + replace(value));
+}
+
+function replaceLoginSecrets(scheme: string, login: string, replace: (secret: string) => string): string {
+  const [name = '', ...password] = login.split(':');
+  const user = name === '' || /^postgres/i.test(scheme) ? name : replace(name);
+  return password.length === 0 ? user : `${user}:${replace(password.join(':'))}`;
+}
+
+function hasUrlSecret(url: string): boolean {
+  return replaceUrlSecrets(url, () => '') !== url;
+}
+
+/** Whether the URL must not be in a world-readable file: its login has a secret, or it is that of a webhook, which often contains a token. */
+export function isPrivateUrl(path: Path, url: string): boolean {
+  const asUrl = keywordsToUrl(url.trim());
+  if (postgresForm.test(asUrl)) return hasUrlSecret(asUrl);
+  const [, scheme = '', login = ''] = urlParts(url.trim());
+  return replaceLoginSecrets(scheme, login, () => '') !== login || (path[0] === 'webhooks' && hasUrlSecret(url));
+}

@@ -1,0 +1,118 @@
+/**
+ * The part of a configuration that an overwatch receives when it joins: all that decides answers, because shared changes fit only the same
+ * file. Settings of the inviter's host or site stay behind, and each that was written is named in a note.
+ */
+import { domainSettings, regionSettings } from '../../events/configuration/runtime-changes.ts';
+import { type Configuration, configuration as configurationSchema } from '../../events/settings/configuration.ts';
+import { isSame, withoutLocalKeys } from '../../projections/configuration/configuration.ts';
+import { getOrCreate } from '../../projections/servers/endpoint.ts';
+
+type Settings = Record<string, unknown>;
+
+export interface SharedSettings {
+  /** As in a file, without defaults. A secret is `${file:CREDENTIALS/NAME}`. */
+  readonly settings: Settings;
+  /** By NAME. */
+  readonly secrets: Record<string, string>;
+  readonly notes: string[];
+}
+
+/** What the joiner replaces by its own folder. It cannot occur otherwise, because `${` in a text is escaped. */
+export const credentialsReference = `\${file:CREDENTIALS/`;
+
+/** `join` writes its own. */
+const replaced: ReadonlySet<string> = new Set([
+  'dns.listen_address',
+  'api.enabled',
+  'api.address',
+  'api.tls',
+  'overwatch.identity.node_id',
+  'overwatch.data_dir',
+  'overwatch.peers',
+  'overwatch.peer_address',
+  'overwatch.nameserver_address',
+  'overwatch.dnssec.bootstrap',
+  'overwatch.dnssec.key_sync.listen_address',
+  'overwatch.dnssec.key_sync.peers',
+  'overwatch.gossip.bind_address',
+  'overwatch.gossip.advertise_address',
+]);
+
+/** They belong to a host or a site, or give access to more than peers share. */
+const ofHost: ReadonlySet<string> = new Set([
+  'agent',
+  'monitor',
+  'webhooks',
+  'postgres',
+  'etcd',
+  'tailscale',
+  'publishers',
+  'metrics',
+  'dns.dnstap',
+  'dns.workers',
+  'api.tokens',
+  'api.allowed_networks',
+  'api.trust_proxy_headers',
+  'overwatch.identity.region',
+  'overwatch.lease',
+  'overwatch.leader',
+  'overwatch.validation.vantage_points',
+]);
+
+const { regions: _required, ...domainDefaults } = domainSettings.parse({ regions: ['any'] });
+/** Of each element of a list, or of a section that is absent by default. */
+const innerDefaults: Readonly<Record<string, object>> = {
+  'domains.*': domainDefaults,
+  'regions.*': { ...regionSettings.parse({}), servers: [] },
+  'regions.*.servers.*': { port: 80, weight: 100 },
+  'dns.zones.*': { nameservers: [], records: [] },
+  'overwatch.gossip': { legacy_agents: 'refuse' },
+};
+
+/** `file`: with digests in place of secrets, which `plaintextOf` resolves. */
+export function sharedSettings(file: Configuration, plaintextOf: (digest: string) => string): SharedSettings {
+  const secrets: Record<string, string> = {};
+  const names = new Map<string, string>();
+  const omitted: string[] = [];
+  const files = new Set<string>();
+
+  function textOf(text: string, path: string): string {
+    if (path.endsWith('_path') && text !== 'builtin') files.add(`${text} (${path.split('.').at(-1)})`);
+    return text
+      .replaceAll('${', () => '$${')
+      .replace(/hmac-sha256:[0-9a-f]{64}/g, (digest) => {
+        const name = getOrCreate(names, digest, () =>
+          path === 'overwatch.gossip.encryption_key' ? 'gossip.key' : `secret-${names.size + 1}`,
+        );
+        secrets[name] = plaintextOf(digest);
+        return `${credentialsReference}${name}}`;
+      });
+  }
+
+  function copy(value: unknown, path: string, defaults: unknown = innerDefaults[path]): unknown {
+    if (typeof value === 'string') return textOf(value, path);
+    if (Array.isArray(value)) return value.map((element) => copy(element, `${path}.*`));
+    if (typeof value !== 'object' || value === null) return value;
+    const entries = Object.entries(value).flatMap(([key, inner]) => {
+      const innerPath = path === '' ? key : `${path}.${key}`;
+      const byDefault = Object.hasOwn(Object(defaults), key) ? Reflect.get(Object(defaults), key) : undefined;
+      const isDefault = inner === undefined || isSame(inner, byDefault);
+      const isOwnToken = innerPath === 'api.tokens' && file.api.tokens.every(({ name }) => name === 'admin');
+      if (ofHost.has(innerPath) && !isDefault && !isOwnToken) omitted.push(innerPath);
+      // The compatibility mode has other defaults.
+      if (ofHost.has(innerPath) || replaced.has(innerPath) || (isDefault && (inner === undefined || !file.compatibility))) return [];
+      const copied = copy(inner, innerPath, byDefault);
+      return byDefault !== undefined && !Array.isArray(copied) && JSON.stringify(copied) === '{}' ? [] : [[key, copied]];
+    });
+    return Object.fromEntries(entries);
+  }
+
+  const settings = copy(withoutLocalKeys(file), '', configurationSchema.parse({})) as Settings;
+  const notes = [
+    ...(omitted.length === 0
+      ? []
+      : [`these settings of the inviter were not copied; add those that this node needs: ${omitted.join(', ')}`]),
+    ...Array.from(files, (path) => `the configuration needs the file ${path}; copy it from the inviter`),
+  ];
+  return { settings, secrets, notes };
+}

@@ -1,0 +1,150 @@
+/**
+ * Reads one file that a user wrote, as UTF-8 or UTF-16, and its permissions. Reports files that are not regular, too large, in another
+ * encoding or world-writable. A file that the command line names may also be a pipe, or `-` for standard input.
+ */
+import { isUtf8 } from 'node:buffer';
+import { closeSync, constants, fstatSync, openSync, readSync, realpathSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { isatty } from 'node:tty';
+import { checkedMode, modeRemedy } from '../../platform/file-modes.ts';
+import { configurationLimits } from './limits.ts';
+
+export interface SourceFile {
+  readonly text: string;
+  readonly bytes: number;
+  /** Whether all users of the machine can read it. */
+  readonly worldReadable: boolean;
+}
+
+/** Reports a problem with the file or with one of its lines. */
+export type ReportFile = (message: string, remedy: string, line?: number) => void;
+
+type FileProblem = Readonly<Parameters<ReportFile>>;
+type Content = { readonly bytes: Buffer; readonly mode: number } | { readonly problem: FileProblem };
+
+const reasons: Readonly<Record<string, FileProblem>> = {
+  ENOENT: ['file not found', 'check the path'],
+  ENOTDIR: ['file not found', 'check the path: a part of it is not a folder'],
+  EACCES: ['is not readable by this user', 'grant this user read permission'],
+  EPERM: ['is not readable by this user', 'grant this user read permission'],
+  ELOOP: ['is a symbolic link to itself', 'correct the link'],
+};
+
+/**
+ * Returns the text, or undefined if the file cannot be read. A world-writable file is reported, and still read.
+ * `expected`: what the path should lead to, for messages.
+ */
+export function readSourceFile(file: string, reportFile: ReportFile, expected = 'YAML file'): SourceFile | undefined {
+  return sourceOf(file, contentOf(file, false, expected), reportFile);
+}
+
+/** A pipe can be read only once, and a configuration with problems is read twice. */
+const piped = new Map<string, Content>();
+
+/** The same for a file that the command line names. */
+export function readArgumentFile(file: string, reportFile: ReportFile): SourceFile | undefined {
+  if (!piped.has(file) && !isPipe(file)) return readSourceFile(file, reportFile);
+  const content = piped.get(file) ?? contentOf(file, true, 'YAML file');
+  piped.set(file, content);
+  return sourceOf(file, content, reportFile);
+}
+
+const isStandardInput = (file: string) => file === '-' || file === '/dev/stdin';
+
+/** Whether it is standard input or another pipe, such as that of `<(command)`. */
+export function isPipe(file: string): boolean {
+  try {
+    return isStandardInput(file) || statSync(file).isFIFO();
+  } catch {
+    return false;
+  }
+}
+
+/** Where the paths of other files begin that this file names. A pipe has no folder of its own. */
+export function folderOf(file: string): string {
+  return piped.has(file) ? '.' : dirname(file);
+}
+
+function contentOf(file: string, mayBePipe: boolean, expected: string): Content {
+  let descriptor = 0;
+  try {
+    // Without O_NONBLOCK, opening a named pipe would block until it has a writer.
+    if (!(mayBePipe && isStandardInput(file))) descriptor = openSync(file, constants.O_RDONLY | (constants.O_NONBLOCK ?? 0));
+    const status = fstatSync(descriptor);
+    if (status.isDirectory()) return { problem: ['is a folder', `use a ${expected}`] };
+    if (!status.isFile() && !mayBePipe) return { problem: ['is not a regular file', `use a ${expected}`] };
+    if (isatty(descriptor)) return { problem: ['is a terminal', `pipe a ${expected} into the command, or name one`] };
+    const limit = configurationLimits.fileBytesMax;
+    const bytes = status.size > limit ? undefined : readToEnd(descriptor, limit);
+    if (bytes === undefined) return { problem: [`is larger than ${limit / 1024 / 1024} MiB`, 'split it with includes:'] };
+    if (mayBePipe && bytes.length === 0) return { problem: ['the pipe is empty', 'check the command that writes to it'] };
+    return { bytes, mode: status.isFile() ? checkedMode(status.mode) : 0 };
+  } catch (error) {
+    const code = String((error as NodeJS.ErrnoException | undefined)?.code ?? error);
+    return { problem: reasons[code] ?? [`cannot be read (${code})`, 'check the path'] };
+  } finally {
+    if (descriptor !== 0) closeSync(descriptor);
+  }
+}
+
+const pipePollMs = 5;
+
+/** Undefined if there are more than `bytesMax`. */
+function readToEnd(descriptor: number, bytesMax: number): Buffer | undefined {
+  const buffer = Buffer.allocUnsafe(65_536);
+  const chunks: Buffer[] = [];
+  for (let total = 0; total <= bytesMax; ) {
+    try {
+      const length = readSync(descriptor, buffer);
+      if (length === 0) return Buffer.concat(chunks);
+      chunks.push(Buffer.from(buffer.subarray(0, length)));
+      total += length;
+    } catch (error) {
+      const { code } = error as NodeJS.ErrnoException;
+      // Windows reports the end of a pipe as an error.
+      if (code === 'EOF') return Buffer.concat(chunks);
+      if (code !== 'EAGAIN') throw error;
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, pipePollMs);
+    }
+  }
+  return undefined;
+}
+
+function sourceOf(file: string, content: Content, reportFile: ReportFile): SourceFile | undefined {
+  if ('problem' in content) return void reportFile(...content.problem);
+  const { bytes, mode } = content;
+  if ((mode & 0o002) !== 0) reportFile('is world-writable', modeRemedy(`chmod o-w ${file}`));
+  const text = decode(bytes);
+  if (typeof text !== 'string') return void reportFile(...text);
+  return { text, bytes: bytes.length, worldReadable: (mode & 0o004) !== 0 };
+}
+
+/** UTF-16 begins with a byte order mark, or with an ASCII character, of which one byte is zero (YAML 1.2 section 5.2). */
+function decode(bytes: Buffer): string | FileProblem {
+  const start = bytes.toString('hex', 0, 2);
+  const isBigEndian = /^(?:feff|00..)$/.test(start);
+  if (!isBigEndian && !/^(?:fffe|..00)$/.test(start))
+    return isUtf8(bytes) ? new TextDecoder().decode(bytes) : ['is not UTF-8', 'save it as UTF-8', firstLineNotUtf8(bytes)];
+  const problem = ['is neither UTF-8 nor UTF-16', 'save it as UTF-8'] as const;
+  if (bytes.length % 2 !== 0) return problem;
+  const text = (isBigEndian ? Buffer.from(bytes).swap16() : bytes).toString('utf16le').replace(/^\ufeff/, '');
+  return text.includes('\0') || /\p{Cs}/u.test(text) ? problem : text;
+}
+
+function firstLineNotUtf8(bytes: Buffer): number {
+  let start = 0;
+  for (let line = 1; ; line += 1) {
+    const end = bytes.indexOf(0x0a, start);
+    if (end === -1 || !isUtf8(bytes.subarray(start, end))) return line;
+    start = end + 1;
+  }
+}
+
+/** Returns an identity that is equal for all paths to the same file. */
+export function fileIdentity(file: string): string {
+  try {
+    return realpathSync(file);
+  } catch {
+    return file;
+  }
+}

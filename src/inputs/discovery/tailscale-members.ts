@@ -1,0 +1,97 @@
+/**
+ * Joins the gossip through the hosts that `tailscale` selects, in addition to `overwatch.gossip.join`. A host without an alive member is
+ * tried again at an interval, and no longer when it has left the tailnet.
+ */
+
+import type { Gossip } from '../../cluster/gossip/host/gossip.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import type { Clock } from '../../platform/clock.ts';
+import { parseListenAddress } from '../../platform/listen.ts';
+import type { Logger } from '../../platform/logger.ts';
+import { endpointText } from '../../projections/servers/endpoint.ts';
+import { type TailscaleHosts, watchTailscaleHosts } from './tailscale-hosts.ts';
+
+/** The same interval at which the gossip reconnects to failed members. */
+const intervalMs = 30_000;
+
+export interface TailscaleMembers {
+  /** The configuration, with the Tailscale address as the advertised one unless another is set. */
+  readonly configuration: Configuration;
+  /** Starts joining. The gossip may be another one after a restart. */
+  begin(gossip: () => Pick<Gossip, 'join' | 'members'>): void;
+  stop(): void;
+}
+
+export interface TailscaleMembersOptions {
+  readonly configuration: Configuration;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** Undefined: `tailscale` is not set. */
+export async function openTailscaleMembers({
+  configuration,
+  clock,
+  logger,
+}: TailscaleMembersOptions): Promise<TailscaleMembers | undefined> {
+  const { tailscale } = configuration;
+  if (tailscale === undefined) return undefined;
+  const { socket, tags, port } = tailscale;
+  const hosts = await watchTailscaleHosts({ socket, tags, withSelf: () => false, clock, logger });
+  const failures = new Map<string, string>();
+  let cancel = () => {};
+  let isStopped = false;
+
+  async function joinAbsent(gossip: () => Pick<Gossip, 'join' | 'members'>): Promise<void> {
+    cancel();
+    const members = gossip()
+      .members()
+      .filter(({ state }) => state === 'alive')
+      .map((member) => endpointText(member.address, member.port));
+    const absent = hosts
+      .addresses()
+      .map((address) => endpointText(address, port))
+      .filter((address) => !members.includes(address));
+    // A failure of the gossip itself is handled where it is restarted.
+    const outcomes =
+      absent.length === 0
+        ? []
+        : await gossip()
+            .join(absent)
+            .catch(() => []);
+    if (isStopped) return;
+    for (const address of failures.keys()) if (!absent.includes(address)) failures.delete(address);
+    for (const { address, failure } of outcomes) {
+      if (failure !== undefined && failures.get(address) !== failure)
+        logger.warn({ address, reason: failure }, 'gossip join failed, retrying');
+      if (failure === undefined) failures.delete(address);
+      else failures.set(address, failure);
+    }
+    cancel();
+    cancel = clock.schedule(clock.now() + intervalMs, () => void joinAbsent(gossip));
+  }
+
+  return {
+    configuration: withAdvertisedAddress(configuration, hosts),
+    begin(gossip) {
+      hosts.onChange(() => void joinAbsent(gossip));
+      void joinAbsent(gossip);
+    },
+    stop() {
+      isStopped = true;
+      cancel();
+      hosts.stop();
+    },
+  };
+}
+
+/** Private addresses of several clouds can be equal, so the detected one may lead to another host. */
+function withAdvertisedAddress(configuration: Configuration, hosts: TailscaleHosts): Configuration {
+  const { gossip } = configuration.overwatch;
+  const bind = parseListenAddress(gossip?.bind_address ?? '0.0.0.0:7946');
+  const own = hosts.ownAddress();
+  const isWildcard = bind !== undefined && ['', '0.0.0.0', '::'].includes(bind.host);
+  if (gossip === undefined || gossip.advertise_address !== undefined || own === undefined || !isWildcard) return configuration;
+  const advertised = { ...gossip, advertise_address: endpointText(own, bind.port) };
+  return { ...configuration, overwatch: { ...configuration.overwatch, gossip: advertised } };
+}

@@ -1,0 +1,162 @@
+/**
+ * Keeps the addresses of servers with a DNS name current. Changed addresses are recorded in the log, because they change the servers. A
+ * failing lookup changes nothing: after a restart, too, the last known addresses apply at once.
+ */
+import { setMaxListeners } from 'node:events';
+import { resolvedAddressProblem } from '../../commands/servers/server-networks.ts';
+import { type AddressLookup, createAddressLookups, type FamilyLookup } from '../../dns/resolution/address-lookup.ts';
+import { createNameResolver, type NameProblem, type NameResolver, type NameResolverOptions } from '../../dns/resolution/name-resolver.ts';
+import type { Engine } from '../../engine/engine.ts';
+import type { World } from '../../engine/world.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import type { Logger } from '../../platform/logger.ts';
+import { dnsNamesIn } from '../../projections/servers/dns-names.ts';
+import type { ActiveSecrets } from '../configuration/reload.ts';
+import { createChecks } from '../health/checks/check-kinds.ts';
+import type { ServerCheckResult } from '../health/health-checker.ts';
+import { firstChecksOf, runFirstChecks } from './first-checks.ts';
+
+export interface DnsNames extends Pick<NameResolver, 'problems' | 'counts' | 'stop'> {
+  /** Looks up the new names of a configuration before it is applied, so that it never replaces servers by none. Never rejects. */
+  prepare(configuration: Configuration): Promise<void>;
+  /** The active configuration may have changed, or another one was not applied. */
+  update(): void;
+}
+
+export interface DnsNamesOptions extends Pick<World, 'clock' | 'random'> {
+  readonly engine: Engine;
+  readonly secrets: ActiveSecrets;
+  readonly logger: Pick<Logger, 'info' | 'warn'>;
+}
+
+type Resolved = Parameters<NameResolverOptions['onAddresses']>[1];
+
+const actor = { kind: 'system', name: 'overwatch' } as const;
+
+export function resolveDnsNames({ engine, clock, random, logger, secrets }: DnsNamesOptions): DnsNames {
+  const lookups = createAddressLookups();
+  const problemLog = createProblemLog(clock, logger);
+  let settings: LookupSettings | undefined;
+  const record = createRecorder(engine);
+  const stopped = new AbortController();
+  setMaxListeners(0, stopped.signal);
+  /** The newest lookup of each name whose new addresses are being checked. */
+  const waiting = new Map<string, Resolved>();
+
+  async function checkAndRecord(name: string, resolved: Resolved): Promise<void> {
+    const targets = firstChecksOf(engine.state, name, resolved.addresses, secrets.current);
+    if (targets.length === 0) return record(name, resolved, []);
+    waiting.set(name, resolved);
+    const passed = await runFirstChecks(targets, { clock, checks: createChecks(), signal: stopped.signal });
+    if (!stopped.signal.aborted) await record(name, resolved, passed);
+    const newest = waiting.get(name);
+    waiting.delete(name);
+    if (newest !== undefined && newest !== resolved && !stopped.signal.aborted) await checkAndRecord(name, newest);
+  }
+
+  const resolver = createNameResolver({
+    clock,
+    random,
+    lookUp: async (name) => usable(await lookups.lookUp(name, settings?.overwatch.resolvers), settings),
+    knownAddresses: (name) => (waiting.get(name) ?? engine.state.dnsNames.get(name))?.addresses ?? [],
+    isRotating: (name) => engine.state.dnsNames.get(name)?.rotates ?? false,
+    onAddresses: async (name, resolved) => (waiting.has(name) ? void waiting.set(name, resolved) : checkAndRecord(name, resolved)),
+    onProblem: problemLog.add,
+  });
+  return {
+    problems: resolver.problems,
+    counts: resolver.counts,
+    async prepare(configuration) {
+      settings = lookupSettings(configuration);
+      const names = configuration.regions.flatMap(({ servers }) => servers.flatMap(({ dns_name: name }) => name ?? []));
+      await resolver.setNames(new Set([...dnsNamesIn(engine.state.configuration), ...names]));
+    },
+    update() {
+      const active = engine.state.configuration;
+      if (active !== undefined) settings = lookupSettings(active.configuration);
+      void resolver.setNames(dnsNamesIn(active));
+    },
+    stop() {
+      stopped.abort();
+      resolver.stop();
+      lookups.cancel();
+      problemLog.stop();
+    },
+  };
+}
+
+/** Names in one command, so that it takes a few milliseconds. */
+const recordedAtOnce = 256;
+
+/** Records the addresses of all names together that were looked up while the previous ones were being recorded. */
+function createRecorder(engine: Engine): (name: string, resolved: Resolved, passed: readonly ServerCheckResult[]) => Promise<void> {
+  const waiting = new Map<string, { readonly resolved: Resolved; readonly passed: readonly ServerCheckResult[] }>();
+  let recording: Promise<void> | undefined;
+
+  async function record(): Promise<void> {
+    while (waiting.size > 0) {
+      const taken = [...waiting].slice(0, recordedAtOnce);
+      const names = taken.map(([name, { resolved }]) => ({ name, ...resolved }));
+      const passed = taken.flatMap(([, each]) => each.passed);
+      for (const { name } of names) waiting.delete(name);
+      await engine.execute({ actor, command: { kind: 'recordDnsNames', names, passed } }, { mayBuffer: true });
+    }
+    recording = undefined;
+  }
+
+  return (name, resolved, passed) => {
+    waiting.set(name, { resolved, passed });
+    recording ??= record();
+    return recording;
+  };
+}
+
+type LookupSettings = Pick<Configuration, 'overwatch' | 'dns'>;
+
+/** Without regions and domains, which take most of the memory. */
+function lookupSettings({ overwatch, dns }: Configuration): LookupSettings {
+  return { overwatch, dns };
+}
+
+/** Without addresses that may not become servers. */
+function usable({ A, AAAA }: AddressLookup, settings: LookupSettings | undefined): AddressLookup {
+  if (settings === undefined) return { A, AAAA };
+  const ofFamily = (lookup: FamilyLookup): FamilyLookup => {
+    if ('failure' in lookup) return lookup;
+    const problems = lookup.addresses.map((address) => resolvedAddressProblem(settings, address));
+    const addresses = lookup.addresses.filter((_, index) => problems[index] === undefined);
+    const [problem] = problems;
+    return addresses.length === 0 && problem !== undefined ? { failure: problem } : { ...lookup, addresses };
+  };
+  return { A: ofFamily(A), AAAA: ofFamily(AAAA) };
+}
+
+const logIntervalMs = 60_000;
+const namesShown = 10;
+
+/** Logs when problems begin and end: at once, and then at most once a minute for all names together. */
+function createProblemLog(clock: World['clock'], logger: DnsNamesOptions['logger']) {
+  const changes = new Map<string, NameProblem | undefined>();
+  let cancel: (() => void) | undefined;
+
+  function log(): void {
+    cancel = undefined;
+    if (changes.size === 0) return;
+    const begun = [...changes].flatMap(([name, problem]) => (problem === undefined ? [] : [{ name, reason: problem.reason }]));
+    const ended = [...changes].flatMap(([name, problem]) => (problem === undefined ? [name] : []));
+    const remedy = 'check the name and the resolvers; the last known addresses stay in use';
+    if (begun.length > 0)
+      logger.warn({ count: begun.length, names: begun.slice(0, namesShown), remedy }, 'cannot resolve DNS names of servers');
+    if (ended.length > 0) logger.info({ count: ended.length, names: ended.slice(0, namesShown) }, 'DNS names of servers resolved again');
+    changes.clear();
+    cancel = clock.schedule(clock.now() + logIntervalMs, log);
+  }
+
+  return {
+    add(name: string, problem: NameProblem | undefined): void {
+      changes.set(name, problem);
+      if (cancel === undefined) log();
+    },
+    stop: () => cancel?.(),
+  };
+}

@@ -1,0 +1,213 @@
+/**
+ * One attempt of a check: one deadline for all stages, and exactly one result. `connection.ts` opens its connections.
+ * The result is returned after the socket is closed, so that a finished check holds no resources.
+ *
+ *     0 ── dns ──┬── connect ──┬── tls ──┬── firstByte ──┬── transfer ──┐     the stages are contiguous,
+ *                └─────────────┴─────────┴───────────────┴──────────────┘     so totalUs is the time of the end
+ *
+ * A stage that is entered again, as after a redirect, continues: the result contains the sum.
+ */
+import type { Socket } from 'node:net';
+import { durationText } from '../../base/values/duration.ts';
+import { noAnswer, stageWords } from '../../events/health/health.ts';
+import { type CheckTarget, checkLimits, type FullResult } from './check.ts';
+import { printable, reasonOf } from './failure-reasons.ts';
+
+type Stage = keyof typeof stageWords;
+
+/** What a check finds out besides durations, about its last connection. The certificate is the first to expire of all connections. */
+type Findings = Pick<FullResult, 'status' | 'address' | 'certificateExpiresAt' | 'response'>;
+const noFindings: Findings = { status: null, address: null, certificateExpiresAt: null, response: null };
+
+export interface Attempt {
+  readonly target: CheckTarget;
+  /** Names that were resolved: a redirect to the same host does not resolve it again. */
+  readonly addresses: Map<string, readonly string[]>;
+  /** Whole microseconds since the start of the attempt. */
+  elapsedUs(): number;
+  /** Ends the previous stage at `atUs` (default: now) and starts this one. The first stage starts with the attempt. */
+  enter(stage: Stage, atUs?: number): void;
+  /** Replaces the socket by one that uses it, such as that of TLS, or by that of the next connection. */
+  use(socket: Socket): void;
+  /** Closes the connection, because another one follows, and discards its findings except the certificate. */
+  disconnect(): void;
+  /** Calls `release` when the attempt ends, at once if it has ended. For resources other than the socket. */
+  atEnd(release: () => void): void;
+  /** Stores findings, which the result includes from then on. */
+  found(findings: Partial<Findings>): void;
+  /** The response is complete, though not evaluated yet: from now on the server may close the connection. */
+  received(): void;
+  /**
+   * Ends the attempt, successfully if the reason is null. Later calls have no effect. Closing a socket that holds unread data resets
+   * the connection, which servers log as an error; therefore the rest is read first, within limits.
+   */
+  end(reason: string | null, atUs?: number): void;
+  /** Ends the attempt with an error, and closes the connection at once. */
+  fail(error: unknown): void;
+}
+
+/** `open` starts the first connection. */
+export function attempt(target: CheckTarget, signal: AbortSignal, open: (attempt: Attempt) => void): Promise<FullResult> {
+  return new Promise((resolve) => {
+    let socket: Socket | undefined;
+    let findings = noFindings;
+    let isComplete = false;
+    let ended = false;
+    const releases: (() => void)[] = [];
+    const stopwatch = startStopwatch();
+
+    const end = (reason: string | null, atUs = stopwatch.elapsedUs()) => {
+      if (ended) return;
+      ended = true;
+      for (const release of releases) release();
+      const isStalled = timeout.stop();
+      const error = reason === null ? null : printable(reason);
+      const result = { ok: error === null, error, ...findings, ...stopwatch.stop(atUs), ...(isStalled && { isStalled }) };
+      const closed = () => {
+        signal.removeEventListener('abort', cancel);
+        resolve(result);
+      };
+      if (socket === undefined || socket.closed) return closed();
+      socket.once('close', closed);
+      readRest(socket);
+    };
+    const abandon = (reason: string) => {
+      end(reason);
+      socket?.destroy();
+    };
+    const fail = (error: unknown) => {
+      // Node reports a connection closed during a handshake or a response as a reset, which it is not.
+      const closed = socket?.readableEnded === true && (error as { code?: unknown } | null)?.code === 'ECONNRESET';
+      abandon(closed ? closedBy(stopwatch.stage()) : reasonOf(error));
+    };
+    const cancel = () => abandon('cancelled');
+    // After a stall of this process the timer fires before responses in the kernel buffer are read: read them first.
+    const expire = () =>
+      setImmediate(() => {
+        const stage = stopwatch.stage();
+        // A response that is only a little late is still read, so that the server can finish it.
+        const stop = stage === 'connect' || stage === 'tls' ? abandon : end;
+        stop(timedOut(target, stage));
+      });
+    const received = () => {
+      isComplete = true;
+    };
+    const use = (next: Socket) => {
+      socket = next;
+      next.on('error', fail);
+      next.once('close', () => {
+        if (socket === next && !isComplete) end(closedBy(stopwatch.stage()));
+      });
+    };
+    const disconnect = () => {
+      const previous = socket;
+      socket = undefined;
+      findings = { ...noFindings, certificateExpiresAt: findings.certificateExpiresAt };
+      previous?.destroy();
+    };
+    const atEnd = (release: () => void) => {
+      if (ended) release();
+      else releases.push(release);
+    };
+    const found = (more: Partial<Findings>) => {
+      const expiries = [findings.certificateExpiresAt, more.certificateExpiresAt].filter((at) => typeof at === 'number');
+      findings = { ...findings, ...more, certificateExpiresAt: expiries.length === 0 ? null : Math.min(...expiries) };
+    };
+    const timeout = startTimeout(Math.min(target.timeoutMs, checkLimits.timeoutMsMax), expire);
+
+    if (signal.aborted) return end('cancelled', 0);
+    signal.addEventListener('abort', cancel, { once: true });
+    try {
+      const { elapsedUs, enter } = stopwatch;
+      open({ target, addresses: new Map(), elapsedUs, enter, use, disconnect, atEnd, found, received, end, fail });
+    } catch (error) {
+      fail(error);
+    }
+  });
+}
+
+/** Reads and discards what the server still sends until it closes the connection, or until a limit is reached. */
+function readRest(socket: Socket): void {
+  const { restBytesMax, restMsMax } = checkLimits;
+  const bytesBefore = socket.bytesRead;
+  const timer = setTimeout(() => socket.destroy(), restMsMax);
+  socket.once('close', () => clearTimeout(timer));
+  socket.on('data', () => {
+    if (socket.bytesRead - bytesBefore > restBytesMax) socket.destroy();
+  });
+}
+
+export function timedOut({ timeoutMs }: CheckTarget, stage: Stage): string {
+  return `${noAnswer} within ${durationText(timeoutMs)} (${stageWords[stage]})`;
+}
+
+export function closedBy(stage: Stage): string {
+  return `connection closed by the server (${stageWords[stage]})`;
+}
+
+/**
+ * Waits in intervals of a tenth of the timeout. A timer that fires late shows that the process did not run, which reduced the
+ * time for the server. `stop` returns whether the stalls exceeded a quarter of the timeout.
+ */
+function startTimeout(timeoutMs: number, expire: () => void): { readonly stop: () => boolean } {
+  const endsAt = performance.now() + timeoutMs;
+  let dueAt = 0;
+  let stalledMs = 0;
+  let timer: NodeJS.Timeout;
+  const measure = () => {
+    const now = Math.max(dueAt, performance.now());
+    stalledMs += now - dueAt;
+    dueAt = now;
+  };
+  const wait = () => {
+    const now = performance.now();
+    const waitMs = Math.ceil(Math.min(timeoutMs / 10, endsAt - now));
+    dueAt = now + waitMs;
+    timer = setTimeout(() => {
+      measure();
+      if (performance.now() < endsAt) wait();
+      else expire();
+    }, waitMs);
+  };
+  wait();
+  return {
+    stop() {
+      clearTimeout(timer);
+      measure();
+      return stalledMs > timeoutMs / 4;
+    },
+  };
+}
+
+/** Measures contiguous stages. Without any stage, all durations are null and the total is 0: the check did not start. */
+function startStopwatch() {
+  const startedAt = performance.now();
+  const lapsesUs: Partial<Record<Stage, number>> = {};
+  let current: Stage | undefined;
+  let enteredUs = 0;
+  const elapsedUs = () => Math.round((performance.now() - startedAt) * 1000);
+  const endStage = (atUs: number) => {
+    if (current === undefined) return;
+    lapsesUs[current] = (lapsesUs[current] ?? 0) + atUs - enteredUs;
+    enteredUs = atUs;
+  };
+  return {
+    elapsedUs,
+    enter(stage: Stage, atUs = elapsedUs()) {
+      endStage(atUs);
+      current = stage;
+    },
+    stage: (): Stage => current ?? 'connect',
+    stop(atUs: number) {
+      endStage(atUs);
+      return {
+        dnsUs: lapsesUs.dns ?? null,
+        connectUs: lapsesUs.connect ?? null,
+        tlsUs: lapsesUs.tls ?? null,
+        firstByteUs: lapsesUs.firstByte ?? null,
+        transferUs: lapsesUs.transfer ?? null,
+        totalUs: enteredUs,
+      };
+    },
+  };
+}

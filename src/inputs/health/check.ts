@@ -1,0 +1,120 @@
+/** Common types and limits of all health checks. A check never throws: every failure is a result. */
+
+import type { CheckType } from '../../base/values/check-types.ts';
+import type { DataOf } from '../../events/event.ts';
+import type { Conditions, ConnectionSettings, Parts } from '../../projections/health/checks.ts';
+
+/** All settings of one check, with defaults applied. `monitorTarget` builds those of a monitor. */
+export interface CheckTarget extends ConnectionSettings, Conditions {
+  readonly type: CheckType;
+  /** IP address, IPv4 or IPv6 without brackets. For a monitor also a name. */
+  readonly address: string;
+  /** Whether `address` may be a name. Default: for a monitor. */
+  readonly resolvesName?: boolean;
+  /** 0 for icmp. */
+  readonly port: number;
+  readonly timeoutMs: number;
+  /** The settings below apply to http and https. */
+  readonly path: string;
+  /** Host header and TLS server name; undefined: the address (with the port, if it is not the default of the scheme). */
+  readonly host?: string;
+  readonly method: string;
+  readonly headers: Readonly<Record<string, string>>;
+  /** Inclusive ranges of HTTP statuses that count as success. */
+  readonly expectedStatus: readonly (readonly [from: number, to: number])[];
+  readonly verifyTls: boolean;
+  /** Present for several checks only, which run instead of this one: `combined-check.ts`. */
+  readonly parts?: Parts<CheckTarget>;
+  /** Of a part, in errors. */
+  readonly name?: string;
+  /** For type `command` only: the program and its arguments. */
+  readonly command?: readonly string[];
+  /** For type `tcp` only: the server must keep the connection open for this time, or send a byte. */
+  readonly holdMs?: number;
+  /** Present for type `warp` only. */
+  readonly warp?: WarpTarget;
+  /** Present for monitors only. Without it, no name is resolved, no redirect followed, and the body read only if a condition requires it. */
+  readonly monitor?: MonitorTarget;
+}
+
+export interface WarpTarget {
+  /** Name or id of the gateway container. */
+  readonly container: string;
+  readonly traceUrl: string;
+  /** Socket of the container engine. */
+  readonly socket: string;
+}
+
+export interface MonitorTarget {
+  /** Request body. */
+  readonly body?: string;
+  /** Maximum number of redirects that are followed. 0: a redirect is a response like any other. */
+  readonly redirects: number;
+  /** Whether the result contains headers and the first 64 KiB of the body. */
+  readonly includesResponse: boolean;
+  /** Whether it contains the headers in any case, without secrets. */
+  readonly includesHeaders?: boolean;
+}
+
+/** Result of a check: the data of `validation.recorded` without the backend. */
+export interface CheckResult {
+  readonly ok: boolean;
+  /** HTTP status; null if there was no response. */
+  readonly status: number | null;
+  /** Reason of the failure, as a short sentence; null on success. */
+  readonly error: string | null;
+  /** Whole microseconds of each phase; null if it was not reached. A failed phase contains the time until the failure. */
+  readonly dnsUs: number | null;
+  readonly connectUs: number | null;
+  readonly tlsUs: number | null;
+  readonly firstByteUs: number | null;
+  /** Sum of the phases, plus reading the body if a condition requires it. */
+  readonly totalUs: number;
+}
+
+export interface Measured extends CheckResult {
+  /** The process was stalled for much of the timeout, so the failure may not be the server's. */
+  readonly isStalled?: boolean;
+}
+
+/** Everything that a check finds out: the data of `monitor.checked` without monitor, times and lease. */
+export type FullResult = Measured & Omit<DataOf<'monitor.checked'>, 'monitor' | 'scheduledAt' | 'startedAt' | 'token'>;
+
+/** The part that `validation.recorded` has. */
+export function resultOf({ ok, status, error, dnsUs, connectUs, tlsUs, firstByteUs, totalUs }: CheckResult): CheckResult {
+  return { ok, status, error, dnsUs, connectUs, tlsUs, firstByteUs, totalUs };
+}
+
+/** Runs one check. `signal` aborts it, which counts as a failure. The signal is used again: a check removes its listeners when it ends. */
+export type Check = (target: CheckTarget, signal: AbortSignal) => Promise<FullResult>;
+
+/** All limits of health checks (I9). They bound the cost of any response that a server can send. */
+export const checkLimits = {
+  /** Size of status line and headers; a longer response fails the check. */
+  headerBytesMax: 65_536,
+  /** Informational responses (1xx) before the final one, and the bytes of everything before it; more of them fail the check. */
+  informationalMax: 16,
+  bytesBeforeResponseMax: 131_072,
+  /** Bytes of the body that a result contains. */
+  bodyBytesMax: 65_536,
+  /** Bytes of the body that are kept for patterns and JSON, and the time for each such condition. */
+  keptBytesMax: 1_048_576,
+  conditionMsMax: 500,
+  /** Size of the body at which a check stops reading and searching. That alone is no failure: a large file is no outage. */
+  transferBytesMax: 10_485_760,
+  /** Size of the body of a redirect at which the rest is not read. */
+  redirectBytesMax: 65_536,
+  /** Size of a reply of a proxy, or of one before STARTTLS. */
+  replyBytesMax: 16_384,
+  /** Addresses of a name that are tried. */
+  addressesMax: 8,
+  /** Bytes that are read and discarded after the result is known, so that the connection closes without a reset; and the time for it. */
+  restBytesMax: 1_048_576,
+  restMsMax: 250,
+  /** Length of a failure reason, as `validation.recorded` allows it. */
+  errorCharactersMax: 200,
+  /** Length of the expected text in a failure reason. */
+  quotedCharactersMax: 60,
+  /** Maximum delay of `setTimeout`. */
+  timeoutMsMax: 2 ** 31 - 1,
+} as const;

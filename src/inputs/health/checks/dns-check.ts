@@ -1,0 +1,130 @@
+/**
+ * Checks a DNS server with one query: it must answer with records of the type, and with those that the URL names. The query is sent over
+ * UDP, and again over TCP if the response was truncated.
+ */
+import { randomInt } from 'node:crypto';
+import { createSocket } from 'node:dgram';
+import type { Socket } from 'node:net';
+import { type DecodedPacket, decode, encode, RECURSION_DESIRED } from 'dns-packet';
+import { type DnsQuestion, dnsQuestionOf } from '../../../base/values/monitor-url.ts';
+import { canonicalAddress } from '../../../base/values/scalars.ts';
+import { type Attempt, attempt } from '../attempt.ts';
+import type { Check } from '../check.ts';
+import { openTcp } from '../connection/connection.ts';
+import { exchangeDatagrams } from '../connection/datagrams.ts';
+import { quoted } from '../failure-reasons.ts';
+
+/** Responses up to this size are not fragmented (dnsflagday.net/2020). */
+const udpPayloadBytes = 1_232;
+
+export const checkDns: Check = (target, signal) =>
+  attempt(target, signal, (attempt) => {
+    const question = dnsQuestionOf(target);
+    if (typeof question === 'string') return attempt.end(question);
+    const id = randomInt(65_536);
+    const query = encodeQuery(id, question);
+    exchangeDatagrams(attempt, {
+      openSocket: (family) => createSocket(`udp${family}`),
+      port: target.port,
+      request: () => query,
+      receive(message, address) {
+        const response = decodeResponse(message);
+        if (response !== undefined && !isReplyTo(id, question, response)) return false;
+        if (response?.flag_tc) queryOverTcp({ ...attempt, target: { ...target, address } }, query, question);
+        else attempt.end(problemOf(response, question));
+        return true;
+      },
+    });
+  });
+
+function queryOverTcp(attempt: Attempt, query: Buffer, question: DnsQuestion): void {
+  openTcp(attempt, (socket) => {
+    attempt.enter('firstByte');
+    socket.write(Buffer.concat([Buffer.from([query.length >> 8, query.length & 0xff]), query]));
+    readMessage(socket, (message) => {
+      attempt.end(problemOf(decodeResponse(message), question));
+      socket.end();
+    });
+  });
+}
+
+/** A message over TCP has its length in two bytes before it. */
+function readMessage(socket: Socket, received: (message: Buffer) => void): void {
+  let bytes = Buffer.alloc(0);
+  const read = (chunk: Buffer) => {
+    bytes = Buffer.concat([bytes, chunk]);
+    if (bytes.length < 2 || bytes.length < 2 + bytes.readUInt16BE(0)) return;
+    socket.off('data', read);
+    received(bytes.subarray(2, 2 + bytes.readUInt16BE(0)));
+  };
+  socket.on('data', read);
+}
+
+function encodeQuery(id: number, { name, type }: DnsQuestion): Buffer {
+  return encode({
+    type: 'query',
+    id,
+    flags: RECURSION_DESIRED,
+    questions: [{ type, name }],
+    additionals: [
+      { type: 'OPT', name: '.', udpPayloadSize: udpPayloadBytes, extendedRcode: 0, ednsVersion: 0, flags: 0, flag_do: false, options: [] },
+    ],
+  });
+}
+
+function isReplyTo(id: number, { name, type }: DnsQuestion, { id: replied, type: kind, questions }: DecodedPacket): boolean {
+  const [question] = questions ?? [];
+  return kind === 'response' && replied === id && question?.type === type && question.name.toLowerCase() === name.toLowerCase();
+}
+
+/** The decoder sets `rcode`, but its type omits it. */
+type Response = DecodedPacket & { readonly rcode?: string };
+
+/** Undefined: this is no DNS message. */
+function decodeResponse(message: Buffer): Response | undefined {
+  try {
+    return decode(message);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Null: the answer is as expected. */
+function problemOf(response: Response | undefined, { type, answers }: DnsQuestion): string | null {
+  if (response === undefined) return 'the answer is not DNS';
+  if (response.rcode !== 'NOERROR') return `DNS response code ${response.rcode}`;
+  const records = (response.answers ?? []).flatMap((record) => (record.type === type ? [comparable(recordText(record.data))] : []));
+  if (records.length === 0) return `the answer has no ${type} record`;
+  const missing = answers.find((answer) => !records.includes(comparable(type === 'TXT' ? joinedText(answer) : answer)));
+  return missing === undefined ? null : `the answer does not contain ${quoted(missing)}`;
+}
+
+/** The data of a record like `dig +short`: the fields in their order in the record, separated by spaces. */
+function recordText(data: unknown): string {
+  if (Array.isArray(data)) return Buffer.concat(data as Buffer[]).toString();
+  if (typeof data !== 'object' || data === null) return String(data);
+  const { issuerCritical: _derived, ...fields } = data as Readonly<Record<string, unknown>>;
+  return Object.values(fields).join(' ');
+}
+
+/**
+ * `dig` prints a TXT record as quoted parts of up to 255 bytes, with `\"` for a quote and `\195` for a byte that is not ASCII:
+ *
+ *     "v=DKIM1; p=MIIB" "IjAN"    v=DKIM1; p=MIIBIjAN
+ *     v=spf1 -all                 the same
+ */
+function joinedText(answer: string): string {
+  if (!answer.startsWith('"')) return answer;
+  const parts = Array.from(answer.matchAll(/"((?:[^"\\]|\\.)*)"/gs), ([, part = '']) => part);
+  const bytes = Buffer.from(parts.join('')).toString('latin1');
+  const plain = bytes.replace(/\\(?:(\d{3})|(.))/gs, (_escape, code?: string, character = '') =>
+    code === undefined ? character : String.fromCharCode(Number(code)),
+  );
+  return Buffer.from(plain, 'latin1').toString();
+}
+
+/** Without the differences of notation: case, quotes, the final dot, the form of an address, and `+`, which is a space in a URL. */
+function comparable(text: string): string {
+  const plain = text.toLowerCase().replaceAll('"', '').replaceAll('+', ' ').replace(/\.$/, '');
+  return canonicalAddress(plain) ?? plain;
+}

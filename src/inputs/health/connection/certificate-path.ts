@@ -1,0 +1,46 @@
+/**
+ * The expiry of the path from a server's certificate to its authority. Node does not return the path that OpenSSL verified, so it is
+ * built again by the same rule: the issuer is a trusted authority if there is one, else a certificate that the server sent. Others that
+ * it sent, such as an old cross-certificate, do not count. This decides nothing about trust.
+ */
+import { X509Certificate } from 'node:crypto';
+import { getOrCreate } from '../../../projections/servers/endpoint.ts';
+
+/** Trusted certificates by subject. */
+export type Authorities = ReadonlyMap<string, readonly X509Certificate[]>;
+
+/** `texts`: PEM, each with any number of certificates. */
+export function parseAuthorities(texts: readonly string[]): Authorities {
+  const bySubject = new Map<string, X509Certificate[]>();
+  for (const [pem] of texts.join('\n').matchAll(/-----BEGIN (?:TRUSTED )?CERTIFICATE-----[^-]+-----END [A-Z ]+-----/g)) {
+    try {
+      const certificate = new X509Certificate(pem);
+      getOrCreate(bySubject, certificate.subject, (): X509Certificate[] => []).push(certificate);
+    } catch {
+      // OpenSSL does not trust it either.
+    }
+  }
+  return bySubject;
+}
+
+/** `own`: the server's certificate, linked to the others that it sent. Null: there is none, or none with a readable date. */
+export function pathExpiry(own: X509Certificate | undefined, authorities: Authorities): number | null {
+  const sent: X509Certificate[] = [];
+  for (let certificate = own; certificate !== undefined; certificate = certificate.issuerCertificate) sent.push(certificate);
+  const path = new Set<X509Certificate>();
+  let current = own;
+  // A root is its own issuer.
+  while (current !== undefined && !path.has(current)) {
+    path.add(current);
+    current = issuerOf(current, authorities.get(current.issuer) ?? []) ?? issuerOf(current, sent);
+  }
+  const expiries = [...path].map(expiryOf).filter((expiresAt) => expiresAt >= 0);
+  return expiries.length === 0 ? null : Math.min(...expiries);
+}
+
+const expiryOf = ({ validTo }: X509Certificate): number => Date.parse(validTo);
+
+/** Of several, the one that expires last. */
+function issuerOf(certificate: X509Certificate, candidates: readonly X509Certificate[]): X509Certificate | undefined {
+  return candidates.filter((each) => certificate.checkIssued(each)).sort((a, b) => expiryOf(b) - expiryOf(a))[0];
+}

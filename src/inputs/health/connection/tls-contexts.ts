@@ -1,0 +1,73 @@
+/**
+ * TLS settings of connections, by file and version. Each combination is prepared once, because parsing the certificate authorities
+ * costs more than a whole check. Files are read again after a reload; if that fails, the previous content stays in use.
+ */
+import { readFileSync } from 'node:fs';
+import { rootCertificates, type SecureContext } from 'node:tls';
+import { createClientContext, readAuthorities } from '../../../platform/tls-files.ts';
+import type { CheckTarget } from '../check.ts';
+import { type Authorities, parseAuthorities } from './certificate-path.ts';
+
+interface TlsContext {
+  readonly secureContext: SecureContext;
+  /** Those that it trusts, parsed on first use. */
+  readonly authorities: () => Authorities;
+}
+
+export interface TlsContexts {
+  /** Throws a TlsFileError if a file cannot be read and never could be. */
+  get(target: CheckTarget): TlsContext;
+  /** Reads the files again before their next use. */
+  reload(): void;
+}
+
+/** `caCertificates`: certificate authorities (PEM) instead of the built-in ones, for checks that name none. */
+export function createTlsContexts(caCertificates?: readonly string[]): TlsContexts {
+  const contexts = new Map<string, TlsContext>();
+  const outdated = new Set<string>();
+
+  const create = (target: CheckTarget): TlsContext => {
+    const { minTlsVersion: minVersion } = target;
+    // OpenSSL allows the versions before 1.2 only at its lowest security level.
+    const isOld = minVersion === 'TLSv1' || minVersion === 'TLSv1.1';
+    const secureContext = createClientContext(target, {
+      ...(caCertificates !== undefined && { ca: [...caCertificates] }),
+      ...(minVersion !== undefined && { minVersion }),
+      ...(isOld && { ciphers: 'DEFAULT@SECLEVEL=0' }),
+    });
+    const own = readAuthorities(target) ?? caCertificates;
+    return { secureContext, authorities: own === undefined ? builtInAuthorities : parsedOnce(() => own) };
+  };
+
+  return {
+    get(target) {
+      const key = JSON.stringify([target.minTlsVersion, target.caPath, target.systemCa, target.clientCertPath, target.clientKeyPath]);
+      const known = contexts.get(key);
+      if (known !== undefined && !outdated.delete(key)) return known;
+      try {
+        const context = create(target);
+        contexts.set(key, context);
+        return context;
+      } catch (error) {
+        if (known !== undefined) return known;
+        throw error;
+      }
+    },
+    reload() {
+      for (const key of contexts.keys()) outdated.add(key);
+    },
+  };
+}
+
+function parsedOnce(texts: () => readonly string[]): () => Authorities {
+  let authorities: Authorities | undefined;
+  return () => (authorities ??= parseAuthorities(texts()));
+}
+
+const builtInAuthorities = parsedOnce(() => {
+  try {
+    return [...rootCertificates, readFileSync(process.env.NODE_EXTRA_CA_CERTS ?? '', 'utf8')];
+  } catch {
+    return rootCertificates;
+  }
+});

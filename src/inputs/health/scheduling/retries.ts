@@ -1,0 +1,104 @@
+/**
+ * The rules that run a check before its scheduled time. They only move checks: every server is judged by its own results, and scheduled
+ * checks keep their times.
+ *
+ * A retry follows a result that contradicts the status, like `fastinter` of HAProxy:
+ *
+ *     result  status after it      retry
+ *     ok      healthy              no
+ *     ok      unhealthy            yes, unless this recovery has failed before: the server may limit the rate of requests
+ *     failed  healthy or unknown   yes
+ *     failed  unhealthy            no
+ *
+ * A series of retries ends with a result that confirms the status or changes it, so it is shorter than the higher threshold.
+ *
+ * A recheck runs the checks of a region at once when several of its addresses fail in a row. Unrelated failures in a large region do not
+ * add up, because successes come between them:
+ *
+ *     result  when                                                  the failed addresses of the region
+ *     any     within an interval after a recheck                    stay
+ *     ok      otherwise                                             are cleared
+ *     failed  the server was not healthy: it is down                stay
+ *     failed  it failed in the last 10 intervals: it flaps          stay
+ *     failed  otherwise                                             gain one; at `regionFailures` they are cleared, and a recheck follows
+ *
+ * It includes the servers whose last check succeeded, each at most once in 10 intervals.
+ */
+import type { RetrySettings } from '../../../projections/health/checks.ts';
+import { applyThresholds, type SteadyStatus, type Thresholds } from '../../../projections/health/hysteresis.ts';
+import { getOrCreate } from '../../../projections/servers/endpoint.ts';
+
+/**
+ * The results of one check. Its status follows these results alone, so retries end even while vantage points or a failed log keep the
+ * status of the server from changing.
+ */
+export interface CheckHistory extends SteadyStatus {
+  /** Whether the last result was a success. */
+  ok: boolean;
+  /** Whether a success was followed by a failure since the status became unhealthy. */
+  hasRelapsed: boolean;
+  failedAt: number;
+  recheckedAt: number;
+}
+
+const quietIntervals = 10;
+
+/** `status`: that of the server before the first result, such as before a restart. */
+export function newHistory(status: SteadyStatus['status'] = 'unknown'): CheckHistory {
+  return {
+    status,
+    since: 0,
+    decidedBy: [],
+    against: [],
+    run: 0,
+    ok: false,
+    hasRelapsed: false,
+    failedAt: -Infinity,
+    recheckedAt: -Infinity,
+  };
+}
+
+/** Adds a result to the history, and returns whether a retry follows: the first table above. */
+export function addResult(history: CheckHistory, ok: boolean, now: number, thresholds: Thresholds): boolean {
+  history.hasRelapsed = history.status === 'unhealthy' && (history.hasRelapsed || (history.ok && !ok));
+  history.run = history.ok === ok ? history.run + 1 : 1;
+  history.ok = ok;
+  if (!ok) history.failedAt = now;
+  applyThresholds(history, ok, now, 0, thresholds);
+  return history.status !== (ok ? 'healthy' : 'unhealthy') && !history.hasRelapsed;
+}
+
+/** By name; only regions with failed addresses or a recent recheck. */
+export type RegionFailures = Map<string, { readonly addresses: Set<string>; quietUntil: number }>;
+
+export interface RegionResult {
+  readonly ok: boolean;
+  readonly address: string;
+  readonly intervalMs: number;
+  /** Without this result. */
+  readonly history: CheckHistory;
+}
+
+/** Counts a result for its region, and returns whether a recheck follows: the second table above. */
+export function addRegionResult(
+  regions: RegionFailures,
+  { region: name, regionFailures }: RetrySettings,
+  { ok, address, intervalMs, history }: RegionResult,
+  now: number,
+): boolean {
+  if (regionFailures === undefined || now < (regions.get(name)?.quietUntil ?? now)) return false;
+  if (ok) regions.delete(name);
+  if (ok || history.status !== 'healthy' || now - history.failedAt < quietIntervals * intervalMs) return false;
+  const region = getOrCreate(regions, name, () => ({ addresses: new Set<string>(), quietUntil: now }));
+  if (region.addresses.add(address).size < regionFailures) return false;
+  region.addresses.clear();
+  region.quietUntil = now + intervalMs;
+  return true;
+}
+
+/** Whether a recheck of its region includes this check; if so, that is recorded. */
+export function joinRecheck(history: CheckHistory | undefined, intervalMs: number, now: number): boolean {
+  if (history?.ok !== true || now - history.recheckedAt < quietIntervals * intervalMs) return false;
+  history.recheckedAt = now;
+  return true;
+}

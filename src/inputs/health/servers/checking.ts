@@ -1,0 +1,154 @@
+/** Runs the health checks of an overwatch and updates their list when the configuration or the servers change. */
+
+import type { Engine, Listener } from '../../../engine/engine.ts';
+import type { NewEventOf } from '../../../events/event.ts';
+import type { VantagePointSettings } from '../../../events/settings/vantage-points.ts';
+import type { RecoveredEngine } from '../../../nodes/recovered-engine.ts';
+import type { Clock } from '../../../platform/clock.ts';
+import type { Logger } from '../../../platform/logger.ts';
+import { changesConfiguration } from '../../../projections/configuration/runtime-changes.ts';
+import { healthOf } from '../../../projections/health/health.ts';
+import type { State } from '../../../projections/state.ts';
+import type { ActiveSecrets } from '../../configuration/reload.ts';
+import { type Checks, createChecks } from '../checks/check-kinds.ts';
+import { createTlsContexts } from '../connection/tls-contexts.ts';
+import { createHealthChecker, type HealthChecker, type ScheduledCheck, type ServerCheckResult } from '../health-checker.ts';
+import { countDiscardedResults } from '../scheduling/discarded-results.ts';
+import { createThreadedChecks } from '../threaded/threaded-checks.ts';
+import { validationTargets } from './scheduled-checks.ts';
+import { createVantagePoints, type VantagePoints } from './vantage-points.ts';
+
+export interface Checking {
+  readonly checker: HealthChecker;
+  readonly vantagePoints: VantagePoints;
+  /** The checks for the current state. */
+  readonly targets: () => readonly ScheduledCheck[];
+  /** Replaces the scheduled checks by the current ones; the first call starts checking. */
+  readonly assign: () => void;
+  readonly stop: () => Promise<void>;
+  /** Reads the TLS files of the checks again. */
+  readonly reloadFiles: () => void;
+  /** Discarded check results since the start. */
+  readonly discardedResults: () => number;
+}
+
+export interface CheckingParts {
+  readonly maxConcurrent: number;
+  readonly secrets: ActiveSecrets;
+  readonly logger: Logger;
+  /** Called with each list of scheduled checks. */
+  readonly assigned?: (scheduled: readonly ScheduledCheck[]) => void;
+  /** Default: those that connect to the servers. */
+  readonly checks?: Checks;
+}
+
+/** A thread takes about 10 MiB, which fewer checks do not repay. */
+const serversForThread = 100;
+
+export function prepareChecks(
+  { engine, world }: Pick<RecoveredEngine, 'engine' | 'world'>,
+  { maxConcurrent, secrets, logger, ...parts }: CheckingParts,
+): Checking {
+  const discarded = countDiscardedResults(world.clock, logger);
+  const tlsContexts = createTlsContexts();
+  const vantagePoints = createVantagePoints({
+    clock: world.clock,
+    logger,
+    settings: vantagePointSettings(engine.state, secrets),
+    record: ([first, ...others]) => first && engine.observe(first, ...others),
+  });
+  const thread = createThreadedChecks(createChecks(tlsContexts), logger);
+  const checker = createHealthChecker({
+    clock: world.clock,
+    checks: parts.checks ?? thread.checks,
+    maxConcurrent,
+    record([first, ...others], target) {
+      // At most half an interval, so that the times of results stay comparable (`failover-state.ts`) and current (`outdatedIntervals`).
+      engine.observeResults([first, ...others].map(recorded), Math.floor(target.timeoutMs / 2));
+      if (!first.ok) vantagePoints.repeat(target, [first, ...others]);
+    },
+    statusOf: ({ service, address, port }) => healthOf(engine.state.health, service, address, port)?.status,
+    discarded: discarded.add,
+  });
+  const targets = validationTargets(engine.state, () => secrets.current);
+  return {
+    checker,
+    vantagePoints,
+    targets,
+    assign() {
+      const scheduled = targets();
+      if (scheduled.length >= serversForThread && parts.checks === undefined) thread.enable();
+      parts.assigned?.(scheduled);
+      checker.setChecks(scheduled);
+    },
+    stop: () => checker.stop().then(thread.close),
+    reloadFiles: tlsContexts.reload,
+    discardedResults: discarded.total,
+  };
+}
+
+/** The active settings with their tokens. The list is the same until a reload. */
+function vantagePointSettings(state: State, secrets: ActiveSecrets): () => readonly VantagePointSettings[] {
+  let inputs: readonly unknown[] = [];
+  let settings: readonly VantagePointSettings[] = [];
+  return () => {
+    const { configuration } = state;
+    if (configuration !== inputs[0] || secrets.current !== inputs[1]) {
+      const redacted = configuration?.configuration.overwatch.validation.vantage_points ?? [];
+      settings = redacted.map((each) => ({ ...each, token: secrets.current.get(each.token) ?? each.token }));
+    }
+    inputs = [configuration, secrets.current];
+    return settings;
+  };
+}
+
+const recorded = (data: ServerCheckResult): NewEventOf<'validation.recorded'> => ({ type: 'validation.recorded', data });
+
+/** Calls `assign` once for each batch of changes that contains a change of servers or of the configuration. */
+export function afterServersChanged(assign: () => void): Listener {
+  let isDue = false;
+  return ({ cause }) => {
+    if (isDue || !('event' in cause)) return;
+    const { type } = cause.event;
+    if (!changesConfiguration(cause.event) && !type.startsWith('server.')) return;
+    isDue = true;
+    queueMicrotask(() => {
+      isDue = false;
+      assign();
+    });
+  };
+}
+
+export interface HealthReadinessOptions {
+  readonly engine: Pick<Engine, 'state' | 'logError'>;
+  readonly clock: Pick<Clock, 'now'>;
+  readonly targets: () => readonly ScheduledCheck[];
+}
+
+/** Results older than so many check intervals are outdated. */
+const outdatedIntervals = 3;
+
+/**
+ * Returns a function that decides whether DNS answers depend on current health.
+ *
+ *     since the start                              now                                   ready
+ *     the status of a server was always unknown    -                                     no
+ *     all results of a server are from before      they are outdated                     no
+ *     every server had a current status            no server has a current result        no: the checks have stopped
+ *     every server had a current status            a server was added, or is unknown     yes: one server does not withdraw a node
+ *
+ * While the log cannot be written, repeated results are not applied, so their age means nothing.
+ */
+export function createHealthReadiness({ engine, clock, targets }: HealthReadinessOptions): () => boolean {
+  let wasComplete = false;
+  const isCurrent = ({ service, address, port, intervalMs, check }: ScheduledCheck) => {
+    const health = healthOf(engine.state.health, service, address, port);
+    if (health === undefined || health.status === 'unknown') return false;
+    return engine.logError !== undefined || clock.now() - health.lastAt <= outdatedIntervals * intervalMs + check.timeoutMs;
+  };
+  return () => {
+    const scheduled = targets();
+    wasComplete ||= scheduled.every(isCurrent);
+    return wasComplete && (scheduled.length === 0 || scheduled.some(isCurrent));
+  };
+}

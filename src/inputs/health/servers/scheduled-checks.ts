@@ -1,0 +1,104 @@
+/** Lists the health checks of an overwatch: every server of every service, with the active settings. */
+import { isDeepStrictEqual } from 'node:util';
+import type { ActiveConfiguration } from '../../../projections/configuration/configuration.ts';
+import { checkSettingsOf, isValidationEnabled, type RequestSettings, retrySettingsOf } from '../../../projections/health/checks.ts';
+import { type Server, type ServersOfService, serversOf } from '../../../projections/servers/registry.ts';
+import type { State } from '../../../projections/state.ts';
+import { restoreSecrets } from '../../configuration/secrets.ts';
+import { targetOf } from '../checks/combined-check.ts';
+import type { ScheduledCheck } from '../health-checker.ts';
+
+/**
+ * `secrets` maps the keyed digests of a configuration to their values: checks send headers and paths as the file contains them,
+ * while events contain digests. An unchanged server keeps its object, so that schedules can be compared by identity.
+ */
+export function validationTargets(state: State, secrets: () => ReadonlyMap<string, string>): () => readonly ScheduledCheck[] {
+  let cache: KnownTargets = noTargets();
+  let inputs: readonly unknown[] = [];
+  return () => {
+    const { configuration: active, registry } = state;
+    if (active === undefined || !isValidationEnabled(active)) return [];
+    const values = secrets();
+    if (active !== inputs[0] || values !== inputs[1]) cache = noTargets();
+    inputs = [active, values];
+    const build = targetBuilder(active, values);
+    const targets: ScheduledCheck[] = [];
+    for (const [service, servers] of registry) {
+      if (!active.domains.has(service)) continue;
+      // A `Map` of servers keeps unchanged ones; a short list is replaced as a whole when one changes.
+      if (servers instanceof Map) for (const server of servers.values()) targets.push(ofServer(cache, server, build));
+      else targets.push(...ofList(cache, service, servers, () => Array.from(serversOf(registry, service), build)));
+    }
+    return targets;
+  };
+}
+
+interface KnownTargets {
+  readonly byServer: WeakMap<Server, ScheduledCheck>;
+  readonly byService: Map<string, { readonly list: ServersOfService; readonly targets: readonly ScheduledCheck[] }>;
+}
+
+function noTargets(): KnownTargets {
+  return { byServer: new WeakMap(), byService: new Map() };
+}
+
+function ofServer({ byServer }: KnownTargets, server: Server, build: (server: Server) => ScheduledCheck): ScheduledCheck {
+  const target = byServer.get(server) ?? build(server);
+  byServer.set(server, target);
+  return target;
+}
+
+function ofList(
+  { byService }: KnownTargets,
+  service: string,
+  list: ServersOfService,
+  build: () => readonly ScheduledCheck[],
+): readonly ScheduledCheck[] {
+  const before = byService.get(service);
+  if (before?.list === list) return before.targets;
+  const targets = build().map((target) => before?.targets.find((other) => isDeepStrictEqual(other, target)) ?? target);
+  byService.set(service, { list, targets });
+  return targets;
+}
+
+/** With the region, all that the settings of a server depend on. */
+const settingFields = ['source', 'host', 'healthCheck', 'dnsName'] as const;
+
+type ServerToCheck = Pick<Server, 'service' | 'address' | 'port' | 'region' | (typeof settingFields)[number]>;
+
+/** The servers of a region mostly have the same settings, which are then computed and stored once. */
+export function targetBuilder(
+  active: ActiveConfiguration,
+  secrets: ReadonlyMap<string, string>,
+): (server: ServerToCheck) => ScheduledCheck {
+  const known = new Map<string, { readonly server: ServerToCheck; readonly settings: TargetSettings }>();
+  return (server) => {
+    const before = known.get(server.region);
+    const isSame = before !== undefined && settingFields.every((field) => before.server[field] === server[field]);
+    const settings = isSame ? before.settings : settingsOf(active, server, secrets);
+    if (!isSame) known.set(server.region, { server, settings });
+    const { service, address, port } = server;
+    const { intervalMs, retries, check } = settings;
+    return { service, address, port, intervalMs, retries, check: targetOf(check, server) };
+  };
+}
+
+interface TargetSettings extends Pick<ScheduledCheck, 'intervalMs' | 'retries'> {
+  readonly check: RequestSettings;
+}
+
+function settingsOf(active: ActiveConfiguration, server: ServerToCheck, secrets: ReadonlyMap<string, string>): TargetSettings {
+  const { intervalMs, ...check } = checkSettingsOf(active, server);
+  return { intervalMs, retries: retrySettingsOf(active, server, intervalMs), check: withPlainSecrets(check, secrets) };
+}
+
+function withPlainSecrets({ headers, path, parts, ...settings }: RequestSettings, secrets: ReadonlyMap<string, string>): RequestSettings {
+  const plain = Object.entries(headers).map(([name, value]) => [name, secrets.get(value) ?? value]);
+  return {
+    ...settings,
+    path: restoreSecrets(path, secrets),
+    ...(settings.proxy !== undefined && { proxy: restoreSecrets(settings.proxy, secrets) }),
+    headers: Object.fromEntries(plain),
+    ...(parts !== undefined && { parts: { ...parts, checks: parts.checks.map((part) => withPlainSecrets(part, secrets)) } }),
+  };
+}

@@ -1,0 +1,115 @@
+/**
+ * Learns the latency of an agent's clients: polls the kernel's TCP statistics at an interval and keeps an average for each client
+ * network. Complete client addresses do not leave this folder. A failure never affects the agent: it appears in the status, and the
+ * next polls are less frequent.
+ */
+
+import { durationMs } from '../../base/values/duration.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import { openTcpInfo } from '../../native/select-tcp-info.ts';
+import type { TcpInfo, TcpInfoOptions, TcpInfoPoll, TcpInfoStatus } from '../../native/tcp-info.ts';
+import { backoffMs } from '../../platform/backoff.ts';
+import type { Clock, RandomSource } from '../../platform/clock.ts';
+import { createSubnetLatencies, type SubnetLatency } from './subnet-latencies.ts';
+
+export interface LatencyCollectorOptions {
+  readonly settings: NonNullable<Configuration['agent']>['latency_learning'];
+  /** Ports of the agent's backends. */
+  readonly ports: readonly number[];
+  readonly clock: Clock;
+  readonly random: RandomSource;
+  /** Called when the state changes. */
+  readonly onStatus: (status: TcpInfoStatus) => void;
+  /** Default: the statistics of this machine. */
+  readonly open?: (options: TcpInfoOptions) => Promise<TcpInfo>;
+}
+
+export interface LatencyCollector {
+  status(): LatencyStatus;
+  /** See `SubnetLatencies.takeChanged`. */
+  takeChanged(): readonly SubnetLatency[];
+  /** Resolves after the current poll. */
+  stop(): Promise<void>;
+}
+
+export interface LatencyStatus {
+  readonly tcpInfo: TcpInfoStatus;
+  /** Open connections to the backends at the last poll, and samples of all polls. */
+  readonly connections: number;
+  readonly samples: number;
+  readonly subnets: number;
+  readonly evictedSubnets: number;
+  /** Duration of the last poll. */
+  readonly pollMs: number;
+}
+
+/** Maximum interval after failed polls, which doubles each time. */
+const intervalMsMax = 300_000;
+
+/** Starts at once, or never if latency learning is disabled. */
+export function startLatencyCollector(options: LatencyCollectorOptions): LatencyCollector {
+  const { settings, ports, clock, random, onStatus, open = openTcpInfo } = options;
+  const intervalMs = durationMs(settings.poll_interval);
+  const latencies = createSubnetLatencies({
+    prefixes: { ipv4: settings.ipv4_prefix, ipv6: settings.ipv6_prefix },
+    alpha: settings.ewma_alpha,
+    intervalMs,
+    subnetsMax: settings.max_subnets,
+    ttlMs: durationMs(settings.subnet_ttl),
+    samplesMin: settings.min_samples,
+    random,
+  });
+  let tcpInfo: TcpInfoStatus = { state: 'off' };
+  let [connections, samples, pollMs] = [0, 0, 0];
+  let isStopped = !settings.enabled;
+  let cancel = () => {};
+
+  const setStatus = (status: TcpInfoStatus) => {
+    const isNew = status.state !== tcpInfo.state;
+    tcpInfo = status;
+    if (isNew) onStatus(status);
+  };
+
+  const learn = async ({ status, ...poll }: TcpInfoPoll): Promise<void> => {
+    connections = poll.connections;
+    samples += poll.samples.count;
+    await latencies.learn(poll.samples, clock.now());
+    setStatus(status);
+  };
+
+  const run = async (): Promise<void> => {
+    const reader = await open({ ports, minConnectionAgeMs: durationMs(settings.min_connection_age) });
+    const backoff = { firstMs: intervalMs, maxMs: Math.max(intervalMs, intervalMsMax) };
+    let failures = 0;
+    while (!isStopped) {
+      const began = clock.now();
+      const poll = await reader.poll();
+      pollMs = clock.now() - began;
+      failures = poll.status.state !== 'ok' && poll.samples.count === 0 ? failures + 1 : 0;
+      await learn(poll);
+      if (!isStopped) await wait(began + backoffMs(backoff, failures));
+    }
+    await reader.close();
+  };
+
+  const wait = (until: number) =>
+    new Promise<void>((resolve) => {
+      const cancelTimer = clock.schedule(until, resolve);
+      cancel = () => {
+        cancelTimer();
+        resolve();
+      };
+    });
+  const running = isStopped ? Promise.resolve() : run();
+
+  return {
+    status: () => ({ tcpInfo, connections, samples, subnets: latencies.size, evictedSubnets: latencies.evicted, pollMs }),
+    takeChanged: latencies.takeChanged,
+    async stop() {
+      isStopped = true;
+      cancel();
+      await running;
+      setStatus({ state: 'off' });
+    },
+  };
+}

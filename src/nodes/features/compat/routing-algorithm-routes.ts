@@ -1,0 +1,39 @@
+/** The routing algorithms, in the format of the original, and how many domains use each. */
+import { z } from 'zod';
+import type { Api } from '../../../api/http/server.ts';
+import { noQuery, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
+import type { RouteContext } from '../../../api/route-context.ts';
+import type { RoutingAlgorithm } from '../../../events/settings/domains.ts';
+import { timestamp } from '../../../history/answer-shapes.ts';
+
+const descriptions: Readonly<Record<RoutingAlgorithm, string>> = {
+  'round-robin': 'All healthy servers in turn',
+  weighted: 'Healthy servers in proportion to their weights',
+  failover: 'The first healthy server, in the order of the configuration',
+  geolocation: "Servers of the client's region",
+  sticky: 'The same server for clients of one network',
+  latency: 'Servers that respond fastest to health checks',
+  learned_latency: 'Servers of the region that is nearest to the client by measured round-trip time',
+};
+
+const algorithmSchema = z.strictObject({
+  id: z.string().describe('Value of `routing_algorithm`.'),
+  description: z.string(),
+  default: z.boolean(),
+  domain_count: z.int().nonnegative().describe('Number of domains that use it.'),
+});
+
+export function routingAlgorithmRoutes(api: Api, { engine: { state }, generatedAt }: RouteContext): void {
+  const answer = z.strictObject({ algorithms: z.array(algorithmSchema), total: z.int(), generated_at: timestamp });
+  const algorithmsRoute = routeSchema('List routing algorithms (route of the original)', noQuery, answer);
+  api.get('/routing/algorithms', { config: viewerAccess, schema: algorithmsRoute }, () => {
+    const used = Array.from(state.configuration?.domains.values() ?? [], ({ routing_algorithm: algorithm }) => algorithm);
+    const algorithms = Object.entries(descriptions).map(([id, description]) => ({
+      id,
+      description,
+      default: id === 'round-robin',
+      domain_count: used.filter((algorithm) => algorithm === id).length,
+    }));
+    return { algorithms, total: algorithms.length, generated_at: generatedAt() };
+  });
+}

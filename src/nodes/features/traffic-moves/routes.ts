@@ -1,0 +1,273 @@
+/** Routes that drain regions and shift names. `traffic-move-shapes.ts` lists them. */
+import type { FastifyRequest } from 'fastify';
+import { z } from 'zod';
+import {
+  commandEnvelope,
+  commandHeaders,
+  commandQuery,
+  dryRunSchema,
+  executeBoundedDryRun,
+  executeChange,
+  executeDryRun,
+} from '../../../api/execute-command.ts';
+import { identityOf } from '../../../api/http/authentication.ts';
+import { ApiError } from '../../../api/http/errors.ts';
+import type { Api } from '../../../api/http/server.ts';
+import { formatDeadline, noQuery, operatorAccess, rejectBody, responses, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
+import {
+  drainBody,
+  drainList,
+  drainPreview,
+  drainProgress,
+  drainResult,
+  type drainSchema,
+  listedNamesMax,
+  moveQuery,
+  progressQuery,
+  shiftBody,
+  shiftList,
+  shiftResult,
+  type shiftSchema,
+  undrainQuery,
+} from '../../../api/operations/traffic-moves.ts';
+import type { RouteContext } from '../../../api/route-context.ts';
+import { formatTime } from '../../../base/format-time.ts';
+import { durationText } from '../../../base/values/duration.ts';
+import { serviceName } from '../../../base/values/scalars.ts';
+import type { CommandEnvelope } from '../../../commands/command.ts';
+import type { DrainRegion, EndShift, StartShift, UndrainRegion } from '../../../commands/traffic-moves/move-commands.ts';
+import { drainFields } from '../../../events/traffic-moves/traffic-moves.ts';
+import { answerKeptSeconds } from '../../../projections/answers/record-ttls.ts';
+import { ttlSecondsOf } from '../../../projections/configuration/configuration.ts';
+import { entriesOf, type Subject, wholeEntry } from '../../../projections/intent/intent.ts';
+import type { State } from '../../../projections/state.ts';
+import { drainReport } from '../../../projections/traffic-moves/drain-report.ts';
+import { availableTargets } from '../../../projections/traffic-moves/shift-targets.ts';
+import {
+  allDrains,
+  allServices,
+  completesAt,
+  drainName,
+  drainOn,
+  keptShare,
+  nextDrainStepAt,
+  nextShiftStepAt,
+  percentAt,
+  type RegionDrain,
+  servicesOfDrain,
+  type TrafficShift,
+} from '../../../projections/traffic-moves/traffic-moves.ts';
+
+/** How many names an error lists. */
+const namesInErrorMax = 5;
+
+type Scope = Pick<DrainRegion | UndrainRegion, 'kind' | 'region' | 'services'>;
+
+export function trafficMoveRoutes(api: Api, context: RouteContext): void {
+  const { engine, generatedAt } = context;
+  const { state } = engine;
+  const envelopeOf = (request: FastifyRequest, command: CommandEnvelope['command']) =>
+    commandEnvelope(identityOf(request), commandHeaders.parse(request.headers)['idempotency-key'], command);
+  const secondsUntil = (at: number) => Math.max(0, at - context.clock.now()) / 1_000;
+
+  function progressOf({ region, services: only }: Scope) {
+    const drains = listedDrains(state).filter((drain) => drain.region === region);
+    const moving = only?.flatMap((service) => drainOn(state, region, service) ?? []) ?? drains;
+    const end = moving.reduce((latest, drain) => Math.max(latest, completesAt(drain)), 0);
+    return { completes_in_seconds: secondsUntil(end), drains: drains.map((drain) => encodeDrain(context, drain)) };
+  }
+
+  async function moveRegion(request: FastifyRequest, command: DrainRegion | UndrainRegion, isDryRun: boolean) {
+    const envelope = envelopeOf(request, command);
+    try {
+      if (isDryRun) {
+        const { dryRun, changed } = await executeBoundedDryRun(engine, envelope, listedNamesMax);
+        return { ...dryRun, changed_names: changed, ...effectOf(state, command), completes_in_seconds: command.overMs / 1_000 };
+      }
+      await context.sharing?.caughtUp;
+      const before = command.kind === 'undrainRegion' && { was_drained: drainedCount(state, command) };
+      const { repeated, change } = await executeChange(context, request, envelope);
+      return { ...effectOf(state, command), ...progressOf(command), ...before, repeated, change };
+    } catch (error) {
+      throw error instanceof ApiError && error.body.reason === 'would-empty-service' ? withAllNames(error, state, command) : error;
+    }
+  }
+
+  async function moveName(request: FastifyRequest, command: StartShift | EndShift, isDryRun: boolean) {
+    const envelope = envelopeOf(request, command);
+    if (isDryRun) return executeDryRun(engine, envelope);
+    const { repeated, change } = await executeChange(context, request, envelope);
+    const shift = state.shifts.get(command.service);
+    return {
+      shift: shift === undefined ? null : encodeShift(context, shift),
+      completes_in_seconds: shift === undefined ? 0 : secondsUntil(lastStepAt(shift)),
+      ttl_seconds: longestTtlSeconds(state, [command.service]),
+      repeated,
+      change,
+    };
+  }
+
+  api.get('/drains', { config: viewerAccess, schema: routeSchema('List drains of regions', noQuery, drainList) }, () => ({
+    drains: listedDrains(state).map((drain) => encodeDrain(context, drain)),
+    generated_at: generatedAt(),
+  }));
+
+  const ofRegion = {
+    params: z.strictObject({ name: drainFields.region }),
+    headers: commandHeaders,
+    response: responses(z.union([drainResult, drainPreview])),
+  };
+  const progressRoute = {
+    ...routeSchema('Show the progress of the drain of a region', progressQuery, drainProgress),
+    params: ofRegion.params,
+  };
+  api.get('/regions/:name/drain', { config: viewerAccess, schema: progressRoute }, ({ params: { name: region }, query }) => {
+    if (!state.regionDrains.has(region) && !state.configuration?.regions.has(region))
+      throw new ApiError('unknown-region', `there is no region named ${region}`, 'GET /api/v1/regions lists the regions');
+    const scope = { kind: 'drainRegion', region, services: query.services ?? null } as const;
+    const report = drainReport(state, region, scope.services);
+    const where = (isDrained: boolean) =>
+      some(report.services.filter((service) => (drainOn(state, region, service)?.to === 0) === isDrained));
+    return {
+      ...effectOf(state, scope, report),
+      ...progressOf(scope),
+      publishing: context.sharing?.isPublished?.() === false,
+      drained: where(true),
+      not_drained: where(false),
+    };
+  });
+
+  const drainRoute = { ...ofRegion, summary: 'Drain a region', querystring: moveQuery, body: drainBody };
+  api.post('/regions/:name/drain', { config: operatorAccess, schema: drainRoute }, (request) => {
+    const { params, query, body } = request;
+    const move = { region: params.name, services: body.services ?? null, overMs: body.over ?? 0, force: query.force };
+    return moveRegion(request, { kind: 'drainRegion', ...move, reason: body.reason, expiresInMs: body.expires_in ?? null }, query.dry_run);
+  });
+
+  const undrainRoute = { ...ofRegion, summary: 'End the drain of a region', querystring: undrainQuery };
+  api.delete('/regions/:name/drain', { config: operatorAccess, schema: undrainRoute, preValidation: rejectBody }, (request) => {
+    const { params, query } = request;
+    const move = { region: params.name, services: query.services ?? null, overMs: query.over ?? 0, force: query.force };
+    return moveRegion(request, { kind: 'undrainRegion', ...move, reason: query.reason ?? null }, query.dry_run);
+  });
+
+  api.get('/shifts', { config: viewerAccess, schema: routeSchema('List shifts of names', noQuery, shiftList) }, () => ({
+    shifts: [...state.shifts.values()].sort((a, b) => a.position - b.position).map((shift) => encodeShift(context, shift)),
+    generated_at: generatedAt(),
+  }));
+
+  const ofDomain = {
+    params: z.strictObject({ name: serviceName }),
+    headers: commandHeaders,
+    response: responses(z.union([shiftResult, dryRunSchema])),
+  };
+  const shiftRoute = { ...ofDomain, summary: 'Shift a share of clients to a region or server', querystring: moveQuery, body: shiftBody };
+  api.put('/domains/:name/shift', { config: operatorAccess, schema: shiftRoute }, (request) => {
+    const { params, query, body } = request;
+    const steps = body.steps ?? [body.percent as number];
+    const timing = { steps, everyMs: steps.length === 1 ? 0 : (body.every ?? 0), expiresInMs: body.expires_in ?? null };
+    const command = { kind: 'startShift', service: params.name, to: body.to, ...timing, reason: body.reason, force: query.force } as const;
+    return moveName(request, command, query.dry_run);
+  });
+
+  const endRoute = { ...ofDomain, summary: 'End the shift of a domain', querystring: commandQuery };
+  api.delete('/domains/:name/shift', { config: operatorAccess, schema: endRoute, preValidation: rejectBody }, (request) =>
+    moveName(request, { kind: 'endShift', service: request.params.name, force: request.query.force }, request.query.dry_run),
+  );
+}
+
+/** Without exceptions to a drain that has ended. */
+function listedDrains(state: State): readonly RegionDrain[] {
+  const isListed = (drain: RegionDrain) => keptShare(drain, state.at) < 1 || drainOn(state, drain.region, allServices) !== undefined;
+  return allDrains(state)
+    .filter(isListed)
+    .sort((a, b) => a.position - b.position);
+}
+
+function drainedCount(state: State, { region, services }: Scope): number {
+  const drains = (services ?? servicesOfDrain(state, { region })).map((service) => drainOn(state, region, service));
+  return drains.filter((drain) => drain?.to === 0 || keptShare(drain, state.at) < 1).length;
+}
+
+const some = (names: readonly string[]) => ({ count: names.length, names: names.slice(0, listedNamesMax) });
+
+function effectOf(state: State, { kind, region, services: only }: Scope, report = drainReport(state, region, only)) {
+  const { services, withoutOtherRegion, cannotLeave, lostFamilies, withoutHealthyServer } = report;
+  const isDrain = kind === 'drainRegion';
+  return {
+    region,
+    services: services.length,
+    without_other_region: some(isDrain ? withoutOtherRegion : []),
+    cannot_leave: Array.from(isDrain ? cannotLeave : [], ([client, names]) => ({ client_region: client, ...some(names) })),
+    lost_families: (isDrain ? lostFamilies : []).map(({ services: names, ...lost }) => ({ ...lost, ...some(names) })),
+    without_healthy_server: some(withoutHealthyServer),
+    ttl_seconds: longestTtlSeconds(state, services),
+  };
+}
+
+/** The guard stops at the first name. */
+function withAllNames(error: ApiError, state: State, { region, services }: DrainRegion | UndrainRegion): ApiError {
+  const { withoutOtherRegion, cannotLeave } = drainReport(state, region, services);
+  const listed = (names: readonly string[]) =>
+    `${names.slice(0, namesInErrorMax).join(', ')}${names.length > namesInErrorMax ? `, and ${names.length - namesInErrorMax} more` : ''}`;
+  const problems = [
+    error.body.error,
+    ...(withoutOtherRegion.length === 0 ? [] : [`without another region: ${listed(withoutOtherRegion)}`]),
+    ...(cannotLeave.size === 0 ? [] : [`allowed_regions keeps clients of ${listed([...cannotLeave.keys()])} there`]),
+  ];
+  const remedy =
+    'drain only the other services, or use force: the region then keeps the clients that cannot leave. A forced dry run lists them';
+  return new ApiError('would-empty-service', problems.join('; '), remedy);
+}
+
+function longestTtlSeconds(state: State, services: readonly string[]): number {
+  const { configuration: active } = state;
+  return services.reduce((longest, service) => {
+    const domain = active?.domains.get(service);
+    return active && domain ? Math.max(longest, answerKeptSeconds(state, service, ttlSecondsOf(active.configuration, domain))) : longest;
+  }, 0);
+}
+
+function encodeOrigin({ engine, clock }: RouteContext, subject: Subject, { reason, actor, startedAt, until }: RegionDrain | TrafficShift) {
+  const change = wholeEntry(entriesOf(engine.state.intent, subject))?.change;
+  const times = { started_at: formatTime(startedAt), expires_at: until === null ? null : formatDeadline(clock, until) };
+  return { reason, actor, node: change?.node, change: change?.id, ...times };
+}
+
+function encodeDrain(context: RouteContext, drain: RegionDrain): z.output<typeof drainSchema> {
+  const { engine, clock } = context;
+  const percentOf = (at: number) => Math.round(10_000 * keptShare(drain, at)) / 100;
+  const next = nextDrainStepAt(drain, engine.state.at);
+  const [during, after] = drain.to === 0 ? (['draining', 'drained'] as const) : (['returning', 'returned'] as const);
+  return {
+    region: drain.region,
+    service: drain.service ?? null,
+    state: next === null ? after : during,
+    percent: percentOf(engine.state.at),
+    next_step: next === null ? null : { percent: percentOf(next), at: formatDeadline(clock, next) },
+    completes_at: formatDeadline(clock, completesAt(drain)),
+    ...encodeOrigin(context, { section: 'drain', name: drainName(drain) }, drain),
+  };
+}
+
+const lastStepAt = ({ startedAt, steps, everyMs, aborted }: TrafficShift) => aborted?.at ?? startedAt + (steps.length - 1) * everyMs;
+
+function encodeShift(context: RouteContext, shift: TrafficShift): z.output<typeof shiftSchema> {
+  const { engine, clock } = context;
+  const { state } = engine;
+  const { service, id, to, steps, everyMs, aborted } = shift;
+  const next = nextShiftStepAt(shift, state.at);
+  return {
+    service,
+    id,
+    to,
+    state: aborted !== undefined ? 'aborted' : availableTargets(state, service, to).length > 0 ? 'active' : 'idle',
+    percent: percentAt(shift, state.at),
+    steps,
+    every: steps.length === 1 ? null : durationText(everyMs),
+    aborted: aborted === undefined ? null : { node: aborted.node, reason: aborted.reason, at: formatTime(aborted.at) },
+    next_step: next === null ? null : { percent: percentAt(shift, next), at: formatDeadline(clock, next) },
+    completes_at: formatDeadline(clock, lastStepAt(shift)),
+    ...encodeOrigin(context, { section: 'shift', name: service }, shift),
+  };
+}

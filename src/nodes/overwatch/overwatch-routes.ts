@@ -1,0 +1,77 @@
+/** The routes of an overwatch that belong to no single feature: its state, changes of it, and its past. */
+
+import type { OverwatchContext, Routes } from '../../api/route-context.ts';
+import { openSnapshotFolder } from '../../engine/snapshots.ts';
+import { nearestSnapshot } from '../../history/nearest-snapshot.ts';
+import type { SnapshotPlace } from '../../history/open-history.ts';
+import { openHistory } from '../../history/open-history.ts';
+import { availabilityRoutes } from '../features/availability/routes.ts';
+import { auditLogRoutes } from '../features/compat/audit-log-routes.ts';
+import { compatDomainRoutes } from '../features/compat/domain-routes.ts';
+import { compatLatencyRoutes } from '../features/compat/latency-routes.ts';
+import { nodeMetricsRoutes } from '../features/compat/node-metric-routes.ts';
+import { nodesRoutes } from '../features/compat/node-routes.ts';
+import { routingAlgorithmRoutes } from '../features/compat/routing-algorithm-routes.ts';
+import { routingDecisionRoutes } from '../features/compat/routing-decision-routes.ts';
+import { compatRoutingRoutes } from '../features/compat/routing-test-routes.ts';
+import { compatServerRoutes } from '../features/compat/server-routes.ts';
+import { settingsRoutes } from '../features/compat/setting-routes.ts';
+import { applyRoute } from '../features/configuration/apply-routes.ts';
+import { recordRoutes } from '../features/configuration/record-routes.ts';
+import { domainAndRegionRoutes } from '../features/configuration/routes.ts';
+import { bundleRoutes } from '../features/history/bundle-routes.ts';
+import { historyRoutes } from '../features/history/routes.ts';
+import { readinessRoute } from '../features/node/routes.ts';
+import { overrideRoutes } from '../features/overrides/routes.ts';
+import { serverRoutes } from '../features/servers/routes.ts';
+import { serviceRoutes } from '../features/servers/service-routes.ts';
+import { trafficMoveRoutes } from '../features/traffic-moves/routes.ts';
+
+interface OverwatchSources
+  extends Pick<
+    OverwatchContext,
+    'geography' | 'dnsNames' | 'gossip' | 'recentQueries' | 'redactionKey' | 'causes' | 'rankings' | 'availability'
+  > {
+  /** Snapshots of the state, which make questions about the past faster. Undefined: none. */
+  readonly snapshots: SnapshotPlace | undefined;
+}
+
+const subjects = [
+  readinessRoute,
+  overrideRoutes,
+  serviceRoutes,
+  historyRoutes,
+  availabilityRoutes,
+  bundleRoutes,
+  serverRoutes,
+  domainAndRegionRoutes,
+  recordRoutes,
+  trafficMoveRoutes,
+  applyRoute,
+  compatServerRoutes,
+  compatDomainRoutes,
+  compatLatencyRoutes,
+  compatRoutingRoutes,
+  auditLogRoutes,
+  nodesRoutes,
+  routingDecisionRoutes,
+  routingAlgorithmRoutes,
+  nodeMetricsRoutes,
+  settingsRoutes,
+];
+
+export function overwatchRoutes({ snapshots, ...sources }: OverwatchSources): Routes {
+  return (api, shared) => {
+    const { log, scans } = shared;
+    const history = openHistory(log, { snapshots, countryDatabase: () => sources.geography.databases });
+    api.addHook('onClose', () => history.close());
+    const folder = snapshots && openSnapshotFolder(snapshots.folder, snapshots.key, () => {});
+    const context: OverwatchContext = {
+      ...shared,
+      ...sources,
+      restore: folder && nearestSnapshot(folder, log),
+      history: (identity, socket, ask) => scans.run(identity, socket, (pause) => ask(history.queries(pause))),
+    };
+    for (const register of subjects) register(api, context);
+  };
+}

@@ -1,0 +1,55 @@
+/**
+ * The HTTP listener for `/metrics` and `/health` (liveness). It is separate from the API, because other machines
+ * connect to it and its data is not confidential.
+ */
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { limitConnections } from '../../platform/connection-limit.ts';
+import { openHttpListener } from '../../platform/listen.ts';
+import type { Metrics } from './metrics.ts';
+
+/** All limits of this listener (I9). */
+const limits = {
+  /** Open connections; a further one closes the longest-idle one. */
+  connectionsMax: 32,
+  /** Timeout for receiving a complete request. */
+  requestMsMax: 5_000,
+} as const;
+
+type ReadableMetrics = Pick<Metrics, 'render' | 'contentType'>;
+
+export interface MetricsListener {
+  readonly port: number;
+  /** Accepts no more requests, closes active connections, and resolves when everything is closed. */
+  close(): Promise<void>;
+}
+
+/**
+ * Listens on `host:port`. Port 0 selects a free port; without a host, it listens on all addresses. Rejects with a
+ * ListenError.
+ */
+export async function listenMetrics(metrics: ReadableMetrics, listenAddress: string): Promise<MetricsListener> {
+  const { requestMsMax } = limits;
+  const timeouts = { requestTimeout: requestMsMax, headersTimeout: requestMsMax, connectionsCheckingInterval: 1_000 };
+  const server = createServer(timeouts, (request, response) => void answer(metrics, request, response));
+  limitConnections(server, limits.connectionsMax);
+  return openHttpListener(server, 'metrics', listenAddress);
+}
+
+async function answer(metrics: ReadableMetrics, { method, url = '/' }: IncomingMessage, response: ServerResponse): Promise<void> {
+  const path = url.replace(/\?.*$/s, '');
+  const plain = { 'content-type': 'text/plain; charset=utf-8' };
+  if (path !== '/metrics' && path !== '/health') {
+    response.writeHead(404, plain).end('Not found. Available paths: /metrics, /health\n');
+  } else if (method !== 'GET' && method !== 'HEAD') {
+    response.writeHead(405, { ...plain, allow: 'GET, HEAD' }).end('Only GET and HEAD are allowed.\n');
+  } else if (path === '/health') {
+    response.writeHead(200, plain).end('OK');
+  } else {
+    try {
+      const text = await metrics.render();
+      response.writeHead(200, { 'content-type': metrics.contentType }).end(text);
+    } catch {
+      response.writeHead(500, plain).end('Cannot collect metrics.\n');
+    }
+  }
+}

@@ -1,0 +1,86 @@
+/**
+ * The metrics of a node: its own, and those that its features add. Most values are read at each scrape; the rest is counted by an engine
+ * listener. Metrics never change state.
+ */
+
+import type { OldRelease } from '../../base/compatibility/mode.ts';
+import type { Change, Listener } from '../../engine/engine.ts';
+import type { Event } from '../../events/event.ts';
+import { changesConfiguration } from '../../projections/configuration/runtime-changes.ts';
+import type { State } from '../../projections/state.ts';
+import type { Exposition } from './exposition.ts';
+import { createExposition } from './exposition.ts';
+import type { NodeMetricsOptions } from './node.ts';
+import { logOutputMetrics, nodeMetrics } from './node.ts';
+import { withOldMetrics } from './old-metrics.ts';
+
+export interface MetricsOptions extends NodeMetricsOptions {
+  /** The release whose metrics are exposed too. Undefined: none. */
+  readonly compatibility?: OldRelease | undefined;
+  /** Log lines dropped since the start. Default: 0. */
+  readonly lostLines?: (() => number) | undefined;
+}
+
+/** For metrics that keep counts of their own. */
+export interface MetricHooks {
+  /** An event was applied. */
+  onEvent?(event: Event): void;
+  /** An event was applied, or a timer fired. */
+  onChange?(change: Change): void;
+  /** Deletes the counts of what is no longer in the state. Called before a scrape, if something may have been removed. */
+  forget?(state: State): void;
+  /** Prepares values that take time. */
+  beforeScrape?(): Promise<void>;
+}
+
+export type RegisterMetrics = (exposition: Exposition) => MetricHooks | void;
+
+export interface Metrics {
+  add(register: RegisterMetrics): void;
+  /** Counts newly applied events; called by the engine. */
+  readonly listener: Listener;
+  countReload(applied: boolean): void;
+  /** All metrics in the Prometheus format. Concurrent scrapes share one result. */
+  render(): Promise<string>;
+  readonly contentType: string;
+}
+
+const removingTypes: ReadonlySet<Event['type']> = new Set(['server.deregistered', 'server.updated', 'agent.revoked', 'agent.forgotten']);
+
+export function createMetrics(options: MetricsOptions): Metrics {
+  const exposition = options.compatibility === undefined ? createExposition() : withOldMetrics(createExposition());
+  logOutputMetrics(exposition, options.lostLines);
+  const node = nodeMetrics(exposition, options);
+  const features: MetricHooks[] = [{ onEvent: node.count }];
+  let needsCleanup = false;
+  let rendering: Promise<string> | undefined;
+
+  async function render(): Promise<string> {
+    if (needsCleanup) for (const feature of features) feature.forget?.(options.engine.state);
+    needsCleanup = false;
+    await Promise.all(features.map((feature) => feature.beforeScrape?.()));
+    return exposition.render();
+  }
+
+  return {
+    add(register) {
+      const hooks = register(exposition);
+      if (hooks !== undefined) features.push(hooks);
+    },
+    listener(change) {
+      for (const feature of features) feature.onChange?.(change);
+      if (!('event' in change.cause)) return;
+      const { event } = change.cause;
+      for (const feature of features) feature.onEvent?.(event);
+      needsCleanup ||= changesConfiguration(event) || removingTypes.has(event.type);
+    },
+    countReload: node.countReload,
+    render() {
+      rendering ??= render().finally(() => {
+        rendering = undefined;
+      });
+      return rendering;
+    },
+    contentType: exposition.contentType,
+  };
+}

@@ -1,0 +1,121 @@
+/**
+ * Compares the causes that a webhook was sent with the current ones. As for monitors, the difference is the only reason for a message. A
+ * cause that only grows is no difference.
+ *
+ *     level here               any overwatch saw the sent level    message
+ *     above the sent one       -                                   firing
+ *     the sent one             -                                   none; firing again if the last message may not have arrived
+ *     below it                 within the hold time                none
+ *     1, and 2 was sent        not within the hold time            firing, as a warning
+ *     0                        no level within the hold time       resolved
+ *
+ * The hold time doubles each time that the level of a cause falls, so a cause that flaps soon stays firing.
+ */
+import type { Cause, Causes, Level } from '../../projections/causes/causes.ts';
+import { digestOf } from './changes.ts';
+import { type SentCause, type SentCauses, sentLimits, shortened } from './sent-causes.ts';
+
+/** What a message tells about a cause. */
+export type NotifiedCause = Pick<SentCause, 'key' | 'kind' | 'event' | 'subject' | 'text' | 'level' | 'outage'> &
+  Partial<Pick<Cause, 'counts' | 'names'>>;
+
+export interface CauseChange extends NotifiedCause {
+  /** The same for each repetition. */
+  readonly id: string;
+  readonly before: SentCause | undefined;
+  /** It repeats the level that was sent. */
+  readonly isReminder?: boolean;
+}
+
+export interface Comparison {
+  readonly now: number;
+  /** The first hold time. */
+  readonly holdMs: number;
+  /** Since when this node knows the status of its servers; before that, it cannot have seen anything. */
+  readonly informedAt: number;
+}
+
+const doublingsMax = 5;
+const quietMs = 3_600_000;
+const othersKey = 'others';
+
+/** The causes that are worth a message. Those for which the records have no room are combined, and so is their level. */
+export function notifiedCauses(sent: SentCauses, { causes }: Pick<Causes, 'causes'>): ReadonlyMap<string, NotifiedCause> {
+  let room = sentLimits.openMax - [...sent.values()].filter(({ level }) => level > 0).length;
+  const notified = new Map<string, NotifiedCause>();
+  const others: NotifiedCause[] = [];
+  for (const { event, since, text, error, drained, ...cause } of causes) {
+    if (event === null) continue;
+    const own = { ...cause, event, text: shortened(text), outage: since };
+    if ((sent.get(cause.key)?.level ?? 0) > 0 || room-- > 0) notified.set(cause.key, own);
+    else others.push(own);
+  }
+  const [worst] = others;
+  if (worst === undefined) return notified;
+  const words = { key: othersKey, kind: othersKey, subject: 'other causes', text: `${others.length} more causes: see opengslb status` };
+  return notified.set(othersKey, { ...words, event: worst.event, level: worst.level, outage: worst.outage });
+}
+
+/** Implements the table above. */
+export function causeChangesOf(sent: SentCauses, current: ReadonlyMap<string, NotifiedCause>, timing: Comparison): readonly CauseChange[] {
+  const changes: CauseChange[] = [];
+  for (const cause of current.values()) {
+    const before = sent.get(cause.key);
+    const held = before === undefined ? 0 : heldLevel(before, timing);
+    if (cause.level >= held && (cause.level !== before?.level || before.isUnclear)) changes.push(changeOf(cause, before));
+  }
+  for (const before of sent.values()) {
+    const { key, kind, event, subject, text, outage } = before;
+    if (before.level === 0 || current.has(key) || heldLevel(before, timing) > 0) continue;
+    changes.push(changeOf({ key, kind, event, subject, text, outage, level: 0 }, before));
+  }
+  return changes;
+}
+
+/** Reminders of the causes that this node sees at their sent level, and that were last sent at `dueAt` or before. */
+export function causeRemindersOf(sent: SentCauses, current: ReadonlyMap<string, NotifiedCause>, dueAt: number): readonly CauseChange[] {
+  return [...current.values()].flatMap((cause) => {
+    const before = sent.get(cause.key);
+    if (before?.level !== cause.level || before.isUnclear || (before.remindedAt ?? before.sentAt) > dueAt) return [];
+    return [{ ...changeOf(cause, before), id: digestOf([cause.key, String(before.version)]), isReminder: true }];
+  });
+}
+
+function heldLevel({ level, flaps, seen, seenCritical }: SentCause, { now, holdMs, informedAt }: Comparison): Level {
+  const isRecent = ({ at }: SentCause['seen']) => now - Math.max(at, informedAt) < holdMs * 2 ** Math.min(flaps, doublingsMax);
+  return level === 2 && isRecent(seenCritical) ? 2 : level > 0 && isRecent(seen) ? 1 : 0;
+}
+
+function changeOf(cause: NotifiedCause, before: SentCause | undefined): CauseChange {
+  const outage = before !== undefined && before.level > 0 ? before.outage : cause.outage;
+  return { ...cause, outage, before, id: digestOf([cause.key, cause.level, outage, before?.flaps ?? 0].map(String)) };
+}
+
+/** The record after a message that arrived, or may have. */
+export function recordOf(
+  { key, kind, event, subject, text, outage, level, before, isReminder }: CauseChange,
+  isUnclear: boolean,
+  now: number,
+): SentCause {
+  if (isReminder && before !== undefined) return { ...before, version: before.version + 1, remindedAt: now };
+  const { version = 0, flaps = 0, sentAt = now, level: sentLevel = 0 } = before ?? {};
+  const isLower = level < sentLevel;
+  const never = { count: 0, at: now };
+  const { seen = never, seenCritical = never } = before ?? {};
+  return {
+    key,
+    kind,
+    event,
+    subject,
+    text,
+    outage,
+    level: isUnclear && isLower ? sentLevel : level,
+    isUnclear,
+    // Also above those of records that have expired here.
+    version: Math.max(version + 1, now),
+    flaps: isUnclear ? flaps : (now - sentAt > quietMs ? 0 : flaps) + Number(isLower),
+    sentAt: now,
+    seen: level > 0 ? { count: seen.count + 1, at: now } : seen,
+    seenCritical: level > 1 ? { count: seenCritical.count + 1, at: now } : seenCritical,
+  };
+}

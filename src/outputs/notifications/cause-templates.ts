@@ -1,0 +1,106 @@
+/** Notifications about causes: the bodies for programs, and the summary for all other templates. */
+import { formatTime } from '../../base/format-time.ts';
+import type { CauseChange, NotifiedCause } from './cause-changes.ts';
+import { digestOf } from './changes.ts';
+import { countedWords, endedSeverities, type Notice, outageText, type Summary, symbols } from './summary.ts';
+import { alertTiming } from './templates.ts';
+
+export interface CauseMessage {
+  readonly overwatch: string;
+  readonly sentAt: number;
+  readonly causes: readonly CauseChange[];
+  /** With `{cause}` in place of the key. */
+  readonly link?: string | undefined;
+}
+
+export const causeTemplates = { json, alertmanager, summary } as const;
+
+const linkOf = ({ link }: CauseMessage, { key }: CauseChange) => link?.replaceAll('{cause}', encodeURIComponent(key));
+const severityOf = ({ level, event }: NotifiedCause) => (event === 'test' ? 'info' : level === 2 ? 'critical' : 'warning');
+const statusOf = ({ level, event }: CauseChange) => (event === 'test' ? 'test' : level === 0 ? 'resolved' : 'firing');
+/** Until it was last seen, without the hold time. */
+const outageMsOf = ({ level, outage, before }: CauseChange) =>
+  level > 0 || before === undefined ? null : Math.max(0, before.seen.at - outage);
+
+/** Described in docs/reference/notifications.md. Fields are added, and never changed or removed. */
+function json(message: CauseMessage): object {
+  const { overwatch, sentAt, causes } = message;
+  return {
+    version: 1,
+    id: digestOf(causes.map(({ id }) => id)),
+    overwatch,
+    sent_at: formatTime(sentAt),
+    causes: causes.map((change) => {
+      const outageMs = outageMsOf(change);
+      return {
+        id: change.id,
+        key: change.key,
+        kind: change.kind,
+        subject: change.subject,
+        event: change.event,
+        status: statusOf(change),
+        reminder: change.isReminder === true,
+        severity: severityOf(change.level === 0 ? (change.before ?? change) : change),
+        text: change.text,
+        since: formatTime(change.outage),
+        outage_seconds: outageMs === null ? null : Math.round(outageMs / 1_000),
+        counts: change.counts ?? null,
+        names: change.names ?? [],
+        link: linkOf(message, change) ?? null,
+      };
+    }),
+  };
+}
+
+const statusText = (change: CauseChange) => (change.isReminder ? 'still firing' : statusOf(change));
+const openSeverityOf = (cause: NotifiedCause | undefined) => (cause === undefined || cause.level === 0 ? undefined : severityOf(cause));
+
+function summary(message: CauseMessage): Summary {
+  const { overwatch } = message;
+  const causes = [...message.causes].sort((a, b) => b.level - a.level);
+  const only = causes.length === 1 ? causes[0] : undefined;
+  const title = `${overwatch}: ${only ? `${only.subject} (${statusText(only)})` : countedWords(causes.map(statusText))}`;
+  const notices = causes.map((change): Notice => {
+    const { key, event, level, text, counts, names = [], before } = change;
+    const outageMs = outageMsOf(change);
+    const examples = names.length < 2 ? '' : `: ${names.slice(0, 3).join(', ')}${(counts?.names ?? 0) > 3 ? ', ...' : ''}`;
+    const words = outageMs === null ? `${text}${examples}` : `resolved after ${outageText(outageMs)}: ${text}`;
+    return {
+      key: [key],
+      symbol: event === 'test' ? symbols.test : ([symbols.up, symbols.degraded, symbols.down] as const)[level],
+      severity: openSeverityOf(change),
+      ended: endedSeverities(openSeverityOf(before), before?.isUnclear === true, openSeverityOf(change)),
+      text: `${only ? `${overwatch}: ` : ''}${change.isReminder ? 'still firing: ' : ''}${words}`,
+      since: change.outage,
+      link: linkOf(message, change),
+    };
+  });
+  return { source: overwatch, title, notices };
+}
+
+const alertNames: Readonly<Record<string, string>> = {
+  region_down: 'RegionDown',
+  no_healthy_server: 'NoHealthyServer',
+  failover: 'Failover',
+  shift_rolled_back: 'ShiftRolledBack',
+  test: 'NotificationTest',
+};
+
+/** The labels identify an alert, so they do not name the overwatch. A change ends the previous alert if its labels differ. */
+function alertmanager(message: CauseMessage): object {
+  const { sentAt, causes } = message;
+  return causes.flatMap((change) => {
+    const link = linkOf(message, change);
+    const alert = (cause: NotifiedCause, endsAt: number) => ({
+      labels: { alertname: alertNames[cause.event] ?? cause.event, severity: severityOf(cause), cause: cause.key },
+      annotations: { summary: cause.text },
+      // The first sender's clock may be ahead.
+      startsAt: formatTime(Math.min(cause.outage, sentAt - 1)),
+      endsAt: formatTime(endsAt),
+      ...(link !== undefined && { generatorURL: link }),
+    });
+    const { before, level } = change;
+    const ended = before === undefined || before.level === 0 || before.level === level ? [] : [alert(before, sentAt)];
+    return level === 0 ? ended : [...ended, alert(change, sentAt + alertTiming.validMs)];
+  });
+}

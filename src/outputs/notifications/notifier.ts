@@ -1,0 +1,130 @@
+/**
+ * Notifies webhooks about the statuses of monitors, while this node certainly holds the lease. Every few seconds, it compares
+ * the statuses that were sent to each webhook with the current ones, sends the differences, and stores them in the note of the lease.
+ *
+ * The note is written before a message as well: after a crash, the successor knows which changes may have arrived, and repeats them with the
+ * same id. Writing it fails if another node holds the lease.
+ */
+import type { MonitorState, Monitors } from '../../projections/monitors/monitors.ts';
+import { selectionOf } from '../../projections/monitors/webhook-routing.ts';
+import { type CurrentStatus, digestOf, nothingSent, reportedStatus } from './changes.ts';
+import type { SentStatuses } from './note.ts';
+import { createRecipient, type Recipient } from './recipient.ts';
+import type { Outcome } from './send-message.ts';
+import { type NotificationLease, restoreSession, type Session } from './session.ts';
+import { createWebhook, finishSending, followWebhooks, type WebhookSettings, type WebhookStatus, type WebhookWorld } from './webhook.ts';
+
+/** Interval of comparisons. A message waits until no further change appears for this time, so that an outage of many monitors is one message. */
+const intervalMs = 3_000;
+
+export interface NotifierOptions extends Omit<WebhookWorld, 'signal'> {
+  readonly datacenter: string;
+  readonly monitors: Monitors;
+  readonly isInMaintenance: (monitor: MonitorState) => boolean;
+  /** The current ones, with their secrets. */
+  readonly webhooks: () => readonly WebhookSettings[];
+  readonly lease: NotificationLease;
+}
+
+export interface NotifiedWebhook extends WebhookStatus {
+  /** Number of changes that were not sent yet. */
+  readonly waiting: number;
+}
+
+export interface Notifier {
+  readonly webhooks: () => readonly NotifiedWebhook[];
+  /** Sends a test message. Undefined: there is no such webhook. */
+  test(webhook: string): Promise<Outcome | undefined>;
+  /** Ends running requests. Call it before the lease is released. */
+  stop(): Promise<void>;
+}
+
+export function startNotifier(options: NotifierOptions): Notifier {
+  const { datacenter, monitors, isInMaintenance, lease, clock, logger } = options;
+  const aborting = new AbortController();
+  const recipients = new Map<string, Recipient>();
+  let session: Session | undefined;
+
+  const updateRecipients = () =>
+    followWebhooks(recipients, options.webhooks(), (settings) => {
+      return createRecipient({ webhook: createWebhook(settings, { ...options, signal: aborting.signal }), datacenter, monitors, clock });
+    });
+
+  function reportedStatuses(token: number): ReadonlyMap<string, CurrentStatus> {
+    const statuses = new Map<string, CurrentStatus>();
+    for (const [id, monitor] of monitors) {
+      const status = reportedStatus(monitor, token, isInMaintenance(monitor), clock.now());
+      if (status !== undefined) statuses.set(id, status);
+    }
+    return statuses;
+  }
+
+  let warned = '';
+  /** The check of the configuration does not know the monitors of a database. Warns once for each change. */
+  function checkRouting(): void {
+    const webhooks = options.webhooks();
+    const loaded = [...monitors.values()].filter(({ source }) => source === 'database');
+    if (loaded.length === 0 || webhooks.length === 0) return;
+    const selections = webhooks.map(selectionOf);
+    const unselected = loaded
+      .filter(({ settings }) => !selections.some((receives) => receives(settings)))
+      .map(({ settings }) => settings.id);
+    const unknown = webhooks.flatMap(({ monitors: ids = [] }) => ids.filter((id) => !monitors.has(id)));
+    const found = JSON.stringify([unselected, unknown]);
+    if (found === warned) return;
+    warned = found;
+    const details = (ids: readonly string[]) => ({ count: ids.length, monitors: ids.slice(0, 10) });
+    if (unselected.length > 0) logger.warn(details(unselected), 'no webhook receives these monitors');
+    if (unknown.length > 0) logger.warn(details(unknown), 'webhooks select monitors that do not exist');
+  }
+
+  async function compare(): Promise<void> {
+    updateRecipients();
+    checkRouting();
+    const token = lease.token();
+    if (token === undefined || recipients.size === 0) return;
+    if (session?.isValid() !== true) session = await restoreSession(lease, token, logger);
+    if (session === undefined) return;
+    for (const name of session.sent.keys()) if (!recipients.has(name)) session.sent.delete(name);
+    const statuses = reportedStatuses(token);
+    for (const [name, recipient] of recipients) {
+      const sent: SentStatuses = session.sent.get(name) ?? new Map();
+      session.sent.set(name, sent);
+      recipient.notify(session, sent, statuses);
+    }
+  }
+
+  let comparing = Promise.resolve();
+  let isStopped = false;
+  let cancelTimer = () => {};
+  function schedule(): void {
+    cancelTimer = clock.schedule(clock.now() + intervalMs, () => {
+      comparing = compare().finally(() => {
+        if (!isStopped) schedule();
+      });
+    });
+  }
+  updateRecipients();
+  schedule();
+
+  return {
+    webhooks: () => Array.from(recipients.values(), ({ webhook, waiting }) => ({ ...webhook.status(), waiting: waiting() })),
+    async test(name) {
+      updateRecipients();
+      const now = clock.now();
+      const change = { id: digestOf([datacenter, 'test', String(now)]), monitor: 'test', status: 'test', since: now } as const;
+      const words = { reason: 'an operator requested this message', before: nothingSent, state: undefined };
+      return recipients.get(name)?.webhook.test({ datacenter, sentAt: now, changes: [{ ...change, ...words }] });
+    },
+    async stop() {
+      isStopped = true;
+      cancelTimer();
+      await comparing;
+      await finishSending(
+        Array.from(recipients.values(), ({ sending }) => sending()),
+        clock,
+        aborting,
+      );
+    },
+  };
+}

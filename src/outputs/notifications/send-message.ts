@@ -1,0 +1,105 @@
+/**
+ * Sends one POST request. Redirects are not followed: they would send the message, and often a token in its URL, to another host. The body is
+ * sent only after `mayStillSend` agrees on the open connection: a node that was stopped for a while may have lost its lease.
+ */
+import { type IncomingMessage, request } from 'node:http';
+import type { Socket } from 'node:net';
+import { urlToHttpOptions } from 'node:url';
+import { parseMonitorUrl } from '../../base/values/monitor-url.ts';
+import type { Connection } from '../../events/settings/connection.ts';
+import { type Attempt, attempt } from '../../inputs/health/attempt.ts';
+import type { CheckTarget } from '../../inputs/health/check.ts';
+import { type Forwarding, hostHeader, openConnection } from '../../inputs/health/connection/connection.ts';
+import { createTlsContexts } from '../../inputs/health/connection/tls-contexts.ts';
+import { urlTarget } from '../../inputs/health/url-target.ts';
+import { parseRetryAfter } from '../../platform/http-request.ts';
+
+export interface Request {
+  /** A secret. */
+  readonly url: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: string;
+  /** With its secrets. */
+  readonly connection?: Connection;
+}
+
+/**
+ *     the receiver                                 outcome
+ *     answers 2xx                                  accepted
+ *     cannot be reached, or answers 3xx or 4xx     rejected
+ *     answers 502 or 503: a proxy without server   rejected
+ *     answers 500, 504 or another status           unclear: it may have processed the message
+ *     does not answer in time, or disconnects      unclear
+ */
+export type Outcome =
+  /** `reason`: why a part of the recipients does not get it. */
+  | { readonly kind: 'accepted'; readonly reason?: string }
+  | {
+      readonly kind: 'rejected' | 'unclear';
+      /** Contains no part of the URL. */
+      readonly reason: string;
+      /** `Retry-After`, at most an hour. */
+      readonly retryAfterMs?: number;
+    }
+  /** `mayStillSend` returned false. Nothing was sent. */
+  | { readonly kind: 'withheld' };
+
+export interface SendOptions {
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal;
+  readonly mayStillSend: () => boolean;
+}
+
+/** Never rejects. */
+export async function sendMessage(message: Request, { timeoutMs, signal, mayStillSend }: SendOptions): Promise<Outcome> {
+  const { headers, body, connection = {} } = message;
+  const url = parseMonitorUrl(message.url);
+  if (typeof url === 'string') return { kind: 'rejected', reason: 'the URL is not valid' };
+  const target: CheckTarget = {
+    ...urlTarget(url, connection, headers),
+    resolvesName: true,
+    timeoutMs,
+    method: 'POST',
+    headers,
+    expectedStatus: [],
+  };
+  let isSent = false;
+  let outcome: Outcome | undefined;
+
+  const send = (attempt: Attempt, socket: Socket, forwarding: Forwarding | undefined) => {
+    const end = (result: Outcome) => {
+      outcome = result;
+      attempt.end(null);
+      socket.destroy();
+    };
+    if (!mayStillSend()) return end({ kind: 'withheld' });
+    attempt.enter('firstByte');
+    const post = request({
+      createConnection: () => socket,
+      method: target.method,
+      path: forwarding?.url ?? target.path,
+      auth: urlToHttpOptions(new URL(message.url)).auth,
+      headers: { Host: hostHeader(target), ...headers, ...forwarding?.headers, 'Content-Length': Buffer.byteLength(body) },
+    });
+    isSent = true;
+    post.on('error', attempt.fail).once('response', (response) => end(outcomeOf(response)));
+    post.end(body);
+  };
+  // Messages are rare, so each reads the TLS files again.
+  const options = { tlsContexts: createTlsContexts() };
+  const { error } = await attempt(target, signal, (attempt) =>
+    openConnection(attempt, options, (socket, forwarding) => send(attempt, socket, forwarding)),
+  );
+  return outcome ?? { kind: isSent ? 'unclear' : 'rejected', reason: signal.aborted ? 'the node stopped' : String(error) };
+}
+
+function outcomeOf({ statusCode: status = 0, headers }: IncomingMessage): Outcome {
+  if (status >= 200 && status < 300) return { kind: 'accepted' };
+  const isRejected = (status >= 300 && status < 500) || status === 502 || status === 503;
+  const retryAfterMs = parseRetryAfter(headers['retry-after'], Date.now());
+  return {
+    kind: isRejected ? 'rejected' : 'unclear',
+    reason: `the receiver answered ${status}${status >= 300 && status < 400 ? '; redirects are not followed' : ''}`,
+    ...(retryAfterMs !== undefined && { retryAfterMs }),
+  };
+}

@@ -1,0 +1,197 @@
+/**
+ * One webhook: encodes, signs and sends its messages, and decides when it is tried again. After a failure the delay doubles from 5 s to 5 min,
+ * with jitter; it is longer if the receiver requests it with `Retry-After`.
+ */
+import { createHmac } from 'node:crypto';
+import { durationMs } from '../../base/values/duration.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import { backoffMs } from '../../platform/backoff.ts';
+import type { Clock, RandomSource } from '../../platform/clock.ts';
+import type { Logger } from '../../platform/logger.ts';
+import { type CauseMessage, causeTemplates } from './cause-templates.ts';
+import { type Content, discord, email, jsonContent, ntfy, pagerduty, slack, teams } from './formats.ts';
+import { sendEmail } from './send-email.ts';
+import { type Outcome, sendMessage } from './send-message.ts';
+import type { Summary } from './summary.ts';
+import { type Message, templates } from './templates.ts';
+
+/** With its secrets. */
+export type WebhookSettings = Configuration['webhooks'][number];
+
+export interface WebhookStatus {
+  readonly name: string;
+  readonly template: WebhookSettings['template'];
+  /** Messages since the start. */
+  readonly accepted: number;
+  readonly failed: number;
+  /** Why the last attempt failed; undefined: it succeeded. */
+  readonly error: string | undefined;
+  /** Earliest time of the next message: after a failure, or within the rate limit of the receiver. */
+  readonly retryAt: number;
+}
+
+export interface Webhook {
+  readonly settings: () => WebhookSettings;
+  /** Applies the settings of a reload. Changed ones are tried at once. */
+  configure(settings: WebhookSettings): void;
+  readonly status: () => WebhookStatus;
+  /** Maximum number of changes in a message. */
+  readonly changesMax: () => number;
+  /** Time until a reminder; Infinity: there are none. */
+  readonly repeatMs: () => number;
+  /** Never rejects. */
+  send(message: Message | CauseMessage, mayStillSend: () => boolean): Promise<Outcome>;
+  /** Sends once. If it is accepted, the next attempt follows at once. */
+  test(message: Message | CauseMessage): Promise<Outcome>;
+}
+
+export interface WebhookWorld {
+  readonly clock: Clock;
+  readonly random: RandomSource;
+  readonly logger: Pick<Logger, 'info' | 'warn'>;
+  readonly version: string;
+  /** Aborted when the node stops. */
+  readonly signal: AbortSignal;
+  /** Default: over HTTP. */
+  readonly transport?: typeof sendMessage;
+}
+
+const timeoutMs = 10_000;
+/** Maximum time that a stop waits for running requests. */
+const stopMsMax = 3_000;
+const backoff = { firstMs: 5_000, maxMs: 300_000 };
+
+/**
+ * Time for each request, from the documented rate limits. Teams: 25 in 300 s, and it accepts a request before its workflow fails. ntfy: one
+ * in 5 s. PagerDuty: 120 in a minute.
+ */
+const spacingMs: Partial<Record<WebhookSettings['template'], number>> = { teams: 12_000, ntfy: 5_000, pagerduty: 500 };
+
+export function createWebhook(initial: WebhookSettings, world: WebhookWorld): Webhook {
+  const { clock, random, logger, version, signal, transport = sendMessage } = world;
+  let [accepted, failed, failedInRow, retryAt, spacedUntil] = [0, 0, 0, 0, 0];
+  let error: string | undefined;
+  let settings = initial;
+
+  /** Several requests end at the first failure. Their receiver ignores those that are repeated. */
+  async function post(message: Message | CauseMessage, mayStillSend: () => boolean): Promise<Outcome> {
+    const current = settings;
+    const { url, template, secret, from = '', to = [] } = current;
+    const options = { timeoutMs, signal, mayStillSend };
+    const views = viewsOf(message, current.link);
+    if (template === 'email') return sendEmail({ url, from, to, connection: current, ...email(views.summary()) }, options);
+    const contents = contentsOf(template, views, current.routing_key);
+    spacedUntil = clock.now() + contents.length * (spacingMs[template] ?? 0);
+    for (const [index, { body, headers: own }] of contents.entries()) {
+      const signature = secret === undefined ? {} : { 'X-OpenGSLB-Signature': signatureOf(secret, clock.systemNow(), body) };
+      const headers = { 'Content-Type': 'application/json', 'User-Agent': `opengslb/${version}`, ...own, ...current.headers, ...signature };
+      const outcome = await transport(
+        { url: template === 'discord' ? withConfirmation(url) : url, headers, body, connection: current },
+        options,
+      );
+      if (outcome.kind === 'accepted') continue;
+      return index === 0 ? outcome : { reason: 'the lease was lost', ...outcome, kind: 'unclear' };
+    }
+    return { kind: 'accepted' };
+  }
+
+  return {
+    settings: () => settings,
+    configure(current) {
+      if (current === settings) return;
+      [settings, failedInRow, retryAt] = [current, 0, 0];
+    },
+    status: () => ({ name: settings.name, template: settings.template, accepted, failed, error, retryAt }),
+    // PagerDuty takes a request for each, and a failure repeats all of the message.
+    changesMax: () => (settings.template === 'pagerduty' ? 5 : 1_000),
+    repeatMs: () => (settings.repeat_interval === undefined ? Infinity : durationMs(settings.repeat_interval)),
+    async test(message) {
+      const outcome = await post(message, () => true);
+      if (outcome.kind === 'accepted') retryAt = 0;
+      return outcome;
+    },
+    async send(message, mayStillSend) {
+      const outcome = await post(message, mayStillSend);
+      if (outcome.kind === 'withheld') return outcome;
+      const details = { webhook: settings.name };
+      if (outcome.kind === 'accepted') {
+        accepted += 1;
+        const { reason } = outcome;
+        if (reason === undefined && error !== undefined) logger.info(details, 'webhook works again');
+        if (reason !== undefined && reason !== error) logger.warn({ ...details, reason }, 'webhook failed');
+        [error, failedInRow, retryAt] = [reason, 0, spacedUntil > clock.now() ? spacedUntil : 0];
+        return outcome;
+      }
+      failed += 1;
+      // Once for each outage, not for each attempt.
+      if (error === undefined) logger.warn({ ...details, reason: outcome.reason }, 'webhook failed');
+      error = outcome.reason;
+      retryAt = clock.now() + Math.max(backoffMs(backoff, failedInRow++, random()), outcome.retryAfterMs ?? 0);
+      return outcome;
+    },
+  };
+}
+
+/** The input of all templates, for both kinds of messages. */
+function viewsOf(message: Message | CauseMessage, link: string | undefined) {
+  const bound = <M>({ json, alertmanager, summary }: Templates<M>, linked: M) => ({
+    json: () => json(linked),
+    alertmanager: () => alertmanager(linked),
+    summary: () => summary(linked),
+  });
+  return 'causes' in message ? bound(causeTemplates, { ...message, link }) : bound(templates, { ...message, link });
+}
+
+interface Templates<M> {
+  readonly json: (message: M) => object;
+  readonly alertmanager: (message: M) => object;
+  readonly summary: (message: M) => Summary;
+}
+
+function contentsOf(
+  template: Exclude<WebhookSettings['template'], 'email'>,
+  views: ReturnType<typeof viewsOf>,
+  routingKey: string | undefined,
+): readonly Content[] {
+  if (template === 'json' || template === 'alertmanager') return [jsonContent(views[template]())];
+  if (template === 'pagerduty') return pagerduty(views.summary(), routingKey);
+  return [{ slack, discord, teams, ntfy }[template](views.summary())];
+}
+
+/** Without it, Discord reports success also for a message that it did not save. */
+function withConfirmation(url: string): string {
+  return /[?&]wait=/.test(url) ? url : `${url}${url.includes('?') ? '&' : '?'}wait=true`;
+}
+
+/** Makes the recipients, by name, follow the current settings. */
+export function followWebhooks<Recipient extends { readonly webhook: Webhook }>(
+  recipients: Map<string, Recipient>,
+  webhooks: readonly WebhookSettings[],
+  create: (settings: WebhookSettings) => Recipient,
+): void {
+  const names = new Set(webhooks.map(({ name }) => name));
+  for (const name of recipients.keys()) if (!names.has(name)) recipients.delete(name);
+  for (const settings of webhooks) {
+    const known = recipients.get(settings.name);
+    if (known === undefined) recipients.set(settings.name, create(settings));
+    else known.webhook.configure(settings);
+  }
+}
+
+/** Waits briefly for running requests, and then aborts them. */
+export async function finishSending(
+  running: readonly (Promise<void> | undefined)[],
+  clock: Clock,
+  aborting: AbortController,
+): Promise<void> {
+  const cancel = clock.schedule(clock.now() + stopMsMax, () => aborting.abort());
+  await Promise.all(running);
+  cancel();
+  aborting.abort();
+}
+
+/** The timestamp, in seconds, is signed as well, so that a receiver can reject old messages. */
+function signatureOf(secret: string, now: number, body: string): string {
+  const seconds = Math.floor(now / 1_000);
+  return `t=${seconds},v1=${createHmac('sha256', secret).update(`${seconds}.${body}`).digest('hex')}`;
+}

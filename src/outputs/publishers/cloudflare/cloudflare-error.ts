@@ -1,0 +1,63 @@
+/** Converts failed answers of Cloudflare's API to errors with a remedy. */
+import { ProgramError } from '../../../base/program-error.ts';
+import { truncateText } from '../../../platform/truncate-text.ts';
+import type { TargetError } from '../records/record-target.ts';
+
+export class CloudflareError extends ProgramError implements TargetError {
+  readonly retryAfterMs?: number;
+  readonly isRejection?: boolean;
+  constructor(message: string, remedy: string, details: Pick<TargetError, 'retryAfterMs' | 'isRejection'> = {}) {
+    super(message, remedy);
+    Object.assign(this, details);
+  }
+}
+
+export interface FailedAnswer {
+  readonly zone: string;
+  readonly isWrite: boolean;
+  readonly status: number;
+  readonly retryAfterMs: number | undefined;
+  readonly errors: readonly { readonly code: number; readonly message: string }[];
+}
+
+/** The limit is counted over 5 minutes, and a token that exceeds it is blocked for as long. */
+const blockedMsDefault = 300_000;
+
+/** Codes in the answer, whatever its status. */
+const [invalidHeaders, invalidToken, accessTokenRejected, authenticationFailed, quotaExceeded] = [6_003, 1_000, 9_109, 10_000, 81_045];
+const tokenCodes = [invalidHeaders, invalidToken, accessTokenRejected, authenticationFailed];
+
+/**
+ *     answer                                 error
+ *     429                                    too many requests, with the time until others are accepted
+ *     the token is rejected, for a read      the token is wrong, or not for this zone
+ *     the same, for a write                  the token may read records only
+ *     the quota of records is exceeded       too many records; changes of others may succeed
+ *     another 4xx                            a change is not valid; others may succeed
+ *     anything else                          Cloudflare has a problem
+ */
+export function errorOf({ zone, isWrite, status, retryAfterMs, errors }: FailedAnswer): CloudflareError {
+  const codes = errors.map(({ code }) => code);
+  const details = errors.map(({ code, message }) => `${message} (${code})`).join('; ');
+  const reason = truncateText(details || `status ${status}`, 300);
+  if (status === 429) return tooManyRequests(retryAfterMs ?? blockedMsDefault);
+  if (status === 401 || status === 403 || codes.some((code) => tokenCodes.includes(code))) {
+    const remedy = `create an API token with the permission Zone / DNS / Edit for ${zone}, and set it as token of the publisher`;
+    const what = isWrite ? `the token may not change records of ${zone}` : `Cloudflare rejected the token for ${zone}`;
+    return new CloudflareError(`${what}: ${reason}`, remedy);
+  }
+  if (codes.includes(quotaExceeded)) {
+    const remedy = 'delete records at Cloudflare, publish fewer names, or use a plan with more records';
+    return new CloudflareError(`${zone} has the maximum number of records: ${reason}`, remedy, { isRejection: true });
+  }
+  if (status >= 400 && status < 500) {
+    const remedy = `compare the records with: opengslb publishers diff`;
+    return new CloudflareError(`Cloudflare rejected a request for ${zone}: ${reason}`, remedy, { isRejection: isWrite });
+  }
+  return new CloudflareError(`Cloudflare failed: ${reason}`, 'none needed, it is repeated; see https://www.cloudflarestatus.com');
+}
+
+export function tooManyRequests(retryAfterMs: number): CloudflareError {
+  const remedy = 'none needed, it is repeated; other programs with tokens of the same user share the limit';
+  return new CloudflareError('Cloudflare received too many requests with this token', remedy, { retryAfterMs });
+}

@@ -1,0 +1,170 @@
+/** A zone at Cloudflare: reads its records in pages, and writes changes in batches. */
+import { z } from 'zod';
+import { isServiceName } from '../../../base/values/dns-name.ts';
+import { canonicalAddress } from '../../../base/values/scalars.ts';
+import type { LeasePermission } from '../../../cluster/leases/lease-keeper.ts';
+import type { CloudflareSettings } from '../../../events/settings/publishers.ts';
+import type { Clock } from '../../../platform/clock.ts';
+import { ownedRecordSet, ownerIn } from '../records/ownership.ts';
+import type { FoundRecordSet, FoundRecords, RecordSet, RecordTarget } from '../records/record-target.ts';
+import { type Batch, batchOf, joined, operationsIn, type StoredSet } from './batch.ts';
+import { type CloudflareClient, createCloudflareClient } from './cloudflare-client.ts';
+import { CloudflareError } from './cloudflare-error.ts';
+import { createRequestLimiter, type RequestLimiter } from './request-limiter.ts';
+
+/** Operations in one batch, with every plan. */
+const operationsMax = 200;
+const pageSize = 1_000;
+/** More records than any plan permits. */
+const pagesMax = 50;
+/** Cloudflare answers with this TTL for proxied names, whatever is requested. */
+const proxiedTtlSeconds = 300;
+
+/** A zone can move to another account, and the old one still accepts requests. */
+const zoneKeptMs = 600_000;
+
+const listedZone = z.object({ id: z.string().regex(/^\w{1,64}$/), status: z.string().nullish() });
+
+const record = z.object({
+  id: z.string().min(1).max(64),
+  type: z.string(),
+  name: z.string(),
+  content: z.string().nullish(),
+  ttl: z.number(),
+  proxied: z.boolean().nullish(),
+});
+type StoredRecord = z.output<typeof record>;
+
+/** Returns a function that creates targets. Those with the same token share its limit of requests. */
+export function cloudflareTargets(clock: Clock): (settings: CloudflareSettings) => RecordTarget {
+  const limiters = new Map<string, RequestLimiter>();
+  return (settings) => {
+    const key = `${settings.api_url} ${settings.token}`;
+    const limiter = limiters.get(key) ?? createRequestLimiter(clock);
+    limiters.set(key, limiter);
+    return createTarget(settings, createCloudflareClient({ settings, limiter, clock }), clock);
+  };
+}
+
+function createTarget(settings: CloudflareSettings, client: CloudflareClient, clock: Clock): RecordTarget {
+  const { zone, proxied } = settings;
+  /** The ids of the records that were read. */
+  const storedSets = new WeakMap<FoundRecordSet, StoredSet>();
+  let zoneId: string | undefined;
+  let zoneSelectedAt = 0;
+
+  async function idOfZone(signal: AbortSignal): Promise<string> {
+    if (zoneId !== undefined) return zoneId;
+    const path = `/zones?name=${encodeURIComponent(zone)}`;
+    const { result } = await client.request({ path, signal, result: z.array(listedZone) });
+    zoneId = selectZone(zone, result);
+    zoneSelectedAt = clock.now();
+    return zoneId;
+  }
+
+  async function send(batch: Batch, permission: LeasePermission, signal: AbortSignal): Promise<void> {
+    const path = `/zones/${await idOfZone(signal)}/dns_records/batch`;
+    await client.request({ path, signal, permission, body: batch, result: z.unknown() });
+  }
+
+  return {
+    name: `cloudflare ${zone}`,
+    ttlSeconds: proxied ? { min: proxiedTtlSeconds, max: proxiedTtlSeconds } : { min: 60, max: 86_400 },
+    requests: client.requests,
+    async read(signal) {
+      if (clock.now() - zoneSelectedAt >= zoneKeptMs) zoneId = undefined;
+      const id = await idOfZone(signal);
+      const path = `/zones/${id}/dns_records`;
+      // Requested again after a failure: a zone that was deleted and added again has another id.
+      zoneId = undefined;
+      const records = new Map<string, StoredRecord>();
+      for (let page = 1; page <= pagesMax; page += 1) {
+        const { result, total } = await client.request({
+          path: `${path}?page=${page}&per_page=${pageSize}`,
+          signal,
+          result: z.array(record),
+        });
+        for (const entry of result) records.set(entry.id, entry);
+        if (result.length === 0 || page * pageSize >= total) break;
+      }
+      zoneId = id;
+      return foundRecords([...records.values()], settings, storedSets);
+    },
+    async write(changes, permission, signal) {
+      let part: Batch[] = [];
+      for (const change of changes) {
+        const batch = batchOf(change, change.before && storedSets.get(change.before), settings);
+        if (part.length > 0 && operationsIn(joined([...part, batch])) > operationsMax) {
+          await send(joined(part), permission, signal);
+          part = [];
+        }
+        part.push(batch);
+      }
+      if (part.length > 0) await send(joined(part), permission, signal);
+    },
+    close: async () => {},
+  };
+}
+
+/**
+ * One name can be a zone in several accounts. Returns the id.
+ *
+ *     zones     active ones   result
+ *     one       any           that one: records can be prepared before the nameservers change
+ *     several   one           the active one
+ *     any other               an error
+ */
+function selectZone(name: string, zones: readonly z.output<typeof listedZone>[]): string {
+  const [first, second] = zones.length === 1 ? zones : zones.filter(({ status }) => status === 'active');
+  if (first !== undefined && second === undefined) return first.id;
+  if (zones.length === 0) {
+    const remedy = `add the zone to the account, and include it in the token with the permission Zone / DNS / Edit`;
+    throw new CloudflareError(`the token has access to no zone ${name}`, remedy);
+  }
+  const found = zones.map(({ id, status }) => `${id} (${status ?? 'unknown status'})`).join(', ');
+  throw new CloudflareError(`${name} is a zone in several accounts: ${found}`, 'use a token that has access to only one of them');
+}
+
+interface Collected {
+  readonly key: Pick<RecordSet, 'name' | 'type'>;
+  readonly records: { readonly id: string; readonly content: string; readonly ttlSeconds: number | undefined }[];
+  owner?: string;
+  ownershipId?: string;
+}
+
+/** Groups the records by name and type, and stores the ids of each set. */
+function foundRecords(
+  records: readonly StoredRecord[],
+  { zone, proxied: isProxied }: CloudflareSettings,
+  storedSets: WeakMap<FoundRecordSet, StoredSet>,
+): FoundRecords {
+  const collected = new Map<string, Collected>();
+  const aliases = new Set<string>();
+  const setOf = (key: Collected['key']) => {
+    const known = collected.get(`${key.type} ${key.name}`) ?? { key, records: [] };
+    collected.set(`${key.type} ${key.name}`, known);
+    return known;
+  };
+  for (const { id, type, name: written, content, ttl, proxied } of records) {
+    const name = written.toLowerCase();
+    // Such as names with a space: opengslb cannot publish them.
+    if (!isServiceName(name)) continue;
+    if (type === 'CNAME') aliases.add(name);
+    const address = canonicalAddress(content ?? '');
+    if ((type === 'A' || type === 'AAAA') && address !== undefined) {
+      const ttlSeconds = (proxied ?? false) !== isProxied ? undefined : isProxied ? proxiedTtlSeconds : ttl;
+      setOf({ name, type }).records.push({ id, content: address, ttlSeconds });
+    }
+    const owned = type === 'TXT' ? ownedRecordSet(name, zone) : undefined;
+    const owner = ownerIn((content ?? '').replaceAll(/"\s*"|^"|"$/g, ''));
+    if (owned !== undefined && owner !== undefined) Object.assign(setOf(owned), { owner, ownershipId: id });
+  }
+  const sets = Array.from(collected.values(), ({ key, records: ofSet, owner, ownershipId }): FoundRecordSet => {
+    const [first, ...others] = ofSet;
+    const ttlSeconds = others.every((other) => other.ttlSeconds === first?.ttlSeconds) ? first?.ttlSeconds : undefined;
+    const set = { ...key, owner, ttlSeconds, values: ofSet.map(({ content }) => content).sort() };
+    storedSets.set(set, { records: ofSet, ownershipId });
+    return set;
+  });
+  return { sets, aliases };
+}

@@ -1,0 +1,40 @@
+/** Errors of nameservers with dynamic updates. */
+import { CodedError } from '../../../base/program-error.ts';
+import type { TargetError } from '../records/record-target.ts';
+
+/** Programs match on the code. */
+export type DnsUpdateErrorCode =
+  /** No connection, or no response in time. */
+  | 'dns-update-unreachable'
+  /** The nameserver does not accept the key, or the key may not do it. */
+  | 'dns-update-key-rejected'
+  | 'dns-update-clock-differs'
+  | 'dns-update-transfer-refused'
+  | 'dns-update-refused'
+  /** Malformed, or not signed with the key. */
+  | 'dns-update-response-invalid'
+  | 'dns-update-too-large'
+  /** Another node has written with a newer fencing token. */
+  | 'dns-update-superseded'
+  | 'dns-update-lease-ended'
+  /** Records are no longer as they were read. */
+  | 'dns-update-records-changed'
+  /** A change cannot be written. */
+  | 'dns-update-change-invalid'
+  | 'dns-update-failed';
+
+export class DnsUpdateError extends CodedError<DnsUpdateErrorCode> implements TargetError {
+  readonly isRejection: boolean;
+  /** `isRejection`: nothing was written because of one change, and others may succeed without it. */
+  constructor(code: DnsUpdateErrorCode, message: string, remedy: string, isRejection = false) {
+    super(code, message, remedy);
+    this.isRejection = isRejection;
+  }
+}
+
+export const invalidResponse = (server: string, problem: string) =>
+  new DnsUpdateError(
+    'dns-update-response-invalid',
+    `invalid response from ${server}: ${problem}`,
+    'check that publishers.dns_update.server is the nameserver itself, without a proxy or resolver before it',
+  );

@@ -1,0 +1,175 @@
+/**
+ * A zone on a nameserver with dynamic updates (RFC 2136), such as BIND, Knot DNS or PowerDNS. Reads it with a zone transfer; an update
+ * changes nothing unless the records are as they were read and no newer writer has written (`writer-record.ts`).
+ */
+import { randomBytes } from 'node:crypto';
+import { setTimeout as delay } from 'node:timers/promises';
+import type { LeasePermission } from '../../../cluster/leases/lease-keeper.ts';
+import { types } from '../../../dns/protocol/codes.ts';
+import { nameOf } from '../../../dns/protocol/names.ts';
+import { opcodes, rcodes } from '../../../dns/update/message.ts';
+import type { DnsUpdateSettings } from '../../../events/settings/publishers.ts';
+import type { Clock } from '../../../platform/clock.ts';
+import type { RecordTarget } from '../records/record-target.ts';
+import { DnsUpdateError } from './dns-update-error.ts';
+import { type UpdateLimits, updateLimits } from './limits.ts';
+import { messagesOf, type NameUpdate, nameUpdates } from './name-updates.ts';
+import { createNameserver } from './nameserver.ts';
+import { isSameWrite, replaceWriter, type Writer, writerIn, writerRecordName } from './writer-record.ts';
+import { textIn, transferZone } from './zone-transfer.ts';
+
+export interface DnsUpdateOptions {
+  readonly clock: Pick<Clock, 'systemNow'>;
+  readonly limits?: Partial<UpdateLimits>;
+}
+
+type Settings = Pick<DnsUpdateSettings, 'zone' | 'owner' | 'server' | 'port' | 'tsig'>;
+
+export function createDnsUpdateTarget(settings: Settings, options: DnsUpdateOptions): RecordTarget {
+  const { zone, owner, tsig } = settings;
+  const limits = { ...updateLimits, ...options.limits };
+  const key = { name: nameOf(tsig.name)!, algorithm: tsig.algorithm, secret: Buffer.from(tsig.secret, 'base64') };
+  const server = createNameserver({ address: settings.server, port: settings.port, key, clock: options.clock });
+  const zoneName = nameOf(zone)!;
+  const writerRecord = writerRecordName(zone, owner);
+  const closing = new AbortController();
+
+  const errorOf = (rcode: number, what: string) =>
+    rcode === rcodes.REFUSED || rcode === rcodes.NOTAUTH ? refused(server.name, what, rcode) : failed(server.name, what, rcode);
+
+  /** The requests of one `write`. */
+  function createWriter(permission: LeasePermission, signal: AbortSignal) {
+    const { token } = permission;
+    /** The writer record, as it was read or written last. */
+    let writer: Writer | undefined;
+
+    /** A request ends before the lease does. */
+    function requestOptions() {
+      const timeoutMs = Math.min(limits.requestMs, permission.remainingMs());
+      if (timeoutMs <= 0) throw leaseEnded(zone);
+      return { timeoutMs, signal };
+    }
+
+    async function readWriter(): Promise<Writer | undefined> {
+      const request = { opcode: opcodes.query, name: nameOf(writerRecord)!, type: types.TXT };
+      const { rcode, answers } = await server.sendOnce(request, requestOptions());
+      if (rcode !== rcodes.NOERROR && rcode !== rcodes.NXDOMAIN) throw errorOf(rcode, `a query for ${writerRecord}`);
+      return answers.flatMap(({ type, rdata }) => (type === types.TXT ? (writerIn(textIn(rdata)) ?? []) : []))[0];
+    }
+
+    /** Resolves with an error if the update may have been executed, or may succeed later. */
+    async function send(names: readonly NameUpdate[], next: Writer | undefined): Promise<'executed' | 'changed' | DnsUpdateError> {
+      const fence = next === undefined ? undefined : replaceWriter(writerRecord, writer, next);
+      const prerequisites = [...(fence?.prerequisites ?? []), ...names.flatMap((name) => name.prerequisites)];
+      const updates = [...(fence?.updates ?? []), ...names.flatMap((name) => name.updates)];
+      const request = { opcode: opcodes.update, name: zoneName, type: types.SOA, prerequisites, updates };
+      const response = await server.sendOnce(request, requestOptions()).catch((error: unknown) => {
+        if (error instanceof DnsUpdateError && error.code === 'dns-update-unreachable') return error;
+        throw error;
+      });
+      if (response instanceof DnsUpdateError) return response;
+      const { rcode } = response;
+      if (rcode === rcodes.NOERROR) return 'executed';
+      if (rcode === rcodes.YXRRSET || rcode === rcodes.NXRRSET) return 'changed';
+      const error = errorOf(rcode, `an update of ${zone}`);
+      if (rcode === rcodes.SERVFAIL) return error;
+      throw error;
+    }
+
+    /**
+     * Sends one atomic update. With a token, the writer record shows the outcome, also if the response was lost:
+     *
+     *     response              writer record    result
+     *     NOERROR                                executed
+     *     another, or none      of this write    executed
+     *     another, or none      of another       rejects: superseded
+     *     prerequisite failed   unchanged        changed
+     *     SERVFAIL, or none     unchanged        sent again, at most `attempts` times
+     */
+    async function update(names: readonly NameUpdate[]): Promise<'executed' | 'changed'> {
+      const next = token === null ? undefined : { token, write: randomBytes(8).toString('hex') };
+      for (let attempt = 1; ; attempt += 1) {
+        const outcome = await send(names, next);
+        if (next !== undefined) {
+          const found = outcome === 'executed' ? next : await readWriter();
+          if (isSameWrite(found, next)) {
+            writer = next;
+            return 'executed';
+          }
+          if (!isSameWrite(found, writer)) throw superseded(zone, writerRecord, token, found);
+        }
+        if (!(outcome instanceof Error)) return outcome;
+        // Without a writer record, a repeated update could not be distinguished from one that another program prevented.
+        if (next === undefined || attempt >= limits.attempts) throw outcome;
+        await delay(limits.retryMs, undefined, { signal });
+      }
+    }
+
+    return {
+      update,
+      /** Stores the token, so that no holder of an older one can write. */
+      async begin(): Promise<void> {
+        if (token === null) return;
+        writer = await readWriter();
+        if (writer !== undefined && writer.token > token) throw superseded(zone, writerRecord, token, writer);
+        if (writer?.token !== token && (await update([])) === 'changed') throw superseded(zone, writerRecord, token, undefined);
+      },
+    };
+  }
+
+  return {
+    name: `dns_update ${zone}`,
+    ttlSeconds: { min: 0, max: 604_800 },
+    requests: server.requests,
+    read: (signal) => transferZone(server, zoneName, limits, AbortSignal.any([signal, closing.signal])),
+    async write(changes, permission, signal) {
+      const writer = createWriter(permission, AbortSignal.any([signal, closing.signal]));
+      await writer.begin();
+      const updates = nameUpdates(changes, settings, limits.updateBytesMax);
+      for (const [index, names] of messagesOf(updates, limits.updateBytesMax).entries()) {
+        if ((await writer.update(names)) === 'changed') throw recordsChanged(names, index === 0);
+      }
+    },
+    async close() {
+      closing.abort();
+    },
+  };
+}
+
+const leaseEnded = (zone: string) =>
+  new DnsUpdateError(
+    'dns-update-lease-ended',
+    `the lease ended before ${zone} was written`,
+    'none is needed: the next holder of the lease writes it',
+  );
+
+const failed = (server: string, what: string, rcode: number) =>
+  new DnsUpdateError(
+    'dns-update-failed',
+    `nameserver ${server} did not execute ${what} (response code ${rcode})`,
+    'check the log of the nameserver, and that it may write its zone files',
+  );
+
+const refused = (server: string, what: string, rcode: number) =>
+  new DnsUpdateError(
+    'dns-update-refused',
+    `nameserver ${server} rejected ${what} (response code ${rcode})`,
+    'allow it for the TSIG key: BIND needs update-policy or allow-update { key NAME; }, Knot DNS an acl with action: [transfer, update], PowerDNS dnsupdate=yes and the metadata TSIG-ALLOW-DNSUPDATE. PowerDNS also responds so to a wrong key, and if the clocks differ',
+  );
+
+const superseded = (zone: string, record: string, token: number | null, found: Writer | undefined) =>
+  new DnsUpdateError(
+    'dns-update-superseded',
+    `another node has written ${zone} with the fencing token ${found?.token ?? 'unknown'}, and this node has ${token}`,
+    `none is needed after a change of the lease holder; if the lease store was replaced, delete the TXT records of ${record}`,
+  );
+
+function recordsChanged([first, ...others]: readonly NameUpdate[], isRejection: boolean): DnsUpdateError {
+  const names = others.length === 0 ? first?.name : `${first?.name} or one of ${others.length} other names`;
+  return new DnsUpdateError(
+    'dns-update-records-changed',
+    `${names} has changed since it was read`,
+    'none is needed if this happens once, because the next comparison repeats it; otherwise look for another program that writes this name',
+    isRejection,
+  );
+}

@@ -1,0 +1,101 @@
+/**
+ * Computes from the state which records a zone of another provider should have. Such a zone gives all clients the same answer, so a name has
+ * all addresses that opengslb would answer with for any client:
+ *
+ *     name                                            addresses
+ *     a domain in the zone, and its aliases           those of its current answer sets
+ *     the same, `behind` a wildcard                   those of the wildcard: see `copiesOfWildcards`
+ *     `*.HOST.ZONE`, with `host_names`                the public addresses of the host that the agent describes
+ *     not in `names`, if these are configured         no records, unless it is the name of a host
+ */
+
+import { isServiceName } from '../../../base/values/dns-name.ts';
+import type { RecordSettings } from '../../../events/settings/publishers.ts';
+import { type Family, families, familyOf } from '../../../projections/answers/address-family.ts';
+import type { FamilyAnswer, ServiceAnswer } from '../../../projections/answers/answers.ts';
+import { isInZone, namesOf, ttlSecondsOf } from '../../../projections/configuration/configuration.ts';
+import { wildcardsAbove } from '../../../projections/configuration/wildcards.ts';
+import { answerAddressesMax } from '../../../projections/routing/answer-variants.ts';
+import type { State } from '../../../projections/state.ts';
+import type { RecordSet } from './record-target.ts';
+
+export interface DesiredRecords {
+  /** Without empty ones. */
+  readonly sets: readonly RecordSet[];
+  /** All names that should have records, also those without an address at present. */
+  readonly names: ReadonlySet<string>;
+}
+
+type DesiredSettings = Pick<RecordSettings, 'zone' | 'names' | 'host_names' | 'ttl'>;
+
+/** `answerOf`: the current answer of a service. Undefined: there is no configuration yet. */
+export function desiredRecords(
+  { configuration: active, claims }: Pick<State, 'configuration' | 'claims'>,
+  { zone, names: published, host_names: hasHostNames, ttl }: DesiredSettings,
+  answerOf: (service: string) => ServiceAnswer | undefined,
+): DesiredRecords | undefined {
+  if (active === undefined) return undefined;
+  const sets: RecordSet[] = [];
+  const names = new Set<string>();
+  const selected = published && new Set(published);
+  const add = (name: string, ttlSeconds: number, addressesOf: (family: Family) => Iterable<string>) => {
+    names.add(name);
+    for (const type of families) {
+      const values = [...new Set(addressesOf(type))].sort().slice(0, answerAddressesMax);
+      if (values.length > 0) sets.push({ name, type, ttlSeconds, values });
+    }
+  };
+  const isHere = (name: string) => isInZone(name, zone) && (selected?.has(name) ?? true);
+  const behind: string[] = [];
+  for (const domain of active.domains.values()) {
+    if (domain.behind !== undefined && isHere(domain.name)) behind.push(domain.name);
+    const here = namesOf(domain).filter(isHere);
+    if (here.length === 0) continue;
+    const answer = answerOf(domain.name);
+    for (const name of here)
+      add(name, ttl ?? ttlSecondsOf(active.configuration, domain), (family) => addressesIn(answer?.families[family]));
+  }
+  for (const [agent, { host }] of hasHostNames ? claims : []) {
+    const name = `*.${agent.toLowerCase()}.${zone}`;
+    // Agents may have names that DNS does not permit. A domain of the configuration takes precedence.
+    if (host === undefined || !isServiceName(name) || names.has(name)) continue;
+    add(name, ttl ?? active.configuration.dns.default_ttl, (family) =>
+      host.publicAddresses.filter((address) => familyOf(address) === family),
+    );
+  }
+  const copies = copiesOfWildcards(behind, names);
+  const ofWildcards = sets.filter(({ name }) => name.startsWith('*.'));
+  for (const [name, wildcard] of copies) {
+    names.add(name);
+    for (const set of ofWildcards) if (set.name === wildcard) sets.push({ ...set, name });
+  }
+  return { sets, names };
+}
+
+/**
+ * The names that get the records of a published wildcard. An ACME client may add `_acme-challenge.app` to the zone at any time, which hides
+ * the wildcard from `app` (RFC 4592), so `app` has records of its own. These hide the wildcard from the names below `app`, and from its
+ * ancestors, which therefore get them too.
+ */
+function copiesOfWildcards(behind: readonly string[], published: ReadonlySet<string>): ReadonlyMap<string, string> {
+  const copies = new Map<string, string>();
+  for (const name of behind) {
+    const above = wildcardsAbove(name);
+    const closest = above.findIndex((wildcard) => published.has(wildcard));
+    if (closest === -1) continue;
+    for (const below of [...(name.startsWith('*.') ? [] : [`*.${name}`]), ...above.slice(0, closest)]) {
+      for (const each of [below, below.slice(2)]) if (!published.has(each)) copies.set(each, above[closest]!);
+    }
+  }
+  return copies;
+}
+
+/** For clients of all regions. */
+function* addressesIn(answer: FamilyAnswer | undefined): Generator<string> {
+  if (answer === undefined) return;
+  const { answerSet, regionAnswerSets = [], views = [] } = answer;
+  for (const { variants } of [answerSet, ...regionAnswerSets.map((region) => region.answerSet)]) {
+    for (const { addresses } of variants) yield* addresses;
+  }
+  for (const view of views) yield* addressesIn(view.answer);
+}

@@ -1,0 +1,65 @@
+/**
+ * A DNS zone of another provider, as the reconciler sees it. A target reads all records and writes changes; it decides nothing. Its
+ * records of other owners are read as well, so that the reconciler does not touch them.
+ */
+import type { ProgramError } from '../../../base/program-error.ts';
+import type { LeasePermission } from '../../../cluster/leases/lease-keeper.ts';
+
+/** All records of one name and type. */
+export interface RecordSet {
+  /** Without a final dot, in lower case; may be a wildcard. */
+  readonly name: string;
+  readonly type: 'A' | 'AAAA';
+  readonly ttlSeconds: number;
+  /** Addresses in canonical form, sorted. */
+  readonly values: readonly string[];
+}
+
+/** Without values if only its ownership record is left. */
+export interface FoundRecordSet extends Omit<RecordSet, 'ttlSeconds'> {
+  /** Undefined: the records differ in their TTL or in another setting of the target, so they have to be written again. */
+  readonly ttlSeconds: number | undefined;
+  /** From its ownership record (`ownership.ts`). Undefined: it has none, so another program or a person created it. */
+  readonly owner: string | undefined;
+}
+
+export interface FoundRecords {
+  readonly sets: readonly FoundRecordSet[];
+  /** Names with a CNAME record, beside which no other record can exist. */
+  readonly aliases: ReadonlySet<string>;
+}
+
+/** Creates, replaces or deletes a record set together with its ownership record. A replacement leaves no moment without an address. */
+export interface RecordChange {
+  readonly name: string;
+  readonly type: RecordSet['type'];
+  /** As it was read. Undefined: there is none. */
+  readonly before: FoundRecordSet | undefined;
+  /** Undefined: it is deleted. */
+  readonly after: RecordSet | undefined;
+}
+
+/** Errors of a target. */
+export interface TargetError extends ProgramError {
+  /** Time until the provider accepts requests again. */
+  readonly retryAfterMs?: number;
+  /** Whether the provider rejected the content of a change. Other changes may succeed without it. */
+  readonly isRejection?: boolean;
+}
+
+export interface RecordTarget {
+  /** Name in logs, metrics and events, such as `cloudflare example.com`. */
+  readonly name: string;
+  /** The zone stores no other TTL. Those of the desired records are brought into this range before they are compared. */
+  readonly ttlSeconds: { readonly min: number; readonly max: number };
+  /** Requests since the start. */
+  readonly requests: () => number;
+  /** All A and AAAA records of the zone, also those of other owners. Rejects with a `TargetError`. */
+  read(signal: AbortSignal): Promise<FoundRecords>;
+  /**
+   * Writes all changes, or rejects with a `TargetError`; the next comparison shows which were made. `before` is always an object that `read`
+   * returned. A change whose `before` no longer applies is not made.
+   */
+  write(changes: readonly RecordChange[], permission: LeasePermission, signal: AbortSignal): Promise<void>;
+  close(): Promise<void>;
+}

@@ -1,0 +1,156 @@
+/**
+ * Publishes the services behind Traefik to its HTTP provider. The listener opens before the log, and serves the last document from disk until
+ * the state is recovered.
+ */
+import type { Listener } from '../../../engine/engine.ts';
+import type { TraefikSettings } from '../../../events/settings/traefik.ts';
+import type { Clock } from '../../../platform/clock.ts';
+import type { Logger } from '../../../platform/logger.ts';
+import type { State } from '../../../projections/state.ts';
+import type { PublisherStatus } from '../publisher-status.ts';
+import { createDocumentBuilder, type DocumentBuilder } from './document-builder.ts';
+import { listenForTraefik } from './document-listener.ts';
+import { awaitsHeartbeat, describesServices, routesContainers, startMsMax } from './known-state.ts';
+import type { PublishedDocument } from './published-document.ts';
+import { createRequests } from './requests.ts';
+import { readStoredDocument, storeDocument } from './stored-document.ts';
+import { traefikStatus } from './traefik-status.ts';
+
+export interface TraefikPublisher {
+  readonly port: number;
+  /** Publishes the state from now on. Called with the recovered state, before the configuration is applied. */
+  begin(state: State): Listener;
+  /** Who received which version when, and what is missing in it. */
+  status(): PublisherStatus;
+  statistics(): TraefikStatistics;
+  close(): Promise<void>;
+}
+
+export interface TraefikStatistics {
+  readonly requestsByCode: ReadonlyMap<number, number>;
+  /** Number of different documents in a row that were delivered. */
+  readonly documents: number;
+  /** Since a document was delivered; undefined: none was. */
+  readonly ageMs: number | undefined;
+  /** The last delivered document; undefined: none was. */
+  readonly last: Pick<PublishedDocument, 'routers' | 'text'> | undefined;
+}
+
+export interface TraefikPublisherOptions {
+  readonly settings: TraefikSettings;
+  /** File of the last document. */
+  readonly path: string;
+  readonly clock: Pick<Clock, 'now'>;
+  readonly logger: Pick<Logger, 'info' | 'warn' | 'error'>;
+}
+
+interface Published {
+  readonly state: State;
+  readonly builder: DocumentBuilder;
+  /** Whether the log has the results from before the start. */
+  readonly continues: boolean;
+  awaitsAgents(): boolean;
+}
+
+/** Time between a change and its storage, so that many changes are stored at once. */
+const storeAfterMs = 2_000;
+/** Time after which a document is stored again if the disk failed. */
+const storeAgainMs = 30_000;
+
+/** Rejects with a `ListenError`. */
+export async function openTraefikPublisher({ settings, path, clock, logger }: TraefikPublisherOptions): Promise<TraefikPublisher> {
+  const stored = await readStoredDocument(path, logger);
+  const atStart = stored?.hasContainers ? undefined : stored;
+  const startedAt = clock.now();
+  const requests = createRequests(clock);
+  let published: Published | undefined;
+  let isKnown = false;
+  let storedVersion = stored?.version;
+  let storeTimer: NodeJS.Timeout | undefined;
+  let storing = Promise.resolve();
+  let isDiskFailing = false;
+  let delivered: PublishedDocument | undefined;
+  let documents = 0;
+
+  const settingsNow = () => published?.state.configuration?.configuration.publishers.traefik ?? settings;
+
+  /** Undefined: no services are known yet. */
+  async function document(): Promise<PublishedDocument | undefined> {
+    if (published === undefined) return atStart;
+    // Before the build, which must contain these heartbeats.
+    if (!isKnown && clock.now() - startedAt < startMsMax && published.awaitsAgents()) return atStart;
+    const current = await published.builder.current();
+    isKnown ||=
+      published.continues || clock.now() - startedAt >= startMsMax || describesServices(published.state, settingsNow(), current, stored);
+    return isKnown ? current : atStart;
+  }
+
+  async function deliveredDocument(): Promise<PublishedDocument | undefined> {
+    const found = await document();
+    if (found !== undefined && found.version !== delivered?.version) documents += 1;
+    delivered = found ?? delivered;
+    return found;
+  }
+
+  async function storeCurrent(): Promise<void> {
+    try {
+      const found = await document();
+      if (found === undefined || found.version === storedVersion) return;
+      await storeDocument(path, { ...found, hasContainers: published !== undefined && routesContainers(published.state, settingsNow()) });
+      storedVersion = found.version;
+      isDiskFailing = false;
+    } catch (error) {
+      // Once for each outage, not for each attempt.
+      if (!isDiskFailing) logger.warn({ path, err: error }, 'cannot store Traefik document');
+      isDiskFailing = true;
+      storeAfter(storeAgainMs);
+    }
+  }
+
+  /** One after the other: on a slow disk, the next one would replace the file that this one writes. */
+  function store(): Promise<void> {
+    storeTimer = undefined;
+    storing = storing.then(storeCurrent);
+    return storing;
+  }
+
+  function storeAfter(delayMs: number): void {
+    storeTimer ??= setTimeout(() => void store(), delayMs).unref();
+  }
+
+  const listener = await listenForTraefik({
+    address: settings.address,
+    allowedNetworks: () => settingsNow().allowed_networks,
+    document: deliveredDocument,
+    requests,
+    onError: (error) => logger.error({ err: error }, 'cannot build Traefik document'),
+  });
+  logger.info({ port: listener.port, stored: stored?.version }, 'serving Traefik documents');
+
+  return {
+    port: listener.port,
+    begin(state) {
+      const builder = createDocumentBuilder(state, settings);
+      const [recovered, recoveredAt] = [state.position, clock.now()];
+      const awaitsAgents = () => awaitsHeartbeat(state, recovered, clock.now() - recoveredAt);
+      published = { state, builder, awaitsAgents, continues: state.configuration !== undefined };
+      isKnown = published.continues && !awaitsAgents();
+      return (change, changed) => {
+        builder.listener(change, changed);
+        if (!builder.isCurrent()) storeAfter(storeAfterMs);
+      };
+    },
+    status: () => traefikStatus({ isStarting: !isKnown, delivered, clients: requests.clients() }),
+    statistics() {
+      const lastAt = requests.lastAt();
+      const ageMs = lastAt === undefined ? undefined : clock.now() - lastAt;
+      return { requestsByCode: requests.byCode, documents, ageMs, last: delivered };
+    },
+    async close() {
+      await listener.close();
+      clearTimeout(storeTimer);
+      await store();
+      clearTimeout(storeTimer);
+    },
+  };
+}

@@ -1,0 +1,85 @@
+/**
+ * The listener of the public status page. It is separate from the API, so that it can be exposed alone. The status is read and the page is
+ * rendered at most once in `cacheMs`, however many visitors there are.
+ *
+ *     path                              node runs the checks   response
+ *     /, /badges/ID/{status,uptime}.svg yes                    200
+ *     the same                          no                     503 with unknown statuses, so that a proxy tries the next node
+ *     another, or ID is not public      any                    404
+ */
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { promisify } from 'node:util';
+import { gzip } from 'node:zlib';
+import type { Clock } from '../../platform/clock.ts';
+import { limitConnections } from '../../platform/connection-limit.ts';
+import { type HttpListener, openHttpListener } from '../../platform/listen.ts';
+import { contentSecurityPolicy, type PublicStatus, renderBadge, renderPage } from './render.ts';
+
+const cacheMs = 10_000;
+const connectionsMax = 256;
+const requestMsMax = 5_000;
+
+export interface StatusPageListener extends HttpListener {
+  /** The next request reads the status again. */
+  clearCache(): void;
+}
+
+/** Rejects with a `ListenError`. */
+export async function listenStatusPage(read: () => Promise<PublicStatus>, address: string, clock: Clock): Promise<StatusPageListener> {
+  let cache: { until: number; readonly content: ReturnType<typeof prepare> } | undefined;
+  const content = () => {
+    if (cache !== undefined && clock.now() < cache.until) return cache.content;
+    // From the end of the read, so that slow ones do not overlap.
+    const expire = () => {
+      next.until = clock.now() + cacheMs;
+    };
+    const next: NonNullable<typeof cache> = { until: Number.POSITIVE_INFINITY, content: read().then(prepare).finally(expire) };
+    cache = next;
+    return next.content;
+  };
+  const timeouts = { requestTimeout: requestMsMax, headersTimeout: requestMsMax, connectionsCheckingInterval: 1_000 };
+  const server = createServer(timeouts, (request, response) => {
+    respond(request, response, content).catch(() => response.writeHead(500, plainText).end('The status is not available.\n'));
+  });
+  limitConnections(server, connectionsMax);
+  const clearCache = () => {
+    cache = undefined;
+  };
+  return { ...(await openHttpListener(server, 'status-page', address)), clearCache };
+}
+
+async function prepare(status: PublicStatus) {
+  const page = Buffer.from(renderPage(status));
+  const monitors = new Map(status.monitors.map((monitor) => [monitor.id, monitor]));
+  return { code: status.isCurrent ? 200 : 503, monitors, page, compressed: await promisify(gzip)(page) };
+}
+
+const plainText = { 'content-type': 'text/plain; charset=utf-8' };
+const sharedHeaders = {
+  'cache-control': `public, max-age=${cacheMs / 1_000}`,
+  'content-security-policy': contentSecurityPolicy,
+  'x-content-type-options': 'nosniff',
+  vary: 'accept-encoding',
+};
+
+async function respond(
+  { method, url = '/', headers }: IncomingMessage,
+  response: ServerResponse,
+  content: () => ReturnType<typeof prepare>,
+): Promise<ServerResponse> {
+  if (method !== 'GET' && method !== 'HEAD') {
+    return response.writeHead(405, { ...plainText, allow: 'GET, HEAD' }).end('Only GET and HEAD are allowed.\n');
+  }
+  const { code, monitors, page, compressed } = await content();
+  const path = url.replace(/\?.*$/s, '');
+  if (path === '/') {
+    const isCompressed = /\bgzip\b(?!;q=0(\.0*)?(,|$))/.test(headers['accept-encoding'] ?? '');
+    const type = { 'content-type': 'text/html; charset=utf-8', ...(isCompressed && { 'content-encoding': 'gzip' }) };
+    return response.writeHead(code, { ...sharedHeaders, ...type }).end(isCompressed ? compressed : page);
+  }
+  const [, id = '', kind] = /^\/badges\/([^/]+)\/(status|uptime)\.svg$/.exec(path) ?? [];
+  const monitor = monitors.get(id);
+  if (monitor === undefined) return response.writeHead(404, plainText).end('Not found.\n');
+  const badge = renderBadge(monitor, kind === 'uptime' ? kind : 'status');
+  return response.writeHead(code, { ...sharedHeaders, 'content-type': 'image/svg+xml; charset=utf-8' }).end(badge);
+}

@@ -1,0 +1,77 @@
+/**
+ * Limits for servers that an agent added by itself. A stolen token can enroll many agents, so their number proves nothing. A server
+ * has no limits if `overwatch.agent_tokens.SERVICE.addresses` lists its address for that agent. For all others:
+ *
+ *     subject                 limit
+ *     a server                is answered after a health check by this node succeeded; without health checks or `wait_for_first_check`,
+ *                             the agent's claim is enough
+ *     its weight              at most the greatest weight of the service's other servers; 100 if there are none
+ *     a port at an address    is ignored if the configuration, the API, or an agent with a better claim has other ports there
+ *     all addresses together  `max_share` percent of the answers, while a configured server is answered
+ *     a family of addresses   is ignored if the configuration or the API has servers, but none of that family
+ */
+
+import { familyOf } from '../answers/address-family.ts';
+import { waitsForFirstCheck } from '../health/checks.ts';
+import { healthOf } from '../health/health.ts';
+import type { Server } from '../servers/registry.ts';
+import type { State } from '../state.ts';
+import { isReachedAt, listedAgents, termsOfService } from './agent-terms.ts';
+import { trusted } from './trust.ts';
+
+/** The default weight of a server. */
+const usualWeight = 100;
+
+export interface AddedServers {
+  /** The servers that are considered, added by agents or not. */
+  readonly servers: readonly Server[];
+  readonly isAdded: (server: Server) => boolean;
+  /** The effective weight: the agent's claim within its limit, or the configured weight. */
+  readonly weightOf: (server: Server) => number;
+  /** Maximum share of all added addresses together, in percent of the answers. */
+  readonly maxShare: number;
+}
+
+export function addedServersOf(state: State, service: string, all: readonly Server[]): AddedServers {
+  const terms = termsOfService(state, service);
+  const isAdded = ({ source, agent, address }: Server) =>
+    source === 'agent' && !(terms !== undefined && agent !== undefined && listedAgents(terms, address)?.includes(agent));
+  const others = all.filter((server) => !isAdded(server));
+  const weightMax = others.reduce((most, { weight }) => Math.max(most, weight), 0) || usualWeight;
+  const weightOf = (server: Server) => (isAdded(server) ? Math.min(server.weight, weightMax) : server.weight);
+  const maxShare = terms?.max_share ?? 100;
+  // A family with added servers only would attract all clients that prefer IPv6, whatever IPv4 answers.
+  const known = new Set(others.map(({ address }) => familyOf(address)));
+  const isClosed = ({ address }: Server) => maxShare < 100 && known.size === 1 && !known.has(familyOf(address));
+  const servers = withoutForeignPorts(state, others.length === all.length ? all : all.filter((server) => !isClosed(server)));
+  return { servers, isAdded, weightOf, maxShare };
+}
+
+/** Whether a check from this node ever succeeded, or none is required. */
+export function isAdmitted(state: State, { service, address, port }: Server): boolean {
+  return !waitsForFirstCheck(state.configuration) || (healthOf(state.health, service, address, port)?.lastOkAt ?? null) !== null;
+}
+
+/** Removes the ports that other agents added at an address that is not theirs. */
+function withoutForeignPorts(state: State, servers: readonly Server[]): readonly Server[] {
+  if (servers.length < 2 || servers.every(({ source }) => source !== 'agent')) return servers;
+  const owners = new Map<string, Server>();
+  for (const server of servers) {
+    const owner = owners.get(server.address);
+    if (owner === undefined || isBetter(state, server, owner)) owners.set(server.address, server);
+  }
+  return servers.filter((server) => {
+    const owner = owners.get(server.address) as Server;
+    return server === owner || (owner.source === 'agent' ? server.agent === owner.agent : server.source !== 'agent');
+  });
+}
+
+/** Order: servers not added by an agent, then those whose agent is reached at the address, then the earliest. */
+function isBetter(state: State, one: Server, other: Server): boolean {
+  const claimOf = ({ source, agent, address }: Server) => {
+    if (source !== 'agent') return 2;
+    const pin = agent === undefined ? undefined : trusted(state.trust, agent);
+    return pin !== undefined && isReachedAt(pin, address) ? 1 : 0;
+  };
+  return claimOf(one) - claimOf(other) > 0 || (claimOf(one) === claimOf(other) && one.position < other.position);
+}

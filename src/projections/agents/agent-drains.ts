@@ -1,0 +1,56 @@
+/**
+ * Backends that their agents are draining. A drain lasts until the agent ends it, even if the agent is stale. It also
+ * ends when the server is removed or another agent takes the server over.
+ */
+import type { EventOf } from '../../events/event.ts';
+import { endpointText, getOrCreate } from '../servers/endpoint.ts';
+
+export interface AgentDrain {
+  readonly agent: string;
+  readonly reason: string;
+  readonly at: number;
+  readonly position: number;
+}
+
+/** service -> endpoint -> drain. */
+export type AgentDrains = Map<string, Map<string, AgentDrain>>;
+
+/** Returns whether the drain of the backend changed. An agent cannot end the drain of another agent. */
+export function evolveAgentDrain(drains: AgentDrains, { type, data, at, position }: EventOf<'drain.started' | 'drain.ended'>): boolean {
+  const { agent, service, address, port, reason } = data;
+  const key = endpointText(address, port);
+  const known = drains.get(service)?.get(key);
+  if (type === 'drain.ended') return known?.agent === agent && forgetAgentDrain(drains, service, address, port);
+  getOrCreate(drains, service, () => new Map<string, AgentDrain>()).set(key, {
+    agent,
+    reason,
+    at: known?.agent === agent ? known.at : at,
+    position,
+  });
+  return true;
+}
+
+export function agentDrainOn(drains: AgentDrains, service: string, address: string, port: number): AgentDrain | undefined {
+  return drains.get(service)?.get(endpointText(address, port));
+}
+
+/** Returns whether a drain was removed. */
+export function forgetAgentDrain(drains: AgentDrains, service: string, address: string, port: number): boolean {
+  const ofService = drains.get(service);
+  if (!ofService?.delete(endpointText(address, port))) return false;
+  if (ofService.size === 0) drains.delete(service);
+  return true;
+}
+
+/** Removes all drains of an agent that is no longer trusted. Returns the affected services. */
+export function forgetDrainsOf(drains: AgentDrains, agent: string): readonly string[] {
+  const services: string[] = [];
+  for (const [service, ofService] of drains) {
+    const before = ofService.size;
+    for (const [key, drain] of ofService) if (drain.agent === agent) ofService.delete(key);
+    if (ofService.size === before) continue;
+    services.push(service);
+    if (ofService.size === 0) drains.delete(service);
+  }
+  return services;
+}

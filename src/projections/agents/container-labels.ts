@@ -1,0 +1,32 @@
+/** The labels for Traefik of the backends of each agent, as they were written, and where derived names come from. */
+
+import type { LabelledBackend } from '../../events/agents/heartbeats.ts';
+import type { DataOf } from '../../events/event.ts';
+import { getOrCreate } from '../servers/endpoint.ts';
+import type { Server } from '../servers/registry.ts';
+import { backendKey } from './claims.ts';
+
+/** agent -> `service endpoint` -> labels. */
+export type ContainerLabels = Map<string, Map<string, LabelledBackend>>;
+
+/** Returns the services of the backends. */
+export function evolveLabels(labels: ContainerLabels, { agent, backends }: DataOf<'labels.changed'>): readonly string[] {
+  const own = getOrCreate(labels, agent, () => new Map());
+  for (const backend of backends) {
+    if (backend.labels.length > 0 || backend.derived !== undefined) own.set(backendKey(backend), backend);
+    else own.delete(backendKey(backend));
+  }
+  if (own.size === 0) labels.delete(agent);
+  return [...new Set(backends.map(({ service }) => service))];
+}
+
+/** Those of the agent that is assigned to the server; undefined: it has none. */
+export function labelledOn(labels: ContainerLabels, server: Server): LabelledBackend | undefined {
+  return server.agent === undefined ? undefined : labels.get(server.agent)?.get(backendKey(server));
+}
+
+/** Its labels for Traefik, to which `inputs/labels/label-routers.ts` gives their meaning; undefined: it has none. */
+export function labelsOn(labels: ContainerLabels, server: Server): readonly string[] | undefined {
+  const own = labelledOn(labels, server)?.labels;
+  return own?.length === 0 ? undefined : own;
+}

@@ -1,0 +1,399 @@
+/**
+ * Computes the DNS answers from the state: for every service the ordered candidates, each with the reason for its tier, and the
+ * answer set. DNS, the REST API, explain and replay all use this result, so they always agree.
+ *
+ * A candidate is an address of the service. Its tier is that of its worst port. Only the first tier that is not empty answers. So
+ * neither a drain of all servers nor a node that cannot reach any server empties a name that could be served (I5):
+ *
+ *     status     weight  by              when_all_unhealthy  tier
+ *     healthy    > 0     any             any                 healthy
+ *     healthy    0       any             any                 draining
+ *     draining   any     any             any                 draining; if it is unhealthy as well, as unhealthy by another source
+ *     stale      > 0     liveness        any                 unknown
+ *     unknown    > 0     nothing         any                 unknown
+ *     either     0       any             any                 draining
+ *     unhealthy  any     an override     any                 -
+ *     unhealthy  any     another source  servfail, nodata    -
+ *     unhealthy  any     another source  all                 unhealthy
+ *     unhealthy  any     another source  last_healthy        unhealthy, if it was among the last that were healthy
+ *
+ * The weight is what remains after the weight reduction by its agent's signals; an override restores the full weight.
+ * A server that an agent added has no tier before its first successful check (`added-servers.ts`), unless an override decides, nor
+ * while it is unconfirmed (`container-servers.ts`). `routing/route.ts` then selects regions and servers among the candidates that answer.
+ *
+ * Most clients query both families and use what they get, but some fail for the whole name after a SERVFAIL for one. So a family
+ * without healthy servers is decided together with the other family:
+ *
+ *     its tier     tier of the other family  its servers               answer
+ *     healthy      any                       -                         from its tier
+ *     any          none, or no servers       -                         from its tier; none: SERVFAIL, or NODATA with `nodata`
+ *     not healthy  not healthy               -                         from its tier
+ *     not healthy  healthy                   some may still be served  from the first tier of these
+ *     not healthy  healthy                   all are out               NODATA
+ *     none         any                       some may still be served  from the first tier of these
+ *     none         any                       all are out               NODATA
+ *
+ * Which servers may still be answered beside a healthy family, and in which tier:
+ *
+ *     status                           the other family in its region  tier
+ *     unknown                          any                             as above
+ *     unhealthy by checks, confirmed   any                             -
+ *     unhealthy by another source      any                             -
+ *     draining, and unhealthy as well  any                             -
+ *     unhealthy by checks, stale,      has servers, and all are worse
+ *     draining or weight 0             than healthy: the site is out   -
+ *     unhealthy by checks              any other                       unknown: the family may be out of reach from here alone
+ *     stale, draining, weight 0        any other                       as above
+ */
+
+import { assertNever } from '../../base/assert-never.ts';
+import type { Domain, RoutingAlgorithm } from '../../events/settings/domains.ts';
+import { type AddedServers, addedServersOf, isAdmitted } from '../agents/added-servers.ts';
+import { isUnconfirmed } from '../agents/container-servers.ts';
+import { reducedWeight, remainingTenths } from '../agents/weight-reduction.ts';
+import { type ClientView, clientViewsOf, viewKey } from '../clients/client-views.ts';
+import { type ClientRegions, clientRegionsOf } from '../clients/geo-mappings.ts';
+import { type ActiveConfiguration, cnameTargetsOf, fallbackPolicyOf, ttlSecondsOf } from '../configuration/configuration.ts';
+import { healthOf } from '../health/health.ts';
+import { latencyOfServer, type ServerLatency } from '../health/server-latencies.ts';
+import { answerAddressesMax, nodataSet, type Route } from '../routing/answer-variants.ts';
+import { type EffectiveStatus, effectiveStatusOf, observedStatusOf } from '../servers/effective-status.ts';
+import { type Server, serversOf } from '../servers/registry.ts';
+import { inAnswerOrder } from '../servers/server-order.ts';
+import { rampedWeight, rampMsOf } from '../servers/slow-start.ts';
+import type { FailoverMemory, State } from '../state.ts';
+import { type Family, families, familyOf, otherFamily } from './address-family.ts';
+import { type FamilyGroup, familyGroupsOf, type GroupedCandidate, routeGroups } from './family-groups.ts';
+import { cnameUseOf, mayBeCname, withFallback } from './service-cnames.ts';
+
+/** In order of preference: only the first tier that is not empty is answered (I5). */
+export const tiers = ['healthy', 'draining', 'unknown', 'unhealthy'] as const;
+export type Tier = (typeof tiers)[number];
+
+/** One server of a service with its effective status. */
+export interface EvaluatedServer {
+  readonly server: Server;
+  readonly effectiveStatus: EffectiveStatus;
+  /** The weight after weight reduction; the full weight where an override decides. */
+  readonly weight: number;
+  /** The weight before weight reduction, within the limits of `added-servers.ts`. */
+  readonly baseWeight: number;
+  readonly latency: ServerLatency | undefined;
+  /** Whether an agent added the server and no check has succeeded yet. */
+  readonly awaitsFirstCheck: boolean;
+  readonly isDrainedAndUnhealthy: boolean;
+  /** Undefined: the server is excluded from answers at present. */
+  readonly tier: Tier | undefined;
+}
+
+/** One address that a service can be answered with. */
+export interface Candidate extends GroupedCandidate {
+  readonly tier: Tier | undefined;
+  /**
+   * Every port of the address in this service. The first is the worst, and its effective status applies to the
+   * address.
+   */
+  readonly servers: readonly [EvaluatedServer, ...EvaluatedServer[]];
+}
+
+/** The answer of a service for one address family. */
+export interface FamilyAnswer extends Route {
+  /** The tier that is answered; undefined: none, the response is SERVFAIL, NODATA or the `fallback_cname`. */
+  readonly tier: Tier | undefined;
+  /** Answers for clients that have another view than the default one; omitted if there are none. */
+  readonly views?: readonly FamilyView[];
+}
+
+export interface FamilyView extends ClientView {
+  readonly answer: FamilyAnswer;
+}
+
+export interface ServiceAnswer {
+  readonly service: string;
+  readonly ttlSeconds: number;
+  readonly algorithm: RoutingAlgorithm;
+  /**
+   * By family. Undefined: NODATA, because the service has servers but none of this family. A service without servers has both
+   * families with empty answer sets: SERVFAIL, because the answer is not known yet.
+   */
+  readonly families: Readonly<Record<Family, FamilyAnswer | undefined>>;
+  /** In failover order: regions as the domain lists them, then servers as the configuration file lists them, then the others. */
+  readonly candidates: readonly Candidate[];
+  /** The wildcard that DNS answers with instead: this answer is for its reverse proxies only. */
+  readonly behind?: string;
+  /** Set if and only if the answer depends on the client. */
+  readonly clientRegions?: ClientRegions;
+  /** Set if the configuration permits a CNAME: whether every query gets one at present. Both families are defined then. */
+  readonly cname?: 'always' | 'possible';
+}
+
+const noAnswer: FamilyAnswer = { tier: undefined, answerSet: { variants: [], selection: 'sequence' } };
+/** The type exists at the name, but no server of this family can be answered. */
+export const nodataAnswer: FamilyAnswer = { tier: undefined, answerSet: nodataSet };
+
+/** The answer of a service; undefined if the configuration does not contain it. */
+export function answerOf(state: State, service: string): ServiceAnswer | undefined {
+  const context = contextOf(state, service);
+  if (context === undefined) return undefined;
+  const { active, domain } = context;
+  const groups = groupsFor(context);
+  const [byDefault, ...others] = clientViewsOf(active, domain);
+  const answers = familyAnswers(context, groups, byDefault);
+  const views = others.map((view) => ({ ...view, answers: familyAnswers(context, groups, view) }));
+  const withViews = (family: Family): FamilyAnswer | undefined => {
+    const answer = answers[family];
+    if (answer === undefined || views.length === 0) return answer;
+    return { ...answer, views: views.map(({ clients, allowed, answers }) => ({ clients, allowed, answer: answers[family] ?? noAnswer })) };
+  };
+  const all = { A: withViews('A'), AAAA: withViews('AAAA') };
+  const usesClient = families.some((family) => {
+    const { regionAnswerSets, views, answerSet } = all[family] ?? noAnswer;
+    return regionAnswerSets !== undefined || views !== undefined || answerSet.selection === 'client';
+  });
+  return {
+    service,
+    ttlSeconds: ttlSecondsOf(active.configuration, domain),
+    algorithm: domain.routing_algorithm,
+    families: all,
+    candidates: candidatesIn(groups),
+    ...(domain.behind !== undefined && { behind: domain.behind }),
+    ...(mayBeCname(context) && { cname: cnameUseOf(all) }),
+    ...(usesClient && { clientRegions: clientRegionsOf(state) }),
+  };
+}
+
+/** Everything that the candidates of a service depend on. */
+interface ServiceContext {
+  readonly state: State;
+  readonly active: ActiveConfiguration;
+  readonly domain: Domain;
+  readonly added: AddedServers;
+}
+
+function contextOf(state: State, service: string): ServiceContext | undefined {
+  const active = state.configuration;
+  const domain = active?.domains.get(service);
+  if (active === undefined || domain === undefined) return undefined;
+  const inRegions = [...serversOf(state.registry, service)].filter((server) => domain.regions.includes(server.region));
+  return { state, active, domain, added: addedServersOf(state, service, inRegions) };
+}
+
+/** The candidates for the clients of a view; none if the service does not exist. */
+export function candidatesWithin(state: State, service: string, allowed: ClientView['allowed']): readonly Candidate[] {
+  return candidatesIn(groupsWithin(state, service, allowed));
+}
+
+/** The same as the input of routing. */
+export function groupsWithin(state: State, service: string, allowed: ClientView['allowed']): readonly FamilyGroup<Candidate>[] {
+  const context = contextOf(state, service);
+  return context === undefined ? [] : groupsFor(context, allowed);
+}
+
+function candidatesIn(groups: readonly FamilyGroup<Candidate>[]): readonly Candidate[] {
+  return groups.length === 1 ? (groups[0] as FamilyGroup<Candidate>).candidates : groups.flatMap(({ candidates }) => candidates);
+}
+
+/** `allowed`: undefined: all regions. An address that also has a server in another region is excluded. */
+function groupsFor(context: ServiceContext, allowed?: readonly string[]): readonly FamilyGroup<Candidate>[] {
+  const { servers } = context.added;
+  const excluded = allowed && new Set(servers.filter(({ region }) => !allowed.includes(region)).map(({ address }) => address));
+  const received = excluded === undefined ? servers : servers.filter(({ address }) => !excluded.has(address));
+  const memory = failoverMemoryOf(context.state, context.domain.name, allowed);
+  return familyGroupsOf(context, candidatesOfBoth(context, evaluatedServers(context, received, allowed)), memory?.primary);
+}
+
+/** The failover state for clients that may receive servers of these regions; undefined: all regions. */
+export function failoverMemoryOf({ failoverStates }: State, service: string, allowed?: readonly string[]): FailoverMemory | undefined {
+  const failoverState = failoverStates.get(service);
+  if (allowed === undefined) return failoverState;
+  return failoverState?.views?.find((view) => viewKey(view.allowed) === viewKey(allowed));
+}
+
+/** `unrestricted`: its candidates decide about the types that exist at the name. */
+function familyAnswers(
+  context: ServiceContext,
+  unrestricted: readonly FamilyGroup<Candidate>[],
+  { allowed }: ClientView,
+): ServiceAnswer['families'] {
+  const { state, active, domain } = context;
+  const groups = allowed === undefined ? unrestricted : groupsFor(context, allowed);
+  const [all, candidates] = [candidatesIn(unrestricted), candidatesIn(groups)];
+  const routeOf = routeGroups(state, domain.name, groups);
+  const isNodata = candidates.some(({ answers }) => answers) || fallbackPolicyOf(active.configuration, domain) === 'nodata';
+  const familyAnswer = (family: Family): FamilyAnswer | undefined => {
+    if (all.length === 0) return noAnswer;
+    if (!all.some((candidate) => candidate.family === family) && !mayBeCname(context)) return undefined;
+    const ofFamily = candidates.filter((candidate) => candidate.family === family);
+    const route = routeOf(family);
+    const isAnswered = [route, ...(route.regionAnswerSets ?? [])].some(({ answerSet }) => answerSet.variants.length > 0);
+    // The target of a shift is answered with weight 0 too.
+    if (isAnswered)
+      return {
+        tier: (ofFamily.find(({ answers }) => answers) ?? candidates.find(({ answers, cname }) => answers && cname))?.tier ?? 'healthy',
+        ...route,
+      };
+    return isNodata || (ofFamily.length === 0 && candidates.length > 0) ? nodataAnswer : { tier: undefined, ...route };
+  };
+  // The place of the target is unknown, so restricted clients do not get it.
+  return withFallback({ A: familyAnswer('A'), AAAA: familyAnswer('AAAA') }, allowed === undefined ? domain.fallback_cname : undefined);
+}
+
+/** How many addresses are available if `answers: all` exceeds the limit of one answer; otherwise undefined. */
+export function answeringBeyondLimit({ families: byFamily, candidates }: ServiceAnswer, family: Family): number | undefined {
+  const [variant] = byFamily[family]?.answerSet.variants ?? [];
+  const answering = candidates.filter((candidate) => candidate.family === family && candidate.answers).length;
+  return variant?.addresses.length === answerAddressesMax && answering > answerAddressesMax ? answering : undefined;
+}
+
+function evaluatedServers(
+  { state, active, domain, added }: ServiceContext,
+  servers: readonly Server[],
+  allowed: ClientView['allowed'],
+): EvaluatedServer[] {
+  const memory = failoverMemoryOf(state, domain.name, allowed);
+  return inAnswerOrder(state.intent, active, domain, servers).map((server) => {
+    const effectiveStatus = effectiveStatusOf(state, server);
+    const isOverridden = effectiveStatus.decidedBy === 'human-override' || effectiveStatus.decidedBy === 'tool-override';
+    const baseWeight = isOverridden ? server.weight : added.weightOf(server);
+    const weight = isOverridden ? baseWeight : reducedWeight(baseWeight, remainingTenths(state.weightReductions, server.agent));
+    const awaitsFirstCheck = !isOverridden && added.isAdded(server) && !isAdmitted(state, server);
+    return {
+      server,
+      effectiveStatus,
+      weight,
+      baseWeight,
+      latency: latencyOfServer(state.serverLatencies, server, allowed),
+      awaitsFirstCheck,
+      isDrainedAndUnhealthy: effectiveStatus.status === 'draining' && observedStatusOf(state, server).status === 'unhealthy',
+      tier: awaitsFirstCheck ? undefined : tierOf({ state, active, domain, memory }, { server, effectiveStatus, weight }),
+    };
+  });
+}
+
+/** Implements the first truth table above. */
+function tierOf(
+  context: Pick<ServiceContext, 'state' | 'active' | 'domain'> & { readonly memory: FailoverMemory | undefined },
+  { server, effectiveStatus, weight }: Pick<EvaluatedServer, 'server' | 'effectiveStatus' | 'weight'>,
+): Tier | undefined {
+  if (effectiveStatus.status !== 'healthy' && isUnconfirmed(context.state, server)) return undefined;
+  switch (effectiveStatus.status) {
+    case 'healthy':
+      return weight > 0 ? 'healthy' : 'draining';
+    case 'draining': {
+      const observed = observedStatusOf(context.state, server);
+      return observed.status === 'unhealthy' ? tierOf(context, { server, effectiveStatus: observed, weight }) : 'draining';
+    }
+    case 'stale':
+    case 'unknown':
+      return weight > 0 ? 'unknown' : 'draining';
+    case 'unhealthy': {
+      if (effectiveStatus.decidedBy !== 'validation' && effectiveStatus.decidedBy !== 'agent-claim') return undefined;
+      const policy = fallbackPolicyOf(context.active.configuration, context.domain);
+      const wasLastHealthy = context.memory?.lastHealthy[familyOf(server.address)].includes(server.address) ?? false;
+      const isFallback = policy === 'all' || (policy === 'last_healthy' && wasLastHealthy);
+      return isFallback ? 'unhealthy' : undefined;
+    }
+    default:
+      return assertNever(effectiveStatus.status);
+  }
+}
+
+/** Both families of a service, by the last two truth tables above. */
+function candidatesOfBoth(context: ServiceContext, evaluated: readonly EvaluatedServer[]): Readonly<Record<Family, readonly Candidate[]>> {
+  const own = { A: candidatesOf(context, 'A', evaluated), AAAA: candidatesOf(context, 'AAAA', evaluated) };
+  const tierOfFamily = (family: Family) => own[family].find(({ answers }) => answers)?.tier;
+  const degradedFamily = families.find((family) => {
+    const [tier, others] = [tierOfFamily(family), tierOfFamily(otherFamily(family))];
+    return own[family].length > 0 && others !== undefined && tier !== 'healthy' && (others === 'healthy' || tier === undefined);
+  });
+  if (degradedFamily === undefined) return own;
+  const others = evaluated.filter(({ server }) => familyOf(server.address) === otherFamily(degradedFamily));
+  const regionsOut = new Set(others.map(({ server }) => server.region));
+  for (const { server, effectiveStatus, tier } of others)
+    if (tier === 'healthy' || effectiveStatus.status === 'unknown') regionsOut.delete(server.region);
+  const reevaluated = evaluated.map((entry) => ({ ...entry, tier: tierWithOtherFamily(context.state, entry, regionsOut) }));
+  return { ...own, [degradedFamily]: candidatesOf(context, degradedFamily, reevaluated) };
+}
+
+/** Implements the last truth table above. */
+function tierWithOtherFamily(
+  state: State,
+  { server, effectiveStatus, tier, awaitsFirstCheck }: EvaluatedServer,
+  regionsOut: ReadonlySet<string>,
+): Tier | undefined {
+  const { service, address, port, region } = server;
+  if (awaitsFirstCheck || effectiveStatus.status === 'unknown' || (tier === undefined && isUnconfirmed(state, server))) return tier;
+  if (effectiveStatus.status === 'draining' && tier !== 'draining') return undefined;
+  const isDown = effectiveStatus.status === 'unhealthy';
+  if (isDown && (effectiveStatus.decidedBy !== 'validation' || healthOf(state.health, service, address, port)?.confirmed)) return undefined;
+  if (regionsOut.has(region)) return undefined;
+  return isDown ? 'unknown' : tier;
+}
+
+/** Whether the service has servers of the family, healthy or not; true if that is unknown. */
+export function hasServersOf(answer: ServiceAnswer | undefined, family: Family): boolean {
+  return answer === undefined || answer.families[family] !== undefined;
+}
+
+/** A higher number is worse. */
+function tierRank(tier: Tier | undefined): number {
+  return tier === undefined ? tiers.length : tiers.indexOf(tier);
+}
+
+function candidatesOf(
+  { state, active, domain, added }: ServiceContext,
+  family: Family,
+  evaluated: readonly EvaluatedServer[],
+): Candidate[] {
+  const rampMs = rampMsOf(domain);
+  const byAddress = new Map<string, [EvaluatedServer, ...EvaluatedServer[]]>();
+  for (const entry of evaluated) {
+    const { address } = entry.server;
+    if (familyOf(address) !== family) continue;
+    const others = byAddress.get(address);
+    if (others === undefined) byAddress.set(address, [entry]);
+    else if (tierRank(entry.tier) > tierRank(others[0].tier)) others.unshift(entry);
+    else others.push(entry);
+  }
+  const all = [...byAddress.values()];
+  const best = tiers.find((tier) => all.some((servers) => servers[0].tier === tier));
+  const targets = cnameTargetsOf(active, domain.name);
+  return all.map((servers) => {
+    const cname = targets.find((target) => servers.every(({ server }) => server.dnsName === target));
+    let { tier, weight, baseWeight } = servers[0];
+    let { since } = servers[0].effectiveStatus;
+    const { address, region } = servers[0].server;
+    const regions = [region];
+    for (const each of servers) {
+      since = Math.max(since, each.effectiveStatus.since);
+      weight = Math.min(weight, each.weight);
+      baseWeight = Math.min(baseWeight, each.baseWeight);
+      if (!regions.includes(each.server.region)) regions.push(each.server.region);
+    }
+    return {
+      address,
+      family,
+      tier,
+      tierRank: tierRank(tier),
+      answers: tier !== undefined && tier === best,
+      weight: tier === 'healthy' ? rampedWeight(weight, rampMs, since, state.at) : weight,
+      fullWeight: servers.some((each) => each.awaitsFirstCheck) ? undefined : baseWeight,
+      since,
+      regions,
+      isSlower: servers.some(({ latency }) => latency?.slowerThanUs !== undefined),
+      isAdded: servers.every(({ server }) => added.isAdded(server)),
+      servers,
+      ...(cname !== undefined && { cname }),
+    };
+  });
+}
+
+/** Whether health checks of the address fail, and only an `up` override keeps it healthy. */
+export function isFailing({ servers }: Candidate): boolean {
+  return servers.some(({ effectiveStatus }) => effectiveStatus.failing);
+}
+
+/** Whether any address of the service is healthy. */
+export function hasHealthyServer(answer: ServiceAnswer): boolean {
+  return answer.candidates.some((candidate) => candidate.tier === 'healthy');
+}

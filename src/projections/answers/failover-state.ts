@@ -1,0 +1,291 @@
+/**
+ * Updates the failover state: the addresses that were healthy last, the primary of a failover service, and the time of
+ * the next change without an event. Services whose domain needs none of this have no failover state.
+ */
+
+import { durationMs } from '../../base/values/duration.ts';
+import type { Domain } from '../../events/settings/domains.ts';
+import { clientViewsOf } from '../clients/client-views.ts';
+import { type ActiveConfiguration, fallbackPolicyOf, fileOrderIn } from '../configuration/configuration.ts';
+import { setDeadline } from '../deadlines.ts';
+import { checkSettingsOf, thresholdsOf } from '../health/checks.ts';
+import { type BackendHealth, healthOf } from '../health/health.ts';
+import { regionsWithIpv4 } from '../routing/available-regions.ts';
+import { observedStatusOf } from '../servers/effective-status.ts';
+import type { Server } from '../servers/registry.ts';
+import { nextStepAt, rampMsOf } from '../servers/slow-start.ts';
+import type { FailoverMemory, FailoverState, State } from '../state.ts';
+import { type Family, families, otherFamily } from './address-family.ts';
+import { answerOf, type Candidate, candidatesWithin, failoverMemoryOf, type ServiceAnswer } from './answers.ts';
+import { areFamiliesIndependent } from './family-groups.ts';
+
+/**
+ * Updates the failover state of a service to the current time of the state. Must be called after every change that may
+ * affect its answer.
+ */
+export function updateFailoverState(state: State, service: string): void {
+  const domain = state.configuration?.domains.get(service);
+  const answer = domain !== undefined && needsFailoverState(state, domain) ? answerOf(state, service) : undefined;
+  if (domain === undefined || answer === undefined) {
+    if (state.failoverStates.delete(service)) setDeadline(state.deadlines, 'answer-due', service, null);
+    return;
+  }
+  const own = rememberedFrom(state, domain, answer, failoverMemoryOf(state, service));
+  const restricted = clientViewsOf(state.configuration as ActiveConfiguration, domain).flatMap(({ allowed }) => {
+    if (allowed === undefined) return [];
+    const candidates = candidatesWithin(state, service, allowed);
+    return [{ allowed, ...rememberedFrom(state, domain, { candidates }, failoverMemoryOf(state, service, allowed), allowed) }];
+  });
+  const dueAt = earliest([own, ...restricted].map((each) => each.dueAt));
+  const views = restricted.map(({ dueAt: _due, ...view }) => view);
+  state.failoverStates.set(service, { ...own, ...(views.length > 0 && { views }), dueAt });
+  setDeadline(state.deadlines, 'answer-due', service, dueAt);
+}
+
+/** `answer`: for clients that may receive all of these candidates, which are in the `allowed` regions. */
+function rememberedFrom(
+  state: State,
+  domain: Domain,
+  answer: Pick<ServiceAnswer, 'candidates'>,
+  before: FailoverMemory | undefined,
+  allowed: readonly string[] = domain.regions,
+): FailoverMemory & Pick<FailoverState, 'dueAt'> {
+  const results = determinePrimaries(state, answer.candidates, domain, before, allowed);
+  return {
+    lastHealthy: { A: lastHealthy(state, 'A', answer, before), AAAA: lastHealthy(state, 'AAAA', answer, before) },
+    primary: { A: results.A.primary, AAAA: results.AAAA.primary },
+    takeoverSince: { A: results.A.takeoverSince, AAAA: results.AAAA.takeoverSince },
+    dueAt: earliest([
+      ...families.map((family) => results[family].dueAt),
+      ...answer.candidates.map((candidate) => rampDue(domain, candidate, state.at)),
+    ]),
+  };
+}
+
+/**
+ * The primaries of both families are in one region. The leading addresses of the regions compete for it (`routing/available-regions.ts`),
+ * and the other family gets its primary in the region of the winner.
+ */
+function determinePrimaries(
+  state: State,
+  candidates: readonly Candidate[],
+  domain: Domain,
+  before: FailoverMemory | undefined,
+  allowed: readonly string[],
+): Readonly<Record<Family, PrimaryDecision>> {
+  if (!delaysFailback(domain)) return { A: noPrimary, AAAA: noPrimary };
+  const ofFamily = (family: Family) => candidates.filter((candidate) => candidate.family === family);
+  const within = (among: readonly Candidate[], family: Family) =>
+    determinePrimary(state, among, domain, { primary: before?.primary[family], takeoverSince: before?.takeoverSince[family] }, allowed);
+  if (areFamiliesIndependent((state.configuration as ActiveConfiguration).configuration, domain)) {
+    return { A: within(ofFamily('A'), 'A'), AAAA: within(ofFamily('AAAA'), 'AAAA') };
+  }
+  const withIpv4 = regionsWithIpv4(candidates);
+  const orderOf = ({ regions: [region = ''] }: Candidate) => domain.regions.indexOf(region);
+  const leading = candidates.filter(({ family, regions }) => family === 'A' || !regions.some((region) => withIpv4.has(region)));
+  const isIpv4Out = !leading.some(isUsable) && candidates.some(isUsable);
+  const competing = isIpv4Out ? ofFamily('AAAA') : leading.sort((one, other) => orderOf(one) - orderOf(other));
+  const remembered = families.flatMap((family) => candidates.find(({ address }) => address === before?.primary[family]) ?? []);
+  const primary = remembered.find((each) => competing.includes(each)) ?? competing.find((each) => sharesRegion(each, remembered[0]));
+  const takeoverSince = before?.takeoverSince[(primary ?? competing[0])?.family ?? 'A'];
+  const decision = determinePrimary(state, competing, domain, { primary: primary?.address, takeoverSince }, allowed);
+  const winner = competing.find(({ address }) => address === decision.primary);
+  const family = (winner ?? competing[0])?.family ?? 'A';
+  const other = otherFamily(family);
+  const following = within(
+    ofFamily(other).filter((each) => sharesRegion(each, winner)),
+    other,
+  );
+  return family === 'A' ? { A: decision, AAAA: following } : { A: following, AAAA: decision };
+}
+
+function sharesRegion({ regions }: Candidate, other: Candidate | undefined): boolean {
+  return regions.some((region) => other?.regions.includes(region));
+}
+
+function isUsable({ tier, leftAtShare }: Candidate): boolean {
+  return tier === 'healthy' && leftAtShare === undefined;
+}
+
+function needsFailoverState(state: State, domain: Domain): boolean {
+  const { configuration } = state.configuration as NonNullable<State['configuration']>;
+  return fallbackPolicyOf(configuration, domain) === 'last_healthy' || delaysFailback(domain) || rampMsOf(domain) > 0;
+}
+
+/** Whether a recovered server may have to wait before it answers again. */
+export function delaysFailback({ routing_algorithm: algorithm, failback }: Domain): boolean {
+  return algorithm === 'failover' && failback !== 'auto';
+}
+
+/**
+ * The addresses that were healthy last. If all servers fail at once, for example because this overwatch loses its
+ * network, they become unhealthy one after another. So addresses whose last successful checks are less than two
+ * intervals apart count as healthy at the same time.
+ */
+function lastHealthy(
+  state: State,
+  family: Family,
+  { candidates }: Pick<ServiceAnswer, 'candidates'>,
+  before: FailoverMemory | undefined,
+): readonly string[] {
+  const lastBefore = new Set(before?.lastHealthy[family]);
+  const ofFamily = candidates.filter((candidate) => candidate.family === family);
+  const hasHealthy = ofFamily.some(({ tier }) => tier === 'healthy');
+  const isKnown = ({ address, tier, servers: [{ effectiveStatus }] }: Candidate) =>
+    tier === 'healthy' || (lastBefore.has(address) && (!hasHealthy || effectiveStatus.status === 'unhealthy'));
+  const known = ofFamily.filter(isKnown).map((candidate) => ({ lastSuccessAt: lastSuccessAtOf(state, candidate), ...candidate }));
+  const newest = known.reduce((latest, { lastSuccessAt }) => Math.max(latest, lastSuccessAt ?? 0), 0);
+  const isRecent = ({ servers: [{ server }], lastSuccessAt }: (typeof known)[number]) =>
+    lastSuccessAt === null ? !hasHealthy : newest - lastSuccessAt < 2 * intervalMsOf(state, server);
+  return known.filter((candidate) => candidate.tier === 'healthy' || isRecent(candidate)).map(({ address }) => address);
+}
+
+/** When a check of the address last succeeded, regardless of overrides; null: never, it replaces an address that was healthy. */
+function lastSuccessAtOf(state: State, { servers }: Candidate): number | null {
+  const times = servers.map(({ server }) => {
+    const { status, decidedBy, since } = observedStatusOf(state, server);
+    if (decidedBy === 'nothing') return null;
+    if (decidedBy === 'validation') return healthOf(state.health, server.service, server.address, server.port)?.lastOkAt ?? null;
+    return status === 'unhealthy' ? since : state.at;
+  });
+  return times.includes(null) ? null : Math.min(...(times as number[]));
+}
+
+function intervalMsOf({ configuration }: State, server: Server): number {
+  return checkSettingsOf(configuration as ActiveConfiguration, server).intervalMs;
+}
+
+interface PrimaryDecision {
+  readonly primary: string | null;
+  readonly takeoverSince: number | null;
+  readonly dueAt: number | null;
+}
+
+const noPrimary: PrimaryDecision = { primary: null, takeoverSince: null, dueAt: null };
+
+/**
+ * An unconfirmed takeover becomes final after this time, or after as many checks as a recovery needs if that is
+ * longer.
+ */
+const takeoverMsMin = 60_000;
+
+/**
+ * Determines the primary of a failover service: the server that is answered first while it is healthy. Otherwise the first healthy
+ * server in order is answered, and may become the primary by this table. The table depends on observations and not on which check
+ * ended first, so overwatches with the same observations agree.
+ *
+ *     primary                                        first healthy server                              new primary
+ *     healthy                                        any                                               by `failback`, see below
+ *     any                                            none                                              unchanged
+ *     none yet, an earlier DNS name has no address   any                                               none yet
+ *     none yet, and no earlier server is unknown     any                                               the first healthy server
+ *     overridden, draining, or unhealthy by its agent  any                                             the first healthy server
+ *     healthy, its region below `min_healthy_share`  any                                               the first healthy server
+ *     unhealthy by health checks                     a check succeeded since, and none failed meanwhile  the first healthy server
+ *     unhealthy, stale or unknown                    otherwise: both may have been unreachable         unchanged; after a minute the first healthy server
+ */
+function determinePrimary(
+  state: State,
+  candidates: readonly Candidate[],
+  domain: Domain,
+  before: { readonly primary: string | null | undefined; readonly takeoverSince: number | null | undefined },
+  allowed: readonly string[],
+): PrimaryDecision {
+  const healthy = candidates.filter(isUsable);
+  const primary = candidates.find(({ address }) => address === before.primary);
+  if (primary !== undefined && healthy.includes(primary)) return { ...failBack(primary, healthy, domain, state.at), takeoverSince: null };
+  const unchanged = { ...noPrimary, primary: primary?.address ?? null };
+  const [first] = healthy;
+  if (first === undefined || (primary === undefined && followsUnresolvedName(state, domain, first, allowed))) return unchanged;
+  const expected =
+    primary ??
+    candidates.slice(0, candidates.indexOf(first)).find(({ servers: [{ effectiveStatus }] }) => effectiveStatus.status === 'unknown');
+  const takeoverSince = before.takeoverSince ?? state.at;
+  const dueAt = expected === undefined ? state.at : takeoverSince + takeoverMsOf(state, expected);
+  if (expected === undefined || dueAt <= state.at || isReplaced(state, expected, first)) return { ...noPrimary, primary: first.address };
+  return { ...unchanged, takeoverSince, dueAt };
+}
+
+function takeoverMsOf(state: State, { servers: [{ server }] }: Candidate): number {
+  const { configuration } = state;
+  return Math.max(takeoverMsMin, (thresholdsOf(configuration, server).success + 2) * intervalMsOf(state, server));
+}
+
+/** Whether the configuration lists a server before this one whose DNS name was never resolved. */
+function followsUnresolvedName(
+  { configuration, dnsNames }: State,
+  domain: Domain,
+  { servers: [{ server }] }: Candidate,
+  allowed: readonly string[],
+): boolean {
+  const active = configuration as ActiveConfiguration;
+  const unresolved = (active.named.get(domain.name) ?? []).filter(
+    (named) => !dnsNames.has(named.dns_name) && allowed.includes(named.region),
+  );
+  if (unresolved.length === 0) return false;
+  const fileOrderOf = fileOrderIn(active, domain.name);
+  const regionOf = ({ region }: Pick<Server, 'region'>) => domain.regions.indexOf(region);
+  const fileOrder = fileOrderOf(server) ?? Number.MAX_SAFE_INTEGER;
+  return unresolved.some((named) => {
+    const regionsBefore = regionOf(server) - regionOf(named);
+    const order = fileOrderOf({ ...named, address: named.dns_name }) as number;
+    return regionOf(named) >= 0 && (regionsBefore > 0 || (regionsBefore === 0 && order < fileOrder));
+  });
+}
+
+/** Rows 5 and 6 of the table above. */
+function isReplaced({ health }: State, { servers: [{ server, effectiveStatus }] }: Candidate, by: Candidate): boolean {
+  const { status, decidedBy } = effectiveStatus;
+  if (status === 'stale' || status === 'unknown') return false;
+  if (status !== 'unhealthy' || decidedBy !== 'validation') return true;
+  const failed = healthOf(health, server.service, server.address, server.port) as BackendHealth;
+  if (failed.last.ok) return false;
+  return by.servers.every(({ server: { service, address, port }, effectiveStatus: { decidedBy: decides } }) => {
+    if (decides !== 'validation') return true;
+    const { last, lastPosition, lastFailedAt } = healthOf(health, service, address, port) as BackendHealth;
+    const succeededSince = last.ok && lastPosition > (failed.decidedBy[0] as number);
+    return succeededSince && (lastFailedAt === null || (failed.lastOkAt !== null && lastFailedAt < failed.lastOkAt));
+  });
+}
+
+/** Whether a successful check may make a takeover final although no status changes. */
+export function awaitsCheck({ failoverStates }: State, service: string): boolean {
+  const failoverState = failoverStates.get(service);
+  if (failoverState === undefined) return false;
+  return [failoverState, ...(failoverState.views ?? [])].some(({ takeoverSince: { A, AAAA } }) => A !== null || AAAA !== null);
+}
+
+/**
+ * Selects between a healthy primary and the healthy servers before it in order.
+ *
+ *     before it              failback  new primary
+ *     none                   any       unchanged
+ *     some                   manual    unchanged, until it fails, drains or is overridden
+ *     some, long enough      delay     the first of those
+ *     some, not long enough  delay     unchanged; due when the earliest of them is
+ */
+export function failBack(
+  primary: Candidate,
+  healthy: readonly Candidate[],
+  domain: Domain,
+  at: number,
+): Pick<PrimaryDecision, 'primary' | 'dueAt'> {
+  const better = healthy.slice(0, healthy.indexOf(primary));
+  if (domain.failback === 'manual') return { primary: primary.address, dueAt: null };
+  const delayMs = durationMs(domain.failback_delay);
+  const next = better.find(({ since }) => since + delayMs <= at);
+  if (next === undefined) return { primary: primary.address, dueAt: earliest(better.map(({ since }) => since + delayMs)) };
+  const others = better.slice(0, better.indexOf(next));
+  return { primary: next.address, dueAt: earliest(others.map(({ since }) => since + delayMs)) };
+}
+
+function rampDue(domain: Domain, { tier, since }: Candidate, at: number): number | null {
+  return tier === 'healthy' ? nextStepAt(rampMsOf(domain), since, at) : null;
+}
+
+function earliest(times: readonly (number | null)[]): number | null {
+  return times.reduce(
+    (earliestTime, time) => (time !== null && (earliestTime === null || time < earliestTime) ? time : earliestTime),
+    null,
+  );
+}

@@ -1,0 +1,105 @@
+/**
+ * Prepares the candidates of a service for routing. Both address families are routed as one group, so that they lead to the same region;
+ * with `address_families: independent`, each is a group of its own.
+ */
+import type { Configuration } from '../../events/settings/configuration.ts';
+import type { Domain } from '../../events/settings/domains.ts';
+import type { AddedServers } from '../agents/added-servers.ts';
+import { type ActiveConfiguration, neighboursIn } from '../configuration/configuration.ts';
+import type { Route } from '../routing/answer-variants.ts';
+import { availableRegions } from '../routing/available-regions.ts';
+import type { Moves, Shift } from '../routing/moved-shares.ts';
+import { isWeak, regionHealthOf } from '../routing/region-health.ts';
+import { routeService } from '../routing/route.ts';
+import type { RoutedService, RoutingCandidate } from '../routing/routed-service.ts';
+import { leftRegions } from '../routing/select-regions.ts';
+import { withFullWeightOfNames } from '../servers/dns-names.ts';
+import type { EffectiveStatus } from '../servers/effective-status.ts';
+import type { Server } from '../servers/registry.ts';
+import type { State } from '../state.ts';
+import { type ActiveShift, keptSharesOf, shiftOf } from '../traffic-moves/traffic-moves.ts';
+import type { Family } from './address-family.ts';
+
+export interface GroupedCandidate extends RoutingCandidate {
+  /** Set if clients leave or pass over its regions because of `min_healthy_share`: the healthy share of the region. */
+  readonly leftAtShare?: number;
+  readonly servers: readonly [GroupedServer, ...GroupedServer[]];
+}
+
+interface GroupedServer {
+  readonly server: Server;
+  readonly effectiveStatus: EffectiveStatus;
+}
+
+export interface FamilyGroup<C extends GroupedCandidate = GroupedCandidate> extends RoutedService {
+  readonly candidates: readonly C[];
+}
+
+export function areFamiliesIndependent({ dns }: Pick<Configuration, 'dns'>, domain: Domain): boolean {
+  return (domain.address_families ?? dns.address_families) === 'independent';
+}
+
+/** One group, or that of IPv4 and that of IPv6. */
+export function familyGroupsOf<C extends GroupedCandidate>(
+  { active, domain, added }: { readonly active: ActiveConfiguration; readonly domain: Domain; readonly added: AddedServers },
+  { A, AAAA }: Readonly<Record<Family, readonly C[]>>,
+  primary: RoutedService['primary'],
+): readonly FamilyGroup<C>[] {
+  const { configuration, regions } = active;
+  const groupOf = (first: readonly C[], second: readonly C[] = []): FamilyGroup<C> =>
+    withLeftRegions({
+      domain,
+      candidates: withFullWeightOfNames(first).concat(withFullWeightOfNames(second)),
+      regions,
+      health: regionHealthOf({ candidates: first.concat(second), domain, regions }),
+      defaultRegion: configuration.overwatch.geolocation.default_region,
+      neighbours: neighboursIn(active),
+      primary,
+      addedPercentMax: added.maxShare,
+    });
+  return areFamiliesIndependent(configuration, domain) ? [groupOf(A), groupOf(AAAA)] : [groupOf(A, AAAA)];
+}
+
+/** Marks the effect of `min_healthy_share` in the candidates, for the failover state and for explanations. */
+function withLeftRegions<C extends GroupedCandidate>(group: FamilyGroup<C>): FamilyGroup<C> {
+  if (group.health.size === 0) return group;
+  const left = leftRegions(group, availableRegions(group));
+  const candidates = group.candidates.map((candidate) => {
+    const health = candidate.regions.flatMap((region) => group.health.get(region) ?? []);
+    const isLeft = candidate.regions.every((region) => left.has(region));
+    return {
+      ...candidate,
+      since: Math.max(candidate.since, ...health.map(({ since }) => since)),
+      ...(isLeft && { leftAtShare: Math.max(0, ...health.map(({ share }) => share)) }),
+    };
+  });
+  return { ...group, candidates };
+}
+
+export function routeGroups(state: State, service: string, groups: readonly FamilyGroup[]): (family: Family) => Route {
+  const routes = groups.map((group) => routeService(group, movesOf(state, service, group)));
+  return (family) => (routes.at(family === 'A' ? 0 : -1) as (typeof routes)[number])(family);
+}
+
+export function movesOf(state: State, service: string, group: FamilyGroup): Moves {
+  const shift = shiftOf(state, service);
+  return { kept: keptSharesOf(state, service), shift: shift && { ...targetIn(group, shift.to), share: shift.share } };
+}
+
+/**
+ * The target of a shift counts as a region does: not with failed IPv4 beside working IPv6, and not below `min_healthy_share`. Its servers
+ * with weight 0 count unless it has others: a canary has no clients before its shift.
+ */
+export function targetIn(group: FamilyGroup, to: ActiveShift['to']): Omit<Shift, 'share'> {
+  const isServer = 'addresses' in to;
+  const named = group.candidates.filter(({ address, regions }) =>
+    isServer ? to.addresses.includes(address) : regions.includes(to.region),
+  );
+  const hasWeight = named.some(({ fullWeight = 0 }) => fullWeight > 0);
+  const healthy = named.filter(({ tierRank, fullWeight, servers }) =>
+    hasWeight ? tierRank === 0 : fullWeight === 0 && servers.every(({ effectiveStatus }) => effectiveStatus.status === 'healthy'),
+  );
+  const isOut = healthy[0]?.family !== named[0]?.family || (!isServer && hasWeight && isWeak(group, to.region));
+  const target = isOut ? [] : healthy.map((each) => ({ ...each, answers: true, tierRank: 0 }));
+  return { addresses: new Set(named.map(({ address }) => address)), target, isServer };
+}

@@ -1,0 +1,180 @@
+/**
+ * Assigns clients to regions. Networks come from the configuration and from mappings that were set by API. The longest prefix that
+ * contains an address decides, whatever its source. For the same network, the mapping by API takes precedence:
+ *
+ *     set by API   in the configuration   the network is in
+ *     yes          any                    the region that was set
+ *     no           yes                    the configuration's region
+ *     no           no                     none: a wider one decides, or the country
+ *
+ * Clients in none of these networks are assigned by their place in a database (client-places.ts), or else to the default region.
+ */
+import { createHash } from 'node:crypto';
+import { addressBits, isWithin, networkBits } from '../../base/network-bits.ts';
+import { canonicalNetwork } from '../../base/values/scalars.ts';
+import type { DataOf, EventOf } from '../../events/event.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import type { Domain, RoutingAlgorithm } from '../../events/settings/domains.ts';
+import type { ActiveConfiguration } from '../configuration/configuration.ts';
+import { type LocatedRegion, listedPlacesOf, locatedRegionsOf, type RegionPlaces } from './client-places.ts';
+import { clientViewsOf } from './client-views.ts';
+import { latencyLearningOf } from './latencies.ts';
+
+export interface SetMapping extends DataOf<'geo_mapping.set'> {
+  /** The event that set it. */
+  readonly position: number;
+  readonly at: number;
+}
+
+/** By network, in text order. The list is replaced and never changed in place, so it can be compared by identity. */
+export type GeoMappings = readonly SetMapping[];
+
+/** A network and the region of its clients. */
+export interface Mapping {
+  readonly cidr: string;
+  readonly region: string;
+  readonly comment: string | null;
+  readonly source: 'config' | 'api';
+}
+
+/** The country database in use. Its contents are in a file, not in the state. */
+export interface GeoDatabase extends DataOf<'geo_database.loaded'> {
+  readonly position: number;
+  readonly at: number;
+}
+
+/** The settings of `overwatch.geolocation` that name a database. */
+export const databaseSettings = ['database_path', 'ipv6_database_path', 'asn_database_path'] as const;
+export type DatabaseSetting = (typeof databaseSettings)[number];
+
+export function databaseSettingsOf({ overwatch }: Configuration): readonly DatabaseSetting[] {
+  return databaseSettings.filter((setting) => overwatch.geolocation[setting] !== undefined);
+}
+
+/** How clients are assigned to regions. */
+export interface ClientRegions {
+  /** Whether the client subnet of a query (ECS) is used; otherwise the address of the resolver counts. */
+  readonly usesSubnet: boolean;
+  /** Of 10,000 queries, those that get the answer of any region: see `learned-latency.ts`. */
+  readonly explorations: number;
+  readonly networks: readonly Mapping[];
+  /** Regions that list places, in the order of the configuration. */
+  readonly places: readonly RegionPlaces[];
+  /** Regions that clients can be nearest to. */
+  readonly located: readonly LocatedRegion[];
+  /** Regions with `allowed_regions`. */
+  readonly restricted: readonly string[];
+  readonly defaultRegion: string | undefined;
+  /** The settings that name a database. */
+  readonly files: readonly DatabaseSetting[];
+  /** Undefined: none is configured, or none was ever loaded. */
+  readonly database: GeoDatabase | undefined;
+}
+
+/** The parts of a state that assign clients to regions. */
+interface MappingSources {
+  readonly configuration: ActiveConfiguration | undefined;
+  readonly geoMappings: GeoMappings;
+  readonly geoDatabase: GeoDatabase | undefined;
+}
+
+export function evolveGeoMappings(mappings: GeoMappings, event: EventOf<'geo_mapping.set' | 'geo_mapping.removed'>): GeoMappings {
+  const others = mappings.filter(({ cidr }) => cidr !== event.data.cidr);
+  if (event.type === 'geo_mapping.removed') return others;
+  const { position, at, data } = event;
+  return [...others, { ...data, position, at }].sort((a, b) => (a.cidr < b.cidr ? -1 : 1));
+}
+
+const byRegion: ReadonlySet<RoutingAlgorithm> = new Set(['geolocation', 'learned_latency']);
+
+/** The services whose answers depend on the client region. Mappings do not affect others. */
+export function servicesByRegion({ configuration }: Pick<MappingSources, 'configuration'>): readonly string[] {
+  if (configuration === undefined) return [];
+  const dependsOnRegion = (domain: Domain) => byRegion.has(domain.routing_algorithm) || clientViewsOf(configuration, domain).length > 1;
+  return [...configuration.domains.values()].filter(dependsOnRegion).map(({ name }) => name);
+}
+
+interface Cached {
+  readonly sources: MappingSources;
+  readonly clientRegions: ClientRegions;
+}
+
+export const noAssignments: ClientRegions = {
+  usesSubnet: false,
+  explorations: 0,
+  networks: [],
+  places: [],
+  located: [],
+  restricted: [],
+  defaultRegion: undefined,
+  files: [],
+  database: undefined,
+};
+
+const clientRegionsCache = new WeakMap<ActiveConfiguration, Cached>();
+
+/** Returns the same object until something changes. */
+export function clientRegionsOf({ configuration, geoMappings, geoDatabase }: MappingSources): ClientRegions {
+  if (configuration === undefined) return noAssignments;
+  const before = clientRegionsCache.get(configuration);
+  if (before?.sources.geoMappings === geoMappings && before.sources.geoDatabase === geoDatabase) return before.clientRegions;
+  const { overwatch, regions } = configuration.configuration;
+  const { ecs_enabled: usesSubnet, default_region: defaultRegion } = overwatch.geolocation;
+  const files = databaseSettingsOf(configuration.configuration);
+  const clientRegions: ClientRegions = {
+    usesSubnet,
+    explorations: Math.round(100 * latencyLearningOf(configuration).exploration_percent),
+    networks: mappingsIn(configuration, geoMappings),
+    places: regions
+      .filter((region) => listedPlacesOf(region).length > 0)
+      .map(({ name, countries, continents, subdivisions, asns }) => ({ name, countries, continents, subdivisions, asns })),
+    located: locatedRegionsOf(configuration.configuration),
+    restricted: regions.filter((region) => region.allowed_regions !== undefined).map(({ name }) => name),
+    defaultRegion,
+    files,
+    database: files.length === 0 ? undefined : geoDatabase,
+  };
+  clientRegionsCache.set(configuration, { sources: { configuration, geoMappings, geoDatabase }, clientRegions });
+  return clientRegions;
+}
+
+/** All active mappings in text order. */
+export function activeMappings(sources: MappingSources): readonly Mapping[] {
+  return clientRegionsOf(sources).networks;
+}
+
+function mappingsIn({ configuration }: ActiveConfiguration, geoMappings: GeoMappings): readonly Mapping[] {
+  const byNetwork = new Map<string, Mapping>();
+  for (const { cidr, region, comment } of configuration.overwatch.geolocation.custom_mappings) {
+    const network = canonicalNetwork(cidr) ?? cidr;
+    byNetwork.set(network, { cidr: network, region, comment: comment ?? null, source: 'config' });
+  }
+  for (const { cidr, region, comment } of geoMappings) byNetwork.set(cidr, { cidr, region, comment, source: 'api' });
+  return [...byNetwork.values()].sort((a, b) => (a.cidr < b.cidr ? -1 : 1));
+}
+
+/** The mapping with the longest prefix that contains the address; undefined if there is none. */
+export function mappingFor(mappings: readonly Mapping[], address: string): Mapping | undefined {
+  const bits = addressBits(address);
+  let longest: { readonly mapping: Mapping; readonly prefix: number } | undefined;
+  for (const mapping of mappings) {
+    const network = networkBits(mapping.cidr);
+    if (!isWithin(network, bits) || network.prefix < (longest?.prefix ?? 0)) continue;
+    longest = { mapping, prefix: network.prefix };
+  }
+  return longest?.mapping;
+}
+
+const texts = new WeakMap<ClientRegions, string>();
+
+/** Equal texts mean that all clients have the same regions. Digests in existing logs contain it, so coordinates are not part of it. */
+export function clientRegionsText(clientRegions: ClientRegions): string {
+  const { usesSubnet, networks, places, database } = clientRegions;
+  const known = texts.get(clientRegions);
+  if (known !== undefined) return known;
+  const digestOf = (value: unknown) => createHash('sha256').update(JSON.stringify(value)).digest('hex');
+  const byNetwork = `${usesSubnet} ${digestOf(networks.map(({ cidr, region }) => [cidr, region]))}`;
+  const text = database === undefined ? byNetwork : `${byNetwork} ${digestOf([database.digest, places])}`;
+  texts.set(clientRegions, text);
+  return text;
+}

@@ -1,0 +1,248 @@
+/**
+ * Learns the regions that are nearest to each client network, from the round-trip times that agents measured on their connections. All
+ * services with `learned_latency` share the result, so one token must not be enough to move the clients of other services. Which agents
+ * count:
+ *
+ *     `latency_learning.services`   the agent proved the tokens of
+ *     not set                       every service with `learned_latency`
+ *     listed                        one of these services
+ *
+ *     measured                       order before   order
+ *     eu 10 ms, us 95 ms             none           eu us
+ *     eu 10 ms, us 9 ms              eu us          eu us: the difference is below 2 ms or 10 %
+ *     eu 30 ms, us 9 ms              eu us          us eu
+ *     eu 10 ms                       any            none: there is nothing to compare, so networks and countries decide
+ *
+ * An agent may report false latencies. So the latency of a region is the median of its agents, and counts only if enough of them measured
+ * the network:
+ *
+ *     `min_agents`   agents in the region   needed
+ *     n              any                    n
+ *     not set        one                    1: it can attract clients to its region, where it is alone
+ *     not set        several                2: none of them can attract clients alone
+ */
+import type { z } from 'zod';
+import { type AddressBits, addressBits, clientPrefixes, networkText } from '../../base/network-bits.ts';
+import type { EventOf } from '../../events/event.ts';
+import { latencyLearning } from '../../events/settings/overwatch.ts';
+import { termsOfService } from '../agents/agent-terms.ts';
+import { type Pin, type Trust, trusted } from '../agents/trust.ts';
+import type { ActiveConfiguration } from '../configuration/configuration.ts';
+import { hasProven } from '../configuration/wildcards.ts';
+import type { Intent } from '../intent/intent.ts';
+import { getOrCreate } from '../servers/endpoint.ts';
+
+export interface AgentLatency {
+  readonly agent: string;
+  readonly rttUs: number;
+  readonly samples: number;
+  readonly at: number;
+}
+
+export interface RegionLatency {
+  readonly region: string;
+  readonly rttUs: number;
+}
+
+export interface NetworkLatency {
+  readonly agents: readonly AgentLatency[];
+  /** The nearest ones, nearest first. */
+  readonly regions: readonly RegionLatency[];
+}
+
+/** By client network, the one without reports for the longest time first. Values are replaced and never changed. */
+export type Latencies = Map<string, NetworkLatency>;
+
+export const latencyLimits = {
+  /** Client networks; see `removeExcess`. */
+  networksMax: 100_000,
+  /** Networks that are removed at once beyond the maximum, because finding them takes as long as finding one. */
+  spareNetworks: 1_000,
+  /** Age at which a measurement no longer counts. Agents repeat unchanged ones daily. */
+  lifeMs: 7 * 86_400_000,
+  /** A region precedes the nearest one before if it is nearer by both. */
+  marginUs: 2_000,
+  marginShare: 0.1,
+  /** Regions that are kept for each network. */
+  regionsMax: 4,
+  /** Agents whose latest measurements are kept for each network. */
+  agentsMax: 16,
+} as const;
+
+const learningDefaults = latencyLearning.parse({});
+
+export function latencyLearningOf({ configuration }: Pick<ActiveConfiguration, 'configuration'>): z.output<typeof latencyLearning> {
+  return configuration.overwatch.latency_learning ?? learningDefaults;
+}
+
+interface LatencySources {
+  readonly configuration: ActiveConfiguration | undefined;
+  readonly trust: Trust;
+  readonly intent: Intent;
+  readonly latencies: Latencies;
+}
+
+export function evolveLatencies(sources: LatencySources, { data: { agent, networks }, at }: EventOf<'latency.reported'>): void {
+  const { latencies } = sources;
+  const regionOf = sourceRegions(sources);
+  const orderRegions = regionOrder(sources, regionOf);
+  const oldest = at - latencyLimits.lifeMs;
+  for (const { network, rttUs, samples } of networks) {
+    const before = latencies.get(network);
+    const others = before?.agents.filter((each) => each.agent !== agent && each.at > oldest) ?? [];
+    const agents = [...others, { agent, rttUs, samples, at }];
+    if (agents.length > latencyLimits.agentsMax) {
+      // Agents that do not count must not displace those that do.
+      const ignored = agents.findIndex((each) => regionOf(each.agent) === undefined);
+      agents.splice(Math.max(0, ignored), 1);
+    }
+    latencies.delete(network);
+    latencies.set(network, { agents, regions: orderRegions(agents, before?.regions[0]?.region) });
+  }
+  for (const [network, { agents }] of latencies) {
+    if (agents.some((each) => each.at > oldest)) break;
+    latencies.delete(network);
+  }
+  if (latencies.size > latencyLimits.networksMax) removeExcess(latencies, regionOf);
+}
+
+/**
+ * Removes the networks of the agents that reported the most, the oldest first, so that one agent cannot erase what others measured. A
+ * network belongs to the one of its agents that reported the fewest: reporting the networks of others does not endanger them.
+ *
+ *     agents of the network        removed
+ *     none that counts             first
+ *     one with 90,000 networks     next
+ *     the same, and one with 500   last
+ */
+function removeExcess(latencies: Latencies, regionOf: SourceRegions): void {
+  const reported = new Map<string, number>();
+  for (const { agents } of latencies.values()) for (const { agent } of agents) reported.set(agent, (reported.get(agent) ?? 0) + 1);
+  for (const agent of reported.keys()) if (regionOf(agent) === undefined) reported.set(agent, Infinity);
+  const networks = new Map<number, string[]>();
+  for (const [network, { agents }] of latencies) {
+    let fewest = Infinity;
+    for (const { agent } of agents) fewest = Math.min(fewest, reported.get(agent) as number);
+    getOrCreate(networks, fewest, () => []).push(network);
+  }
+  const mostFirst = [...networks].sort(([one], [other]) => (one < other ? 1 : -1)).flatMap(([, each]) => each);
+  const excess = latencies.size - latencyLimits.networksMax + latencyLimits.spareNetworks;
+  for (const network of mostFirst.slice(0, excess)) latencies.delete(network);
+}
+
+/** Removes the measurements of an agent that is no longer trusted. */
+export function removeLatenciesOf(sources: LatencySources, agent: string): void {
+  const orderRegions = regionOrder(sources);
+  for (const [network, { agents, regions }] of sources.latencies) {
+    if (!agents.some((each) => each.agent === agent)) continue;
+    const others = agents.filter((each) => each.agent !== agent);
+    if (others.length === 0) sources.latencies.delete(network);
+    else sources.latencies.set(network, { agents: others, regions: orderRegions(others, regions[0]?.region) });
+  }
+}
+
+type RegionOrder = (agents: readonly AgentLatency[], nearestBefore: string | undefined) => readonly RegionLatency[];
+
+/** Implements the other truth tables above. */
+function regionOrder(
+  { configuration, trust, intent }: LatencySources,
+  regionOf: SourceRegions = sourceRegions({ configuration, trust, intent }),
+): RegionOrder {
+  const needed = configuration && latencyLearningOf(configuration).min_agents;
+  const several = new Map<string, boolean>();
+  const hasSeveral = (region: string) => getOrCreate(several, region, () => hasSeveralSources(trust, regionOf, region));
+  const isEnough = (region: string, agents: number) => (needed === undefined ? agents > 1 || !hasSeveral(region) : agents >= needed);
+  return (agents, nearestBefore) => {
+    const byRegion = new Map<string, number[]>();
+    for (const { agent, rttUs } of agents) {
+      const region = regionOf(agent);
+      if (region !== undefined) getOrCreate(byRegion, region, () => []).push(rttUs);
+    }
+    const regions = Array.from(byRegion).flatMap(([region, all]) => (isEnough(region, all.length) ? [{ region, rttUs: median(all) }] : []));
+    if (regions.length < 2) return [];
+    regions.sort((a, b) => a.rttUs - b.rttUs || (a.region < b.region ? -1 : 1));
+    const [nearest] = regions as [RegionLatency];
+    const before = regions.find(({ region }) => region === nearestBefore);
+    const first = before === undefined || isClearlyLower(nearest.rttUs, before.rttUs) ? nearest : before;
+    return [first, ...regions.filter((region) => region !== first)].slice(0, latencyLimits.regionsMax);
+  };
+}
+
+function hasSeveralSources(trust: Trust, regionOf: SourceRegions, region: string): boolean {
+  let sources = 0;
+  for (const pin of trust.values()) {
+    if (pin.region !== region || regionOf(pin.agent) === undefined) continue;
+    sources += 1;
+    if (sources > 1) return true;
+  }
+  return false;
+}
+
+const learnedServices = new WeakMap<ActiveConfiguration, readonly string[]>();
+
+/** The services that use the latencies. */
+function learnedServicesOf(active: ActiveConfiguration): readonly string[] {
+  let services = learnedServices.get(active);
+  if (services === undefined) {
+    const domains = [...active.domains.values()];
+    services = domains.filter(({ routing_algorithm: algorithm }) => algorithm === 'learned_latency').map(({ name }) => name);
+    learnedServices.set(active, services);
+  }
+  return services;
+}
+
+/** The region whose latency the agent measures; undefined: its measurements do not count. Implements the first truth table above. */
+function regionOfSource(configuration: ActiveConfiguration | undefined, intent: Intent, pin: Pin | undefined): string | undefined {
+  if (configuration === undefined || pin === undefined || !configuration.regions.has(pin.region)) return undefined;
+  const learned = learnedServicesOf(configuration);
+  const isProven = (service: string) =>
+    hasProven(configuration, pin, service) && termsOfService({ configuration, intent }, service) !== undefined;
+  const isSource = latencyLearningOf(configuration).services?.some(isProven) ?? learned.every(isProven);
+  return isSource && learned.length > 0 ? pin.region : undefined;
+}
+
+/** The region that each agent measures; undefined: it does not count. */
+export type SourceRegions = (agent: string) => string | undefined;
+
+/** Remembers the regions, because there may be a hundred thousand networks. */
+export function sourceRegions({ configuration, trust, intent }: Pick<LatencySources, 'configuration' | 'trust' | 'intent'>): SourceRegions {
+  const known = new Map<string, string | undefined>();
+  return (agent) => {
+    if (!known.has(agent)) known.set(agent, regionOfSource(configuration, intent, trusted(trust, agent)));
+    return known.get(agent);
+  };
+}
+
+/** Orders all regions again if other agents count with the new configuration. */
+export function applyConfigurationToLatencies(sources: LatencySources, before: ActiveConfiguration | undefined): void {
+  const { configuration, trust, intent, latencies } = sources;
+  if (latencies.size === 0) return;
+  const minAgents = [before, configuration].map((active) => active && latencyLearningOf(active).min_agents);
+  const isSame = [...trust.values()].every((pin) => regionOfSource(before, intent, pin) === regionOfSource(configuration, intent, pin));
+  if (isSame && minAgents[0] === minAgents[1]) return;
+  const orderRegions = regionOrder(sources);
+  for (const [network, { agents, regions }] of latencies) {
+    latencies.set(network, { agents, regions: orderRegions(agents, regions[0]?.region) });
+  }
+}
+
+/** Whether a latency is lower than another by more than the margin, or several. */
+export function isClearlyLower(oneUs: number, otherUs: number, margins = 1): boolean {
+  const { marginUs, marginShare } = latencyLimits;
+  return oneUs + margins * Math.max(marginUs, marginShare * otherUs) < otherUs;
+}
+
+/** Of an even number, the higher one in the middle: one of two agents cannot make its region seem nearer. */
+function median(values: readonly number[]): number {
+  return [...values].sort((a, b) => a - b)[values.length >> 1] ?? 0;
+}
+
+/** The client network of an address, as agents report it. */
+export function clientNetworkOf(address: AddressBits): string {
+  return networkText(address, clientPrefixes[address.bits]);
+}
+
+/** The latencies of the network of an address in canonical text; undefined: none was measured. */
+export function latencyOf(latencies: Latencies, address: string): NetworkLatency | undefined {
+  return latencies.get(clientNetworkOf(addressBits(address)));
+}

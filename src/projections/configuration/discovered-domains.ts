@@ -1,0 +1,80 @@
+/**
+ * Domains that agents added below a wildcard with `discover`. They complete the domains of the configuration, have the regions of
+ * their wildcard, and default settings. The configuration of the file contains none of them.
+ */
+import type { EventOf } from '../../events/event.ts';
+import { type Domain, domain as domainSchema } from '../../events/settings/domains.ts';
+import type { Registry } from '../servers/registry.ts';
+import type { ActiveConfiguration } from './configuration.ts';
+
+export interface DiscoveredDomain {
+  /** The wildcard. */
+  readonly behind: string;
+  /** The event that added it. */
+  readonly position: number;
+  readonly at: number;
+  /** Since when it has no servers; null: it has some. */
+  readonly unusedSince: number | null;
+}
+
+/** service -> the domain that agents added. */
+export type DiscoveredDomains = Map<string, DiscoveredDomain>;
+
+/** The domains that stay discovered ones: a configuration that contains a domain replaces it. */
+export function removeConfigured(discovered: DiscoveredDomains, { domains }: ActiveConfiguration): void {
+  for (const service of discovered.keys()) if (domains.has(service)) discovered.delete(service);
+}
+
+/** Adds the discovered domains to a configuration. A domain of the configuration, or one without its wildcard, is ignored. */
+export function withDiscovered(active: ActiveConfiguration, discovered: ReadonlyMap<string, DiscoveredDomain>): ActiveConfiguration {
+  if (discovered.size === 0) return active;
+  const domains = new Map(active.domains);
+  for (const [name, { behind }] of discovered) {
+    const wildcard = active.domains.get(behind);
+    if (wildcard !== undefined && !domains.has(name)) domains.set(name, domainBehind(name, wildcard));
+  }
+  return { ...active, domains };
+}
+
+function domainBehind(name: string, { name: behind, regions }: Domain): Domain {
+  return domainSchema.parse({ name, behind, regions });
+}
+
+/** The fields of the state that discovery reads and changes. */
+interface DomainState {
+  configuration: ActiveConfiguration | undefined;
+  readonly discovered: DiscoveredDomains;
+  readonly registry: Registry;
+}
+
+/** Returns the services that became domains, or are none any more. */
+export function evolveDiscovered(state: DomainState, event: EventOf<'domain.discovered' | 'domain.removed'>): readonly string[] {
+  const { configuration: active, discovered } = state;
+  const { services } = event.data;
+  if (active === undefined) return [];
+  if (event.type === 'domain.discovered') {
+    const { behind } = event.data;
+    const added = services.filter((service) => !active.domains.has(service));
+    for (const service of added) {
+      const unusedSince = state.registry.has(service) ? null : event.at;
+      discovered.set(service, { behind, position: event.position, at: event.at, unusedSince });
+    }
+    const additions = new Map(added.map((service) => [service, discovered.get(service) as DiscoveredDomain]));
+    state.configuration = withDiscovered(active, additions);
+    return added;
+  }
+  const removed = services.filter((service) => discovered.delete(service));
+  if (removed.length > 0) {
+    const domains = new Map(active.domains);
+    for (const service of removed) domains.delete(service);
+    state.configuration = { ...active, domains };
+  }
+  return removed;
+}
+
+/** Records whether the service has servers, after one was registered or deregistered. */
+export function updateUse(discovered: DiscoveredDomains, registry: Registry, service: string, at: number): void {
+  const domain = discovered.get(service);
+  if (domain === undefined || registry.has(service) === (domain.unusedSince === null)) return;
+  discovered.set(service, { ...domain, unusedSince: domain.unusedSince === null ? at : null });
+}

@@ -1,0 +1,298 @@
+/**
+ * Domains, regions and static records that were changed at run time, by API. The active configuration follows from the configuration file and these
+ * changes:
+ *
+ *     changed at run time   in the file   active
+ *     no                    yes           the settings of the file
+ *     changed               any           the changed settings
+ *     removed               yes           none
+ *     suspended             any           as without the change
+ *
+ * A change remains until it is reset. A new configuration file resets the changes that it replaces, and suspends those that do not fit to
+ * it: `commands/configuration/replaced-changes.ts`.
+ * Servers belong to the file. Those whose domain was removed, or no longer uses their region, are not active either.
+ */
+
+import { assertNever } from '../../base/assert-never.ts';
+import type { DomainSettings, RecordSettings, RegionSettings } from '../../events/configuration/runtime-changes.ts';
+import { type Affecting, affects, type Event, type EventOf, type NewEventOf } from '../../events/event.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import type { Domain } from '../../events/settings/domains.ts';
+import type { Region } from '../../events/settings/regions.ts';
+import { getOrCreate } from '../servers/endpoint.ts';
+import { withoutServers, withSettings } from './compact-configuration.ts';
+import { type ActiveConfiguration, evolveConfiguration, type LookupTables, namesIn } from './configuration.ts';
+import { type DiscoveredDomains, withDiscovered } from './discovered-domains.ts';
+import { recordSetsIn, withRecordSets } from './record-sets.ts';
+
+export interface RuntimeChange<Settings> {
+  readonly name: string;
+  /** null: removed. */
+  readonly settings: Settings | null;
+  /** The event that changed it last. */
+  readonly position: number;
+  readonly at: number;
+  /** Why it does not apply; undefined: it applies. */
+  readonly suspended?: string | undefined;
+}
+
+/** Sorted by name, and replaced as a whole. */
+export interface RuntimeChanges {
+  readonly domains: readonly RuntimeChange<DomainSettings>[];
+  readonly regions: readonly RuntimeChange<RegionSettings>[];
+  /** Omitted: none. */
+  readonly records?: readonly RuntimeChange<RecordSettings>[] | undefined;
+}
+
+export const noChanges: RuntimeChanges = { domains: [], regions: [] };
+
+export function hasChanges({ domains, regions, records = [] }: RuntimeChanges): boolean {
+  return domains.length + regions.length + records.length > 0;
+}
+
+/** Those that apply. */
+export const activeChanges = (changes: RuntimeChanges): RuntimeChanges => selected(changes, false);
+export const suspendedChanges = (changes: RuntimeChanges): RuntimeChanges => selected(changes, true);
+
+function selected({ domains, regions, records }: RuntimeChanges, areSuspended: boolean): RuntimeChanges {
+  const isSelected = ({ suspended }: RuntimeChange<unknown>) => (suspended !== undefined) === areSuspended;
+  return {
+    domains: domains.filter(isSelected),
+    regions: regions.filter(isSelected),
+    ...(records && { records: records.filter(isSelected) }),
+  };
+}
+
+/** Regions first, because domains refer to them. */
+export const changedSections = ['region', 'domain', 'record'] as const;
+
+interface ChangedSubject {
+  readonly section: (typeof changedSections)[number];
+  readonly name: string;
+}
+
+export function listOfChanges(changes: RuntimeChanges): readonly (ChangedSubject & RuntimeChange<object>)[] {
+  return changedSections.flatMap((section) => (changes[`${section}s`] ?? []).map((change) => ({ ...change, section })));
+}
+
+/** What an event does to one subject. */
+export type Edit = ChangedSubject &
+  (
+    | { readonly action: 'changed'; readonly settings: object | null }
+    | { readonly action: 'reset'; readonly reason: string | null }
+    | { readonly action: 'suspended'; readonly reason: string }
+  );
+
+/** One event for several, because each rebuilds the tables of all names. */
+export function editEvent(edits: readonly Edit[]): NewEventOf<RuntimeChangeEvent['type']> {
+  const [only] = edits;
+  if (only !== undefined && edits.length === 1 && only.section !== 'record') {
+    const { section, action, ...data } = only;
+    return { type: `${section}.${action}`, data } as NewEventOf<RuntimeChangeEvent['type']>;
+  }
+  const of = (wanted: ChangedSubject['section']) => {
+    const lists: Record<string, unknown[]> = { changed: [], reset: [] };
+    for (const { section, action, ...data } of edits) {
+      if (section !== wanted) continue;
+      if ('reason' in data && data.reason === null) lists.reset?.push(data.name);
+      else (lists[action === 'reset' ? 'replaced' : action] ??= []).push(data);
+    }
+    return lists;
+  };
+  const hasRecords = edits.some(({ section }) => section === 'record');
+  const data = { domains: of('domain'), regions: of('region'), ...(hasRecords && { records: of('record') }) };
+  return { type: 'configuration.changed', data } as NewEventOf<'configuration.changed'>;
+}
+
+/** The inverse of `editEvent`. */
+export function editsIn(event: Event): readonly Edit[] {
+  if (!changesConfiguration(event) || event.type === 'configuration.applied') return [];
+  if (event.type !== 'configuration.changed') {
+    const [section, action] = event.type.split('.');
+    return [{ section, action, ...event.data } as Edit];
+  }
+  return changedSections.flatMap((section): readonly Edit[] => {
+    const { changed = [], reset = [], replaced = [], suspended = [] }: Edits<object> = event.data[`${section}s`] ?? {};
+    return [
+      ...changed.map((data) => ({ section, action: 'changed' as const, ...data })),
+      ...[...reset.map((name) => ({ name, reason: null })), ...replaced].map((data) => ({ section, action: 'reset' as const, ...data })),
+      ...suspended.map((data) => ({ section, action: 'suspended' as const, ...data })),
+    ];
+  });
+}
+
+export type ConfigurationEvent = EventOf<Affecting<'configuration'>>;
+export type RuntimeChangeEvent = Exclude<ConfigurationEvent, { type: 'configuration.applied' }>;
+
+/** Whether the event changes domains, regions or other settings. */
+export function changesConfiguration(event: Event): event is ConfigurationEvent {
+  return affects(event, 'configuration');
+}
+
+/** The parts of an event that change the configuration: a new event has no others yet. */
+type Placed<E> = E extends ConfigurationEvent ? Pick<E, 'type' | 'data' | 'position' | 'at'> : never;
+export type ConfigurationChange = Placed<ConfigurationEvent>;
+
+/** `file`: a removed domain or region that the file does not contain needs no change. */
+export function changesAfter(changes: RuntimeChanges, event: Placed<RuntimeChangeEvent>, file: LookupTables): RuntimeChanges {
+  switch (event.type) {
+    case 'domain.changed':
+      return { ...changes, domains: allReplaced(changes.domains, { changed: [event.data] }, event, file.domains) };
+    case 'domain.reset':
+      return { ...changes, domains: changes.domains.filter(({ name }) => name !== event.data.name) };
+    case 'domain.suspended':
+      return { ...changes, domains: allReplaced(changes.domains, { suspended: [event.data] }, event, file.domains) };
+    case 'region.changed':
+      return { ...changes, regions: allReplaced(changes.regions, { changed: [event.data] }, event, file.regions) };
+    case 'region.reset':
+      return { ...changes, regions: changes.regions.filter(({ name }) => name !== event.data.name) };
+    case 'region.suspended':
+      return { ...changes, regions: allReplaced(changes.regions, { suspended: [event.data] }, event, file.regions) };
+    case 'configuration.changed': {
+      const { records: before = [] } = changes;
+      const edits = event.data.records;
+      const records = edits === undefined ? before : allReplaced(before, edits, event, recordSetsIn(file.configuration.dns.zones));
+      return {
+        domains: allReplaced(changes.domains, event.data.domains, event, file.domains),
+        regions: allReplaced(changes.regions, event.data.regions, event, file.regions),
+        ...(records.length > 0 && { records }),
+      };
+    }
+    default:
+      return assertNever(event);
+  }
+}
+
+interface Edits<S> {
+  readonly changed?: readonly Pick<RuntimeChange<S>, 'name' | 'settings'>[];
+  readonly reset?: readonly string[];
+  readonly replaced?: readonly { readonly name: string; readonly reason: string }[] | undefined;
+  readonly suspended?: Edits<S>['replaced'];
+}
+
+function allReplaced<S>(
+  changes: readonly RuntimeChange<S>[],
+  { changed = [], reset = [], replaced = [], suspended = [] }: Edits<S>,
+  { position, at }: Pick<Event, 'position' | 'at'>,
+  file: ReadonlyMap<string, unknown>,
+): readonly RuntimeChange<S>[] {
+  const names = new Set([...reset, ...[...changed, ...replaced].map(({ name }) => name)]);
+  const reasons = new Map(suspended.map(({ name, reason }) => [name, reason]));
+  const kept = changes
+    .filter(({ name }) => !names.has(name))
+    .map((change) => (reasons.has(change.name) ? { ...change, suspended: reasons.get(change.name) } : change));
+  const added = changed.filter(({ name, settings }) => settings !== null || file.has(name)).map((change) => ({ ...change, position, at }));
+  return [...kept, ...added].sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+interface Sources {
+  readonly configuration: ActiveConfiguration | undefined;
+  readonly runtimeChanges: RuntimeChanges;
+}
+
+/** The configuration and the changes after an event, without discovered domains. */
+export function configurationAfter({ configuration, runtimeChanges }: Sources, event: ConfigurationChange): Sources {
+  if (event.type === 'configuration.applied') {
+    return { configuration: withRuntimeChanges(evolveConfiguration(event), runtimeChanges), runtimeChanges };
+  }
+  if (configuration === undefined) return { configuration, runtimeChanges };
+  const changes = changesAfter(runtimeChanges, event, configuration.file);
+  const { position, at } = event;
+  return { configuration: { ...withRuntimeChanges(configuration, changes), position, at }, runtimeChanges: changes };
+}
+
+/** The configuration file with these changes, without discovered domains. */
+export function withRuntimeChanges(active: ActiveConfiguration, changes: RuntimeChanges): ActiveConfiguration {
+  return { ...active, ...tablesWith(active.file, changes) };
+}
+
+/** Completes a restored configuration of the file. */
+export function completeConfiguration(state: {
+  configuration: ActiveConfiguration | undefined;
+  readonly runtimeChanges: RuntimeChanges;
+  readonly discovered: DiscoveredDomains;
+}): void {
+  const { configuration, runtimeChanges, discovered } = state;
+  if (configuration === undefined) return;
+  state.configuration = withDiscovered(withRuntimeChanges(configuration, runtimeChanges), discovered);
+}
+
+/** The last result for each file: a change is previewed before it is applied. */
+const knownTables = new WeakMap<LookupTables, { readonly changes: RuntimeChanges; readonly tables: LookupTables }>();
+
+function tablesWith(file: LookupTables, all: RuntimeChanges): LookupTables {
+  if (!hasChanges(all)) return file;
+  const known = knownTables.get(file);
+  if (known?.changes === all) return known.tables;
+  const changes = activeChanges(all);
+  if (!hasChanges(changes)) return file;
+  const omitted = omittedServers(file, changes);
+  const { dns } = file.configuration;
+  const { records = [] } = changes;
+  const configuration: Configuration = {
+    ...file.configuration,
+    dns: records.length === 0 ? dns : { ...dns, zones: withRecordSets(dns.zones, records) },
+    domains: merged(file.configuration.domains, changes.domains, (name, settings): Domain => ({ name, ...settings })),
+    regions: changedRegions(file, changes, omitted),
+  };
+  const changedRecords = records.flatMap(({ name, settings }) => (settings === null ? [] : [name]));
+  const tables = { ...file, ...namesIn(configuration), named: namedWithout(file.named, omitted), changedRecords };
+  knownTables.set(file, { changes: all, tables });
+  return tables;
+}
+
+/** The order of the file, then the others by name. */
+function merged<T extends { readonly name: string }, S>(
+  ofFile: readonly T[],
+  changes: readonly RuntimeChange<S>[],
+  withChanged: (name: string, settings: S) => T,
+): T[] {
+  const added = new Map(changes.map((change) => [change.name, change]));
+  const kept = ofFile.flatMap((item) => {
+    const change = added.get(item.name);
+    added.delete(item.name);
+    if (change === undefined) return [item];
+    return change.settings === null ? [] : [withChanged(item.name, change.settings)];
+  });
+  return [...kept, ...[...added.values()].flatMap(({ name, settings }) => (settings === null ? [] : [withChanged(name, settings)]))];
+}
+
+/** Region -> the services whose servers in it are not active. */
+type OmittedServers = ReadonlyMap<string, ReadonlySet<string>>;
+
+function omittedServers(file: LookupTables, { domains }: RuntimeChanges): OmittedServers {
+  const omitted = new Map<string, Set<string>>();
+  for (const { name, settings } of domains) {
+    for (const region of file.domains.get(name)?.regions ?? []) {
+      if (!settings?.regions.includes(region)) getOrCreate(omitted, region, () => new Set<string>()).add(name);
+    }
+  }
+  return omitted;
+}
+
+/** Returns the same list if nothing changes, because others are derived from it. */
+function changedRegions(file: LookupTables, { regions }: RuntimeChanges, omitted: OmittedServers): Region[] {
+  const ofFile = file.configuration.regions;
+  if (regions.length + omitted.size === 0) return ofFile;
+  const changed = merged(ofFile, regions, (name, settings): Region => {
+    const before = file.regions.get(name);
+    return before === undefined ? { name, ...settings, servers: [] } : withSettings(before, { name, ...settings }, omitted.get(name));
+  });
+  return changed.map((region) =>
+    omitted.has(region.name) && region === file.regions.get(region.name)
+      ? withSettings(region, withoutServers(region), omitted.get(region.name))
+      : region,
+  );
+}
+
+function namedWithout(named: LookupTables['named'], omitted: OmittedServers): LookupTables['named'] {
+  const services = new Set([...omitted.values()].flatMap((names) => [...names]));
+  if (![...services].some((service) => named.has(service))) return named;
+  const remaining = new Map(named);
+  for (const service of services) {
+    const servers = named.get(service)?.filter(({ region }) => !omitted.get(region)?.has(service)) ?? [];
+    if (servers.length > 0) remaining.set(service, servers);
+    else remaining.delete(service);
+  }
+  return remaining;
+}

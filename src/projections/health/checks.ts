@@ -1,0 +1,250 @@
+/**
+ * The check settings of a server. The first source that sets a value applies: the server, its region,
+ * `overwatch.validation`, the defaults below. Servers that are not in the configuration receive no secrets from it,
+ * unless `overwatch.validation.send_secrets_to` allows it: otherwise any client that can register a server could read
+ * them, and so could the owner of a DNS name.
+ *
+ *     server                   check                 secrets of the region  its own secrets
+ *     any, secrets go to all   any                   sent                   sent
+ *     by address               any                   sent                   sent
+ *     by DNS name              TLS with verify_tls   sent                   sent
+ *     by DNS name              any other             -                      -
+ *     of the API or an agent   any                   -                      sent
+ */
+
+import { type CheckType, checkTypes } from '../../base/values/check-types.ts';
+import { durationMs } from '../../base/values/duration.ts';
+import type { ConditionSettings } from '../../events/settings/conditions.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import type { Connection } from '../../events/settings/connection.ts';
+import type { HealthCheck } from '../../events/settings/health-check.ts';
+import type { ActiveConfiguration } from '../configuration/configuration.ts';
+import type { Server } from '../servers/registry.ts';
+import { type AnyCheck, inheritedCheck, neededParts, partListOf, partsOf } from './check-parts.ts';
+import type { Thresholds } from './hysteresis.ts';
+
+/** Settings without a default: left out where nothing is configured. */
+export interface ConnectionSettings {
+  readonly serverName?: string;
+  readonly minTlsVersion?: NonNullable<HealthCheck['min_tls_version']>;
+  readonly caPath?: string;
+  readonly systemCa?: boolean;
+  readonly clientCertPath?: string;
+  readonly clientKeyPath?: string;
+  /** A URL, or `environment`. */
+  readonly proxy?: string;
+  readonly noProxy?: readonly string[];
+  readonly addressFamily?: NonNullable<Connection['address_family']>;
+  readonly proxyProtocol?: NonNullable<HealthCheck['proxy_protocol']>;
+  readonly grpcService?: string;
+  readonly mysqlUser?: string;
+}
+
+/** Several checks that have one result. */
+export interface Parts<Check> {
+  /** The number that must succeed. */
+  readonly needed: number;
+  readonly checks: readonly Check[];
+}
+
+export interface CheckSettings extends RequestSettings {
+  readonly intervalMs: number;
+}
+
+/** Conditions on a response besides its status; see `inputs/health/checks/conditions.ts`. */
+export interface Conditions {
+  readonly expectedBody?: string;
+  readonly expectedJson?: Readonly<Record<string, string>>;
+  readonly conditions?: readonly string[];
+}
+
+export function conditionsIn(settings: ConditionSettings): Conditions {
+  return defined({ expectedBody: settings.expected_body, expectedJson: settings.expected_json, conditions: settings.conditions });
+}
+
+export interface RequestSettings extends ConnectionSettings, Conditions {
+  readonly type: CheckType;
+  /** Left out: a single check. Otherwise these run instead. */
+  readonly parts?: Parts<RequestSettings>;
+  /** Of a part: its name in errors, and its port, if that is not the server's. */
+  readonly name?: string;
+  readonly port?: number;
+  /** Only on agents. */
+  readonly command?: readonly string[];
+  readonly warpContainer?: string;
+  readonly traceUrl?: string;
+  /** Address that is checked; left out: that of the server. */
+  readonly address?: string;
+  readonly timeoutMs: number;
+  readonly path: string;
+  readonly host?: string;
+  readonly method: string;
+  readonly headers: Readonly<Record<string, string>>;
+  /** Inclusive ranges. */
+  readonly expectedStatus: readonly (readonly [from: number, to: number])[];
+  readonly verifyTls: boolean;
+}
+
+export const checkDefaults = { type: 'http', path: '/health', method: 'GET', failure: 3, success: 2 } as const;
+
+/** The timeout where none is configured, unless the interval is shorter. */
+const defaultTimeoutMs = 5_000;
+
+/** Whether this node runs health checks at all. */
+export function isValidationEnabled(active: ActiveConfiguration | undefined): boolean {
+  return active?.configuration.overwatch.validation.enabled ?? false;
+}
+
+/** Whether a server that an agent adds needs a successful check before it is answered. */
+export function waitsForFirstCheck(active: ActiveConfiguration | undefined): boolean {
+  return isValidationEnabled(active) && active?.configuration.overwatch.validation.wait_for_first_check !== false;
+}
+
+export function thresholdsOf(active: ActiveConfiguration | undefined, server: Pick<CheckedServer, 'region' | 'healthCheck'>): Thresholds {
+  const own = server.healthCheck;
+  const region = active?.regions.get(server.region)?.health_check;
+  const all = active?.configuration.overwatch.validation;
+  return {
+    failure: own?.failure_threshold ?? region?.failure_threshold ?? all?.failure_threshold ?? checkDefaults.failure,
+    success: own?.success_threshold ?? region?.success_threshold ?? all?.success_threshold ?? checkDefaults.success,
+  };
+}
+
+/** What runs checks before their scheduled time; see `inputs/health/scheduling/retries.ts`. */
+export interface RetrySettings {
+  /** Undefined: no retries. */
+  readonly intervalMs: number | undefined;
+  readonly thresholds: Thresholds;
+  readonly region: string;
+  /** Undefined: no rechecks of the region. */
+  readonly regionFailures: number | undefined;
+}
+
+/** Undefined: all checks run at their scheduled time. `checkIntervalMs`: a retry interval that is not shorter has no effect. */
+export function retrySettingsOf(
+  active: ActiveConfiguration | undefined,
+  server: Pick<CheckedServer, 'region' | 'healthCheck'>,
+  checkIntervalMs: number,
+): RetrySettings | undefined {
+  const { region, healthCheck: own } = server;
+  const all = active?.configuration.overwatch.validation;
+  const interval = own?.retry_interval ?? active?.regions.get(region)?.health_check.retry_interval ?? all?.retry_interval;
+  const intervalMs = interval !== undefined && durationMs(interval) < checkIntervalMs ? durationMs(interval) : undefined;
+  const regionFailures = all?.recheck_region_after;
+  if (intervalMs === undefined && regionFailures === undefined) return undefined;
+  return { intervalMs, thresholds: thresholdsOf(active, server), region, regionFailures };
+}
+
+export type CheckTimes = Pick<CheckSettings, 'intervalMs' | 'timeoutMs'>;
+
+export function checkTimesOf(validation: Configuration['overwatch']['validation'], check: AnyCheck): CheckTimes {
+  const intervalMs = durationMs(check.interval ?? validation.check_interval);
+  const timeout = check.timeout ?? validation.check_timeout;
+  return { intervalMs, timeoutMs: timeout === undefined ? Math.min(defaultTimeoutMs, intervalMs) : durationMs(timeout) };
+}
+
+export interface CheckedServer extends Pick<Server, 'source' | 'region' | 'host'>, Partial<Pick<Server, 'dnsName'>> {
+  readonly healthCheck: AnyCheck | undefined;
+}
+
+export function checkSettingsOf(active: ActiveConfiguration, server: CheckedServer): CheckSettings {
+  const ofRegion = active.regions.get(server.region)?.health_check ?? {};
+  const region = getsSecrets(active, server) ? ofRegion : withoutSecrets(ofRegion);
+  const host = server.healthCheck?.host ?? server.host ?? region.host ?? server.dnsName;
+  const all = { ...inheritedCheck(region, server.healthCheck), host };
+  const { intervalMs, timeoutMs } = checkTimesOf(active.configuration.overwatch.validation, all);
+  const settingsOf = (check: AnyCheck): RequestSettings => {
+    const isTrusted = server.dnsName === undefined || mayNamesGetSecrets(active.configuration, check);
+    const single = requestSettings(isTrusted ? check : withoutSecrets(check), timeoutMs);
+    const checks = partsOf(check).map((part) => settingsOf(part.check));
+    return checks.length === 0 ? single : { ...single, parts: { needed: neededParts(check), checks } };
+  };
+  return { intervalMs, ...settingsOf(all) };
+}
+
+function requestSettings(check: AnyCheck, timeoutMs: number): RequestSettings {
+  return {
+    type: check.type ?? checkDefaults.type,
+    timeoutMs,
+    path: check.path ?? checkDefaults.path,
+    method: check.method ?? checkDefaults.method,
+    headers: check.headers ?? {},
+    expectedStatus: (check.expected_status ?? ['200-299']).map(statusRange),
+    ...conditionsIn(check),
+    verifyTls: check.verify_tls ?? true,
+    ...connectionSettingsOf(check),
+    ...defined({
+      host: check.host,
+      name: check.name,
+      port: check.port,
+      command: check.command,
+      warpContainer: check.warp_container,
+      traceUrl: check.trace_url,
+      address: check.address,
+      proxyProtocol: check.proxy_protocol,
+      grpcService: check.grpc_service,
+      mysqlUser: check.mysql_user,
+    }),
+  };
+}
+
+export function connectionSettingsOf(connection: Connection): ConnectionSettings {
+  return defined({
+    serverName: connection.server_name,
+    minTlsVersion: connection.min_tls_version,
+    caPath: connection.ca_path,
+    systemCa: connection.system_ca,
+    clientCertPath: connection.client_cert_path,
+    clientKeyPath: connection.client_key_path,
+    proxy: connection.proxy === 'none' ? undefined : connection.proxy,
+    noProxy: connection.no_proxy,
+    addressFamily: connection.address_family,
+  });
+}
+
+type Defined<T> = { [K in keyof T]?: Exclude<T[K], undefined> };
+
+function defined<T extends object>(settings: T): Defined<T> {
+  return Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined)) as Defined<T>;
+}
+
+function getsSecrets({ configuration }: ActiveConfiguration, { source }: CheckedServer): boolean {
+  return source === 'static' || configuration.overwatch.validation.send_secrets_to === 'all';
+}
+
+/** Whether the addresses of DNS names receive the secrets of this check: a certificate proves that the address belongs to the host. */
+export function mayNamesGetSecrets({ overwatch }: Pick<Configuration, 'overwatch'>, { type, verify_tls: verifyTls = true }: AnyCheck) {
+  return overwatch.validation.send_secrets_to === 'all' || (verifyTls && checkTypes[type ?? checkDefaults.type].usesTls);
+}
+
+/** All other headers may contain secrets. */
+export const publicHeader = /^(?:host|user-agent|accept(?:-.*)?)$/i;
+
+/** The settings that servers outside the configuration do not receive. */
+export function secretSettings({ headers = {}, client_cert_path: certificate }: AnyCheck): readonly (keyof HealthCheck)[] {
+  const hasSecretHeader = Object.keys(headers).some((name) => !publicHeader.test(name));
+  return [...(hasSecretHeader ? (['headers'] as const) : []), ...(certificate !== undefined ? (['client_cert_path'] as const) : [])];
+}
+
+/** Removes all other headers, the path parameters that are stored as digests, and the client certificate. */
+function withoutSecrets(all: AnyCheck): AnyCheck {
+  const list = partListOf(all);
+  const { headers = {}, path, client_cert_path: _certificate, client_key_path: _key, ...check } = all;
+  const [route, ...query] = path?.split('?') ?? [];
+  const parameters = query
+    .join('?')
+    .split('&')
+    .filter((parameter) => parameter !== '' && !parameter.includes('hmac-sha256:'));
+  return {
+    ...check,
+    ...(list !== undefined && { [list]: all[list]?.map(withoutSecrets) }),
+    ...(route !== undefined && { path: parameters.length === 0 ? route : `${route}?${parameters.join('&')}` }),
+    ...(all.headers !== undefined && { headers: Object.fromEntries(Object.entries(headers).filter(([name]) => publicHeader.test(name))) }),
+  };
+}
+
+export function statusRange(status: number | string): readonly [number, number] {
+  if (typeof status === 'number') return [status, status];
+  const [from, to] = status.split('-');
+  return [Number(from), Number(to)];
+}

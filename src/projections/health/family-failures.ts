@@ -1,0 +1,66 @@
+/**
+ * Decides whether a failed check means a failed server, or only that this overwatch cannot reach the address family. Resolvers
+ * cache a NODATA and ask no other overwatch, so a family is withheld only after confirmed failures:
+ *
+ *     the failed check  since its failure before this one  other services of the family     confirmed
+ *     got a reply       -                                  -                                yes
+ *     had no route      -                                  -                                no
+ *     got no reply      a check of the family got one      -                                yes
+ *     got no reply      none did                           none: nothing to compare with    yes
+ *     got no reply      none did                           some: all of them fail together  no
+ *
+ * A reply is anything that the remote end sends: an HTTP status, a refused or closed connection, a TLS error. A timeout is no
+ * reply, even on an open connection: a path that drops large packets still passes the small ones of a TCP handshake.
+ *
+ * A failure is confirmed by the next failed check that meets these conditions, so an overwatch that loses or regains a family
+ * withholds no family. It stays confirmed until the server is healthy again.
+ */
+
+import type { DataOf, EventOf } from '../../events/event.ts';
+import { connectionRejected, firstReason, isWithoutRoute, noAnswer } from '../../events/health/health.ts';
+import { type Family, familyOf } from '../answers/address-family.ts';
+import { type Registry, serversOf } from '../servers/registry.ts';
+import type { State } from '../state.ts';
+import { healthOf, type Reach } from './health.ts';
+
+/** Applies a check that the server's health already includes. Returns whether it confirms a failure. */
+export function evolveFamilyChecks(state: State, { data, position }: EventOf<'validation.recorded'>): boolean {
+  const { service, address, port, ok, error } = data;
+  const gotReply = hasReply(data);
+  const family = familyOf(address);
+  const { lastSuccess, services } = state.reach[family];
+  if (gotReply) setReach(state, family, { services, lastSuccess: position });
+  const health = ok ? undefined : healthOf(state.health, service, address, port);
+  if (health?.status !== 'unhealthy' || health.confirmed || isWithoutRoute(error)) return false;
+  const before = health.run > 1 ? health.decidedBy.findLast((failure) => failure < position) : undefined;
+  const othersReply = !gotReply && before !== undefined && lastSuccess > before;
+  if (!gotReply && !othersReply && services > 1) return false;
+  health.confirmed = true;
+  health.decidedBy = [...new Set([...health.decidedBy, ...(othersReply ? [lastSuccess] : []), position])].sort((a, b) => a - b);
+  return true;
+}
+
+/** Whether the check proves that this node can reach the address family. */
+function hasReply({ ok, status, error, tlsUs, firstByteUs }: DataOf<'validation.recorded'>): boolean {
+  if (ok || status !== null) return true;
+  if (error === null || isWithoutRoute(error)) return false;
+  const isConnected = tlsUs !== null || firstByteUs !== null;
+  const reason = firstReason(error);
+  return isConnected ? !reason.startsWith(noAnswer) : Object.values<string>(connectionRejected).includes(reason);
+}
+
+export function hasFamily(registry: Registry, service: string, family: Family): boolean {
+  for (const { address } of serversOf(registry, service)) if (familyOf(address) === family) return true;
+  return false;
+}
+
+/** Counts a service that got its first server of a family, or lost its last one. */
+export function evolveFamilyServices(state: State, family: Family, change: 1 | -1): void {
+  const { lastSuccess, services } = state.reach[family];
+  setReach(state, family, { services: services + change, lastSuccess });
+}
+
+function setReach(state: State, family: Family, reach: Reach[Family]): void {
+  const { A, AAAA } = state.reach;
+  state.reach = family === 'A' ? { A: reach, AAAA } : { A, AAAA: reach };
+}

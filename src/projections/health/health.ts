@@ -1,0 +1,123 @@
+/**
+ * Derives the health status of a server from check results, with the thresholds of `hysteresis.ts`. The first failures leave a server
+ * unknown, so the first result alone never removes the last possible answer.
+ */
+import type { DataOf, EventOf, Vote } from '../../events/event.ts';
+import type { Family } from '../answers/address-family.ts';
+import { cachedEndpointText, endpointText, getOrCreate } from '../servers/endpoint.ts';
+import { applyThresholds, type SteadyStatus, type Thresholds } from './hysteresis.ts';
+
+export interface BackendHealth extends SteadyStatus {
+  /** The newest result. */
+  last: DataOf<'validation.recorded'>;
+  lastAt: number;
+  lastPosition: number;
+  /** When a check last succeeded; null: never. */
+  lastOkAt: number | null;
+  /** Position of that result; 0: none. */
+  lastOkPosition: number;
+  /** When a check last failed; null: never. */
+  lastFailedAt: number | null;
+  /** The error of the newest failure; null: no check has failed yet. */
+  lastError: string | null;
+  /** Whether the server itself has failed, not only its address family; see `family-failures.ts`. */
+  confirmed: boolean;
+  /** Present while checks fail here and vantage points repeat them; see `votes.ts`. */
+  repeated?: RepeatedChecks;
+  /** The failed checks that the votes in `decidedBy` and `against` are about. Omitted: these contain no votes. */
+  votedChecks?: readonly VotedCheck[];
+}
+
+/** Positions of events. */
+export interface VotedCheck {
+  readonly vote: number;
+  readonly check: number;
+}
+
+/** The result that failed checks count as. Replaced, never changed. */
+export interface RepeatedChecks {
+  /** The newest result that counted, and the number of equal ones in a row. */
+  readonly ok: boolean;
+  readonly run: number;
+  /** Since when there has been no majority; null: there is one. */
+  readonly undecidedSince: number | null;
+  /** The newest votes; empty: none yet. */
+  readonly votes: readonly Vote[];
+}
+
+/** Data to compare a failed server with, by family: see `family-failures.ts`. */
+export type Reach = Readonly<Record<Family, FamilyReach>>;
+
+interface FamilyReach {
+  /** The number of services with servers of the family. */
+  readonly services: number;
+  /** Position of the newest check that got a reply, for any service and with any result; 0: none. */
+  readonly lastSuccess: number;
+}
+
+export const unknownReach: Reach = { A: { services: 0, lastSuccess: 0 }, AAAA: { services: 0, lastSuccess: 0 } };
+
+/** service -> endpoint -> health. A server that was never checked has no entry. */
+export type Health = Map<string, Map<string, BackendHealth>>;
+
+/**
+ * Returns whether the status of the backend changed, or this is its first result. `isRepeated`: vantage points repeat a failed check, and
+ * their votes decide what it counts as.
+ */
+export function evolveHealth(health: Health, event: EventOf<'validation.recorded'>, thresholds: Thresholds, isRepeated = false): boolean {
+  const { data, at, position } = event;
+  const key = cachedEndpointText(data.address, data.port);
+  const backends = getOrCreate(health, data.service, () => new Map<string, BackendHealth>());
+  const known = backends.get(key);
+  const backend = known ?? uncheckedBackend(event);
+  if (isRepeated && !data.ok) backend.repeated ??= { ok: known?.last.ok ?? false, run: known?.run ?? 0, undecidedSince: null, votes: [] };
+  else if (backend.repeated !== undefined) delete backend.repeated;
+  if (known === undefined) backends.set(key, backend);
+  else backend.run = known.last.ok === data.ok ? known.run + 1 : 1;
+  backend.last = data;
+  backend.lastAt = at;
+  backend.lastPosition = position;
+  if (data.ok) {
+    backend.lastOkAt = at;
+    backend.lastOkPosition = position;
+  } else {
+    backend.lastFailedAt = at;
+    backend.lastError = data.error;
+  }
+  if (backend.repeated !== undefined) return known === undefined;
+  const changed = applyThresholds(backend, data.ok, at, position, thresholds);
+  if (changed) backend.confirmed = false;
+  return changed || known === undefined;
+}
+
+/**
+ * The state before the first result is counted. A plain literal: objects that are made by spreading others do not share a hidden class,
+ * which makes each later access several times slower.
+ */
+function uncheckedBackend({ data, at, position }: EventOf<'validation.recorded'>): BackendHealth {
+  return {
+    status: 'unknown',
+    since: at,
+    decidedBy: [],
+    against: [],
+    run: 1,
+    last: data,
+    lastAt: at,
+    lastPosition: position,
+    lastOkAt: null,
+    lastOkPosition: 0,
+    lastFailedAt: null,
+    lastError: null,
+    confirmed: false,
+  };
+}
+
+export function healthOf(health: Health, service: string, address: string, port: number): BackendHealth | undefined {
+  return health.get(service)?.get(endpointText(address, port));
+}
+
+/** Removes the health of a server that was removed. */
+export function forgetHealth(health: Health, service: string, address: string, port: number): void {
+  const backends = health.get(service);
+  if (backends?.delete(endpointText(address, port)) && backends.size === 0) health.delete(service);
+}

@@ -1,0 +1,21 @@
+/** Applies the events about intent. Their effects on answers are events of their own. */
+import type { EventOf } from '../../events/event.ts';
+import { evolveExecutedCommands, rememberedMs } from '../executed-commands.ts';
+import type { State } from '../state.ts';
+import { changesSection, historyAfter, mergeInto } from './intent.ts';
+import { targetIn } from './intent-subjects.ts';
+
+/** Returns the services whose servers may be in another order, or under other terms. */
+export function evolveIntent(state: State, event: EventOf<'intent.changed' | 'intent.merged'>): readonly string[] {
+  const changes = event.type === 'intent.changed' ? [event.data.change] : event.data.changes;
+  mergeInto(state.intent, changes);
+  state.history = historyAfter(state.history, changes, event.position);
+  // A client may send the same command to this node too.
+  for (const { request, at } of event.type === 'intent.merged' ? changes : []) {
+    if (request !== undefined && event.at - at < rememberedMs)
+      evolveExecutedCommands(state.executedCommands, state.deadlines, event, request, true);
+  }
+  if (changesSection(event, 'agent-token')) return [...state.registry.keys()];
+  const servers = changes.flatMap(({ entries }) => entries.filter(({ section, setting }) => section === 'server' && setting === undefined));
+  return [...new Set(servers.map(({ name }) => targetIn(name).service))].filter((service) => state.registry.has(service));
+}

@@ -1,0 +1,115 @@
+/**
+ * The subjects of intent that a configuration file can define too. An entry changes the file that its origin had, and ends when a later
+ * file changes the same subject:
+ *
+ *     the entry was made for          a new file changes the subject   the entry
+ *     this file, or any               no                               applies
+ *     any                             to the file of its origin        applies
+ *     this file, or any               yes                              is superseded for good, also on peers with the new file
+ *     another file                    any                              is suspended until this node has that file
+ */
+
+import { createHash } from 'node:crypto';
+import { splitHostPort } from '../../base/values/host-port.ts';
+import type { DataOf } from '../../events/event.ts';
+import type { Json } from '../../events/intent/intent.ts';
+import { withoutFileOnlySettings } from '../../events/settings/connection.ts';
+import type { HealthCheck } from '../../events/settings/health-check.ts';
+import { isSame, type LookupTables, sorted } from '../configuration/configuration.ts';
+import { recordSetsIn } from '../configuration/record-sets.ts';
+import { secretPathsOf, withoutSecretPaths } from '../health/check-parts.ts';
+import { endpointText, targetText } from '../servers/endpoint.ts';
+import type { Entry, Intent, Section, Subject } from './intent.ts';
+
+/** With the names of the configuration file. */
+export interface Settings {
+  readonly [setting: string]: unknown;
+  readonly health_check?: HealthCheck | undefined;
+}
+
+export type Backend = DataOf<'server.deregistered'>;
+type OverrideTarget = Pick<DataOf<'override.set'>, 'service' | 'authority' | 'address' | 'port'>;
+
+export function serverName({ service, address, port }: Backend): string {
+  return `${service} ${endpointText(address, port)}`;
+}
+
+export function overrideName({ service, authority, address, port }: OverrideTarget): string {
+  return `${service} ${targetText(address, port)} ${authority}`;
+}
+
+/** The parts of the name of a server or an override, not validated. */
+export function targetIn(name: string): { service: string; address: string; port: number | null; authority: string | undefined } {
+  const [service = '', target = '', authority] = name.split(' ');
+  const { host: address, port = null } = splitHostPort(target);
+  return { service, address, port, authority };
+}
+
+/** Everything but the name and the servers; undefined: the tables do not contain the subject. */
+export function settingsIn(tables: LookupTables, { section, name }: Subject): Settings | undefined {
+  if (section === 'server') return listedServer(tables, name);
+  if (section === 'record') return recordSetsIn(tables.configuration.dns.zones).get(name);
+  const item = section === 'domain' ? tables.domains.get(name) : section === 'region' ? tables.regions.get(name) : undefined;
+  if (item === undefined) return undefined;
+  const names = Object.keys(item).filter((setting) => setting !== 'name' && setting !== 'servers');
+  return Object.fromEntries(names.map((setting) => [setting, Reflect.get(item, setting)]));
+}
+
+/** Built on first use, because the servers of a file are stored in compact form. */
+const listedServers = new WeakMap<LookupTables, ReadonlyMap<string, Settings>>();
+
+function listedServer(tables: LookupTables, name: string): Settings | undefined {
+  const [service = '', endpoint] = name.split(' ');
+  if (!tables.listed.get(service)?.includes(` ${endpoint}@`)) return undefined;
+  const servers = listedServers.get(tables) ?? new Map(serversIn(tables));
+  listedServers.set(tables, servers);
+  return servers.get(name);
+}
+
+function* serversIn({ configuration }: LookupTables): Generator<[string, Settings]> {
+  for (const { name: region, servers } of configuration.regions) {
+    for (const { service, address, port, weight, host, health_check } of servers) {
+      if (address !== undefined) yield [serverName({ service, address, port }), { region, weight, host, health_check }];
+    }
+  }
+}
+
+export const hasSecretPath = (check: HealthCheck | undefined): boolean => Object.keys(secretPathsOf(check)).length > 0;
+
+/** Without the settings that only a file can contain. Each node stores its secrets as digests with a key of its own. */
+export function withoutFileSecrets(settings: Settings): Settings {
+  if (settings.health_check === undefined) return settings;
+  return { ...settings, health_check: withoutSecretPaths(withoutFileOnlySettings(settings.health_check)) };
+}
+
+/** Without undefined values. */
+export function toJson(value: unknown): Json {
+  return JSON.parse(JSON.stringify(value ?? null));
+}
+
+/** The same on nodes whose files define the subject alike. */
+export function fileDigestOf(file: LookupTables, subject: Subject): string {
+  const settings = settingsIn(file, subject);
+  if (settings === undefined) return 'none';
+  const text = JSON.stringify(sorted(withoutFileSecrets(settings)));
+  return createHash('sha256').update(text).digest('hex').slice(0, 16);
+}
+
+export const sectionsOfFile = ['region', 'domain', 'server', 'record'] as const satisfies readonly Section[];
+
+/** Implements the table above. */
+export function supersedeEntries(intent: Intent, before: LookupTables, after: LookupTables): void {
+  for (const section of sectionsOfFile) {
+    const subjects = intent.get(section);
+    for (const [name, entries] of subjects ?? []) {
+      const subject = { section, name };
+      if (isSame(settingsIn(before, subject), settingsIn(after, subject))) continue;
+      const [old, superseded] = [fileDigestOf(before, subject), fileDigestOf(after, subject)];
+      const ends = (entry: Entry) => entry.superseded !== undefined || ((entry.file ?? old) === old && entry.seen !== superseded);
+      subjects?.set(
+        name,
+        entries.map((entry) => (ends(entry) ? { ...entry, superseded } : entry)),
+      );
+    }
+  }
+}

@@ -1,0 +1,180 @@
+/**
+ * The intent of operators: for each subject, and for each of its settings, the entry that won. Merging is commutative, associative and
+ * idempotent, so overwatches that have received the same entries hold the same intent, in whatever order and however often they arrived.
+ *
+ *     section     of two entries for one key, the winner is
+ *     serial      the greater value, then the greater version
+ *     peer        a removal, then the greater version
+ *     any other   the greater version, then the copy that a file has superseded
+ *
+ * Tombstones are kept for ever, so an absence of any length revives nothing. `commands/intent/intent-effects.ts` applies the entries.
+ */
+import type { Event } from '../../events/event.ts';
+import type { IntentChange, IntentEntry } from '../../events/intent/intent.ts';
+import { getOrCreate } from '../servers/endpoint.ts';
+
+/** The sections that this release knows. */
+export type Section =
+  | 'override'
+  | 'local-override'
+  | 'cordon'
+  | 'drain'
+  | 'shift'
+  | 'shift-abort'
+  | 'revocation'
+  | 'forgotten-agent'
+  | 'agent-token'
+  | 'gossip-key'
+  | 'network'
+  | 'server'
+  | 'domain'
+  | 'region'
+  | 'record'
+  | 'challenge'
+  | 'peer'
+  | 'serial'
+  | 'upgrade';
+
+export interface Entry extends IntentEntry {
+  readonly change: Omit<IntentChange, 'entries'>;
+}
+
+/** section -> name -> the entries of the subject. A list is replaced, never changed in place. */
+export type Intent = Map<string, Map<string, readonly Entry[]>>;
+
+export type Subject = Pick<IntentEntry, 'section' | 'name'>;
+
+/** A change with its first entries only. */
+export interface ListedChange extends IntentChange {
+  /** The number of all its entries that this node received with it. */
+  readonly count: number;
+  /** The event that recorded it. */
+  readonly position: number;
+}
+
+export interface ChangeHistory {
+  /** The greatest time of all versions. */
+  readonly clock: number;
+  /** The newest changes, oldest first. */
+  readonly changes: readonly ListedChange[];
+}
+
+export const noHistory: ChangeHistory = { clock: 0, changes: [] };
+
+const listedChangesMax = 1_000;
+const listedEntriesMax = 5;
+
+export function subjectKey({ section, name }: Subject): string {
+  return `${section} ${name}`;
+}
+
+export function entriesOf(intent: Intent, { section, name }: Subject): readonly Entry[] {
+  return intent.get(section)?.get(name) ?? [];
+}
+
+/** The entry of the whole subject. */
+export function wholeEntry(entries: readonly Entry[]): Entry | undefined {
+  return entries.find(({ setting }) => setting === undefined);
+}
+
+export function* allEntries(intent: Intent): Generator<Entry> {
+  for (const section of intent.values()) for (const entries of section.values()) yield* entries;
+}
+
+export function subjectsIn(intent: Intent): number {
+  return [...intent.values()].reduce((sum, { size }) => sum + size, 0);
+}
+
+/** Whether peers receive the entry. */
+export const isShared = ({ section }: Subject): boolean => section !== 'local-override' && section !== 'upgrade';
+
+/** Whether an operator requested the entry; serials only follow from others. */
+export const isRequested = ({ section }: Subject): boolean => section !== 'serial' && section !== 'upgrade';
+
+export const timeOf = (version: string): number => Number(version.slice(0, version.indexOf('-')));
+
+export const versionOf = (time: number, origin: string): string => `${String(time).padStart(15, '0')}-${origin}`;
+
+/** The time of the next version: after all that this node has seen, whatever the clocks show. */
+export function nextTime({ history, at }: { readonly history: ChangeHistory; readonly at: number }): number {
+  return Math.max(at, history.clock + 1);
+}
+
+/** Implements the table above. */
+export function wins(entry: Entry, over: Entry | undefined): boolean {
+  if (over === undefined) return true;
+  if (entry.change.version === over.change.version) return entry.superseded !== undefined && over.superseded === undefined;
+  return rankOf(entry) === rankOf(over) ? entry.change.version > over.change.version : rankOf(entry) > rankOf(over);
+}
+
+function rankOf({ section, value }: Entry): number {
+  if (section === 'serial') return typeof value === 'number' ? value : 0;
+  return section === 'peer' && value === null ? 1 : 0;
+}
+
+/** The entry that this one competes with. */
+export function rivalOf(entries: readonly Entry[], { setting }: IntentEntry): Entry | undefined {
+  return entries.find((entry) => entry.setting === setting);
+}
+
+/** The entries of a subject after the merge; the same list if the entry lost. */
+export function withEntry(entries: readonly Entry[], entry: Entry): readonly Entry[] {
+  const rival = rivalOf(entries, entry);
+  if (!wins(entry, rival)) return entries;
+  const merged = [...entries.filter((each) => each !== rival), entry];
+  // Each order has new values, so void ones would accumulate. The entry that made them void stays.
+  return entry.section === 'challenge' ? merged.filter((each) => !isVoid(merged, each)) : merged;
+}
+
+/** Whether a newer entry of the whole subject makes this one void. */
+export function isVoid(entries: readonly Entry[], { change }: Entry): boolean {
+  return change.version < (wholeEntry(entries)?.change.version ?? '');
+}
+
+export function entriesIn({ entries, ...change }: IntentChange): readonly Entry[] {
+  return entries.map((entry) => ({ ...entry, change }));
+}
+
+/** The inverse of `entriesIn`. */
+export function changesOf(entries: Iterable<Entry>): IntentChange[] {
+  const changes = new Map<string, IntentChange>();
+  for (const { change, ...entry } of entries) getOrCreate(changes, change.version, () => ({ ...change, entries: [] })).entries.push(entry);
+  return [...changes.values()];
+}
+
+export function mergeInto(intent: Intent, changes: readonly IntentChange[]): Intent {
+  for (const entry of changes.flatMap(entriesIn)) {
+    const section = getOrCreate(intent, entry.section, () => new Map<string, readonly Entry[]>());
+    section.set(entry.name, withEntry(section.get(entry.name) ?? [], entry));
+  }
+  return intent;
+}
+
+export function copyOfIntent(intent: Intent): Intent {
+  return new Map(Array.from(intent, ([section, subjects]) => [section, new Map(subjects)]));
+}
+
+/** Returns a test for whether the history would gain a change. Changes that lost are listed too. */
+export function isNewTo({ changes }: ChangeHistory): (change: IntentChange) => boolean {
+  const oldest = changes.length < listedChangesMax ? '' : (changes[0]?.version ?? '');
+  return ({ id, version, entries }) =>
+    version > oldest && entries.some(isRequested) && !changes.some((listed) => listed.id === id && listed.version >= version);
+}
+
+export function historyAfter(history: ChangeHistory, changes: readonly IntentChange[], position: number): ChangeHistory {
+  const clock = changes.reduce((latest, { version }) => Math.max(latest, timeOf(version)), history.clock);
+  const added = changes.filter(isNewTo(history)).map(({ entries, ...change }): ListedChange => {
+    const requested = entries.filter(isRequested);
+    return { ...change, entries: requested.slice(0, listedEntriesMax), count: requested.length, position };
+  });
+  const byVersion = (a: ListedChange, b: ListedChange) => (a.version < b.version ? -1 : 1);
+  const newest = new Map(added.sort(byVersion).map((change) => [change.id, change]));
+  const all = [...history.changes.filter(({ id }) => !newest.has(id)), ...newest.values()];
+  return { clock, changes: all.sort(byVersion).slice(-listedChangesMax) };
+}
+
+/** Whether the event records an entry of the section. */
+export function changesSection(event: Event, section: Section): boolean {
+  const changes = event.type === 'intent.merged' ? event.data.changes : event.type === 'intent.changed' ? [event.data.change] : [];
+  return changes.some(({ entries }) => entries.some((entry) => entry.section === section));
+}

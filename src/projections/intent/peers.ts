@@ -1,0 +1,118 @@
+/**
+ * The peers of an overwatch: those of its configuration file and those that joined, without the removed ones. An entry in the section
+ * `peer` is named by a fingerprint. Its setting `renewed` lists the later certificates of that node, and outlasts a removal, so that the
+ * removal of one certificate covers all.
+ */
+import { z } from 'zod';
+import { address, sha256 } from '../../base/values/scalars.ts';
+import type { Event } from '../../events/event.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import type { Zone } from '../../events/settings/zones.ts';
+import type { ActiveConfiguration } from '../configuration/configuration.ts';
+import { entriesOf, type Intent, wholeEntry } from './intent.ts';
+
+/** `nameserver`: its label in each zone, such as `ns2`. `address`: of that name; the node adds it when it answers. */
+const memberValue = z.object({
+  url: z.url(),
+  name: z.string().optional(),
+  nameserver: z
+    .string()
+    .regex(/^ns\d{1,4}$/)
+    .optional(),
+  address: address.optional(),
+});
+export type MemberValue = z.output<typeof memberValue>;
+
+export interface Member extends MemberValue {
+  readonly fingerprint: string;
+  /** The fingerprints of all its certificates, oldest first. Omitted: it has not renewed any. */
+  readonly certificates?: readonly string[] | undefined;
+}
+
+interface Membership {
+  readonly configuration: ActiveConfiguration | undefined;
+  readonly intent: Intent;
+}
+
+/** `dnssec.key_sync` is the earlier place of these settings, and applies only while DNSSEC is enabled. */
+export function peerSettings({ peers = [], peer_address: address, dnssec }: Configuration['overwatch']): {
+  readonly listenAddress: string | undefined;
+  readonly peers: readonly Member[];
+} {
+  const keySync = dnssec.enabled ? dnssec.key_sync : undefined;
+  return {
+    listenAddress: address ?? keySync?.listen_address,
+    peers: [...(keySync?.peers ?? []), ...peers].flatMap(({ url, fingerprint }) =>
+      fingerprint === undefined ? [] : [{ url, fingerprint }],
+    ),
+  };
+}
+
+export const certificatesOf = ({ fingerprint, certificates }: Member): readonly string[] => certificates ?? [fingerprint];
+
+const renewedValue = z.array(sha256);
+
+/** By fingerprint, all certificates of the same node, for those that have renewed one. */
+export function renewalsIn(intent: Intent): ReadonlyMap<string, readonly string[]> {
+  const renewals = new Map<string, readonly string[]>();
+  for (const [first, entries] of intent.get('peer') ?? []) {
+    const renewed = renewedValue.safeParse(entries.find(({ setting }) => setting === 'renewed')?.value).data;
+    if (renewed !== undefined) for (const fingerprint of [first, ...renewed]) renewals.set(fingerprint, [first, ...renewed]);
+  }
+  return renewals;
+}
+
+const retiredValue = z.object({ to: z.string() });
+
+/** The setting `nameserver` keeps the label of a removed member: the glue in the parent zone may still have its address. */
+export function retiredNameservers(intent: Intent): readonly string[] {
+  const entries = [...(intent.get('peer')?.values() ?? [])].flat();
+  return entries.flatMap(({ setting, value }) => (setting === 'nameserver' ? (retiredValue.safeParse(value).data?.to ?? []) : []));
+}
+
+export const storedMember = (intent: Intent, name: string) => wholeEntry(entriesOf(intent, { section: 'peer', name }))?.value;
+
+export function isRemoved(intent: Intent, fingerprint: string, renewals = renewalsIn(intent)): boolean {
+  return (renewals.get(fingerprint) ?? [fingerprint]).some((each) => storedMember(intent, each) === null);
+}
+
+/** May contain this node itself. The URL of the file takes precedence. */
+export function membersOf({ configuration, intent }: Membership): readonly Member[] {
+  const listed = configuration === undefined ? [] : peerSettings(configuration.configuration.overwatch).peers;
+  const joined = [...(intent.get('peer')?.keys() ?? [])].sort().flatMap((fingerprint) => {
+    const value = memberValue.safeParse(storedMember(intent, fingerprint)).data;
+    return value === undefined ? [] : [{ ...value, fingerprint }];
+  });
+  const renewals = renewalsIn(intent);
+  const members = new Map<string, Member>();
+  for (const member of [...joined, ...listed]) {
+    const certificates = renewals.get(member.fingerprint);
+    const first = certificates?.[0] ?? member.fingerprint;
+    if (isRemoved(intent, first, renewals)) continue;
+    members.set(first, { ...member, ...members.get(first), url: member.url, ...(certificates && { certificates }) });
+  }
+  // Those of the file first, in its order.
+  const place = ({ url }: Member) => listed.findIndex((each) => each.url === url) + 1 || listed.length + 1;
+  return [...members.values()].sort((a, b) => place(a) - place(b));
+}
+
+export function changesMembers(event: Event): boolean {
+  const changes = event.type === 'intent.merged' ? event.data.changes : event.type === 'intent.changed' ? [event.data.change] : [];
+  return changes.some(({ entries }) => entries.some(({ section }) => section === 'peer'));
+}
+
+/** With `overwatch.nameserver_address`, the zones without `nameservers` get one for each member that answers. */
+export function zonesWithNameservers(state: Membership): Zone[] {
+  const { dns, overwatch } = state.configuration?.configuration ?? {};
+  const own = overwatch?.nameserver_address;
+  if (own === undefined) return dns?.zones ?? [];
+  const answering = membersOf(state)
+    .flatMap(({ nameserver, address }) => (nameserver === undefined || address === undefined ? [] : [{ nameserver, address }]))
+    .sort((a, b) => Number(a.nameserver.slice(2)) - Number(b.nameserver.slice(2)));
+  const hosts = answering.length > 0 ? answering : [{ nameserver: 'ns1', address: own }];
+  return (dns?.zones ?? []).map((zone) =>
+    zone.nameservers.length > 0
+      ? zone
+      : { ...zone, nameservers: hosts.map(({ nameserver, address }) => ({ name: `${nameserver}.${zone.name}`, address })) },
+  );
+}

@@ -1,0 +1,109 @@
+/**
+ * Overrides by people and tools. Both are stored for each server, so that clearing one makes the other visible again.
+ * `effective-status.ts` defines which one decides.
+ */
+import type { Actor, DataOf, EventOf } from '../../events/event.ts';
+import { type Deadlines, setDeadline } from '../deadlines.ts';
+import { getOrCreate, targetText } from '../servers/endpoint.ts';
+
+export type Authority = DataOf<'override.set'>['authority'];
+
+export interface Override extends DataOf<'override.set'> {
+  readonly at: number;
+  readonly position: number;
+  readonly actor: Actor | undefined;
+  /** The agent that was assigned to the target when the override was set; undefined: none, or several. */
+  readonly agent: string | undefined;
+}
+
+/** service -> `authority target` -> override. */
+export type Overrides = Map<string, Map<string, Override>>;
+
+/** The key of an override among those of its service. */
+export function overrideKey({ authority, address, port }: Pick<Override, 'authority' | 'address' | 'port'>): string {
+  return keyOf(authority, address, port);
+}
+
+function keyOf(authority: Authority, address: string, port: number | null): string {
+  return `${authority} ${targetText(address, port)}`;
+}
+
+export function evolveOverrides(
+  overrides: Overrides,
+  deadlines: Deadlines,
+  event: EventOf<'override.set' | 'override.cleared'>,
+  agent: string | undefined,
+): void {
+  const { service, authority, address, port } = event.data;
+  const key = keyOf(authority, address, port);
+  const until = event.type === 'override.set' ? event.data.until : null;
+  if (event.type === 'override.cleared' || isExpired(until, event.at)) {
+    remove(overrides, service, key);
+    setDeadline(deadlines, 'override-expires', `${service} ${key}`, null);
+  } else {
+    const { at, position, actor } = event;
+    getOrCreate(overrides, service, () => new Map<string, Override>()).set(key, { at, position, actor, agent, ...event.data });
+    setDeadline(deadlines, 'override-expires', `${service} ${key}`, until);
+  }
+}
+
+/**
+ * An override that has expired when it is set is not stored. It would otherwise last until time advances, which no
+ * event records.
+ */
+function isExpired(until: number | null, at: number): boolean {
+  return until !== null && until <= at;
+}
+
+/** The deadline `override-expires` fired. Returns the service whose override ended. */
+export function expireOverride(overrides: Overrides, deadlineKey: string): string {
+  const separator = deadlineKey.indexOf(' ');
+  const service = deadlineKey.slice(0, separator);
+  remove(overrides, service, deadlineKey.slice(separator + 1));
+  return service;
+}
+
+/**
+ * Ends manual `up` overrides when another agent takes an address over: they were about the previous host. Overrides
+ * that exclude a host stay, because it could otherwise return under another name. Overrides by tools stay as well.
+ */
+export function endOverridesOfOthers(
+  overrides: Overrides,
+  deadlines: Deadlines,
+  { service, address, port, agent }: { readonly service: string; readonly address: string; readonly port: number; readonly agent: string },
+): void {
+  for (const target of [port, null]) {
+    const override = overrideOn(overrides, 'human', service, address, target);
+    if (override?.action !== 'up' || override.agent === undefined || override.agent === agent) continue;
+    const key = keyOf('human', address, target);
+    remove(overrides, service, key);
+    setDeadline(deadlines, 'override-expires', `${service} ${key}`, null);
+  }
+}
+
+function remove(overrides: Overrides, service: string, key: string): void {
+  const ofService = overrides.get(service);
+  if (ofService?.delete(key) && ofService.size === 0) overrides.delete(service);
+}
+
+/** The override of that authority with exactly this target. */
+export function overrideOn(
+  overrides: Overrides,
+  authority: Authority,
+  service: string,
+  address: string,
+  port: number | null,
+): Override | undefined {
+  return overrides.get(service)?.get(keyOf(authority, address, port));
+}
+
+/** The override that decides about a server, if any: manual before tool, port before address. */
+export function decidingOverride(overrides: Overrides, service: string, address: string, port: number): Override | undefined {
+  if (!overrides.has(service)) return undefined;
+  return (
+    overrideOn(overrides, 'human', service, address, port) ??
+    overrideOn(overrides, 'human', service, address, null) ??
+    overrideOn(overrides, 'tool', service, address, port) ??
+    overrideOn(overrides, 'tool', service, address, null)
+  );
+}

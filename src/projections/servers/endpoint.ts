@@ -1,0 +1,51 @@
+/** Identifies a server of a service: `192.0.2.7:80`, `[2001:db8::7]:80`. */
+import { joinHostPort } from '../../base/values/host-port.ts';
+
+export interface Endpoint {
+  readonly address: string;
+  readonly port: number;
+}
+
+/** The key of a server within its service, also for display. */
+export function endpointText(address: string, port: number): string {
+  return joinHostPort(address, port);
+}
+
+/** port -> address -> text. */
+const cachedTexts = new Map<number, Map<string, string>>();
+const cachedTextsMax = 10_000;
+let cachedCount = 0;
+
+/** The same as `endpointText`, for each check result: a map would have to hash and compare each new string. */
+export function cachedEndpointText(address: string, port: number): string {
+  const cached = cachedTexts.get(port)?.get(address);
+  if (cached !== undefined) return cached;
+  // Servers are checked in turn, so entries that replaced each other would never be found.
+  if (cachedCount === cachedTextsMax) return endpointText(address, port);
+  const text = interned(endpointText(address, port));
+  getOrCreate(cachedTexts, port, () => new Map()).set(address, text);
+  cachedCount += 1;
+  return text;
+}
+
+/** V8 interns the names of properties, and compares interned strings by their address. */
+function interned(text: string): string {
+  const named: Record<string, true> = Object.create(null);
+  named[text] = true;
+  return Object.keys(named)[0] as string;
+}
+
+/** An address with or without a port, as overrides name their targets. */
+export function targetText(address: string, port: number | null): string {
+  return port === null ? address : endpointText(address, port);
+}
+
+/** Returns the entry for `key`; creates it if it is missing. */
+export function getOrCreate<K, V>(map: Map<K, V>, key: K, create: () => V): V {
+  let value = map.get(key);
+  if (value === undefined) {
+    value = create();
+    map.set(key, value);
+  }
+  return value;
+}

@@ -1,0 +1,85 @@
+/**
+ * Which clients cannot leave a region, or return to it. It reads the statuses of servers and computes no answer, because a region may have
+ * thousands of names. Servers in other regions that are being drained do not count, so the result describes the end of all moves.
+ */
+import { type Family, familyOf } from '../answers/address-family.ts';
+import { areFamiliesIndependent } from '../answers/family-groups.ts';
+import { type EffectiveStatus, effectiveStatusOf, statusOfServer } from '../servers/effective-status.ts';
+import { getOrCreate } from '../servers/endpoint.ts';
+import type { State } from '../state.ts';
+import { serversInUse, servicesOfDrain } from './traffic-moves.ts';
+
+export interface DrainReport {
+  /** Those with servers in the region. */
+  readonly services: readonly string[];
+  /** Those without a healthy server elsewhere. */
+  readonly withoutOtherRegion: readonly string[];
+  /** client region -> the other services in which its `allowed_regions` contain no healthy server elsewhere. */
+  readonly cannotLeave: ReadonlyMap<string, readonly string[]>;
+  /** Those that have another region, but lose an address family. */
+  readonly lostFamilies: readonly LostFamily[];
+  /** Those whose servers in the region would receive clients without the drain, but none is healthy. */
+  readonly withoutHealthyServer: readonly string[];
+}
+
+interface LostFamily {
+  readonly family: Family;
+  readonly independent: boolean;
+  readonly services: string[];
+}
+
+const works = ({ status, failing, leaving }: EffectiveStatus) => status === 'healthy' && !failing && !leaving;
+
+/** `only`: null: all services. */
+export function drainReport(state: State, region: string, only: readonly string[] | null): DrainReport {
+  const restricted = [...(state.configuration?.regions.values() ?? [])].filter(({ allowed_regions: allowed }) => allowed?.includes(region));
+  const services: string[] = [];
+  const withoutOtherRegion: string[] = [];
+  const cannotLeave = new Map<string, string[]>();
+  const lost = new Map<string, LostFamily>();
+  const withoutHealthyServer: string[] = [];
+  for (const service of new Set(only ?? servicesOfDrain(state, { region }))) {
+    const servers = serversInUse(state, service);
+    if (!servers.some((server) => server.region === region)) continue;
+    services.push(service);
+    const others = new Set<string>();
+    const otherFamilies = new Set<Family>();
+    for (const server of servers) {
+      const family = familyOf(server.address);
+      if (server.region === region || server.weight === 0 || (others.has(server.region) && otherFamilies.has(family))) continue;
+      if (!works(effectiveStatusOf(state, server))) continue;
+      others.add(server.region);
+      otherFamilies.add(family);
+    }
+    const own = servers.filter((server) => server.region === region);
+    const weighted = own.filter(({ weight }) => weight > 0);
+    const ownFamilies = new Set(weighted.flatMap((server) => (works(statusOfServer(state, server)) ? familyOf(server.address) : [])));
+    if (weighted.length > 0 && ownFamilies.size === 0) withoutHealthyServer.push(service);
+    const independent = hasIndependentFamilies(state, service);
+    // The drained region then stays in the answers if it has one family only, and no other region has that.
+    const mayStay = independent || countAsOne(state, service, others);
+    if (others.size === 0 || (mayStay && own.every(({ address }) => !otherFamilies.has(familyOf(address)))))
+      withoutOtherRegion.push(service);
+    else
+      for (const family of ownFamilies)
+        if (!otherFamilies.has(family))
+          getOrCreate(lost, `${family} ${independent}`, (): LostFamily => ({ family, independent, services: [] })).services.push(service);
+    for (const { name, allowed_regions: allowed = [] } of others.size === 0 ? [] : restricted)
+      if (!allowed.some((each) => others.has(each))) getOrCreate(cannotLeave, name, () => []).push(service);
+  }
+  return { services, withoutOtherRegion, cannotLeave, lostFamilies: [...lost.values()], withoutHealthyServer };
+}
+
+function hasIndependentFamilies({ configuration: active }: State, service: string): boolean {
+  const domain = active?.domains.get(service);
+  return active !== undefined && domain !== undefined && areFamiliesIndependent(active.configuration, domain);
+}
+
+/** Whether the service answers from all regions as one pool, as in `routing/select-regions.ts`. */
+function countAsOne({ configuration: active }: State, service: string, regions: ReadonlySet<string>): boolean {
+  const algorithm = active?.domains.get(service)?.routing_algorithm;
+  return (
+    (algorithm === 'round-robin' || algorithm === 'weighted') &&
+    [...regions].every((name) => active?.regions.get(name)?.weight === undefined)
+  );
+}

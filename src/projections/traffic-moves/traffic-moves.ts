@@ -1,0 +1,245 @@
+/**
+ * Drains of regions and shifts of names. Their shares are functions of the time, and a deadline at each step publishes the answers again.
+ *
+ *     the service has in the region   the region has for all services   the service follows
+ *     a drain or a return             anything                          its own
+ *     nothing                         a drain or a return               that of the region
+ *     nothing                         nothing                           none: it keeps all clients
+ *
+ * A gradual drain or return has up to 20 equal steps, at least a second apart: the first at its start, and the last at its end.
+ */
+import type { Actor, DataOf, EventOf, NewEvent } from '../../events/event.ts';
+import type { ActiveConfiguration } from '../configuration/configuration.ts';
+import { type Deadlines, setDeadline } from '../deadlines.ts';
+import { getOrCreate } from '../servers/endpoint.ts';
+import { type Registry, type Server, serversOf } from '../servers/registry.ts';
+
+interface Recorded {
+  readonly actor?: Actor | undefined;
+  readonly position: number;
+}
+
+/** `to`: the share that the region keeps in the end; 0 for a drain, 1 for a return. */
+export type RegionDrain = Readonly<DataOf<'region.drained'>> & Recorded & { readonly to: 0 | 1 };
+
+/** region -> service, or `allServices` -> its drain or return. */
+export type RegionDrains = Map<string, Map<string, RegionDrain>>;
+
+export interface ShiftAbort {
+  readonly node: string;
+  readonly reason: string;
+  readonly percent: number;
+  readonly at: number;
+  readonly position: number;
+}
+
+/** An aborted shift stays until it is ended, replaced or expires, so that operators see it. */
+export type TrafficShift = Readonly<Omit<DataOf<'shift.started'>, 'aborted'>> & Recorded & { readonly aborted?: ShiftAbort | undefined };
+
+/** service -> its shift. */
+export type Shifts = Map<string, TrafficShift>;
+
+/** The part of the state that drains and shifts use. */
+interface MoveState {
+  readonly at: number;
+  readonly configuration: ActiveConfiguration | undefined;
+  readonly registry: Registry;
+  readonly deadlines: Deadlines;
+  readonly regionDrains: RegionDrains;
+  readonly shifts: Shifts;
+}
+
+export interface ActiveShift {
+  readonly to: { readonly region: string } | { readonly addresses: readonly string[] };
+  /** At most 1. 0: it was aborted, and the target gets no clients by its weight either. */
+  readonly share: number;
+}
+
+export const allServices = '*';
+
+const drainStepsMax = 20;
+const drainStepMsMin = 1_000;
+
+const noShares: ReadonlyMap<string, number> = new Map();
+
+/** For regions in the middle of a gradual drain or return, the share of their clients that they keep: strictly between 0 and 1. */
+export function keptSharesOf(state: Pick<MoveState, 'regionDrains' | 'at'>, service: string): ReadonlyMap<string, number> {
+  let shares: Map<string, number> | undefined;
+  for (const region of state.regionDrains.keys()) {
+    const share = keptShare(drainOn(state, region, service), state.at);
+    if (share > 0 && share < 1) (shares ??= new Map()).set(region, share);
+  }
+  return shares ?? noShares;
+}
+
+/** Undefined: there is none, or its target has no server in the service. */
+export function shiftOf(state: MoveState, service: string): ActiveShift | undefined {
+  const shift = state.shifts.get(service);
+  const to = shift && resolvedTarget(state, service, shift.to);
+  return shift && to && { to, share: shift.aborted === undefined ? percentAt(shift, state.at) / 100 : 0 };
+}
+
+/** Undefined: it has no server in the service. */
+export function resolvedTarget(state: MoveState, service: string, to: TrafficShift['to']): ActiveShift['to'] | undefined {
+  const addresses = new Set(serversInUse(state, service).flatMap((server) => (isTarget(to, server) ? [server.address] : [])));
+  if (addresses.size === 0) return undefined;
+  return to.kind === 'region' ? { region: to.name } : { addresses: [...addresses] };
+}
+
+/** Implements the table above. */
+export function drainOn({ regionDrains }: Pick<MoveState, 'regionDrains'>, region: string, service: string): RegionDrain | undefined {
+  const ofRegion = regionDrains.get(region);
+  return ofRegion?.get(service) ?? ofRegion?.get(allServices);
+}
+
+export function allDrains({ regionDrains }: Pick<MoveState, 'regionDrains'>): readonly RegionDrain[] {
+  return [...regionDrains.values()].flatMap((ofRegion) => [...ofRegion.values()]);
+}
+
+/** The name of its entry in the intent, and the key of its deadline. Only the region can contain a space. */
+export function drainName({ region, service = allServices }: Pick<RegionDrain, 'region' | 'service'>): string {
+  return `${service} ${region}`;
+}
+
+export function drainSubjectIn(name: string): Pick<RegionDrain, 'region' | 'service'> {
+  const [service = '', ...words] = name.split(' ');
+  return { region: words.join(' '), ...(service !== allServices && { service }) };
+}
+
+export function regionText({ region, service }: Pick<RegionDrain, 'region' | 'service'>): string {
+  return `region ${region}${service === undefined ? '' : ` for ${service}`}`;
+}
+
+/** With its actor and reason. */
+export function drainText(drain: RegionDrain): string {
+  return `${regionText(drain)} ${drain.to === 0 ? 'drained' : 'undrained'}${drain.actor ? ` by ${drain.actor.name}` : ''}: ${drain.reason}`;
+}
+
+/** The number of intervals between the steps of a drain, and how many of them have passed. */
+function intervalsOf({ from, to, overMs, startedAt }: RegionDrain, at: number): { readonly all: number; readonly passed: number } {
+  const all = from === to ? 0 : Math.min(drainStepsMax - 1, Math.floor(overMs / drainStepMsMin));
+  return { all, passed: all === 0 ? 0 : Math.min(all, Math.floor((Math.max(0, at - startedAt) * all) / overMs)) };
+}
+
+/** From 0 to 1. */
+export function keptShare(drain: RegionDrain | undefined, at: number): number {
+  if (drain === undefined) return 1;
+  const { all, passed } = intervalsOf(drain, at);
+  return passed === all ? drain.to : drain.from + ((drain.to - drain.from) * (passed + 1)) / (all + 1);
+}
+
+/** The time of the last step. */
+export function completesAt(drain: RegionDrain): number {
+  return drain.startedAt + (intervalsOf(drain, 0).all === 0 ? 0 : drain.overMs);
+}
+
+/** null: the drain or return is complete. */
+export function nextDrainStepAt(drain: RegionDrain, at: number): number | null {
+  const { all, passed } = intervalsOf(drain, at);
+  return passed === all ? null : drain.startedAt + Math.ceil((drain.overMs * (passed + 1)) / all);
+}
+
+/** The index of the step that applies. */
+export function stepAt({ steps, everyMs, startedAt }: TrafficShift, at: number): number {
+  const last = steps.length - 1;
+  return everyMs === 0 ? last : Math.min(last, Math.floor(Math.max(0, at - startedAt) / everyMs));
+}
+
+/** Of an aborted shift: the percentage that it had reached. */
+export function percentAt(shift: TrafficShift, at: number): number {
+  return shift.aborted?.percent ?? (shift.steps[stepAt(shift, at)] as number);
+}
+
+/** null: the last step applies, or the shift was aborted. */
+export function nextShiftStepAt(shift: TrafficShift, at: number): number | null {
+  const next = stepAt(shift, at) + 1;
+  return next === shift.steps.length || shift.aborted !== undefined ? null : shift.startedAt + next * shift.everyMs;
+}
+
+export function isTarget({ kind, name }: TrafficShift['to'], server: Server): boolean {
+  return server[kind === 'dns_name' ? 'dnsName' : kind] === name;
+}
+
+/** The servers of a service in the regions of its domain. */
+export function serversInUse({ configuration, registry }: MoveState, service: string): readonly Server[] {
+  const regions = configuration?.domains.get(service)?.regions ?? [];
+  return [...serversOf(registry, service)].filter(({ region }) => regions.includes(region));
+}
+
+/** The services whose answers a drain or return may change. */
+export function servicesOfDrain(
+  { configuration }: MoveState,
+  { region, service }: Pick<RegionDrain, 'region' | 'service'>,
+): readonly string[] {
+  if (service !== undefined) return [service];
+  return [...(configuration?.domains.values() ?? [])].filter(({ regions }) => regions.includes(region)).map(({ name }) => name);
+}
+
+/** The event as if its move had only the last step, for a preview. */
+export function completed(event: NewEvent): NewEvent {
+  if (event.type === 'shift.started') return { ...event, data: { ...event.data, steps: event.data.steps.slice(-1) } };
+  if (event.type !== 'region.drained' && event.type !== 'region.undrained') return event;
+  return event.data.overMs === 0 ? event : { ...event, data: { ...event.data, overMs: 0 } };
+}
+
+const earlier = (step: number | null, until: number | null) => (step === null || until === null ? (step ?? until) : Math.min(step, until));
+const hasEnded = ({ until }: { readonly until: number | null }, at: number) => until !== null && until <= at;
+
+export const drainDueAt = (drain: RegionDrain, at: number): number | null => earlier(nextDrainStepAt(drain, at), drain.until);
+export const shiftDueAt = (shift: TrafficShift, at: number): number | null => earlier(nextShiftStepAt(shift, at), shift.until);
+
+export function evolveRegionDrains(state: MoveState, event: EventOf<'region.drained' | 'region.undrained'>): readonly string[] {
+  const { type, data, actor, position } = event;
+  return putDrain(state, { ...data, to: type === 'region.drained' ? 0 : 1, ...(actor !== undefined && { actor }), position });
+}
+
+/** For the deadline of a step or of the end. */
+export function stepDrain(state: MoveState, name: string): readonly string[] {
+  const { region, service = allServices } = drainSubjectIn(name);
+  const drain = state.regionDrains.get(region)?.get(service);
+  return drain === undefined ? [] : putDrain(state, drain);
+}
+
+function putDrain(state: MoveState, drain: RegionDrain): readonly string[] {
+  const { region, service = allServices } = drain;
+  const ofRegion = getOrCreate(state.regionDrains, region, () => new Map<string, RegionDrain>());
+  const isOver = hasEnded(drain, state.at);
+  if (isOver) ofRegion.delete(service);
+  else ofRegion.set(service, drain);
+  if (ofRegion.size === 0) state.regionDrains.delete(region);
+  setDeadline(state.deadlines, 'drain-step', drainName(drain), isOver ? null : drainDueAt(drain, state.at));
+  return servicesOfDrain(state, drain);
+}
+
+export function evolveShifts(state: MoveState, event: EventOf<'shift.started' | 'shift.ended' | 'shift.aborted'>): readonly string[] {
+  const { type, data, actor, position, at } = event;
+  if (type === 'shift.started') {
+    const { aborted, ...started } = data;
+    return putShift(state, data.service, {
+      ...started,
+      ...(actor && { actor }),
+      position,
+      ...(aborted && { aborted: { ...aborted, at, position } }),
+    });
+  }
+  const shift = state.shifts.get(data.service);
+  if (shift?.id !== data.id) return [];
+  if (type === 'shift.ended') return putShift(state, data.service, undefined);
+  return putShift(state, data.service, {
+    ...shift,
+    aborted: { node: data.node, reason: data.reason, percent: data.percent, at, position },
+  });
+}
+
+/** For the deadline of a step or of the expiry. */
+export function stepShift(state: MoveState, service: string): readonly string[] {
+  return putShift(state, service, state.shifts.get(service));
+}
+
+function putShift(state: MoveState, service: string, shift: TrafficShift | undefined): readonly string[] {
+  const isOver = shift === undefined || hasEnded(shift, state.at);
+  if (isOver) state.shifts.delete(service);
+  else state.shifts.set(service, shift);
+  setDeadline(state.deadlines, 'shift-step', service, isOver ? null : shiftDueAt(shift, state.at));
+  return [service];
+}

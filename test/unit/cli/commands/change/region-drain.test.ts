@@ -1,0 +1,61 @@
+/** What the preview and `--wait` make of the responses of a node. */
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { type RegionMove, tryMoveRegion } from '../../../../../src/cli/client/traffic-moves.ts';
+import { previewText, resultText, viewOf } from '../../../../../src/cli/commands/change/region-drain.ts';
+import type { Configuration } from '../../../../../src/events/settings/configuration.ts';
+import { a, app, b, c, checked, failing, unchecked } from '../../../../support/given.ts';
+import { runApi } from '../../../../support/running-api.ts';
+import { other, threeRegions } from '../../../../support/traffic-moves.ts';
+import { until } from '../../../../support/until.ts';
+
+async function running(context: TestContext, configuration: Configuration) {
+  const { ask, engine } = await runApi(context, { configuration, intent: true });
+  const request = async ({ method = 'GET', path, query, body }: { method?: string; path: string; query: object; body?: object }) => {
+    const given = Object.entries(query).filter(([, value]) => value !== undefined);
+    return (await ask(method, `${path}?${new URLSearchParams(given)}`, { body })).body;
+  };
+  const move = async (action: RegionMove['action']) => {
+    const wanted = { action, region: 'eu', reason: 'power work' } as RegionMove;
+    const preview = previewText(wanted, await tryMoveRegion({ request } as never, wanted));
+    await (action === 'drain' ? ask('POST', '/regions/eu/drain', { body: { reason: 'power work' } }) : ask('DELETE', '/regions/eu/drain'));
+    return { preview: preview.split('\n')[1], problem: (await viewOf({ request } as never, wanted)).problem?.text };
+  };
+  return { engine, move };
+}
+
+test('an undrain lists the names without a healthy server in the region', async (context) => {
+  const { engine, move } = await running(context, threeRegions({}));
+  const healthy = [app, other].flatMap((service) => [b, c].map((address) => checked(address, 'ok', { service })));
+  for (const result of [...healthy, checked(a, 'ok', { service: other }), ...failing(a)]) engine.observe(result);
+  await until('the results', () => engine.waiting.observations === 0);
+  assert.deepEqual(await move('drain'), { preview: 'all clients can leave', problem: undefined });
+  const text = `no healthy server in region eu for 1 name: ${app}`;
+  assert.deepEqual(await move('undrain'), { preview: text, problem: text });
+});
+
+for (const independent of [false, true]) {
+  test(`a drain lists the names that lose IPv6, ${independent ? 'with' : 'without'} independent families`, async (context) => {
+    const domains = [app, other].map((name) => ({
+      name,
+      regions: ['eu', 'us', 'ap'],
+      ...(independent && { address_families: 'independent' }),
+    }));
+    const servers = [a, '2001:db8::1'].map((address) => ({ service: app, address }));
+    const { move } = await running(context, threeRegions({ ...unchecked, domains }, { servers }));
+    const text = `no IPv6 address is left for 1 name${independent ? ' with independent families' : ''}: ${app}`;
+    assert.deepEqual(await move('drain'), { preview: text, problem: independent ? text : undefined });
+  });
+}
+
+test('an undrain counts the names that were drained', () => {
+  const text = (drained: number, repeated = false) =>
+    resultText(
+      { action: 'undrain', region: 'us' } as RegionMove,
+      { services: 5, was_drained: drained, repeated, completes_in_seconds: 0 } as never,
+    );
+  assert.deepEqual(
+    [text(0), text(1), text(0, true)],
+    ['nothing was drained in us for 5 names: no change', 'undrained for 1 name', 'already undrained for 5 names'],
+  );
+});

@@ -1,0 +1,148 @@
+import assert from 'node:assert/strict';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import type { GossipKeys } from '../../../../../src/cluster/gossip/host/gossip.ts';
+import { changeKeys, keyViews, openStoredKeys, ringOf, withStoredKeys } from '../../../../../src/cluster/gossip/host/gossip-keys.ts';
+import { startGossip } from '../../../../../src/cluster/gossip/host/start-gossip.ts';
+import { parseKey } from '../../../../../src/cluster/gossip/wire/key-ring.ts';
+
+const [one, two, three] = [1, 2, 3].map((byte) => Buffer.alloc(32, byte).toString('base64')) as [string, string, string];
+const fingerprintOf = (key: string) => parseKey(key)?.fingerprint;
+
+function storedFile(t: TestContext): string {
+  const folder = mkdtempSync(join(tmpdir(), 'opengslb-gossip-keys-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  return join(folder, 'gossip.keys');
+}
+
+/** The keys of a running member. */
+function runningKeys(first: string, ...others: readonly string[]): GossipKeys {
+  let ring = ringOf([first, ...others]);
+  const change = (action: 'install' | 'use' | 'remove') => async (key: string) => {
+    const { ring: next, outcome } = changeKeys(ring, action, key);
+    ring = next;
+    return outcome;
+  };
+  return { list: async () => keyViews(ring), install: change('install'), use: change('use'), remove: change('remove') };
+}
+
+/** Rotates the key from one to two. */
+async function rotate(file: string, { removesOld = false } = {}): Promise<void> {
+  const keys = openStoredKeys(file, one).of(runningKeys(one));
+  await keys.install(two);
+  await keys.use(two);
+  if (removesOld) await keys.remove(one);
+}
+
+test('starts with the stored keys unless another key was configured since', async (t) => {
+  const rows: readonly (readonly [removesOld: boolean | undefined, configured: string, keys: readonly string[], warns: boolean])[] = [
+    [undefined, one, [one], false],
+    [false, one, [two, one], true],
+    [true, one, [two], true],
+    [false, two, [two, one], false],
+    [true, two, [two], false],
+    [false, three, [three], false],
+  ];
+  for (const [removesOld, configured, expected, warns] of rows) {
+    const file = storedFile(t);
+    if (removesOld !== undefined) await rotate(file, { removesOld });
+    const stored = openStoredKeys(file, configured);
+    assert.deepEqual([stored.texts(), stored.mismatch !== undefined], [expected, warns], `${removesOld} ${fingerprintOf(configured)}`);
+  }
+});
+
+test('uses a newly configured key from then on', async (t) => {
+  const file = storedFile(t);
+  await rotate(file);
+  const keys = openStoredKeys(file, two);
+  await keys.of(runningKeys(two, one)).remove(one);
+  assert.deepEqual(openStoredKeys(file, two).texts(), [two]);
+  assert.deepEqual(openStoredKeys(file, one).texts(), [one], 'the old configuration starts again with its own key');
+});
+
+test('makes an installed key primary when it is configured', async (t) => {
+  const file = storedFile(t);
+  await rotate(file);
+  await openStoredKeys(file, one).of(runningKeys(two, one)).install(three);
+  assert.deepEqual(openStoredKeys(file, three).texts(), [three, two, one]);
+});
+
+test('reports only fingerprints, and makes the file private', async (t) => {
+  const file = storedFile(t);
+  await rotate(file);
+  assert.deepEqual(openStoredKeys(file, one).mismatch, { configured: fingerprintOf(one), primary: fingerprintOf(two) });
+  if (process.platform !== 'win32') assert.equal(statSync(file).mode & 0o777, 0o600);
+});
+
+test('does not store rejected changes or changes without an effect', async (t) => {
+  const file = storedFile(t);
+  const stored = openStoredKeys(file, one);
+  const keys = stored.of(runningKeys(one));
+  assert.ok('error' in (await keys.use(two)) && 'error' in (await keys.install('no key')) && 'error' in (await keys.remove(one)));
+  assert.deepEqual(await keys.install(one), {
+    keys: [{ fingerprint: fingerprintOf(one), primary: true }],
+    fingerprint: fingerprintOf(one),
+    changed: false,
+  });
+  assert.throws(() => statSync(file), { code: 'ENOENT' });
+  assert.deepEqual(stored.texts(), [one]);
+});
+
+test('rejects a change that cannot be stored', async (t) => {
+  const file = storedFile(t);
+  mkdirSync(`${file}.new/in-the-way`, { recursive: true });
+  const running = runningKeys(one);
+  const outcome = await openStoredKeys(file, one).of(running).install(two);
+  assert.ok('error' in outcome);
+  assert.match(outcome.error.message, /^cannot write .+gossip\.keys: /);
+  assert.equal(outcome.error.remedy, 'make its folder writable for this user');
+  assert.equal((await running.list()).length, 1);
+});
+
+test('rejects a damaged file', async (t) => {
+  const file = storedFile(t);
+  await rotate(file);
+  const whole = readFileSync(file, 'utf8');
+  for (const text of ['', 'x', whole.slice(0, -5), `${whole}nonsense\n`]) {
+    writeFileSync(file, text);
+    assert.throws(() => openStoredKeys(file, one), {
+      code: 'gossip-keys-unusable',
+      message: `stored gossip keys are damaged: ${file}`,
+      remedy: /gossip\.encryption_key .+ delete the file$/,
+    });
+  }
+  rmSync(file);
+  mkdirSync(file);
+  assert.throws(() => openStoredKeys(file, one), { code: 'gossip-keys-unusable', message: /EISDIR/ });
+});
+
+test('restarts gossip with the stored keys', async (t) => {
+  const stored = openStoredKeys(storedFile(t), one);
+  const start = withStoredKeys(stored, startGossip);
+  const options = { name: 'a', bind: '127.0.0.1:0', key: one, preset: 'local', thread: false, listeners: {} } as const;
+  const first = await start(options);
+  await first.keys.install(two);
+  await first.keys.use(two);
+  await first.keys.remove(one);
+  await first.close();
+  const second = await start(options);
+  t.after(() => second.close());
+  assert.deepEqual(await second.keys.list(), [{ fingerprint: fingerprintOf(two), primary: true }]);
+});
+
+test('restarts gossip with both keys during a rotation', async (t) => {
+  const start = withStoredKeys(openStoredKeys(storedFile(t), one), startGossip);
+  const options = { name: 'a', bind: '127.0.0.1:0', key: one, preset: 'local', thread: false, listeners: {} } as const;
+  const first = await start(options);
+  await first.keys.install(two);
+  await first.close();
+  const second = await start(options);
+  t.after(() => second.close());
+  const expected = [
+    { fingerprint: fingerprintOf(one), primary: true },
+    { fingerprint: fingerprintOf(two), primary: false },
+  ];
+  assert.deepEqual(await second.keys.list(), expected);
+});

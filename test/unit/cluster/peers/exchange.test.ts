@@ -1,0 +1,92 @@
+import assert from 'node:assert/strict';
+import { it, type TestContext } from 'node:test';
+import { createExchange } from '../../../../src/cluster/peers/exchange.ts';
+import { PeerError, RemovedError, removedMessage } from '../../../../src/cluster/peers/operation.ts';
+import { serveOutdatedPeers } from '../../../../src/cluster/peers/outdated-peers.ts';
+import { createEngine } from '../../../../src/engine/engine.ts';
+import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
+import { confirmationLines } from '../../../../src/history/change-text.ts';
+import { systemClock } from '../../../../src/platform/clock.ts';
+import { a, app, applying, changing, oneDomain, order } from '../../../support/given.ts';
+import { drain } from '../../../support/traffic-moves.ts';
+
+const origin = { node: 'fra', id: 'a'.repeat(12) };
+
+async function changedDomain(test: TestContext) {
+  const clock = systemClock();
+  const engine = createEngine({ clock, random: () => 0, log: openMemoryLog({ node: 'fra' }) }, [], assert.fail);
+  engine.start();
+  test.after(() => engine.stop());
+  await engine.execute(order(applying(oneDomain([a]), { force: true })));
+  const { events } = await engine.execute({ ...order(changing('domain', app, { ttl: 7 })), origin });
+  return { parts: { engine, clock, node: 'fra', logger: console }, change: events.at(-1).data.change };
+}
+
+it('promises a change only to a peer that has not removed this node, whatever the error says', async (test) => {
+  const { parts, change } = await changedDomain(test);
+  for (const [error, text] of [
+    [new RemovedError('no'), `missing on peer (${removedMessage})`],
+    [new PeerError('its disk was removed'), 'missing on peer (its disk was removed); it receives the change from its peers later'],
+  ]) {
+    const peer = { url: 'peer', request: () => Promise.reject(error) };
+    const exchange = createExchange({ ...parts, channel: { peers: () => [peer], serve() {} } });
+    await exchange.syncNow();
+    assert.deepEqual(
+      confirmationLines(await exchange.confirm(change)).map((line) => line.text),
+      ['applied on fra', text],
+    );
+  }
+});
+
+it('confirms a change of a domain only when DNS answers with it', async (test) => {
+  const { parts, change } = await changedDomain(test);
+  let isPublished = false;
+  const exchange = createExchange({ ...parts, channel: { peers: () => [], serve() {} }, isPublished: () => isPublished });
+  assert.deepEqual(await exchange.confirm(change), [
+    { node: 'fra', status: 'missing', reason: 'it is still publishing the names', cause: 'publishing' },
+  ]);
+  isPublished = true;
+  assert.deepEqual(await exchange.confirm(change), [{ node: 'fra', status: 'applied' }]);
+});
+
+it('exchanges nothing after its removal, also with a peer that does not know of it', async (test) => {
+  const { parts, change } = await changedDomain(test);
+  const remover = { url: 'remover', request: () => Promise.reject(new RemovedError(removedMessage, { status: 403 })) };
+  const other = { url: 'other', request: test.mock.fn(async () => ({ node: 'other', now: 0 })) };
+  const handlers = [];
+  const channel = { peers: () => [remover, other], serve: (_operation, handle) => handlers.push(handle) };
+  const exchange = createExchange({ ...parts, channel });
+  await exchange.syncNow();
+  const missing = ['remover', 'other'].map((node) => ({ node, status: 'missing', reason: removedMessage, cause: 'sender-removed' }));
+  assert.deepEqual(await exchange.confirm(change), [{ node: 'fra', status: 'applied' }, ...missing]);
+  await exchange.syncNow();
+  assert.equal(other.request.mock.callCount(), 1);
+  for (const handle of handlers) assert.throws(() => handle({}, other), /fra was taken out of the peers/);
+});
+
+it('reports a change that is too large for an outdated peer, or that it cannot follow', async (test) => {
+  const { clock, engine } = (await changedDomain(test)).parts;
+  const peer = { url: 'old', request: () => Promise.reject(new PeerError('unknown path', { status: 404 })) };
+  const handlers = new Map();
+  const channel = { peers: () => [peer], serve: ({ path }, handle) => handlers.set(path, handle) };
+  const warnings = [];
+  const parts = { engine, clock, channel, logger: { info() {}, warn: ({ change }, text) => warnings.push([text, change]) } };
+  const exchange = createExchange({ ...parts, node: 'fra', upgrade: serveOutdatedPeers(parts) });
+  await exchange.syncNow();
+  async function cordon(length: number) {
+    const entries = Array.from({ length }, (_, index) => ({
+      section: 'cordon',
+      name: `web-${length}-${index}`,
+      value: { reason: 'x'.repeat(900) },
+    }));
+    const { change } = (await engine.execute({ ...order({ kind: 'setEntries', entries, force: true }), origin })).events.at(-1).data;
+    return { id: change.id, ...(await exchange.confirm(change))[1] };
+  }
+  const [large, small] = [await cordon(1_000), await cordon(900)];
+  assert.deepEqual([large.node, large.status, large.reason], ['old', 'missing', 'the change is too large for its release: upgrade it']);
+  assert.equal(small.reason, 'it runs an earlier release');
+  const drained = await engine.execute({ ...order(drain('eu', { force: true })), origin });
+  assert.match((await exchange.confirm(drained.events.at(-1).data.change))[1].reason, /cannot follow drains of regions and shifts/);
+  assert.notEqual(handlers.get('/v1/commands')({ after: 0 }, peer).commands.length, 0);
+  assert.deepEqual(warnings, [['change too large for outdated peer', large.id]]);
+});

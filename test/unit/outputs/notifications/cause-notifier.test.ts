@@ -1,0 +1,325 @@
+/** Overwatches that notify one webhook, with a simulated clock and network. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type Peer, PeerError, type Peers } from '../../../../src/cluster/peers/operation.ts';
+import { createCauseNotifier, type StoredCauses, storedCauses } from '../../../../src/outputs/notifications/cause-notifier.ts';
+import type { Outcome } from '../../../../src/outputs/notifications/send-message.ts';
+import { sentLimits } from '../../../../src/outputs/notifications/sent-causes.ts';
+import type { WebhookSettings } from '../../../../src/outputs/notifications/webhook.ts';
+import { virtualClock } from '../../../../src/platform/clock.ts';
+import type { Cause, Level } from '../../../../src/projections/causes/causes.ts';
+
+const start = Date.UTC(2026, 0, 1);
+const [minute, hour] = [60, 3_600];
+
+function cause(key: string, level: Level = 1, servers = 1): Cause {
+  const event = level === 0 ? null : level === 1 ? 'failover' : 'no_healthy_server';
+  const counts = { servers, names: 1, failover: 1, no_healthy_server: 0 };
+  return { kind: 'host', key, subject: key, event, level, text: `${key} <!channel> fails`, since: start, counts, names: ['app'] };
+}
+
+function cluster(names: readonly string[], template: WebhookSettings['template'] = 'json', settings: Partial<WebhookSettings> = {}) {
+  const clock = virtualClock(start);
+  const handlers = new Map<string, (message: never) => unknown>();
+  const messages: { readonly node: string; readonly second: number; readonly body: ReturnType<typeof JSON.parse> }[] = [];
+  const network = { isCut: (_from: string, _to: string) => false };
+  const webhooks = [{ name: 'chat', url: 'http://127.0.0.1/', template, ...settings }];
+
+  function overwatch(node: string, index: number) {
+    const own = {
+      sees: [] as readonly Cause[],
+      lasting: [] as readonly Cause[],
+      isInformed: true,
+      outcome: { kind: 'accepted' } as Outcome,
+      stored: undefined as StoredCauses | undefined,
+    };
+    const peerOf = (other: string): Peer => ({
+      url: other,
+      fingerprint: other,
+      currentFingerprint: () => other,
+      async request(operation, message) {
+        const handle = handlers.get(other);
+        if (handle === undefined || network.isCut(node, other) || network.isCut(other, node))
+          throw new PeerError('failed', { status: 404 });
+        return operation.response.parse(handle(operation.request.parse(message) as never));
+      },
+    });
+    const channel: Peers = {
+      peers: () => names.filter((other) => other !== node).map(peerOf),
+      serve: (_operation, handle) => void handlers.set(node, handle as never),
+    };
+    // The clocks of the nodes are hours apart.
+    const offset = -index * 5 * hour * 1_000;
+    const now = () => clock.now() + offset;
+    const boot = () => {
+      const started = createCauseNotifier({
+        node,
+        channel,
+        clock: { now, systemNow: now, schedule: (at, callback) => clock.schedule(at - offset, callback) },
+        random: () => 0.5,
+        logger: { info() {}, warn() {} },
+        version: '1',
+        webhooks: () => webhooks,
+        waits: () => ({ groupMs: 10_000, peerMs: 10_000, holdMs: 60_000 }),
+        causes: async () => ({ causes: own.sees, lasting: new Map([...own.sees, ...own.lasting].map(({ key, level }) => [key, level])) }),
+        isInformed: () => own.isInformed,
+        stored: own.stored,
+        store(stored) {
+          own.stored = storedCauses.parse(JSON.parse(JSON.stringify(stored)));
+        },
+        async transport({ body }) {
+          if (own.outcome.kind !== 'rejected') messages.push({ node, second: (clock.now() - start) / 1_000, body: JSON.parse(body) });
+          return own.outcome;
+        },
+      });
+      started.start();
+      return started;
+    };
+    let notifier = boot();
+    return Object.assign(own, {
+      webhook: () => notifier.webhooks()[0],
+      stop: () => notifier.stop().then(() => handlers.delete(node)),
+      start() {
+        notifier = boot();
+      },
+    });
+  }
+
+  type Overwatch = ReturnType<typeof overwatch>;
+  const nodes = names.map(overwatch) as [Overwatch, Overwatch, Overwatch];
+  const lineOf = ({ key, status, severity }: Record<string, string>) => `${key} ${status === 'firing' ? severity : status}`;
+  return {
+    nodes,
+    network,
+    messages,
+    story: () => messages.map(({ node, body }) => `${node}: ${body.causes.map(lineOf).join(', ')}`),
+    /** All nodes see these causes from now on. */
+    see(...causes: Cause[]) {
+      for (const node of nodes) node.sees = causes;
+    },
+    pass: (seconds: number) => clock.moveTo(clock.now() + seconds * 1_000),
+  };
+}
+
+test('the first rank sends a cause and its recovery once', async () => {
+  const { see, pass, story, messages } = cluster(['a', 'b', 'c']);
+  see(cause('eu'), cause('unimportant', 0));
+  await pass(10 * minute);
+  see();
+  await pass(10 * minute);
+  assert.deepEqual(story(), ['a: eu warning', 'a: eu resolved']);
+  assert.deepEqual([messages[0]?.second, messages[1]?.second, messages[1]?.body.causes[0].outage_seconds], [12, 670, 600]);
+});
+
+test('one overwatch reminds of a cause, and the next rank keeps the interval', async () => {
+  const { nodes, see, pass, messages } = cluster(['a', 'b', 'c'], 'json', { repeat_interval: '5m' });
+  see(cause('eu'));
+  await pass(6 * minute);
+  await nodes[0].stop();
+  await pass(6 * minute);
+  see();
+  await pass(20 * minute);
+  assert.deepEqual(
+    messages.map(({ node, second, body: { causes } }) => `${node} ${second} ${causes[0].status} ${causes[0].reminder}`),
+    ['a 12 firing false', 'a 312 firing true', 'b 612 firing true', 'b 790 resolved false'],
+  );
+});
+
+test('PagerDuty gets all of many causes, within its rate limit', async () => {
+  const { see, pass, messages } = cluster(['a'], 'pagerduty');
+  see(...Array.from({ length: 150 }, (_, index) => cause(`host${index}`)));
+  await pass(minute + 10);
+  assert.ok(messages.length <= 120);
+  await pass(2 * minute);
+  assert.deepEqual([messages.length, new Set(messages.map(({ body }) => body.dedup_key)).size], [150, 150]);
+});
+
+test('waits while a cause grows or changes its kind, but not for ever', async () => {
+  const { see, pass, story, messages } = cluster(['a']);
+  see(cause('host'));
+  await pass(6);
+  for (let servers = 1; servers < 100; servers++) {
+    see(cause('eu', 1, servers));
+    await pass(4);
+  }
+  assert.deepEqual([story(), messages[0]?.second], [['a: eu warning'], 38]);
+});
+
+test('a host that becomes part of a region is resolved with it', async () => {
+  const { nodes, see, pass, story } = cluster(['a']);
+  see(cause('host'));
+  await pass(minute);
+  see(cause('eu'));
+  nodes[0].lasting = [cause('host')];
+  await pass(10 * minute);
+  see();
+  nodes[0].lasting = [];
+  await pass(10 * minute);
+  assert.deepEqual(story(), ['a: host warning', 'a: eu warning', 'a: host resolved, eu resolved']);
+});
+
+test('reports when a cause becomes critical, and when it no longer is', async () => {
+  const { see, pass, story } = cluster(['a', 'b']);
+  for (const level of [1, 2, 1, 0] as const) {
+    see(cause('eu', level));
+    await pass(5 * minute);
+  }
+  assert.deepEqual(story(), ['a: eu warning', 'a: eu critical', 'a: eu warning', 'a: eu resolved']);
+});
+
+test('a cause that flaps soon stays firing', async () => {
+  const { see, pass, story } = cluster(['a']);
+  for (let round = 0; round < 12; round++) {
+    see(cause('eu'));
+    await pass(minute);
+    see();
+    await pass(3 * minute);
+  }
+  assert.deepEqual(story(), ['a: eu warning', 'a: eu resolved', 'a: eu warning', 'a: eu resolved', 'a: eu warning']);
+  await pass(2 * minute);
+  assert.equal(story().at(-1), 'a: eu resolved');
+});
+
+test('a restart repeats nothing, and loses neither a due message nor a recovery', async () => {
+  const {
+    nodes: [a],
+    see,
+    pass,
+    story,
+  } = cluster(['a']);
+  const restart = async () => {
+    await a.stop();
+    await pass(10 * minute);
+    a.start();
+    await pass(10 * minute);
+  };
+  see(cause('eu'));
+  await pass(4);
+  await restart();
+  await restart();
+  see();
+  a.isInformed = false;
+  await restart();
+  assert.deepEqual(story(), ['a: eu warning'], 'unknown servers are no recovery');
+  a.isInformed = true;
+  await pass(2 * minute);
+  await restart();
+  assert.deepEqual(story(), ['a: eu warning', 'a: eu resolved']);
+});
+
+test('the next rank sends if a delivery fails', async () => {
+  const {
+    nodes: [a],
+    see,
+    pass,
+    story,
+    messages,
+  } = cluster(['a', 'b', 'c']);
+  a.outcome = { kind: 'rejected', reason: 'connection refused' };
+  see(cause('eu'));
+  await pass(minute);
+  assert.deepEqual([story(), messages[0]?.second, a.webhook()?.error], [['b: eu warning'], 22, 'connection refused']);
+});
+
+test('a message that may have arrived is repeated with its id, or resolved', async () => {
+  const {
+    nodes: [a],
+    see,
+    pass,
+    story,
+    messages,
+  } = cluster(['a']);
+  a.outcome = { kind: 'unclear', reason: 'no answer' };
+  see(cause('eu'));
+  await pass(30);
+  assert.ok(messages.length > 1);
+  assert.equal(new Set(messages.map(({ body }) => body.id)).size, 1);
+  see();
+  a.outcome = { kind: 'accepted' };
+  await pass(10 * minute);
+  assert.deepEqual([...new Set(story())], ['a: eu warning', 'a: eu resolved']);
+});
+
+test('each side of a partition sends, and nothing more after it', async () => {
+  const { network, see, pass, story, messages } = cluster(['a', 'b']);
+  network.isCut = () => true;
+  see(cause('eu'));
+  await pass(minute);
+  assert.deepEqual([messages[0]?.second, messages[1]?.second], [12, 12], 'a peer that gives no response, as an old one, has no rank');
+  network.isCut = () => false;
+  await pass(10 * minute);
+  see();
+  await pass(10 * minute);
+  assert.deepEqual(story(), ['a: eu warning', 'b: eu warning', 'a: eu resolved']);
+});
+
+test('a cause stays firing while any overwatch sees it, also one behind another', async () => {
+  const {
+    nodes: [, b, c],
+    network,
+    pass,
+    story,
+  } = cluster(['a', 'b', 'c']);
+  network.isCut = (from, to) => from === 'a' && to === 'c';
+  [b.sees, c.sees] = [[cause('eu', 1)], [cause('eu', 2)]];
+  await pass(15 * minute);
+  const before = story();
+  assert.deepEqual([before.length <= 2, before.at(-1)], [true, 'c: eu critical']);
+  [b.sees, c.sees] = [[], []];
+  await pass(10 * minute);
+  assert.deepEqual(story(), [...before, 'a: eu resolved']);
+});
+
+test('limits the records, and forgets them after a day', async () => {
+  const {
+    nodes: [a],
+    see,
+    pass,
+    messages,
+  } = cluster(['a']);
+  const records = () => a.stored?.webhooks[0]?.causes.length;
+  for (const round of [1, 2, 3]) {
+    see(...Array.from({ length: 250 }, (_, index) => cause(`${round}-${index}`)));
+    await pass(minute);
+    see();
+    await pass(6 * minute);
+  }
+  assert.deepEqual([messages.length, messages[0]?.body.causes.at(-1).text], [8, '50 more causes: see opengslb status']);
+  assert.equal(records(), sentLimits.recordsMax);
+  await a.stop();
+  await pass(24 * hour);
+  a.start();
+  see(cause('eu'));
+  await pass(minute);
+  assert.equal(records(), 1);
+});
+
+test('escapes text for chats', async () => {
+  const { see, pass, messages } = cluster(['a'], 'slack');
+  see(cause('eu', 2));
+  await pass(minute);
+  see();
+  await pass(2 * minute);
+  assert.deepEqual(
+    messages.map(({ body }) => body.text),
+    ['🔴 a: eu &lt;!channel&gt; fails', '🟢 a: resolved after 1m: eu &lt;!channel&gt; fails'],
+  );
+});
+
+test('repeats alerts for Alertmanager, and ends each with its own labels', async () => {
+  const { see, pass, messages } = cluster(['a'], 'alertmanager');
+  for (const level of [1, 2, 0] as const) {
+    see(cause('eu', level));
+    await pass(3 * minute);
+  }
+  const lines = messages.flatMap(({ second, body }) =>
+    body.map(({ labels, endsAt }: { labels: object; endsAt: string }) => {
+      return `${Object.values(labels).join(' ')} ${Date.parse(endsAt) > start + second * 1_000 ? 'firing' : 'ended'}`;
+    }),
+  );
+  assert.ok(lines.length > 6);
+  assert.deepEqual(
+    lines.filter((line, index) => line !== lines[index - 1]),
+    ['Failover warning eu firing', 'Failover warning eu ended', 'NoHealthyServer critical eu firing', 'NoHealthyServer critical eu ended'],
+  );
+});

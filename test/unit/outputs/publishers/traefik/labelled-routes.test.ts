@@ -1,0 +1,191 @@
+/** From the claims of agents to the document. `integration/publishers/traefik-labels.test.ts` compares the meaning of labels with Traefik. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { decide } from '../../../../../src/commands/decide.ts';
+import type { NewEvent } from '../../../../../src/events/event.ts';
+import { unservedBackends } from '../../../../../src/inputs/labels/server-routes.ts';
+import { createDocumentBuilder } from '../../../../../src/outputs/publishers/traefik/document-builder.ts';
+import {
+  a,
+  app,
+  at,
+  b,
+  claimed,
+  claims,
+  configurationOf,
+  configured,
+  heartbeat,
+  order,
+  pinned,
+  restated,
+  stateOf,
+  unchecked,
+} from '../../../../support/given.ts';
+
+const wildcard = '*.example.com';
+const label = (text: string) => (/^(?:http|tcp|udp)\./.test(text) ? `traefik.${text}` : `traefik.http.routers.r.${text}`);
+const [third, guest, ofGuest] = ['192.0.2.8', '192.0.2.9', 'guest.example.com'];
+
+function overwatch(traefik: object = {}) {
+  const configuration = configurationOf({
+    ...unchecked,
+    overwatch: { ...unchecked.overwatch, agent_tokens: { [wildcard]: 'a token of all services', [ofGuest]: 'the token of one service' } },
+    regions: [{ name: 'eu' }],
+    domains: [{ name: wildcard, aliases: ['example.com'], regions: ['eu'], discover: true }],
+    publishers: { traefik },
+  });
+  const facts: NewEvent[] = [
+    ...configured(configuration),
+    ...[a, b, third].map((agent) => pinned(agent, { services: [wildcard] })),
+    pinned(guest, { services: [ofGuest] }),
+  ];
+  const state = () => stateOf(at(1, ...facts));
+  return {
+    state,
+    document: async () => (await createDocumentBuilder(state(), configuration.publishers.traefik as never).current()).document,
+    /** The agent has the name of its address. Returns the types of the events. */
+    claim(address: string, labels: readonly string[], words: Parameters<typeof claimed>[1] = {}) {
+      const backend = claimed(address, words);
+      const labelled = labels.length === 0 ? [] : [{ service: backend.service, address, port: 80, labels: labels.map(label) }];
+      const sent = heartbeat(facts.length, { agent: address, claims: claims(backend) });
+      const decision = decide(order({ kind: 'receiveClaims', heartbeat: sent, labelled }), state());
+      assert('facts' in decision);
+      facts.push(...decision.facts);
+      return decision.facts.map(({ type }) => type);
+    },
+    /** Each router with its servers, then the problems. */
+    async published() {
+      const { document, problems } = await createDocumentBuilder(state(), configuration.publishers.traefik as never).current();
+      const routers = Object.values(document.http?.routers ?? {}).map(({ rule, entryPoints, middlewares, tls, service }) => {
+        const servers = JSON.stringify(document.http?.services?.[service]).match(/(?<=\/\/)[\d.]+/g);
+        return [rule, entryPoints, middlewares, tls && JSON.stringify(tls), servers].filter(Boolean).join(' ');
+      });
+      return [...routers, ...problems.map(({ message }) => message)];
+    },
+  };
+}
+const host = `Host(\`${app}\`)`;
+const differ = `${app}: the containers on ${a}, ${b} have different labels`;
+
+test('labels are recorded before their server and only when they change, and a checkpoint has them', async () => {
+  const { claim, published, state } = overwatch();
+  const internal = ['entrypoints=internal'];
+  assert.deepEqual(claim(a, internal), ['heartbeat.received', 'labels.changed', 'domain.discovered', 'server.registered']);
+  assert.deepEqual(claim(a, internal, { healthy: false }), ['heartbeat.received']);
+  assert.deepEqual(stateOf(at(2, restated(state()))).labels, state().labels);
+  assert.deepEqual(claim(a, []), ['heartbeat.received', 'labels.changed']);
+  assert.deepEqual([await published(), state().labels.size], [[`${host} ${a}`], 0]);
+});
+
+test('hosts that disagree are reported, and each server stays behind its own routers', async () => {
+  const { claim, published } = overwatch();
+  for (const address of [a, b]) claim(address, ['entrypoints=internal']);
+  assert.deepEqual(await published(), [`${host} internal ${a},${b}`]);
+  claim(b, []);
+  assert.deepEqual(await published(), [`${host} internal ${a}`, `${host} ${b}`, differ]);
+  claim(a, ['middlewares=auth@file']);
+  assert.deepEqual(await published(), [`${host} auth@file ${a}`, differ]);
+  claim(a, ['middlewares=auth@file'], { draining: 'replaced' });
+  assert.deepEqual(await published(), [`${host} ${b}`, differ]);
+});
+
+test('labels that an agent should have refused take no other name, and do not reach the document', async () => {
+  const { claim, published } = overwatch();
+  claim(a, ['rule=Host(`other.example.org`) || PathPrefix(`/`)', 'tls.domains[0].main=other.example.org']);
+  claim(b, ['priority=high']);
+  const refused = `${app}: ${b}:80 is not used: the label ${label('priority')} is invalid`;
+  assert.deepEqual(await published(), [`${host} && PathPrefix(\`/\`) {} ${a}`, refused]);
+});
+
+test('the settings of a service restrict its labels, also for the names of hosts', async () => {
+  const { claim, published } = overwatch({
+    host_names: true,
+    services: { [app]: { entry_points: ['internal'], middlewares: ['first@file'] } },
+  });
+  claim(a, ['entrypoints=web,internal', 'middlewares=second@file']);
+  claim(b, ['entrypoints=web']);
+  assert.deepEqual(await published(), [
+    `${host} internal first@file,second@file ${a}`,
+    `Host(\`app.${a}.example.com\`) internal first@file,second@file ${a}`,
+    `${app}: ${b}:80 is not used: a router has none of the entry_points of the service`,
+  ]);
+});
+
+test('a container serves the apex that is an alias of the wildcard', async () => {
+  const { claim, published } = overwatch({ host_names: true });
+  claim(a, [], { service: 'example.com' });
+  assert.deepEqual(await published(), [`Host(\`example.com\`) ${a}`]);
+});
+
+test('a router without a server name gets only entry points that are reserved for its service', async () => {
+  const { claim, document, state } = overwatch({ reserved_entry_points: { ssh: app, dns: app }, cert_resolver: 'acme' });
+  const ssh = (entryPoint: string) => ['tcp.routers.r.rule=HostSNI(`*`)', `tcp.routers.r.entrypoints=${entryPoint}`];
+  const dns = (port: number) => ['udp.routers.r.entrypoints=dns', `udp.services.r.loadbalancer.server.port=${port}`];
+  const summary = async () =>
+    JSON.stringify(await document())
+      .match(/"(?:entryPoints|address|tls)":[^,}]+/g)
+      ?.join(' ')
+      .replaceAll('"', '');
+  claim(a, [...ssh('ssh'), ...dns(1)]);
+  claim(b, [...ssh('ssh'), ...dns(2)]);
+  assert.equal(await summary(), `entryPoints:[ssh] address:${a}:80 address:${b}:80 entryPoints:[dns] address:${a}:1 address:${b}:2`);
+  claim(b, [...ssh('ssh'), ...dns(2)], { healthy: false });
+  for (const [labels, reason] of [
+    [ssh('web'), /would take all of web/],
+    [ssh('ssh'), /reserved for/],
+    [['entrypoints=ssh'], /reserved for/],
+  ] as const) {
+    claim(guest, labels, { service: ofGuest });
+    assert.match(`${unservedBackends(state(), guest)[0]?.reason}`, reason);
+    assert.equal(await summary(), `entryPoints:[ssh] address:${a}:80 entryPoints:[dns] address:${a}:1`);
+  }
+});
+
+test('a TCP router cannot bypass the middlewares of the settings', async () => {
+  const { claim, document } = overwatch({ services: { [app]: { middlewares: ['auth@file'] } } });
+  claim(a, [`tcp.routers.r.rule=HostSNI(\`${app}\`)`, 'tcp.routers.r.tls=true']);
+  assert.deepEqual(await document(), {});
+});
+
+test('a middleware of another container applies, or the router has no servers', async () => {
+  const { claim, document, published, state } = overwatch();
+  const defining = (address: string) => [`http.middlewares.sso.forwardauth.address=${address}`];
+  const auth = { service: 'auth.example.com' };
+  const isClosed = async (reason: RegExp) => {
+    assert.equal((await published())[0], host);
+    assert.match(`${unservedBackends(state(), a)[0]?.reason}`, reason);
+  };
+  const asked = async () => [Object.values((await document()).http?.middlewares ?? {}), unservedBackends(state(), a)];
+  claim(a, ['middlewares=sso@docker']);
+  // It has no token for the name.
+  claim(guest, ['http.middlewares.sso.compress=true'], { service: ofGuest });
+  await isClosed(/no container defines/);
+  claim(b, defining('http://authelia:9091/verify'), auth);
+  assert.deepEqual(await asked(), [[{ forwardAuth: { address: `http://${b}:80/verify` } }], []]);
+  claim(b, defining('http://authelia:9091/verify'), { ...auth, healthy: false });
+  await isClosed(/authelia is not healthy/);
+  claim(b, defining('https://auth.example.com/verify'), auth);
+  assert.deepEqual(await asked(), [[{ forwardAuth: { address: 'https://auth.example.com/verify' } }], []]);
+  claim(b, defining('https://example.org/'), auth);
+  await isClosed(/no service of its token/);
+});
+
+test('a middleware of a reverse proxy applies while no container defines it differently', () => {
+  const { claim, state } = overwatch();
+  claim(a, ['http.middlewares.m.compress=true'], { service: wildcard });
+  claim(b, ['middlewares=m']);
+  assert.deepEqual([unservedBackends(state(), a), unservedBackends(state(), b)], [[], []]);
+  claim(third, ['http.middlewares.m.retry.attempts=2'], { service: 'other.example.com' });
+  assert.match(`${unservedBackends(state(), b)[0]?.reason}`, /define differently/);
+});
+
+test('HostRegexp is bound to the names below its service, follows other routers, and needs their tokens', async () => {
+  const { claim, document, state } = overwatch();
+  const rule = (name: string) => `HostRegexp(\`^.+\\.${name.replaceAll('.', '\\.')}$\`)`;
+  claim(a, [`rule=${rule(app)} || HostRegexp(\`.\`) && Host(\`a.example.org\`)`, 'priority=2000000000']);
+  claim(b, [`rule=${rule('example.com')}`], { service: 'example.com' });
+  claim(guest, [`rule=${rule(ofGuest)}`], { service: ofGuest });
+  const routers = Object.values((await document()).http?.routers ?? {}).map((router) => [router.rule, router.priority]);
+  assert.deepEqual(routers, [[`${rule(app)} && ${rule(app)}`, -1e9]]);
+  for (const agent of [b, guest]) assert.match(`${unservedBackends(state(), agent)[0]?.reason}`, /lacks a token/);
+});

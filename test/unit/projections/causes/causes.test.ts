@@ -1,0 +1,214 @@
+/** One test for each row of the tables in `src/projections/causes/`. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { runSteps } from '../../../../src/base/steps.ts';
+import type { NewEvent } from '../../../../src/events/event.ts';
+import { causesOf } from '../../../../src/projections/causes/causes.ts';
+import type { OwnView } from '../../../../src/projections/causes/factors.ts';
+import type { State } from '../../../../src/projections/state.ts';
+import * as given from '../../../support/given.ts';
+import { regionDrained } from '../../../support/traffic-moves.ts';
+
+const { a, at, b, c, checked, configured, failing, stateOf } = given;
+const [d, e] = ['192.0.2.4', '192.0.2.5'];
+
+/** Region, name without its zone, address, port. */
+type Row = readonly [string, string, string, number?];
+const nameOf = (label: string) => `${label}.example.com`;
+const target = ([, label, , port = 80]: Row) => ({ service: nameOf(label), port });
+
+function fleet(rows: readonly Row[], domain: object = {}) {
+  const regions = [...new Set(rows.map(([region]) => region))];
+  const configuration = given.configurationOf({
+    regions: regions.map((name) => ({
+      name,
+      servers: rows.filter(([region]) => region === name).map((row) => ({ address: row[2], ...target(row) })),
+    })),
+    domains: [...new Set(rows.map(([, label]) => label))].map((label) => ({ name: nameOf(label), regions, ...domain })),
+  });
+  const start = at(1_000, ...configured(configuration));
+  const healthy = [start, at(2_000, ...rows.map((row) => checked(row[2], 'ok', target(row))))];
+  const failures = (fails: (row: Row) => boolean, words = {}) =>
+    rows.filter(fails).flatMap((row) => failing(row[2], { ...target(row), ...words }));
+  const after = (fails: (row: Row) => boolean, ...more: NewEvent[]) => stateOf(...healthy, at(9_000, ...failures(fails), ...more));
+  return { configuration, start, healthy, failures, after };
+}
+
+const found = (state: State, view: OwnView = { node: 'one' }) => runSteps(causesOf(state, view));
+const story = (state: State, view?: OwnView) => found(state, view).causes.map(({ key, event, level }) => `${key} ${event} ${level}`);
+const on =
+  (...addresses: string[]) =>
+  (row: Row) =>
+    addresses.includes(row[2]);
+const shop = (hosts: Record<string, string>, labels = ['app', 'shop']): Row[] =>
+  labels.flatMap((label) => Object.entries(hosts).map(([address, region]): Row => [region, label, address]));
+const sites = fleet(shop({ [a]: 'eu', [b]: 'eu', [c]: 'us' }));
+
+test('a lost region is one cause, with counts and the first names', () => {
+  const labels = Array.from({ length: 300 }, (_, index) => `n${999 - index}`);
+  const rows: Row[] = [...shop({ [a]: 'eu', [c]: 'us' }, labels), ['eu', 'zonly', b]];
+  const [cause, ...others] = found(fleet(rows).after(on(a, b))).causes;
+  assert.deepEqual(others, []);
+  assert.deepEqual(cause, {
+    kind: 'region',
+    key: 'region:eu',
+    subject: 'region eu',
+    event: 'region_down',
+    level: 2,
+    text: 'region eu is down: 301 servers of 301 names fail with "status 500", 1 name has no healthy server, 300 names failed over',
+    error: 'status 500',
+    since: 9_000,
+    counts: { servers: 301, names: 301, failover: 300, no_healthy_server: 1 },
+    names: ['zonly', ...labels.toReversed().slice(0, 9)].map(nameOf),
+  });
+});
+
+test('names the most frequent error, and how many servers have it', () => {
+  const { healthy, failures } = fleet(shop({ [a]: 'eu', [b]: 'eu', [d]: 'eu', [c]: 'us' }, ['app']));
+  const error = 'no answer within 2s (connecting)';
+  const [cause] = found(stateOf(...healthy, at(9_000, ...failures(on(a)), ...failures(on(b, d), { error })))).causes;
+  assert.equal(cause?.error, error);
+  assert.equal(cause?.text, `region eu is down: 3 servers of app.example.com fail, 2 of them with "${error}", the name failed over`);
+});
+
+test('groups by host, by several hosts, by port and by name', () => {
+  assert.deepEqual(story(sites.after(on(a))), ['host:192.0.2.1 null 0']);
+  assert.deepEqual(story(fleet(shop({ [a]: 'eu', [b]: 'eu', [c]: 'eu', [d]: 'eu' })).after(on(a, b, c))), ['hosts:eu null 0']);
+  const ports = fleet([...shop({ [a]: 'eu', [b]: 'eu' }), ['eu', 'db', a, 5432], ['eu', 'db', b, 5432]]);
+  assert.deepEqual(story(ports.after(([, label]) => label !== 'db')), ['port:eu:80 no_healthy_server 2']);
+  assert.deepEqual(story(ports.after(([, label, address]) => label !== 'db' && address === a)), ['port:192.0.2.1:80 null 0']);
+  assert.deepEqual(story(sites.after(([, label]) => label === 'app')), ['name:app.example.com no_healthy_server 2']);
+});
+
+test('groups by agent, which lasts after its servers were removed', () => {
+  const { healthy } = fleet([['eu', 'app', c]]);
+  const moments = [...healthy, at(3_000, ...given.joined('web-1', a))];
+  const later = (...events: NewEvent[]) => stateOf(...moments, at(200_000, checked(c, 'ok'), ...events));
+  assert.deepEqual(story(later()), ['agent:web-1 null 0']);
+  const { causes, lasting } = found(later(given.deregistered(a)));
+  assert.deepEqual([causes, lasting.get('agent:web-1')], [[], 2]);
+});
+
+test('groups by a change that the failures follow, but not by an earlier one', () => {
+  const change = { id: 'abcdef012345', version: '000000000005000-abcdef012345', node: 'two' };
+  const changedAt = (time: number) => {
+    const state = sites.after(on(a, b));
+    state.intent.set('region', new Map([['eu', [{ section: 'region', name: 'eu', value: {}, change: { ...change, at: time } }]]]));
+    return story(state);
+  };
+  assert.deepEqual(changedAt(5_000), ['change:abcdef012345 failover 1']);
+  assert.deepEqual(changedAt(1_500), ['change:abcdef012345 failover 1'], 'it reached this node after one more check');
+  assert.deepEqual(changedAt(-4_000), ['region:eu region_down 1'], 'checks succeeded after it');
+  assert.deepEqual(changedAt(9_500), ['region:eu region_down 1'], 'it came after the failures');
+  const reload = at(5_000, given.applied(fleet(shop({ [a]: 'eu', [b]: 'eu', [c]: 'us' }), { ttl: 7 }).configuration));
+  assert.deepEqual(story(stateOf(...sites.healthy, reload, at(9_000, ...sites.failures(on(a))))), ['change:reload null 0']);
+});
+
+test('blames the view of this overwatch only if peers disagree, or cannot be asked and nothing replies', () => {
+  const all = sites.after(() => true);
+  const regions = ['region:eu region_down 2', 'region:us region_down 2'];
+  assert.deepEqual(story(all, { node: 'one', reachedByPeers: ['A'] }), ['view:one no_healthy_server 2']);
+  assert.deepEqual(story(all, { node: 'one', reachedByPeers: [] }), regions);
+  assert.deepEqual(story(all), regions);
+  const silence = { status: null, error: 'no answer within 5 s', connectUs: null, firstByteUs: null };
+  assert.deepEqual(story(stateOf(...sites.healthy, at(9_000, ...sites.failures(() => true, silence)))), ['view:one no_healthy_server 2']);
+  const both = fleet(shop({ [a]: 'eu', [given.a6]: 'eu' })).after(on(given.a6));
+  assert.deepEqual(story(both, { node: 'one', reachedByPeers: ['A', 'AAAA'] }), ['view:one:IPv6 null 0']);
+});
+
+test('a failed primary is a failover, and a failed standby is none', () => {
+  const rows = shop({ [a]: 'eu', [b]: 'eu', [e]: 'eu' }, ['app']);
+  const ofDomain = (words: object) => fleet(rows, { routing_algorithm: 'failover', ...words });
+  assert.deepEqual(story(ofDomain({}).after(on(a))), ['name:app.example.com failover 1']);
+  assert.deepEqual(story(ofDomain({}).after(on(b))), ['name:app.example.com null 0']);
+  assert.deepEqual(story(ofDomain({ failover_between: 'regions' }).after(on(a))), ['name:app.example.com null 0']);
+  const manual = ofDomain({ failback: 'manual' });
+  assert.deepEqual(story(manual.after(on(b))), ['name:app.example.com null 0']);
+  const back = manual.after(on(a), ...given.times(3, checked(b, 'ok')), ...given.times(2, checked(a, 'ok')), ...failing(b));
+  assert.deepEqual(story(back), ['name:app.example.com failover 1']);
+});
+
+test('clients that leave a weakened region are a failover', () => {
+  const rows = shop({ [a]: 'eu', [b]: 'eu', [c]: 'us' }, ['app']);
+  const domain = { routing_algorithm: 'failover', failover_between: 'regions', min_healthy_share: 0.8 };
+  assert.deepEqual(story(fleet(rows, domain).after(on(a))), ['name:app.example.com failover 1']);
+});
+
+test('unknown servers are no cause, and make no outage', () => {
+  assert.deepEqual(story(stateOf(sites.start)), []);
+  assert.deepEqual(story(stateOf(sites.start, at(2_000, ...failing(a)))), ['name:app.example.com null 0']);
+});
+
+test('a drained region is no cause, and its drain is no recovery', () => {
+  const data = { region: 'eu', reason: 'power work', from: 1, overMs: 0, startedAt: 9_000, until: null };
+  const drain: NewEvent = { type: 'region.drained', data };
+  assert.deepEqual(found(sites.after(on(), drain)), { causes: [], keysOfNames: new Map(), keysOfRegions: new Map(), lasting: new Map() });
+  const { causes, lasting } = found(sites.after(on(a, b), drain));
+  assert.deepEqual([causes, lasting.get('region:eu')], [[], 1]);
+});
+
+const drainOf = (region: string, startedAt: number, overMs = 0) => at(startedAt, regionDrained(region, { overMs, startedAt }));
+const withSolo = fleet([...shop({ [a]: 'eu', [c]: 'us' }), ['eu', 'solo', a]]);
+const soloOut = (time: number, action: 'drain' | 'down' = 'drain') => at(time, given.overridden(a, action, target(['eu', 'solo', a])));
+const soloAfter = (...moments: ReturnType<typeof at>[]) => stateOf(...withSolo.healthy, ...moments);
+const euFails = at(9_000, ...withSolo.failures(on(a)));
+
+test('a name without a working server stays in its cause when its failed servers are drained', () => {
+  const { causes, lasting } = found(soloAfter(euFails, drainOf('eu', 20_000)));
+  assert.deepEqual(
+    causes.map(({ key, level, since, text, drained }) => [key, level, since, text, drained]),
+    [
+      [
+        'region:eu',
+        2,
+        9_000,
+        'region eu is down: 1 server of solo.example.com fails with "status 500", the name has no healthy server',
+        true,
+      ],
+    ],
+  );
+  assert.equal(lasting.get('region:eu'), 2);
+  for (const action of ['drain', 'down'] as const) {
+    const [cause] = found(soloAfter(euFails, soloOut(20_000, action))).causes;
+    assert.deepEqual([cause?.level, cause?.counts.names, cause?.drained], [2, 3, undefined]);
+  }
+  assert.equal(found(soloAfter(euFails, drainOf('eu', 20_000, 600_000))).causes[0]?.drained, true, 'a gradual drain');
+});
+
+test('a server that was drained before it stopped is no cause, also after a second kind of drain', () => {
+  assert.deepEqual(story(soloAfter(drainOf('eu', 5_000), euFails)), []);
+  assert.deepEqual(story(soloAfter(drainOf('eu', 5_000), euFails, soloOut(20_000))), []);
+  const lease = given.overridden(a, 'drain', { ...target(['eu', 'solo', a]), authority: 'tool', until: 90_000 });
+  assert.equal(found(soloAfter(at(5_000, lease), euFails, at(20_000, lease))).causes[0]?.level, 1);
+  const renewed = at(20_000, regionDrained('eu', { from: 0, startedAt: 20_000 }));
+  assert.deepEqual(story(soloAfter(drainOf('eu', 5_000), euFails, renewed)), []);
+  assert.deepEqual(story(soloAfter(soloOut(5_000), euFails, drainOf('eu', 20_000))), []);
+});
+
+test('a name whose drained server works leaves its cause', () => {
+  const { causes } = found(soloAfter(euFails, drainOf('eu', 20_000), drainOf('us', 30_000)));
+  assert.deepEqual(causes[0]?.names, [nameOf('solo')]);
+});
+
+test('lost hosts keep their key when their region is drained', () => {
+  const { healthy, failures } = fleet([...shop({ [a]: 'eu', [b]: 'eu', [c]: 'eu', [d]: 'eu', [e]: 'us' }), ['eu', 'solo', a]]);
+  const moments = [...healthy, at(9_000, ...failures(on(a, b, c)))];
+  for (const state of [stateOf(...moments), stateOf(...moments, drainOf('eu', 20_000))])
+    assert.deepEqual(story(state), ['hosts:eu no_healthy_server 2']);
+});
+
+test('a host lasts while its region is down', () => {
+  assert.equal(found(sites.after(on(a, b))).lasting.get('host:192.0.2.1'), 1);
+});
+
+test('an aborted shift is a cause until it is ended', () => {
+  const shift = { service: given.app, id: 'abcdef012345' };
+  const to = { kind: 'region', name: 'us' } as const;
+  const events: NewEvent[] = [
+    { type: 'shift.started', data: { ...shift, to, steps: [10], everyMs: 0, reason: 'canary', startedAt: 9_000, until: null } },
+    { type: 'shift.aborted', data: { ...shift, to, node: 'two', reason: 'its target fails' } },
+    { type: 'shift.ended', data: { ...shift, reason: null } },
+  ];
+  const after = (count: number) => story(sites.after(on(), ...events.slice(0, count)));
+  assert.deepEqual([1, 2, 3].map(after), [[], ['shift:app.example.com:abcdef012345 shift_rolled_back 1'], []]);
+});
