@@ -7,11 +7,6 @@
 import { type FastifyReply, fastify } from 'fastify';
 import { serializerCompiler, validatorCompiler, type ZodTypeProvider } from 'fastify-type-provider-zod';
 import { formatTime } from '../base/format-time.ts';
-import { probeRoutes } from '../nodes/features/checks/probe-routes.ts';
-import { configurationRoutes } from '../nodes/features/configuration/reload-routes.ts';
-import { eventRoutes } from '../nodes/features/events/routes.ts';
-import { streamPath, streamRoutes } from '../nodes/features/events/stream-routes.ts';
-import { nodeRoutes } from '../nodes/features/node/routes.ts';
 import type { Clock } from '../platform/clock.ts';
 import { limitConnections } from '../platform/connection-limit.ts';
 import { addChangeHeaders } from './execute-command.ts';
@@ -23,7 +18,7 @@ import { apiLimits } from './http/limits.ts';
 import { limitReadTime } from './http/rate-limit.ts';
 import type { Api } from './http/server.ts';
 import { followRenewals, readTls, type TlsPaths } from './http/server.ts';
-import { closeAfterIgnoredUpgrades, requestsUpgradedOn } from './http/upgrades.ts';
+import { closeAfterIgnoredUpgrades, requestsUpgradedOn, streamPath } from './http/upgrades.ts';
 import { collectRoutes, openapiRoutes } from './openapi.ts';
 import type { RouteContext, Routes } from './route-context.ts';
 import { createLogScans } from './stream/log-scans.ts';
@@ -38,9 +33,6 @@ export interface ApiOptions extends Omit<RouteContext, 'scans' | 'routes' | 'gen
 }
 
 const prefix = '/api/v1';
-
-/** Those of every node. */
-const sharedRoutes = [nodeRoutes, eventRoutes, streamRoutes, configurationRoutes, openapiRoutes, probeRoutes];
 
 /** Creates an API that does not listen yet. Throws an ApiTlsError if its certificate cannot be loaded. */
 export function createApi(options: ApiOptions): Api {
@@ -90,7 +82,7 @@ export function createApi(options: ApiOptions): Api {
   const context = { ...options, routes: collectRoutes(api), scans: createLogScans(), generatedAt: () => formatTime(clock.now()) };
   void api.register(
     (scope, _options, done) => {
-      for (const routes of [...sharedRoutes, ...options.routes]) routes(scope.withTypeProvider<ZodTypeProvider>(), context);
+      for (const routes of [openapiRoutes, ...options.routes]) routes(scope.withTypeProvider<ZodTypeProvider>(), context);
       done();
     },
     { prefix },

@@ -3,8 +3,7 @@
 import type { Socket } from 'node:net';
 import type { z } from 'zod';
 import type { OldRelease } from '../base/compatibility/mode.ts';
-import type { Exchange } from '../cluster/peers/exchange.ts';
-import type { Origin } from '../commands/command.ts';
+import type { Sharing } from '../cluster/peers/sharing.ts';
 import type { Geography } from '../dns/geography/geography.ts';
 import type { NameResolver } from '../dns/resolution/name-resolver.ts';
 import type { Engine } from '../engine/engine.ts';
@@ -30,13 +29,6 @@ export interface Readiness {
   readonly dns: boolean;
   /** DNS answers depend on current results of health checks. */
   readonly health: boolean;
-}
-
-/** How changes reach the other overwatches. */
-export interface Sharing extends Pick<Exchange, 'confirm'>, Partial<Pick<Exchange, 'isPublished'>> {
-  readonly origin: Origin;
-  /** Resolves when the node has merged what it missed, soon after its start. A change before that could lose to an older one. */
-  readonly caughtUp: Promise<void>;
 }
 
 export interface RouteContext {

@@ -2,16 +2,15 @@
  * Answers and statuses as JSON: the schemas, and the functions that encode them. Schemas have no transforms, so that responses can be
  * validated.
  */
+
 import { z } from 'zod';
 import { formatTime } from '../base/format-time.ts';
+import { isoTime } from '../base/values/scalars.ts';
 import { families } from '../projections/answers/address-family.ts';
 import { answeringBeyondLimit, type FamilyAnswer, type ServiceAnswer, tiers } from '../projections/answers/answers.ts';
 import { regionAnswersOf, shownFamilies } from '../projections/answers/client-answers.ts';
 import { type AnswerSet, answerAddressesMax } from '../projections/routing/answer-variants.ts';
 import { type EffectiveStatus, healthStatuses, statusSources } from '../projections/servers/effective-status.ts';
-
-/** A timestamp, RFC 3339 in UTC. */
-export const timestamp = z.iso.datetime({ precision: 3 });
 
 export const family = z.enum(families);
 export const tier = z.enum(tiers);
@@ -20,7 +19,7 @@ export const tier = z.enum(tiers);
 export const statusSchema = z.strictObject({
   status: z.enum(healthStatuses),
   decided_by: z.enum(statusSources),
-  since: timestamp,
+  since: isoTime,
   reason: z.string().describe('Reason of the status, as a sentence.'),
   causes: z.array(z.int()).describe('Positions of the events that caused it.'),
   votes: z

@@ -1,9 +1,9 @@
 /** Causes as JSON, for the API. */
 import { z } from 'zod';
 import { formatTime } from '../base/format-time.ts';
+import { isoTime } from '../base/values/scalars.ts';
 import { type Cause, causeEvents, namesMax } from '../projections/causes/causes.ts';
 import { causeKinds } from '../projections/causes/factors.ts';
-import { timestamp } from './answer-shapes.ts';
 
 const count = z.int().nonnegative();
 
@@ -15,7 +15,7 @@ export const causeSchema = z.strictObject({
   severity: z.enum(['critical', 'warning']),
   text: z.string().describe('One sentence.'),
   error: z.string().describe('The most frequent error of its servers, such as `connection refused`, or why a shift was rolled back.'),
-  since: timestamp,
+  since: isoTime,
   counts: z.strictObject({
     servers: count.describe('Failed servers.'),
     names: count,

@@ -4,6 +4,7 @@
  */
 import { z } from 'zod';
 import { formatTime } from '../base/format-time.ts';
+import { isoTime } from '../base/values/scalars.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import { agentStatuses, agentStatusOf } from '../projections/agents/agent-status.ts';
 import { answerOf } from '../projections/answers/answers.ts';
@@ -13,7 +14,7 @@ import { effectiveStatusOf, healthStatuses, statusSources } from '../projections
 import { endpointText, targetText } from '../projections/servers/endpoint.ts';
 import { allServers } from '../projections/servers/registry.ts';
 import type { State } from '../projections/state.ts';
-import { shownAnswerSchema, timestamp } from './answer-shapes.ts';
+import { shownAnswerSchema } from './answer-shapes.ts';
 import { notRunningField } from './not-running.ts';
 import { recomputedField } from './recomputed.ts';
 
@@ -29,7 +30,7 @@ const overrideValue = z.strictObject({
   action: z.enum(['up', 'down', 'drain']),
   reason: z.string(),
   by: z.string(),
-  until: timestamp.nullable(),
+  until: isoTime.nullable(),
 });
 const agentValue = z.strictObject({
   status: z.enum(agentStatuses),
@@ -38,7 +39,7 @@ const agentValue = z.strictObject({
 });
 
 const changed = <S extends z.ZodType>(value: S) => ({ before: value.nullable(), after: value.nullable() });
-const moment = z.strictObject({ position: count, at: timestamp, ...notRunningField, ...recomputedField });
+const moment = z.strictObject({ position: count, at: isoTime, ...notRunningField, ...recomputedField });
 
 /** `before` and `after` are null where the subject did not exist. */
 export const differencesSchema = z.strictObject({

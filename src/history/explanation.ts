@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 import { formatTime } from '../base/format-time.ts';
-import { canonicalNetwork } from '../base/values/scalars.ts';
+import { canonicalNetwork, isoTime } from '../base/values/scalars.ts';
 import { answerSetFor } from '../dns/authority/client-answer-set.ts';
 import { identityOfAll } from '../dns/geography/databases.ts';
 import type { Geography } from '../dns/geography/geography.ts';
@@ -35,7 +35,6 @@ import {
   nodata,
   statusSchema,
   tier,
-  timestamp,
 } from './answer-shapes.ts';
 import { clientLocationSchema, locateClient, queryFrom } from './client-location.ts';
 import { decidingEvents } from './deciding-events.ts';
@@ -103,7 +102,7 @@ export const serviceDescription = {
         name: z.string(),
         addresses: z.array(z.string()).describe('Last known addresses.'),
         problem: z.string().optional().describe('Why the addresses may be outdated or incomplete, such as `SERVFAIL`.'),
-        problem_since: timestamp.optional(),
+        problem_since: isoTime.optional(),
       }),
     )
     .optional()
@@ -130,7 +129,7 @@ const candidateSchema = z.strictObject({
         agent: z.string().optional().describe('Agent that reports it.'),
         health: statusSchema,
         overruled: z
-          .strictObject({ claim: z.enum(claimedStatuses), since: timestamp, position: z.int(), text: z.string() })
+          .strictObject({ claim: z.enum(claimedStatuses), since: isoTime, position: z.int(), text: z.string() })
           .optional()
           .describe('What its agent reports, if health checks or an override give the server another status.'),
       }),
@@ -153,7 +152,7 @@ export const explanationSchema = z.strictObject({
     .describe('Positions of the events that decide the answer, besides those that define services, servers and agents.'),
   client: clientSchema.optional().describe('Answer for the client in the parameter `client`.'),
   position: z.int().describe('Position of the last event that is applied.'),
-  at: timestamp.describe('Time at which this is the answer.'),
+  at: isoTime.describe('Time at which this is the answer.'),
   ...notRunningField,
   ...recomputedField,
 });

@@ -4,11 +4,11 @@
  */
 import { z } from 'zod';
 import { formatTime } from '../base/format-time.ts';
+import { isoTime } from '../base/values/scalars.ts';
 import { advance, evolve, provesRunning } from '../projections/evolve.ts';
 import { effectiveStatusOf } from '../projections/servers/effective-status.ts';
 import { allServers } from '../projections/servers/registry.ts';
 import type { State } from '../projections/state.ts';
-import { timestamp } from './answer-shapes.ts';
 import { type PastStateOptions, type StateSource, stateAt } from './past-state.ts';
 
 const count = z.int().nonnegative();
@@ -22,7 +22,7 @@ export const figuresSchema = z.strictObject({
 });
 export type Figures = z.output<typeof figuresSchema>;
 
-export const pastFiguresSchema = figuresSchema.extend({ timestamp });
+export const pastFiguresSchema = figuresSchema.extend({ timestamp: isoTime });
 export type PastFigures = z.output<typeof pastFiguresSchema>;
 
 export function figuresOf(state: State): Figures {

@@ -4,14 +4,14 @@
  */
 import { z } from 'zod';
 import { formatTime } from '../base/format-time.ts';
+import { isoTime } from '../base/values/scalars.ts';
 import type { EventSource } from '../engine/log/log.ts';
 import { provesRunning } from '../projections/evolve.ts';
 import type { State } from '../projections/state.ts';
-import { timestamp } from './answer-shapes.ts';
 
 const notRunningSchema = z.strictObject({
-  since: timestamp.describe('Time of its last event. After a crash, it may have run a little longer.'),
-  until: timestamp.describe('Time of its next start.'),
+  since: isoTime.describe('Time of its last event. After a crash, it may have run a little longer.'),
+  until: isoTime.describe('Time of its next start.'),
 });
 type NotRunning = z.output<typeof notRunningSchema>;
 

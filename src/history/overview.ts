@@ -5,6 +5,7 @@
 import { z } from 'zod';
 import { formatTime } from '../base/format-time.ts';
 import { runSteps } from '../base/steps.ts';
+import { isoTime } from '../base/values/scalars.ts';
 import { agentStatuses, agentStatusOf } from '../projections/agents/agent-status.ts';
 import { answerOf, type ServiceAnswer } from '../projections/answers/answers.ts';
 import { dnsAnswerOf } from '../projections/answers/dns-answer.ts';
@@ -16,7 +17,7 @@ import { isSelected } from '../projections/explain/candidates.ts';
 import { originOfOverride } from '../projections/overrides/override-origin.ts';
 import { serversOf } from '../projections/servers/registry.ts';
 import type { State } from '../projections/state.ts';
-import { encodeFamilies, encodeStatus, familiesSchema, statusSchema, timestamp } from './answer-shapes.ts';
+import { encodeFamilies, encodeStatus, familiesSchema, statusSchema } from './answer-shapes.ts';
 import { causeSchema, encodeCause } from './cause-shapes.ts';
 import { notRunningField } from './not-running.ts';
 import { allProblemsOf, createRankings, type Ranking, type Rankings } from './rankings.ts';
@@ -70,10 +71,10 @@ const otherProblemsSchema = z.strictObject({
 
 export const overviewSchema = z.strictObject({
   position: count.describe('Position of the last event that is applied.'),
-  at: timestamp.describe('Time of the state.'),
+  at: isoTime.describe('Time of the state.'),
   ...notRunningField,
   ...recomputedField,
-  configuration: z.strictObject({ digest: z.string(), position: count, since: timestamp }).nullable(),
+  configuration: z.strictObject({ digest: z.string(), position: count, since: isoTime }).nullable(),
   regions: z.array(z.string()),
   has_capacity: z.literal(true).optional().describe('Set if a region has a `capacity`.'),
   totals: z.strictObject({ services: count, critical: count, warning: count, notice: count }).describe('Services by their worst problem.'),
@@ -106,7 +107,7 @@ export const overviewSchema = z.strictObject({
       region: z.string(),
       services: z.array(z.string()),
       status: z.enum(agentStatuses),
-      last_heartbeat: timestamp.nullable(),
+      last_heartbeat: isoTime.nullable(),
       cordon: z.string().nullable().describe('Reason why all of its backends drain; null: not cordoned.'),
     }),
   ),
@@ -118,8 +119,8 @@ export const overviewSchema = z.strictObject({
       action: z.enum(['up', 'down', 'drain']),
       reason: z.string(),
       by: z.string(),
-      since: timestamp,
-      until: timestamp.nullable(),
+      since: isoTime,
+      until: isoTime.nullable(),
       position: count,
       only_this_node: z.literal(true).optional().describe('Set if peers do not have it.'),
     }),

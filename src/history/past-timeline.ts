@@ -5,6 +5,7 @@
 import { z } from 'zod';
 import { formatTime } from '../base/format-time.ts';
 import { durationText } from '../base/values/duration.ts';
+import { isoTime } from '../base/values/scalars.ts';
 import { type Event, serviceOf } from '../events/event.ts';
 import { advanceOnce, evolve } from '../projections/evolve.ts';
 import { describeEvent } from '../projections/explain/events.ts';
@@ -16,7 +17,7 @@ import {
   summarize,
   type TimelineEntry,
 } from '../projections/explain/timeline.ts';
-import { shownAnswerSchema, timestamp } from './answer-shapes.ts';
+import { shownAnswerSchema } from './answer-shapes.ts';
 import { type ChangeGroups, changeGroups, groupOf } from './change-groups.ts';
 import { isAfter, type Moment } from './moments/moment.ts';
 import { notRunningAt, notRunningField } from './not-running.ts';
@@ -33,7 +34,7 @@ const check = z
 /** A changed answer. */
 export const answerEntry = z.strictObject({
   kind: z.literal('answer').describe('The answer of a service changed.'),
-  at: timestamp,
+  at: isoTime,
   service: z.string(),
   before: shownAnswerSchema.nullable().describe('null: the service did not exist.'),
   after: shownAnswerSchema.nullable(),
@@ -53,7 +54,7 @@ export const answerEntry = z.strictObject({
 
 const requestEntry = z.strictObject({
   kind: z.literal('request').describe('A person or a tool changed something.'),
-  at: timestamp,
+  at: isoTime,
   position: z.int(),
   type: z.string(),
   service: z.string().nullable(),
@@ -63,16 +64,16 @@ const requestEntry = z.strictObject({
 
 const restartEntry = z.strictObject({
   kind: z.literal('restart').describe('The node started again.'),
-  at: timestamp,
+  at: isoTime,
   position: z.int(),
-  not_running_since: timestamp.describe('Time of the last event before the start. After a crash, the node may have run a little longer.'),
+  not_running_since: isoTime.describe('Time of the last event before the start. After a crash, the node may have run a little longer.'),
   text: z.string(),
 });
 
 export const changeGroup = z.strictObject({
   key: z.string().describe('The kind of cause, such as `failed eu` for failed checks in a region.'),
-  from: timestamp,
-  to: timestamp,
+  from: isoTime,
+  to: isoTime,
   changes: count,
   outages: count.describe('Changes in which a service lost its last healthy server.'),
   text: z.string().describe('The first cause.'),
@@ -81,8 +82,8 @@ export const changeGroup = z.strictObject({
 });
 
 export const timelineSchema = z.strictObject({
-  from: timestamp,
-  to: timestamp,
+  from: isoTime,
+  to: isoTime,
   entries: z
     .array(z.discriminatedUnion('kind', [answerEntry, requestEntry, restartEntry]))
     .describe('In chronological order; the newest if there are too many.'),

@@ -5,6 +5,7 @@
  */
 import { z } from 'zod';
 import { formatTime } from '../base/format-time.ts';
+import { isoTime } from '../base/values/scalars.ts';
 import { evolve } from '../projections/evolve.ts';
 import {
   beginComparison,
@@ -14,7 +15,6 @@ import {
   type RecomputedPeriod,
 } from '../projections/node/recorded-answers.ts';
 import { initialState, type State } from '../projections/state.ts';
-import { timestamp } from './answer-shapes.ts';
 import { type PastStateOptions, type StateSource, stateAt } from './past-state.ts';
 
 const version = z.string().nullable().describe('The version that answered. null: an earlier one than 0.2.0.');
@@ -24,7 +24,7 @@ const meaning = 'the node recorded other answers than this version derives from 
 export const recomputedField = { recomputed: z.strictObject({ version }).optional().describe(`Set if at that moment ${meaning}`) };
 
 export const recomputedPeriodsSchema = z
-  .array(z.strictObject({ since: timestamp, until: timestamp, version }))
+  .array(z.strictObject({ since: isoTime, until: isoTime, version }))
   .optional()
   .describe(`Set if there are periods in which ${meaning}`);
 

@@ -15,13 +15,13 @@
 import { z } from 'zod';
 import { formatTime } from '../base/format-time.ts';
 import type { Steps } from '../base/steps.ts';
+import { isoTime } from '../base/values/scalars.ts';
 import type { Causes } from '../projections/causes/causes.ts';
 import { type EffectiveStatus, effectiveStatusOf, healthStatuses } from '../projections/servers/effective-status.ts';
 import { getOrCreate } from '../projections/servers/endpoint.ts';
 import { serversOf } from '../projections/servers/registry.ts';
 import type { State } from '../projections/state.ts';
 import { allServices, drainOn, keptShare, type RegionDrain } from '../projections/traffic-moves/traffic-moves.ts';
-import { timestamp } from './answer-shapes.ts';
 import { causeSchema, encodeCause } from './cause-shapes.ts';
 import { notRunningField } from './not-running.ts';
 import { recomputedField } from './recomputed.ts';
@@ -39,7 +39,7 @@ const hostSchema = z.strictObject({
   servers: counts,
   status: z.enum(healthStatuses).describe('The worst of its servers.'),
   reason: z.string(),
-  since: timestamp.describe('When the first of its servers received this status.'),
+  since: isoTime.describe('When the first of its servers received this status.'),
 });
 
 const regionSchema = z.strictObject({
@@ -60,7 +60,7 @@ const regionSchema = z.strictObject({
 });
 
 export const regionSummariesSchema = z.strictObject({
-  at: timestamp.describe('Time of the state.'),
+  at: isoTime.describe('Time of the state.'),
   ...notRunningField,
   ...recomputedField,
   regions: z.array(regionSchema).describe('In the order of the configuration.'),

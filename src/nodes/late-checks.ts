@@ -3,8 +3,8 @@ import { z } from 'zod';
 import { noQuery, routeSchema, viewerAccess } from '../api/http/shapes.ts';
 import type { Routes } from '../api/route-context.ts';
 import { durationText } from '../base/values/duration.ts';
+import { isoTime } from '../base/values/scalars.ts';
 import type { Listener } from '../engine/engine.ts';
-import { timestamp } from '../history/answer-shapes.ts';
 import { fileLimitRemedy } from '../inputs/health/scheduling/capacity.ts';
 import { type Delay, lateMsMin, reportedMs } from '../inputs/health/scheduling/lateness.ts';
 import { delayCauses, delayMetric } from '../outputs/metrics/check-delays.ts';
@@ -37,7 +37,7 @@ export function reportLateChecks(node: Node, options: LateChecksOptions): void {
 
 export function delayRoutes(delays: () => z.output<typeof delaySchema>[]): Routes {
   return (api, { generatedAt }) => {
-    const answer = z.strictObject({ delays: z.array(delaySchema), generated_at: timestamp });
+    const answer = z.strictObject({ delays: z.array(delaySchema), generated_at: isoTime });
     const schema = routeSchema('List why checks were late in the last minute', noQuery, answer);
     api.get('/health/delays', { config: viewerAccess, schema }, () => ({ delays: delays(), generated_at: generatedAt() }));
   };

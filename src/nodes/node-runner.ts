@@ -10,7 +10,8 @@
 import assert from 'node:assert/strict';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import type { Readiness, Routes, Sharing } from '../api/route-context.ts';
+import type { Readiness, Routes } from '../api/route-context.ts';
+import type { Sharing } from '../cluster/peers/sharing.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import type { Reload, ReloadOutcome } from '../inputs/configuration/reload.ts';

@@ -1,4 +1,5 @@
 /** The API of a node, with the routes of its features. A reload replaces the settings of who may use it. */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { ApiOptions } from '../api/api.ts';
 import { createApi } from '../api/api.ts';
@@ -10,6 +11,7 @@ import type { ActiveSecrets } from '../inputs/configuration/reload.ts';
 import type { ActiveConfiguration } from '../projections/configuration/configuration.ts';
 import type { State } from '../projections/state.ts';
 import type { Node } from './node.ts';
+import { sharedRoutes } from './shared-routes.ts';
 
 /** Returns the port. */
 export function serveApi(
@@ -27,6 +29,7 @@ export function serveApi(
   if (recentChanges !== undefined) node.onChange(recentChanges.listener);
   const api = createApi({
     ...options,
+    routes: [...sharedRoutes, ...options.routes],
     mode,
     engine,
     log: world.log,

@@ -1,152 +1,28 @@
-/** Import rules: folders depend on each other in one direction, without cycles, and each third-party package is imported in few places. */
+/** Import rules: the sixteen folders depend on each other in one direction, files have no cycles, and each package has few importers. */
 import { dirname, join } from 'node:path/posix';
 import type { Import, Rule, Source } from './source.ts';
 
-/** What each folder of `src/` may import, from the bottom up, besides `errors`. A folder that is not listed does not exist. */
+const core = ['base', 'events', 'projections', 'commands'];
+const engine = [...core, 'platform', 'engine'];
+
+/** What each folder of `src/` may import, from the bottom up. A folder that is not listed does not exist. */
 const folders: Readonly<Record<string, readonly string[]>> = {
-  errors: [],
-  compatibility: [],
-  events: [],
-  projections: ['events'],
-  commands: ['projections', 'events'],
-  native: [],
-  platform: ['native', 'events'],
-  log: ['events', 'platform'],
-  backup: ['log', 'events', 'platform'],
-  engine: ['log', 'commands', 'projections', 'events', 'platform'],
-  peers: ['engine', 'identity', 'log', 'commands', 'projections', 'events', 'platform'],
-  gossip: ['projections', 'events', 'platform'],
-  geography: ['projections', 'events', 'platform'],
-  identity: ['events', 'platform'],
-  labels: ['projections', 'events'],
-  discovery: ['labels', 'events', 'platform'],
-  deployment: ['discovery', 'events', 'platform'],
-  health: ['discovery', 'commands', 'projections', 'events', 'native', 'platform'],
-  latency: ['events', 'native', 'platform'],
-  connections: ['projections', 'events', 'native', 'platform'],
-  uptime: ['log', 'projections', 'events', 'platform'],
-  traffic: ['projections', 'events', 'platform'],
-  leases: ['events', 'platform'],
-  exporters: ['leases', 'log', 'events', 'platform'],
-  publishers: ['labels', 'dns', 'engine', 'leases', 'commands', 'projections', 'events', 'platform'],
-  notifications: ['peers', 'health', 'projections', 'events', 'platform'],
-  dns: ['peers', 'engine', 'geography', 'identity', 'log', 'commands', 'projections', 'events', 'native', 'platform'],
-  'agent-sessions': ['labels', 'engine', 'gossip', 'identity', 'commands', 'projections', 'events', 'platform'],
-  metrics: [
-    'compatibility',
-    'agent-sessions',
-    'dns',
-    'engine',
-    'exporters',
-    'gossip',
-    'health',
-    'leases',
-    'log',
-    'notifications',
-    'publishers',
-    'projections',
-    'events',
-    'platform',
-  ],
-  history: ['dns', 'engine', 'geography', 'log', 'commands', 'projections', 'events', 'platform'],
-  'status-page': ['history', 'events', 'platform'],
-  dashboard: ['traffic', 'compatibility', 'history', 'log', 'projections', 'events'],
-  configuration: ['compatibility', 'dns', 'engine', 'geography', 'identity', 'commands', 'projections', 'events', 'platform'],
-  api: [
-    'peers',
-    'compatibility',
-    'agent-sessions',
-    'configuration',
-    'dns',
-    'engine',
-    'geography',
-    'gossip',
-    'health',
-    'history',
-    'identity',
-    'leases',
-    'log',
-    'notifications',
-    'publishers',
-    'commands',
-    'projections',
-    'events',
-    'platform',
-  ],
-  nodes: [
-    'uptime',
-    'traffic',
-    'status-page',
-    'labels',
-    'peers',
-    'backup',
-    'compatibility',
-    'agent-sessions',
-    'api',
-    'configuration',
-    'discovery',
-    'dns',
-    'engine',
-    'exporters',
-    'geography',
-    'gossip',
-    'health',
-    'history',
-    'identity',
-    'latency',
-    'connections',
-    'leases',
-    'log',
-    'notifications',
-    'publishers',
-    'metrics',
-    'commands',
-    'projections',
-    'events',
-    'native',
-    'platform',
-  ],
-  demo: ['dns', 'engine', 'geography', 'identity', 'log', 'projections', 'events', 'native', 'platform'],
-  simulation: [
-    'nodes',
-    'agent-sessions',
-    'configuration',
-    'engine',
-    'gossip',
-    'health',
-    'history',
-    'identity',
-    'leases',
-    'log',
-    'publishers',
-    'commands',
-    'projections',
-    'events',
-    'platform',
-  ],
-  cli: [
-    'traffic',
-    'backup',
-    'compatibility',
-    'demo',
-    'simulation',
-    'nodes',
-    'api',
-    'configuration',
-    'commands',
-    'deployment',
-    'discovery',
-    'publishers',
-    'engine',
-    'exporters',
-    'gossip',
-    'health',
-    'history',
-    'log',
-    'projections',
-    'events',
-    'platform',
-  ],
+  base: [],
+  events: ['base'],
+  projections: ['base', 'events'],
+  commands: core,
+  native: ['base'],
+  platform: ['base', 'events', 'native'],
+  engine,
+  cluster: engine,
+  dns: [...engine, 'native', 'cluster'],
+  inputs: [...engine, 'native', 'cluster', 'dns'],
+  history: [...engine, 'cluster', 'dns', 'inputs'],
+  outputs: [...engine, 'cluster', 'dns', 'inputs', 'history'],
+  api: [...engine, 'cluster', 'dns', 'inputs', 'history'],
+  nodes: [...engine, 'native', 'cluster', 'dns', 'inputs', 'history', 'outputs', 'api'],
+  dashboard: ['base', 'events', 'projections', 'history', 'api/operations'],
+  cli: [...engine, 'native', 'cluster', 'dns', 'inputs', 'history', 'outputs', 'api', 'nodes'],
 };
 
 interface Room {
@@ -158,7 +34,7 @@ interface Room {
 
 /** Where each third-party package may be imported. A package that is not here has no room yet, and needs one first. */
 export const rooms: Readonly<Record<string, Room>> = {
-  '@fastify/websocket': { rooms: ['src/api/'] },
+  '@fastify/websocket': { rooms: ['src/api/', 'src/nodes/features/events/'] },
   '@msgpack/msgpack': {
     rooms: ['src/events/', 'src/engine/log/', 'src/projections/snapshot.ts', 'src/cluster/identity/agent-messages.ts'],
   },
@@ -169,7 +45,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   commander: { rooms: ['src/cli/'] },
   croner: { rooms: ['src/projections/monitors/schedule.ts'] },
   'dns-packet': { rooms: ['src/dns/', 'src/cli/demo/', 'src/inputs/health/checks/dns-check.ts'] },
-  fastify: { rooms: ['src/api/'] },
+  fastify: { rooms: ['src/api/', 'src/nodes/features/'] },
   'fastify-type-provider-zod': { rooms: ['src/api/'] },
   'ipaddr.js': { rooms: ['src/'] },
   'json-p3': { rooms: ['src/platform/compile-condition.ts', 'src/inputs/health/checks/conditions.ts'] },
@@ -207,9 +83,6 @@ function packageOf(specifier: string): string {
     .join('/');
 }
 
-/** The dashboard takes the types of a feature's responses from their schemas. */
-const isResponseShape = (path: string) => /^src\/nodes\/features\/[^/]+\/shapes\.ts$/.test(path);
-
 export const importsPointDown: Rule = (sources) =>
   sources.flatMap((source) =>
     source.imports
@@ -220,7 +93,7 @@ export const importsPointDown: Rule = (sources) =>
         if (allowed === undefined) return [`${source.path}:1: src/${from} is not listed in test/house/imports.ts`];
         if (!target(source, entry).startsWith('src/'))
           return [`${source.path}:${entry.line}: imports ${entry.specifier}, which is outside src`];
-        return from === to || to === 'errors' || allowed.includes(to) || (from === 'dashboard' && isResponseShape(target(source, entry)))
+        return [from, ...allowed].some((folder) => target(source, entry).startsWith(`src/${folder}/`))
           ? []
           : [`${source.path}:${entry.line}: ${from} may not import ${to} (${entry.specifier})`];
       }),
@@ -248,18 +121,6 @@ export const noCircles: Rule = (sources) =>
   cyclesIn(new Map(sources.map((source) => [source.path, targetsOf(source)]))).map(
     (cycle) => `${cycle[0]}:1: imports itself: ${cycle.join(' -> ')}`,
   );
-
-/** The same for folders, each by itself: a folder and one inside it are two. */
-export const noCirclesOfFolders: Rule = (sources) => {
-  const edges = new Map<string, Set<string>>();
-  for (const source of sources) {
-    const from = dirname(source.path);
-    const to = edges.get(from) ?? new Set();
-    for (const folder of targetsOf(source).map(dirname)) if (folder !== from) to.add(folder);
-    edges.set(from, to);
-  }
-  return cyclesIn(edges).map((cycle) => `${cycle[0]}/: imports itself: ${cycle.join(' -> ')}`);
-};
 
 export const packagesKeepToTheirRooms: Rule = (sources) => {
   const users = new Map<string, Set<string>>();

@@ -1,9 +1,10 @@
 /** How a file looks from outside: its name, its size, the comment that it opens with, what it exports. */
-import { basename } from 'node:path/posix';
+import { basename, dirname } from 'node:path/posix';
 import ts from 'typescript';
 import { type Complaint, lineOf, type Rule, walk } from './source.ts';
 
 const mostLines = 400;
+const mostFiles = 30;
 
 /** Files that may be longer, each with the reason. */
 const longFiles: Readonly<Record<string, string>> = {};
@@ -38,6 +39,14 @@ export const filesAreShort: Rule = (sources) =>
       `${path}:${mostLines + 1}: ${lines} lines are more than ${mostLines}; split it, or list it in test/house/shape.ts with the reason`,
     ];
   });
+
+export const foldersAreSmall: Rule = (sources) => {
+  const counts = new Map<string, number>();
+  for (const { path } of sources) counts.set(dirname(path), (counts.get(dirname(path)) ?? 0) + 1);
+  return [...counts]
+    .filter(([, count]) => count > mostFiles)
+    .map(([folder, count]) => `${folder}/: ${count} files are more than ${mostFiles}; move a subject into a folder of its own`);
+};
 
 function isDefaultExport(node: ts.Node): boolean {
   if (ts.isExportAssignment(node)) return true;

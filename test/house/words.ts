@@ -34,7 +34,7 @@ export const terms: Readonly<Record<string, string>> = {
 
 /** This table, and files that quote earlier releases. */
 const exempt =
-  /^(src\/events\/first-release\.ts|test\/unit\/events\/first-release\.test\.ts|test\/house\/words\.ts|CHANGELOG\.md|(src|docs|test\/unit|test\/e2e)\/compatibility[/.])/;
+  /^(src\/events\/first-release\.ts|test\/unit\/events\/first-release\.test\.ts|test\/house\/words\.ts|CHANGELOG\.md|(src\/base|docs|test\/unit\/base|test\/e2e)\/compatibility[/.])/;
 export const isExemptFromTerms = (path: string): boolean => exempt.test(path);
 
 // A word in backquotes names a thing of other software, such as the user `nobody`.

@@ -65,6 +65,7 @@ import { readinessRoute } from '../../src/nodes/features/readiness/routes.ts';
 import { trafficHistoryRoutes } from '../../src/nodes/features/traffic/routes.ts';
 import { delayRoutes } from '../../src/nodes/late-checks.ts';
 import { overwatchRoutes } from '../../src/nodes/overwatch/overwatch-routes.ts';
+import { sharedRoutes } from '../../src/nodes/shared-routes.ts';
 import { webhookRoutes } from '../../src/nodes/webhooks.ts';
 import { type VirtualClock, virtualClock } from '../../src/platform/clock.ts';
 import { causesOf } from '../../src/projections/causes/causes.ts';
@@ -75,7 +76,7 @@ import { noKeys } from './overwatch-metrics.ts';
 /** Options for the API of an overwatch without its features. */
 export const withoutFeatures = {
   mode: 'overwatch',
-  routes: [],
+  routes: sharedRoutes,
   version: '1.2.3',
   compatibility: undefined,
   reload: async () => ({ applied: true, position: null, replaced: [], needRestart: [], variables: [] }) as const,
@@ -225,7 +226,7 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
     mode: monitors === undefined ? 'overwatch' : 'monitor',
     reload: options.reload ?? withoutFeatures.reload,
     recentChanges: undefined,
-    routes: [ofFeatures],
+    routes: [...sharedRoutes, ofFeatures],
   });
   options.routes?.(api);
   const port = await listenApi(api, '127.0.0.1:0');

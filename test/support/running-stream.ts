@@ -14,6 +14,7 @@ import { openMemoryLog } from '../../src/engine/log/memory-log.ts';
 import type { Event } from '../../src/events/event.ts';
 import type { Configuration } from '../../src/events/settings/configuration.ts';
 import { overrideRoutes } from '../../src/nodes/features/overrides/routes.ts';
+import { sharedRoutes } from '../../src/nodes/shared-routes.ts';
 import type { Clock } from '../../src/platform/clock.ts';
 import { applying, order } from './given.ts';
 import { withoutFeatures } from './running-api.ts';
@@ -85,7 +86,7 @@ export async function runStream(
   let access = { allowed_networks: ['127.0.0.0/8'], trust_proxy_headers: false, tokens };
   const api = createApi({
     ...withoutFeatures,
-    routes: [overrideRoutes],
+    routes: [...sharedRoutes, overrideRoutes],
     engine,
     log: watched,
     recentChanges,

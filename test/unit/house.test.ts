@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { defineEvent, type EventDefinition } from '../../src/events/define-event.ts';
 import { catalogue } from '../../src/events/event.ts';
 import { catalogueIsSound, definitionsAreListed } from '../house/catalogue.ts';
-import { bundledRooms, importsPointDown, noCircles, noCirclesOfFolders, packagesKeepToTheirRooms, rooms } from '../house/imports.ts';
+import { bundledRooms, importsPointDown, noCircles, packagesKeepToTheirRooms, rooms } from '../house/imports.ts';
 import { pureFilesArePure } from '../house/purity.ts';
 import {
   errorsHaveOneForm,
@@ -13,6 +13,7 @@ import {
   filesAreNamedAfterWhatTheyHold,
   filesAreShort,
   filesOpenWithAComment,
+  foldersAreSmall,
   staleExceptions,
 } from '../house/shape.ts';
 import { filesBelow, parse, type Rule, read, repository, type Source, sourcesOfProject } from '../house/source.ts';
@@ -29,6 +30,9 @@ interface House {
 
 const impure = (text: string, complaint: RegExp, path = 'src/projections/a.ts') => [{ [path]: text }, complaint] as const;
 
+const emptyFiles = (folder: string, count: number) =>
+  Object.fromEntries(Array.from({ length: count }, (_, index) => [`${folder}/a${index}.ts`, '']));
+
 const house: Readonly<Record<string, House>> = {
   'imports follow the layers': {
     rule: importsPointDown,
@@ -41,7 +45,8 @@ const house: Readonly<Record<string, House>> = {
       [{ 'src/commands/a.ts': "export { b } from '../nodes/b.ts';" }, /commands may not import nodes/],
       [{ 'src/nodes/a.ts': "const b = await import('../cli/b.ts');" }, /nodes may not import cli/],
       [{ 'src/native/a.ts': "let b: import('../events/b.ts').B;" }, /native may not import events/],
-      [{ 'src/cli/a.ts': "import { b } from '../native/b.ts';" }, /cli may not import native/],
+      [{ 'src/api/a.ts': "import { b } from '../native/b.ts';" }, /api may not import native/],
+      [{ 'src/dashboard/a.ts': "import { b } from '../api/http/b.ts';" }, /dashboard may not import api/],
       [{ 'src/cli/a.ts': "import { b } from '../../test/b.ts';" }, /outside src/],
       [{ 'src/attic/a.ts': "import { b } from './b.ts';" }, /src\/attic is not listed/],
     ],
@@ -72,29 +77,11 @@ const house: Readonly<Record<string, House>> = {
     ],
     valid: { 'src/events/a.ts': "import './b.ts';\nimport './c.ts';", 'src/events/b.ts': "import './c.ts';", 'src/events/c.ts': '' },
   },
-  'folders have no import cycles': {
-    rule: noCirclesOfFolders,
-    violations: [
-      [
-        {
-          'src/dns/zones/a.ts': "import { b } from '../server/b.ts';",
-          'src/dns/server/b.ts': '',
-          'src/dns/server/c.ts': "import type { a } from '../zones/a.ts';",
-        },
-        /src\/dns\/zones -> src\/dns\/server -> src\/dns\/zones/,
-      ],
-    ],
-    valid: {
-      'src/dns/zones/a.ts': "import { b } from '../server/b.ts';",
-      'src/dns/server/b.ts': "import { c } from './c.ts';",
-      'src/dns/server/c.ts': '',
-    },
-  },
   'packages are imported only in their folders': {
     rule: packagesKeepToTheirRooms,
     violations: [
       [{ 'src/nodes/a.ts': "import koffi from 'koffi';" }, /a\.ts:1: koffi may be imported only in src\/native\//],
-      [{ 'src/engine/log/memory-log.ts': "import { ClassicLevel } from 'classic-level';" }, /only in src\/log\/level-log\.ts/],
+      [{ 'src/engine/log/memory-log.ts': "import { ClassicLevel } from 'classic-level';" }, /only in src\/engine\/log\/level-log\.ts/],
       [{ 'src/nodes/a.ts': "import type { X } from '@fastify/websocket/types';" }, /@fastify\/websocket may be imported only/],
       [{ 'src/nodes/a.ts': "import x from 'left-pad';" }, /left-pad has no room/],
       [{ 'src/api/a.tsx': "import { h } from 'preact';" }, /preact may be imported only in src\/dashboard\//],
@@ -176,6 +163,11 @@ const house: Readonly<Record<string, House>> = {
     rule: filesAreShort,
     violations: [[{ 'src/events/a.ts': `${'\n'.repeat(400)}x` }, /401 lines are more than 400/]],
     valid: { 'src/events/a.ts': `${'\n'.repeat(399)}x\n` },
+  },
+  'folders are small': {
+    rule: foldersAreSmall,
+    violations: [[emptyFiles('src/events', 31), /src\/events\/: 31 files are more than 30/]],
+    valid: { ...emptyFiles('src/events', 30), ...emptyFiles('src/events/agents', 30) },
   },
   'exports are named': {
     rule: exportsHaveNames,

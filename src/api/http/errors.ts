@@ -9,6 +9,7 @@ import { setTimeout } from 'node:timers/promises';
 import type { FastifyError, FastifyReply } from 'fastify';
 import { z } from 'zod';
 import { ProgramError } from '../../base/program-error.ts';
+import { UnconfirmedRequestError } from '../../cluster/leases/value-store.ts';
 import type { Rejection } from '../../commands/command.ts';
 import type { RejectionReason } from '../../commands/rejection-reasons.ts';
 import { LogError } from '../../engine/log/log.ts';
@@ -251,8 +252,12 @@ const frameworkErrors: Readonly<Record<string, ConstructorParameters<typeof ApiE
 /**
  * Converts a thrown error into a response. An unexpected error is an internal error, and its details are not exposed.
  */
-export function errorOf(error: FastifyError | ApiError | LogError, bodyBytesMax: number = apiLimits.bodyBytesMax): ApiError {
+export function errorOf(
+  error: FastifyError | ApiError | LogError | UnconfirmedRequestError,
+  bodyBytesMax: number = apiLimits.bodyBytesMax,
+): ApiError {
   if (error instanceof ApiError) return error;
+  if (error instanceof UnconfirmedRequestError) return new ApiError('not-available', error.message, error.remedy);
   if (error.code === 'FST_ERR_CTP_BODY_TOO_LARGE')
     return new ApiError('body-too-large', `request body exceeds ${bodyBytesMax} bytes`, 'send a smaller body');
   if (error instanceof LogError && error.code === 'log-dropped') return new ApiError('log-dropped', error.message, error.remedy);

@@ -30,3 +30,6 @@ export function closeAfterIgnoredUpgrades(api: Api): void {
     if (raw.headers.upgrade !== undefined) reply.header('connection', 'close');
   });
 }
+
+/** Below the prefix of the API. */
+export const streamPath = '/events/stream';

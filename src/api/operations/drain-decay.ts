@@ -1,6 +1,6 @@
 /** The response of `GET /drain-decay`. */
 import { z } from 'zod';
-import { timestamp } from '../../history/answer-shapes.ts';
+import { isoTime } from '../../base/values/scalars.ts';
 
 const leftAfter = (percent: number) =>
   z.int().nullable().describe(`Until ${percent} % of the clients had left; null: never reached, or too few connections to tell.`);
@@ -16,11 +16,11 @@ export const drainDecayAnswer = z.strictObject({
         p95_seconds: leftAfter(95),
         p99_seconds: leftAfter(99),
         not_reached_in_seconds: z.int().nullable().describe('If a figure was never reached: for how long that drain was measured.'),
-        last_at: timestamp,
+        last_at: isoTime,
       }),
     )
     .describe('Those with a measured drain.'),
-  generated_at: timestamp,
+  generated_at: isoTime,
 });
 
 export type DrainDecayAnswer = z.output<typeof drainDecayAnswer>;

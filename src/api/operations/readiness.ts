@@ -1,6 +1,6 @@
 /** The response of `GET /api/v1/readiness`. The probe of the node itself is `/api/v1/ready`. */
 import { z } from 'zod';
-import { timestamp } from '../../history/answer-shapes.ts';
+import { isoTime } from '../../base/values/scalars.ts';
 
 const result = z.enum(['ready', 'not_ready', 'unknown']).describe('unknown: no problem was found, but not everything could be judged.');
 const names = z.strictObject({ count: z.int(), names: z.array(z.string()).describe('The first 100, the busiest first.') });
@@ -49,8 +49,8 @@ export const readinessAnswer = z.strictObject({
   summary: z.string(),
   demand: z
     .strictObject({
-      from: timestamp,
-      to: timestamp,
+      from: isoTime,
+      to: isoTime,
       source: z.enum(['queries', 'connections', 'mixed']),
       queries: z.number(),
       overwatches: z.strictObject({
@@ -63,7 +63,7 @@ export const readinessAnswer = z.strictObject({
   assumptions: z.array(z.string()),
   unknowns: z.array(z.strictObject({ text: z.string(), remedy: z.string() })).describe('What could not be judged.'),
   losses: z.array(loss),
-  generated_at: timestamp,
+  generated_at: isoTime,
 });
 
 export type ReadinessAnswer = z.output<typeof readinessAnswer>;

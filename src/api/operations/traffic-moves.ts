@@ -11,10 +11,9 @@
  */
 import { z } from 'zod';
 import { durationMs } from '../../base/values/duration.ts';
-import { duration, serviceName } from '../../base/values/scalars.ts';
+import { duration, isoTime, serviceName } from '../../base/values/scalars.ts';
 import { actor } from '../../events/event.ts';
 import { shiftStepsMax, shiftTargetKinds } from '../../events/traffic-moves/traffic-moves.ts';
-import { timestamp } from '../../history/answer-shapes.ts';
 import { changeFields, dryRunSchema, reasonText, requireReasonWithForce } from '../execute-command.ts';
 import { apiLimits } from '../http/limits.ts';
 import { flag, textLine } from '../http/shapes.ts';
@@ -86,14 +85,14 @@ export const shiftBody = z
   });
 
 const common = {
-  next_step: z.strictObject({ percent: z.number(), at: timestamp }).nullable().describe('null: no step is left.'),
-  completes_at: timestamp.describe('Time of the last step.'),
+  next_step: z.strictObject({ percent: z.number(), at: isoTime }).nullable().describe('null: no step is left.'),
+  completes_at: isoTime.describe('Time of the last step.'),
   reason: z.string(),
   actor: actor.optional(),
   node: z.string().optional().describe('The overwatch where it was requested.'),
   change: z.string().optional().describe('Id of its change, for an undo.'),
-  started_at: timestamp,
-  expires_at: timestamp.nullable().describe('Expiry by the system clock; null: permanent.'),
+  started_at: isoTime,
+  expires_at: isoTime.nullable().describe('Expiry by the system clock; null: permanent.'),
 };
 
 export const drainSchema = z.strictObject({
@@ -116,12 +115,12 @@ export const shiftSchema = z.strictObject({
   percent: z.number().describe('The current step; of an aborted shift, the step that it had reached.'),
   steps: z.array(z.number()),
   every: z.string().nullable().describe('Duration between steps; null: there is one step.'),
-  aborted: z.strictObject({ node: z.string(), reason: z.string(), at: timestamp }).nullable(),
+  aborted: z.strictObject({ node: z.string(), reason: z.string(), at: isoTime }).nullable(),
   ...common,
 });
 
-export const drainList = z.strictObject({ drains: z.array(drainSchema), generated_at: timestamp });
-export const shiftList = z.strictObject({ shifts: z.array(shiftSchema), generated_at: timestamp });
+export const drainList = z.strictObject({ drains: z.array(drainSchema), generated_at: isoTime });
+export const shiftList = z.strictObject({ shifts: z.array(shiftSchema), generated_at: isoTime });
 
 const progress = {
   completes_in_seconds: z.number().describe('Until the last step; 0: the move is complete.'),

@@ -122,6 +122,9 @@ export const sha256 = z.string().regex(sha256Pattern, 'expected 64 hexadecimal d
 /** A timestamp: whole milliseconds since 1970, UTC. */
 export const timestamp = z.int().nonnegative();
 
+/** A time in JSON: RFC 3339 in UTC, with milliseconds. */
+export const isoTime = z.iso.datetime({ precision: 3 });
+
 const statusExpected = 'expected a status such as 204, or a range such as 200-299';
 
 /** One HTTP status, or a range from low to high. A class such as `2xx` and a status as text become ranges. */

@@ -202,7 +202,7 @@ export type EventsPage = z.output<typeof eventsShape>;
 
 export const versionOf = (client: NodeClient) => client.request({ path: '/version', shape: versionShape });
 
-export const readinessOf = (client: NodeClient) => client.request({ path: '/ready', shape: readyShape, alsoStatus: 503 });
+export const readyStateOf = (client: NodeClient) => client.request({ path: '/ready', shape: readyShape, alsoStatus: 503 });
 
 const vantagePointsShape = z.looseObject({
   /** Missing: the node has an older release, without this route. */

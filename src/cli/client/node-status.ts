@@ -12,7 +12,7 @@ import {
   familiesShape,
   leasesOf,
   overridesOf,
-  readinessOf,
+  readyStateOf,
   type ServiceSummary,
   type ShownDelay,
   type ShownLease,
@@ -71,7 +71,7 @@ export async function statusOf(client: NodeClient): Promise<NodeStatus> {
     delays,
   ] = await Promise.all([
     versionOf(client),
-    readinessOf(client),
+    readyStateOf(client),
     dnssecOf(client),
     eventsOf(client, { from: -1, limit: 1 }),
     servicesOf(client),

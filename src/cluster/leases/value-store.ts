@@ -2,6 +2,7 @@
  * Small texts that all nodes of a lease share, in the store of the lease. Unlike the note of a holder, any node may change them. A change
  * names the text that it replaces (compare and swap), so that none is lost.
  */
+import { ProgramError } from '../../base/program-error.ts';
 
 /** If the store is unreachable, each function rejects as `LeaseStore.acquire` does. */
 export interface ValueStore {
@@ -23,5 +24,12 @@ export async function updateValue(
     const before = await store.get(key);
     const after = change(before);
     if (after === before || (await store.swap(key, before, after))) return after;
+  }
+}
+
+/** The store failed or was too slow, so a request may or may not have taken effect. */
+export class UnconfirmedRequestError extends ProgramError {
+  constructor() {
+    super('the store of the lease did not confirm the request', 'retry; see the log output of the node');
   }
 }

@@ -2,7 +2,7 @@
  * Executes dynamic updates (RFC 2136 section 3) as changes of challenges. The MAC is the idempotency key, which is stored and shared. So a
  * retransmitted or replayed update succeeds without a second effect, also on a peer and after a restart.
  */
-import type { Sharing } from '../../api/route-context.ts';
+import type { Sharing } from '../../cluster/peers/sharing.ts';
 import { isRejection } from '../../commands/command.ts';
 import type { ChallengeChange } from '../../commands/intent/challenge-commands.ts';
 import type { Engine } from '../../engine/engine.ts';

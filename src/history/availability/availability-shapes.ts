@@ -1,6 +1,6 @@
 /** Outages and the availability of services as JSON, for the API and the dashboard. */
 import { z } from 'zod';
-import { timestamp } from '../answer-shapes.ts';
+import { isoTime } from '../../base/values/scalars.ts';
 
 const count = z.int().nonnegative();
 
@@ -8,8 +8,8 @@ export const outagesSchema = z.strictObject({
   outages: z
     .array(
       z.strictObject({
-        from: timestamp.describe('Its beginning, or that of the period if it began earlier.'),
-        to: timestamp.nullable().describe('null: it still lasts.'),
+        from: isoTime.describe('Its beginning, or that of the period if it began earlier.'),
+        to: isoTime.nullable().describe('null: it still lasts.'),
         severity: z.enum(['critical', 'warning']).describe('`critical`: a service had no healthy server.'),
         text: z.string().describe('Its cause, such as `region eu is down`.'),
         services: count.describe('The most services that it affected at once.'),
@@ -22,8 +22,8 @@ export type Outages = z.output<typeof outagesSchema>;
 export type Outage = Outages['outages'][number];
 
 export const availabilitySchema = z.strictObject({
-  from: timestamp,
-  to: timestamp,
+  from: isoTime,
+  to: isoTime,
   services: z.array(
     z.strictObject({
       service: z.string(),

@@ -13,9 +13,9 @@
  * It is interrupted if a server returns to DNS, stops listening, or is not measured any more.
  */
 
-import type { ConnectionsListener } from '../../api/operations/connections.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { DataOf } from '../../events/event.ts';
+import type { ConnectionsListener } from '../../inputs/connections/server-connections.ts';
 import { backendKey } from '../../projections/agents/claims.ts';
 import { candidatesWithin } from '../../projections/answers/answers.ts';
 import { clientViewsOf } from '../../projections/clients/client-views.ts';

@@ -1,8 +1,8 @@
 /** Uptime, response times and incidents of monitors, as the API and the status page show them. */
 import { z } from 'zod';
 import { formatTime } from '../../base/format-time.ts';
+import { isoTime } from '../../base/values/scalars.ts';
 import type { Clock } from '../../platform/clock.ts';
-import { timestamp } from '../answer-shapes.ts';
 import type { UptimeHistory } from './history.ts';
 import { type Durations, durationsOf, edgesOf, type HistoryView, readIncidents, readTimelines, readTimings } from './queries.ts';
 import type { Period } from './timeline.ts';
@@ -11,8 +11,8 @@ import { percentileMs, phaseMeansMs, type Timings } from './timings.ts';
 const share = z.number().nullable().describe('Share of the time up or degraded, from 0 to 1, without maintenance and gaps; null: no data.');
 const meanMs = z.number().nullable();
 const figures = z.strictObject({
-  from: timestamp,
-  to: timestamp,
+  from: isoTime,
+  to: isoTime,
   uptime: share,
   seconds: z.strictObject({ up: z.number(), degraded: z.number(), down: z.number(), maintenance: z.number(), no_data: z.number() }),
   response_ms: z
@@ -30,8 +30,8 @@ export const incidentsSchema = z.strictObject({
   incidents: z
     .array(
       z.strictObject({
-        start: timestamp,
-        end: timestamp.nullable().describe('null: it continues.'),
+        start: isoTime,
+        end: isoTime.nullable().describe('null: it continues.'),
         status: z.enum(['down', 'degraded']),
         cause: z.string().describe('Of its first check.'),
       }),
@@ -41,8 +41,8 @@ export const incidentsSchema = z.strictObject({
 });
 
 export const stripsSchema = z.strictObject({
-  from: timestamp,
-  to: timestamp,
+  from: isoTime,
+  to: isoTime,
   monitors: z.array(
     z.strictObject({
       id: z.string(),

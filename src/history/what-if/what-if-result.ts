@@ -1,7 +1,8 @@
 /** The result of a what-if as JSON, for the API, the command line and the dashboard. */
 import { z } from 'zod';
 import { formatTime } from '../../base/format-time.ts';
-import { shownAnswerSchema, timestamp } from '../answer-shapes.ts';
+import { isoTime } from '../../base/values/scalars.ts';
+import { shownAnswerSchema } from '../answer-shapes.ts';
 import { changeGroups, groupOf } from '../change-groups.ts';
 import { answerEntry, changeGroup, encodeEntry } from '../past-timeline.ts';
 import type { PolicyOutcome, ServiceOutcome, WhatIfReport } from './what-if.ts';
@@ -11,10 +12,10 @@ const count = z.int().nonnegative();
 
 const failureSchema = z.strictObject({
   address: z.string(),
-  first_wrong_answer: timestamp.describe('First failed check while clients received the address.'),
-  withdrawn: timestamp.nullable().describe('When the answers no longer contained it; null: they still do, or it worked again before.'),
-  works: timestamp.nullable().describe('First successful check after that.'),
-  returned: timestamp.nullable().describe('When the answers contained it again.'),
+  first_wrong_answer: isoTime.describe('First failed check while clients received the address.'),
+  withdrawn: isoTime.nullable().describe('When the answers no longer contained it; null: they still do, or it worked again before.'),
+  works: isoTime.nullable().describe('First successful check after that.'),
+  returned: isoTime.nullable().describe('When the answers contained it again.'),
   detection_ms: count.nullable().describe('From the first failed check to the withdrawal.'),
   detection_max_ms: count.nullable().describe('From the last successful check: the server failed at some time between the two.'),
   recovery_ms: count.nullable().describe('From the first successful check to the return.'),
@@ -37,7 +38,7 @@ const serviceSchema = z.strictObject({
 const policySchema = z.strictObject({
   policy: z.string().describe('`recorded`, or the settings of the other policy.'),
   parting: z
-    .strictObject({ at: timestamp, service: z.string(), recorded: shownAnswerSchema.nullable(), other: shownAnswerSchema.nullable() })
+    .strictObject({ at: isoTime, service: z.string(), recorded: shownAnswerSchema.nullable(), other: shownAnswerSchema.nullable() })
     .nullable()
     .describe('Where an answer first differs from that of the recorded policy; null: nowhere.'),
   services: z.array(serviceSchema),
@@ -50,8 +51,8 @@ const policySchema = z.strictObject({
 export const whatIfSchema = z.strictObject({
   node: z.string(),
   events: count,
-  from: timestamp.nullable(),
-  to: timestamp.nullable(),
+  from: isoTime.nullable(),
+  to: isoTime.nullable(),
   assumptions: z.array(z.string()).describe('What the figures of all policies assume.'),
   policies: z.array(policySchema).describe('The recorded policy first.'),
 });

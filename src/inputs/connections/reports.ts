@@ -11,7 +11,6 @@
  *     otherwise                                                   as reported
  */
 
-import type { ServerConnections } from '../../api/operations/connections.ts';
 import { formatTime } from '../../base/format-time.ts';
 import { durationText } from '../../base/values/duration.ts';
 import type { MessageOf } from '../../cluster/identity/agent-messages.ts';
@@ -22,6 +21,7 @@ import { checkSettingsOf, isValidationEnabled } from '../../projections/health/c
 import { type Endpoint, endpointText } from '../../projections/servers/endpoint.ts';
 import type { Server } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
+import type { ServerConnections } from './server-connections.ts';
 
 type Reported = MessageOf<'connections'>['endpoints'][number];
 

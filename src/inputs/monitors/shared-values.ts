@@ -1,8 +1,7 @@
 /** JSON values by monitor, which the nodes of a datacenter share through the store of their lease. Every node polls them. */
 import type { z } from 'zod';
-import { ApiError } from '../../api/http/errors.ts';
 import { describeError } from '../../base/program-error.ts';
-import { updateValue, type ValueStore } from '../../cluster/leases/value-store.ts';
+import { UnconfirmedRequestError, updateValue, type ValueStore } from '../../cluster/leases/value-store.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
 
@@ -19,7 +18,7 @@ export interface Table<T> {
 
 export interface SharedValues {
   table<T>(kind: string, schema: z.ZodType<T>): Table<T>;
-  /** Runs the work of a request between polls, so that no poll applies what it read before. Rejects with an `ApiError`. */
+  /** Runs the work of a request between polls, so that no poll applies what it read before. Rejects with an `UnconfirmedRequestError`. */
   request<T>(work: () => Promise<T>): Promise<T>;
   /** Runs `work` now and then every `pollMs`. Resolves after the first time, also if it failed. */
   poll(work: () => Promise<void>): Promise<void>;
@@ -81,7 +80,7 @@ export function shareValues(store: ValueStore, datacenter: string, clock: Clock,
         } catch (error) {
           failed(error);
         }
-        throw new ApiError('not-available', 'the store of the lease did not confirm the request', 'retry; see the log output of the node');
+        throw new UnconfirmedRequestError();
       });
     },
     poll,

@@ -21,7 +21,7 @@ import { recordRoutes } from '../features/configuration/record-routes.ts';
 import { domainAndRegionRoutes } from '../features/configuration/routes.ts';
 import { bundleRoutes } from '../features/history/bundle-routes.ts';
 import { historyRoutes } from '../features/history/routes.ts';
-import { readinessRoute } from '../features/node/routes.ts';
+import { readyRoute } from '../features/node/routes.ts';
 import { overrideRoutes } from '../features/overrides/routes.ts';
 import { serverRoutes } from '../features/servers/routes.ts';
 import { serviceRoutes } from '../features/servers/service-routes.ts';
@@ -37,7 +37,7 @@ interface OverwatchSources
 }
 
 const subjects = [
-  readinessRoute,
+  readyRoute,
   overrideRoutes,
   serviceRoutes,
   historyRoutes,

@@ -9,7 +9,7 @@ import type { NodeClient } from '../../client/client.ts';
 import { driftOf } from '../../client/drift.ts';
 import { type NodeOutcome, noneReachable, requestEach } from '../../client/many-nodes.ts';
 import { activeMonitors } from '../../client/monitors.ts';
-import { checkDelaysOf, readinessOf, versionOf, webhooksOf } from '../../client/node-api.ts';
+import { checkDelaysOf, readyStateOf, versionOf, webhooksOf } from '../../client/node-api.ts';
 import { type NodeStatus, statusOf } from '../../client/node-status.ts';
 import {
   counted,
@@ -97,7 +97,7 @@ async function statusOfNodes(clients: readonly NodeClient[], { json }: StatusFla
 async function statusOfMonitors(nodes: readonly NodeClient[], { json }: StatusFlags): Promise<void> {
   const [{ client, shown }, readiness, delays] = await Promise.all([
     activeMonitors(nodes),
-    requestEach(nodes, readinessOf),
+    requestEach(nodes, readyStateOf),
     requestEach(nodes, checkDelaysOf),
   ]);
   const late = delays.flatMap(({ endpoint, ...outcome }) =>

@@ -1,9 +1,9 @@
 /** Runs the health checks of an overwatch and updates their list when the configuration or the servers change. */
 
 import type { Engine, Listener } from '../../../engine/engine.ts';
+import type { World } from '../../../engine/world.ts';
 import type { NewEventOf } from '../../../events/event.ts';
 import type { VantagePointSettings } from '../../../events/settings/vantage-points.ts';
-import type { RecoveredEngine } from '../../../nodes/recovered-engine.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import { changesConfiguration } from '../../../projections/configuration/runtime-changes.ts';
@@ -46,7 +46,7 @@ export interface CheckingParts {
 const serversForThread = 100;
 
 export function prepareChecks(
-  { engine, world }: Pick<RecoveredEngine, 'engine' | 'world'>,
+  { engine, world }: { readonly engine: Engine; readonly world: World },
   { maxConcurrent, secrets, logger, ...parts }: CheckingParts,
 ): Checking {
   const discarded = countDiscardedResults(world.clock, logger);

@@ -4,19 +4,19 @@ import { changeFields, commandEnvelope, commandHeaders, executeChange } from '..
 import { identityOf } from '../../../api/http/authentication.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { noQuery, operatorAccess, rejectBody, responses, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
-import type { RouteContext, Sharing } from '../../../api/route-context.ts';
+import type { RouteContext } from '../../../api/route-context.ts';
 import { formatTime } from '../../../base/format-time.ts';
-import { serviceName } from '../../../base/values/scalars.ts';
+import { isoTime, serviceName } from '../../../base/values/scalars.ts';
+import type { Sharing } from '../../../cluster/peers/sharing.ts';
 import type { ChallengeChange } from '../../../commands/intent/challenge-commands.ts';
 import { awaitPropagation } from '../../../dns/update/propagation.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
 import { challengesIn } from '../../../projections/intent/challenges.ts';
 
 const value = z.string().max(1_000).describe('Text of the TXT record: 1 to 100 printable ASCII characters.');
 const holder = z.string().describe('`key NAME`, `token NAME`, or `api` for requests without a token.');
 const list = z.strictObject({
-  challenges: z.array(z.strictObject({ name: z.string(), holder, value, expires_at: timestamp })),
-  generated_at: timestamp,
+  challenges: z.array(z.strictObject({ name: z.string(), holder, value, expires_at: isoTime })),
+  generated_at: isoTime,
 });
 const changed = z.strictObject({ repeated: z.boolean().describe('Whether the request was executed before.'), ...changeFields });
 

@@ -1,5 +1,5 @@
 /** ACME challenges: serves those of the intent until they expire, and accepts them by dynamic update and by the API. */
-import type { Sharing } from '../../../api/route-context.ts';
+import type { Sharing } from '../../../cluster/peers/sharing.ts';
 import { nameOf } from '../../../dns/protocol/names.ts';
 import type { AnswerPublisher } from '../../../dns/publication/published-answers.ts';
 import { type AcmeKey, updateResponder } from '../../../dns/update/challenge-updates.ts';

@@ -6,7 +6,7 @@ import { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
 import { effectiveStatusText, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
 import { formatTime } from '../../../base/format-time.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
+import { isoTime } from '../../../base/values/scalars.ts';
 import { agentStatusOf } from '../../../projections/agents/agent-status.ts';
 import { backendCount } from '../../../projections/agents/claims.ts';
 import { allServers } from '../../../projections/servers/registry.ts';
@@ -21,7 +21,7 @@ const clusterSchema = z.strictObject({
       agent_id: z.string(),
       region: z.string(),
       status: z.enum(['healthy', 'stale', 'left', 'unknown']),
-      last_seen: timestamp.nullable(),
+      last_seen: isoTime.nullable(),
       backend_count: count,
       heartbeat_age_seconds: z.number().nullable(),
       unauthenticated: z.boolean().describe('Whether it is an agent of the original OpenGSLB, which has no identity.'),
@@ -31,7 +31,7 @@ const clusterSchema = z.strictObject({
   healthy_agents: count,
   gossip_members: count.describe('Number of live members including this node; 0: gossip is disabled.'),
   backend_summary: z.strictObject({ total: count, healthy: count, unhealthy: count, stale: count, draining: count }),
-  generated_at: timestamp,
+  generated_at: isoTime,
 });
 
 const query = z.strictObject({

@@ -8,12 +8,12 @@ import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { adminAccess, flag, noQuery, responses, routeSchema } from '../../../api/http/shapes.ts';
+import { isoTime } from '../../../base/values/scalars.ts';
 import type { GossipKeys, GossipKeyView } from '../../../cluster/gossip/host/gossip.ts';
 import type { KeyAction } from '../../../cluster/gossip/host/gossip-commands.ts';
 import { fingerprintOf, generateGossipKey } from '../../../cluster/gossip/host/gossip-keys.ts';
 import type { KeyError } from '../../../cluster/gossip/wire/key-ring.ts';
 import { decide } from '../../../commands/decide.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
 import { membersOf } from '../../../projections/intent/peers.ts';
 import { keyChangesFor } from '../../../projections/keys/shared-keys.ts';
 import type { AgentContext } from './routes.ts';
@@ -26,7 +26,7 @@ const generatedAnswer = z.strictObject({
 
 const fingerprint = z.string().describe('Fingerprint of the key, 16 hex digits.');
 const keysSchema = z.array(z.strictObject({ fingerprint, primary: z.boolean().describe('Whether it encrypts. All keys decrypt.') }));
-const listAnswer = z.strictObject({ keys: keysSchema, generated_at: timestamp });
+const listAnswer = z.strictObject({ keys: keysSchema, generated_at: isoTime });
 const changeBody = z.strictObject({
   action: z
     .enum(['install', 'use', 'remove'])

@@ -29,14 +29,13 @@ import {
 } from '../../../api/http/shapes.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { formatTime } from '../../../base/format-time.ts';
-import { agentName } from '../../../base/values/scalars.ts';
+import { agentName, isoTime } from '../../../base/values/scalars.ts';
 import { readCertificate } from '../../../cluster/identity/certificate.ts';
 import { type RejectedBackend, rejectionText } from '../../../cluster/identity/rejections.ts';
 import type { SharedSecrets } from '../../../cluster/peers/shared-secrets.ts';
 import { claimRejectionOf, hasToken } from '../../../commands/agents/claims.ts';
 import { type AgentRejectionReason, agentRejectionReasons } from '../../../events/agents/agents.ts';
 import { commandCheckFails, containersCapability } from '../../../events/agents/heartbeats.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
 import type { Agents } from '../../../inputs/agents/agents.ts';
 import { hostOf } from '../../../projections/agents/agent-host.ts';
 import { agentStatuses, agentStatusOf } from '../../../projections/agents/agent-status.ts';
@@ -54,21 +53,19 @@ const hostSchema = z.strictObject({
   private_address: z.string().nullable().describe('Address at which other hosts reach its containers; null: unknown.'),
   priority: z.int().describe('The host with the highest priority becomes the leader.'),
   capabilities: z.array(z.string()),
-  restarts: z
-    .array(z.strictObject({ container: z.string(), reason: z.string(), at: timestamp }))
-    .describe('Newest restarts of containers.'),
+  restarts: z.array(z.strictObject({ container: z.string(), reason: z.string(), at: isoTime })).describe('Newest restarts of containers.'),
 });
 
 const agentSchema = z.strictObject({
   agent_id: z.string(),
   fingerprint: z.string().nullable().describe('SHA-256 of the certificate; null: none.'),
   region: z.string(),
-  first_seen: timestamp.describe('Time when the current certificate was pinned.'),
-  last_seen: timestamp.nullable().describe('Time of the last heartbeat; null: none.'),
-  not_after: timestamp.nullable().describe('Expiry of the certificate; null: none.'),
+  first_seen: isoTime.describe('Time when the current certificate was pinned.'),
+  last_seen: isoTime.nullable().describe('Time of the last heartbeat; null: none.'),
+  not_after: isoTime.nullable().describe('Expiry of the certificate; null: none.'),
   expires_in_hours: z.int().nullable(),
   revoked: z.boolean(),
-  revoked_at: timestamp.optional(),
+  revoked_at: isoTime.optional(),
   revoked_reason: z.string().optional(),
   status: z.enum(agentStatuses),
   unauthenticated: z.boolean().describe('Whether it is an agent of the original OpenGSLB, which has no identity.'),
@@ -77,9 +74,9 @@ const agentSchema = z.strictObject({
   heartbeat_age_seconds: z.number().nullable(),
   interval_seconds: z.number().nullable().describe('Heartbeat interval.'),
   stale_after_seconds: z.number().nullable().describe('Time without a heartbeat after which it is stale.'),
-  stale_since: timestamp.nullable(),
+  stale_since: isoTime.nullable(),
   cordon: z
-    .strictObject({ reason: z.string(), by: z.string().nullable(), since: timestamp })
+    .strictObject({ reason: z.string(), by: z.string().nullable(), since: isoTime })
     .nullable()
     .describe('An operator cordoned it: all of its backends drain. null: not cordoned.'),
   host: hostSchema.nullable().describe('Description of its host; null: none.'),
@@ -101,7 +98,7 @@ const claimSchema = z.strictObject({
   weight: z.int(),
   healthy: z.boolean().describe('Health as reported by the agent.'),
   draining: z.string().nullable().describe('Reason of the drain; null: not draining.'),
-  since: timestamp,
+  since: isoTime,
   accepted: z.boolean().describe('Whether the server is assigned to this agent.'),
   effective_status: effectiveStatus.nullable().describe('Effective status; null: the server does not exist.'),
   rejected: z.enum(agentRejectionReasons).nullable().describe('Why the claim is rejected; null: accepted.'),
@@ -254,7 +251,7 @@ const rejectedAgentSchema = z.strictObject({
   reason: z.enum(agentRejectionReasons),
   remedy: z.string(),
   address: z.string().nullable(),
-  last_rejected: timestamp,
+  last_rejected: isoTime,
 });
 
 const listAnswer = z.strictObject({
@@ -263,7 +260,7 @@ const listAnswer = z.strictObject({
   total: count,
   revoked: count,
   expiring: count.describe('Trusted agents whose certificate expires within the threshold.'),
-  generated_at: timestamp,
+  generated_at: isoTime,
 });
 
 const days = z

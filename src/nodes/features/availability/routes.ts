@@ -6,8 +6,7 @@ import type { Api } from '../../../api/http/server.ts';
 import { routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
 import { inOrder, momentText, readPeriod } from '../../../api/moment-parameter.ts';
 import type { OverwatchContext } from '../../../api/route-context.ts';
-import { serviceName } from '../../../base/values/scalars.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
+import { isoTime, serviceName } from '../../../base/values/scalars.ts';
 import { availabilityIn, outagesIn } from '../../../history/availability/availability.ts';
 import { availabilitySchema, outagesSchema } from '../../../history/availability/availability-shapes.ts';
 import { timeOf } from '../../../history/moments/find-position.ts';
@@ -33,7 +32,7 @@ const availabilityQuery = periodQuery.extend({
     .default(60)
     .describe('Number of letters of each strip.'),
 });
-const withTime = { generated_at: timestamp };
+const withTime = { generated_at: isoTime };
 
 export function availabilityRoutes(api: Api, context: OverwatchContext): void {
   const { availability, history, log, clock, generatedAt } = context;

@@ -23,8 +23,7 @@ import {
 import { rejectLimited } from '../../../api/http/token-limits.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { formatTime } from '../../../base/format-time.ts';
-import { address, port, serviceName } from '../../../base/values/scalars.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
+import { address, isoTime, port, serviceName } from '../../../base/values/scalars.ts';
 import type { HealthChecker, ScheduledCheck, ServerCheckResult } from '../../../inputs/health/health-checker.ts';
 import { agentStatusOf } from '../../../projections/agents/agent-status.ts';
 import { claimOn } from '../../../projections/agents/claims.ts';
@@ -49,14 +48,14 @@ const backendSchema = z.strictObject({
   region: z.string(),
   effective_status: effectiveStatus,
   agent_healthy: z.boolean().nullable().describe('Health as reported by the agent; null: no report.'),
-  agent_last_seen: timestamp.nullable(),
+  agent_last_seen: isoTime.nullable(),
   validation_healthy: z.boolean().optional().describe('Result of the health checks. Omitted if never checked.'),
-  validation_last_check: timestamp.optional(),
+  validation_last_check: isoTime.optional(),
   validation_error: z.string().optional().describe('Error of the latest failed check.'),
   override_status: z.boolean().optional().describe('Whether the active override enables the server. Omitted without an override.'),
   override_reason: z.string().optional(),
   override_by: z.string().optional(),
-  override_at: timestamp.optional(),
+  override_at: isoTime.optional(),
 });
 
 function encodeBackend(state: State, server: Server): z.output<typeof backendSchema> {
@@ -101,7 +100,7 @@ const statsSchema = z.strictObject({
   backends_by_service: z.record(z.string(), count),
   backends_by_region: z.record(z.string(), count),
   mode: z.literal('overwatch'),
-  started_at: timestamp,
+  started_at: isoTime,
   agent_count: count,
   backend_count: count,
   healthy_count: count,
@@ -109,7 +108,7 @@ const statsSchema = z.strictObject({
   stale_count: count,
   domain_count: count.describe('This field and those above, from `mode` on, are for the command-line tool of the original.'),
   dnssec_enabled: z.boolean(),
-  generated_at: timestamp,
+  generated_at: isoTime,
 });
 
 function encodeStats(state: State): Omit<z.output<typeof statsSchema>, 'generated_at' | 'started_at'> {
@@ -190,7 +189,7 @@ interface BackendContext extends RouteContext {
 export function backendRoutes(api: Api, context: BackendContext): void {
   const { engine, clock, generatedAt } = context;
   const startedAt = formatTime(clock.now());
-  const listAnswer = z.strictObject({ backends: z.array(backendSchema), generated_at: timestamp });
+  const listAnswer = z.strictObject({ backends: z.array(backendSchema), generated_at: isoTime });
   const listSchema = routeSchema('List servers (route of the original)', listQuery, listAnswer);
   api.get('/overwatch/backends', { config: viewerAccess, schema: listSchema }, ({ query: { service, region, status } }) => {
     const backends = allServers(engine.state.registry)

@@ -7,7 +7,8 @@ import type { Api } from '../../../api/http/server.ts';
 import { noQuery, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { formatTime } from '../../../base/format-time.ts';
-import { encodeStatus, statusSchema, timestamp } from '../../../history/answer-shapes.ts';
+import { isoTime } from '../../../base/values/scalars.ts';
+import { encodeStatus, statusSchema } from '../../../history/answer-shapes.ts';
 import type { VantagePoints } from '../../../inputs/health/servers/vantage-points.ts';
 import { type BackendHealth, healthOf } from '../../../projections/health/health.ts';
 import { type EffectiveStatus, effectiveStatusOf } from '../../../projections/servers/effective-status.ts';
@@ -34,8 +35,8 @@ const serverSchema = z.strictObject({
   status: z.enum(['healthy', 'unhealthy', 'unknown']),
   decided_by: statusSchema.shape.decided_by,
   health: statusSchema,
-  last_check: timestamp.optional(),
-  last_healthy: timestamp.optional(),
+  last_check: isoTime.optional(),
+  last_healthy: isoTime.optional(),
   consecutive_failures: z.int(),
   consecutive_successes: z.int(),
   last_error: z.string().optional(),
@@ -61,19 +62,19 @@ const vantagePointSchema = z.strictObject({
 });
 
 export function healthRoutes(api: Api, { engine, generatedAt }: RouteContext, vantagePoints: VantagePoints['status']): void {
-  const serversAnswer = z.strictObject({ servers: z.array(serverSchema), generated_at: timestamp });
+  const serversAnswer = z.strictObject({ servers: z.array(serverSchema), generated_at: isoTime });
   const serversRoute = routeSchema('List health check results by server', noQuery, serversAnswer);
   api.get('/health/servers', { config: viewerAccess, schema: serversRoute }, () => {
     return { servers: allServers(engine.state.registry).map((server) => encodeServer(engine.state, server)), generated_at: generatedAt() };
   });
 
-  const regionsAnswer = z.strictObject({ regions: z.array(regionSchema), generated_at: timestamp });
+  const regionsAnswer = z.strictObject({ regions: z.array(regionSchema), generated_at: isoTime });
   const regionsRoute = routeSchema('List server health by region', noQuery, regionsAnswer);
   api.get('/health/regions', { config: viewerAccess, schema: regionsRoute }, () => {
     return { regions: encodeRegions(engine.state), generated_at: generatedAt() };
   });
 
-  const pointsAnswer = z.strictObject({ vantage_points: z.array(vantagePointSchema), generated_at: timestamp });
+  const pointsAnswer = z.strictObject({ vantage_points: z.array(vantagePointSchema), generated_at: isoTime });
   const vantagePointsRoute = routeSchema('List vantage points and whether they are reachable', noQuery, pointsAnswer);
   api.get('/health/vantage-points', { config: viewerAccess, schema: vantagePointsRoute }, () => {
     return { vantage_points: [...vantagePoints()], generated_at: generatedAt() };

@@ -10,8 +10,8 @@ import { momentText, readPeriod } from '../../../api/moment-parameter.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { formatTime } from '../../../base/format-time.ts';
 import { durationMs } from '../../../base/values/duration.ts';
+import { isoTime } from '../../../base/values/scalars.ts';
 import type { Event } from '../../../events/event.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
 import { firstPositionAt, lastPositionAt } from '../../../history/moments/find-position.ts';
 import type { Moment } from '../../../history/moments/moment.ts';
 import { describeEvent } from '../../../projections/explain/events.ts';
@@ -20,7 +20,7 @@ const actorTypes = { human: 'user', tool: 'api', agent: 'system', system: 'syste
 
 const entrySchema = z.strictObject({
   id: z.string().describe('Position of the event.'),
-  timestamp,
+  timestamp: isoTime,
   action: z.string().describe('Second part of the event type, such as `set`.'),
   resource: z.string().describe('First part of the event type, such as `override`.'),
   resource_id: z.string().optional(),
@@ -67,7 +67,7 @@ type Selection = Omit<z.output<typeof exportQuery>, 'format'>;
 const answer = z.strictObject({
   entries: z.array(entrySchema),
   total: z.int().describe('Matching entries in this period.'),
-  generated_at: timestamp,
+  generated_at: isoTime,
 });
 
 const count = z.int().nonnegative();
@@ -82,10 +82,10 @@ const statsSchema = z.strictObject({
   by_actor_type: counts,
   top_actors: z.array(z.strictObject({ actor: z.string(), count })).describe('The ten with the most entries.'),
   retention_days: z.number().nullable().describe('`log.retention`. If the log reaches `log.max_bytes`, entries are deleted earlier.'),
-  oldest_entry: timestamp.optional(),
-  newest_entry: timestamp.optional(),
+  oldest_entry: isoTime.optional(),
+  newest_entry: isoTime.optional(),
 });
-const statsAnswer = z.strictObject({ stats: statsSchema, generated_at: timestamp });
+const statsAnswer = z.strictObject({ stats: statsSchema, generated_at: isoTime });
 
 const file = z.undefined().describe('All matching entries, oldest first: a JSON array, or lines of comma-separated values.');
 

@@ -7,9 +7,8 @@ import type { Api } from '../../../api/http/server.ts';
 import { effectiveStatusText, errorResponses, noQuery, operatorAccess, responses, viewerAccess } from '../../../api/http/shapes.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { formatTime } from '../../../base/format-time.ts';
-import { address, port, serviceName } from '../../../base/values/scalars.ts';
+import { address, isoTime, port, serviceName } from '../../../base/values/scalars.ts';
 import { unknownService } from '../../../commands/configuration/unknown-service.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
 import { healthOf } from '../../../projections/health/health.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import { type Server, serversOf } from '../../../projections/servers/registry.ts';
@@ -25,7 +24,7 @@ const backendSchema = z.strictObject({
   priority: z.null().describe('Always null.'),
   healthy: z.boolean(),
   enabled: z.boolean().describe('Whether its weight is more than 0.'),
-  last_check: timestamp.optional(),
+  last_check: isoTime.optional(),
 });
 
 function encodeBackend(state: State, server: Server): z.output<typeof backendSchema> {
@@ -56,7 +55,7 @@ const body = z.strictObject({
 export function compatDomainRoutes(api: Api, context: RouteContext): void {
   const { engine, generatedAt } = context;
   const params = z.strictObject({ name: serviceName });
-  const list = z.strictObject({ backends: z.array(backendSchema), total: z.int(), generated_at: timestamp });
+  const list = z.strictObject({ backends: z.array(backendSchema), total: z.int(), generated_at: isoTime });
   const listSchema = {
     summary: 'List the servers of a domain (route of the original)',
     params,

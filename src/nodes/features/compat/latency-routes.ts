@@ -4,7 +4,7 @@ import type { Api } from '../../../api/http/server.ts';
 import { responses, viewerAccess } from '../../../api/http/shapes.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { formatTime } from '../../../base/format-time.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
+import { isoTime } from '../../../base/values/scalars.ts';
 import { trusted } from '../../../projections/agents/trust.ts';
 
 /** Networks in one response. */
@@ -19,13 +19,13 @@ const latencySchema = z.strictObject({
       region: z.string(),
       ewma_ms: z.number(),
       sample_count: count,
-      last_updated: timestamp,
+      last_updated: isoTime,
       source: z.literal('agent'),
     }),
   ),
   count: count.describe('Number of entries in this response: the networks with the latest reports.'),
   subnet_count: count.describe('Number of all client networks.'),
-  generated_at: timestamp,
+  generated_at: isoTime,
 });
 
 export function compatLatencyRoutes(api: Api, { engine: { state }, generatedAt }: RouteContext): void {

@@ -5,7 +5,7 @@ import type { Api } from '../../../api/http/server.ts';
 import { noQuery, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
 import { momentText, readPeriod } from '../../../api/moment-parameter.ts';
 import type { OverwatchContext } from '../../../api/route-context.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
+import { isoTime } from '../../../base/values/scalars.ts';
 import { figuresOf, figuresSchema, pastFiguresSchema } from '../../../history/figures.ts';
 import { timeOf } from '../../../history/moments/find-position.ts';
 import { nodeFigures } from './node-routes.ts';
@@ -13,7 +13,7 @@ import { nodeFigures } from './node-routes.ts';
 const hourMs = 3_600_000;
 
 const overviewSchema = figuresSchema.extend({
-  timestamp,
+  timestamp: isoTime,
   uptime_seconds: z.int(),
   queries_per_sec: z.number().describe('Mean of the last minutes.'),
   dnssec_enabled: z.boolean(),
@@ -53,7 +53,7 @@ export function nodeMetricsRoutes(api: Api, context: OverwatchContext): void {
   });
 
   const points = z.array(pastFiguresSchema).describe('Oldest first. Moments when the node was not running are left out.');
-  const answer = z.strictObject({ history: points, generated_at: timestamp });
+  const answer = z.strictObject({ history: points, generated_at: isoTime });
   const schema = routeSchema('Get figures of this node at earlier moments (route of the original)', historyQuery, answer);
   api.get('/metrics/history', { config: { ...viewerAccess, takesTurns: true }, schema }, async (request) => {
     const { start_time: from, end_time: to, points: count } = request.query;

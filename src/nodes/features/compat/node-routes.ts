@@ -4,8 +4,8 @@ import type { Api } from '../../../api/http/server.ts';
 import { noQuery, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
 import type { OverwatchContext } from '../../../api/route-context.ts';
 import { formatTime } from '../../../base/format-time.ts';
+import { isoTime } from '../../../base/values/scalars.ts';
 import { readMetadata } from '../../../cluster/identity/member-metadata.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
 import { agentStatusOf } from '../../../projections/agents/agent-status.ts';
 import { backendCount } from '../../../projections/agents/claims.ts';
 
@@ -16,7 +16,7 @@ const overwatchSchema = z.strictObject({
   version: z.string(),
   status: z.enum(['online', 'degraded']).describe('`degraded`: not ready.'),
   uptime_seconds: z.int(),
-  last_seen: timestamp,
+  last_seen: isoTime,
   queries_per_sec: z.number().describe('Mean of the last minutes.'),
   dnssec_enabled: z.boolean(),
 });
@@ -27,9 +27,9 @@ const agentSchema = z.strictObject({
   address: z.string(),
   region: z.string(),
   status: z.enum(['online', 'offline', 'pending']).describe('`pending`: no heartbeat yet.'),
-  last_seen: timestamp.nullable(),
+  last_seen: isoTime.nullable(),
   target_count: z.int().describe('Number of backends that it reports.'),
-  registered_at: timestamp,
+  registered_at: isoTime,
 });
 
 const memberSchema = z.strictObject({
@@ -61,7 +61,7 @@ export function nodesRoutes(api: Api, context: OverwatchContext): void {
   const { state } = engine;
   const figures = nodeFigures(context);
 
-  const overwatches = z.strictObject({ nodes: z.array(overwatchSchema), total: z.int(), generated_at: timestamp });
+  const overwatches = z.strictObject({ nodes: z.array(overwatchSchema), total: z.int(), generated_at: isoTime });
   const overwatchRoute = routeSchema('Get this overwatch (route of the original)', noQuery, overwatches);
   api.get('/nodes/overwatch', { config: viewerAccess, schema: overwatchRoute }, () => {
     const { dns, health } = readiness();
@@ -79,7 +79,7 @@ export function nodesRoutes(api: Api, context: OverwatchContext): void {
     return { nodes: [node], total: 1, generated_at: generatedAt() };
   });
 
-  const agents = z.strictObject({ nodes: z.array(agentSchema), total: z.int(), generated_at: timestamp });
+  const agents = z.strictObject({ nodes: z.array(agentSchema), total: z.int(), generated_at: isoTime });
   const agentRoute = routeSchema('List agents (route of the original)', noQuery, agents);
   api.get('/nodes/agent', { config: viewerAccess, schema: agentRoute }, () => {
     const nodes = Array.from(state.trust.values(), (pin) => {
@@ -101,7 +101,7 @@ export function nodesRoutes(api: Api, context: OverwatchContext): void {
   const members = z.strictObject({
     nodes: z.array(memberSchema).describe('All members that this node knows, including itself; empty if gossip is disabled.'),
     total: z.int(),
-    generated_at: timestamp,
+    generated_at: isoTime,
   });
   const nodesRoute = routeSchema('List gossip members (route of the original)', noQuery, members);
   api.get('/gossip/nodes', { config: viewerAccess, schema: nodesRoute }, () => {

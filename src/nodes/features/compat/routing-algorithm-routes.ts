@@ -3,8 +3,8 @@ import { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
 import { noQuery, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
+import { isoTime } from '../../../base/values/scalars.ts';
 import type { RoutingAlgorithm } from '../../../events/settings/domains.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
 
 const descriptions: Readonly<Record<RoutingAlgorithm, string>> = {
   'round-robin': 'All healthy servers in turn',
@@ -24,7 +24,7 @@ const algorithmSchema = z.strictObject({
 });
 
 export function routingAlgorithmRoutes(api: Api, { engine: { state }, generatedAt }: RouteContext): void {
-  const answer = z.strictObject({ algorithms: z.array(algorithmSchema), total: z.int(), generated_at: timestamp });
+  const answer = z.strictObject({ algorithms: z.array(algorithmSchema), total: z.int(), generated_at: isoTime });
   const algorithmsRoute = routeSchema('List routing algorithms (route of the original)', noQuery, answer);
   api.get('/routing/algorithms', { config: viewerAccess, schema: algorithmsRoute }, () => {
     const used = Array.from(state.configuration?.domains.values() ?? [], ({ routing_algorithm: algorithm }) => algorithm);

@@ -5,8 +5,7 @@ import type { Api } from '../../../api/http/server.ts';
 import { routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
 import { momentText, readPeriod } from '../../../api/moment-parameter.ts';
 import type { OverwatchContext } from '../../../api/route-context.ts';
-import { serviceName } from '../../../base/values/scalars.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
+import { isoTime, serviceName } from '../../../base/values/scalars.ts';
 import type { PastTimeline } from '../../../history/past-timeline.ts';
 import { pageLimit } from '../events/routes.ts';
 
@@ -14,7 +13,7 @@ const hourMs = 3_600_000;
 
 const decisionSchema = z.strictObject({
   id: z.string(),
-  timestamp,
+  timestamp: isoTime,
   domain: z.string(),
   selected_server: z.string().describe('First address of the new answer; empty: none.'),
   outcome: z.enum(['success', 'failover', 'fallback']).describe('`failover`: other servers than before. `fallback`: no server is healthy.'),
@@ -33,7 +32,7 @@ export function routingDecisionRoutes(api: Api, context: OverwatchContext): void
   const decisions = z.strictObject({
     decisions: z.array(decisionSchema),
     total: z.int().describe('Decisions in this period.'),
-    generated_at: timestamp,
+    generated_at: isoTime,
   });
   const schema = routeSchema('List changed answers (route of the original)', query, decisions);
   api.get('/routing/decisions', { config: { ...viewerAccess, takesTurns: true }, schema }, async (request) => {

@@ -6,8 +6,7 @@ import { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
 import { noQuery, responses, viewerAccess } from '../../../api/http/shapes.ts';
 import type { OverwatchContext } from '../../../api/route-context.ts';
-import { address, serviceName } from '../../../base/values/scalars.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
+import { address, isoTime, serviceName } from '../../../base/values/scalars.ts';
 import { type ClientExplanation, explainForClient } from '../../../history/explanation.ts';
 import { answerOf, type Candidate, type ServiceAnswer } from '../../../projections/answers/answers.ts';
 import { dnsAnswerOf } from '../../../projections/answers/dns-answer.ts';
@@ -71,7 +70,7 @@ const resultSchema = z.strictObject({
   decision: z.enum(['success', 'no_healthy_backend', 'domain_not_found']),
   decision_time_us: z.int(),
   ttl: z.int(),
-  timestamp,
+  timestamp: isoTime,
 });
 type Result = z.output<typeof resultSchema>;
 

@@ -23,8 +23,7 @@ import {
 import type { RouteContext } from '../../../api/route-context.ts';
 import { formatTime } from '../../../base/format-time.ts';
 import { type HealthCheckType, healthCheckTypes } from '../../../base/values/check-types.ts';
-import { address, port, serviceName } from '../../../base/values/scalars.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
+import { address, isoTime, port, serviceName } from '../../../base/values/scalars.ts';
 import { claimOn } from '../../../projections/agents/claims.ts';
 import { checkSettingsOf, isValidationEnabled, thresholdsOf } from '../../../projections/health/checks.ts';
 import { healthOf } from '../../../projections/health/health.ts';
@@ -46,8 +45,8 @@ const healthCheckSchema = z.strictObject({
 
 const statusSchema = z.strictObject({
   healthy: z.boolean(),
-  last_check: timestamp.optional(),
-  last_healthy: timestamp.optional(),
+  last_check: isoTime.optional(),
+  last_healthy: isoTime.optional(),
   consecutive_failures: z.int(),
   consecutive_successes: z.int(),
   last_error: z.string().optional(),
@@ -71,12 +70,12 @@ const serverSchema = z.strictObject({
     source: z.enum(['static', 'agent', 'api']),
     effective_status: effectiveStatus,
     agent_healthy: z.boolean().nullable().describe('Health as reported by the agent; null: no report.'),
-    agent_last_seen: timestamp.nullable(),
-    validation_check: timestamp.nullable().describe('Time of the last health check; null: never.'),
+    agent_last_seen: isoTime.nullable(),
+    validation_check: isoTime.nullable().describe('Time of the last health check; null: never.'),
     smoothed_latency: alwaysNull,
   }),
-  created_at: timestamp,
-  updated_at: timestamp,
+  created_at: isoTime,
+  updated_at: isoTime,
   health_check: healthCheckSchema.optional(),
   status: statusSchema,
 });
@@ -205,7 +204,7 @@ export function compatServerRoutes(api: Api, context: RouteContext): void {
     return { server: encodeServer(engine.state, findServer(engine.state, service, address, port)) };
   };
 
-  const listAnswer = z.strictObject({ servers: z.array(serverSchema), total: z.int(), generated_at: timestamp });
+  const listAnswer = z.strictObject({ servers: z.array(serverSchema), total: z.int(), generated_at: isoTime });
   const serversRoute = routeSchema('List servers (route of the original)', listQuery, listAnswer);
   api.get('/servers', { config: viewerAccess, schema: serversRoute }, ({ query }) => {
     const servers = allServers(engine.state.registry)

@@ -17,10 +17,9 @@ import type { Api } from '../../../api/http/server.ts';
 import { noQuery, operatorAccess, rejectBody, responses, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { formatTime } from '../../../base/format-time.ts';
-import { serviceName } from '../../../base/values/scalars.ts';
+import { isoTime, serviceName } from '../../../base/values/scalars.ts';
 import type { SetRecords } from '../../../commands/command.ts';
 import { recordSettings, recordType } from '../../../events/configuration/runtime-changes.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
 import { closestZoneName, ownerOfSet, recordSetsIn } from '../../../projections/configuration/record-sets.ts';
 
 const records = z.array(z.looseObject({})).min(1).describe('As in `dns.zones[].records`, without `name` and `type`.');
@@ -32,12 +31,12 @@ const list = z.strictObject({
       zone: z.string(),
       records,
       source: z.string().describe('`file`: as in the configuration file. `api`: set at run time.'),
-      changed_at: timestamp.optional().describe('Time of the last change at run time.'),
+      changed_at: isoTime.optional().describe('Time of the last change at run time.'),
     }),
   ),
   removed: z.array(z.strictObject(key)).describe('In the configuration file, but removed at run time.'),
   suspended: z.array(z.strictObject({ ...key, reason: z.string() })).describe('Changes that do not fit the configuration file.'),
-  generated_at: timestamp,
+  generated_at: isoTime,
 });
 const params = z.strictObject({ name: serviceName, type: recordType });
 const changed = z.strictObject({ repeated: z.boolean().describe('Whether the request was executed before.'), ...changeFields });

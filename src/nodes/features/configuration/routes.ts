@@ -20,7 +20,7 @@ import type { Api } from '../../../api/http/server.ts';
 import { flag, noQuery, operatorAccess, responses, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
 import type { OverwatchContext } from '../../../api/route-context.ts';
 import { formatTime } from '../../../base/format-time.ts';
-import { serviceName } from '../../../base/values/scalars.ts';
+import { isoTime, serviceName } from '../../../base/values/scalars.ts';
 import type { ChangeAtRunTime } from '../../../commands/command.ts';
 import { unknownService } from '../../../commands/configuration/unknown-service.ts';
 import { clientRegionProblems } from '../../../commands/settings/client-regions.ts';
@@ -28,7 +28,6 @@ import { unservedSettings } from '../../../dns/geography/databases.ts';
 import { domainSettings, regionSettings } from '../../../events/configuration/runtime-changes.ts';
 import { type Domain, routingAlgorithm } from '../../../events/settings/domains.ts';
 import type { Region } from '../../../events/settings/regions.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
 import { exportedConfiguration } from '../../../inputs/configuration/exported-configuration.ts';
 import { withoutServers } from '../../../projections/configuration/compact-configuration.ts';
 import { activeChanges, type RuntimeChange, suspendedChanges } from '../../../projections/configuration/runtime-changes.ts';
@@ -64,7 +63,7 @@ const common = {
     .describe(
       '`file`: from the configuration file. `api`: added or changed at run time. `agent`: a domain that an agent added below a wildcard.',
     ),
-  changed_at: timestamp.optional().describe('Time of the last change at run time.'),
+  changed_at: isoTime.optional().describe('Time of the last change at run time.'),
 };
 const items = {
   domain: z.looseObject({ ...common, regions: z.array(z.string()), routing_algorithm: z.string() }),
@@ -121,7 +120,7 @@ function subjectRoutes(api: Api, context: OverwatchContext, subject: Subject): v
       .array(z.strictObject({ name: z.string(), reason: z.string() }))
       .describe('Changes at run time that do not apply, because they do not fit the configuration file.'),
     total: z.int(),
-    generated_at: timestamp,
+    generated_at: isoTime,
   });
   const answer = z.strictObject({ [subject]: items[subject] });
 

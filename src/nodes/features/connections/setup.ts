@@ -1,18 +1,19 @@
 /** Keeps the connection counts of agents in memory, and serves them. No DNS answer depends on them. */
 
-import type { Connections, ConnectionsFilter, ConnectionsListener, ServerConnections } from '../../../api/operations/connections.ts';
+import type { ConnectionsFilter } from '../../../api/operations/connections.ts';
 import type { Steps } from '../../../base/steps.ts';
 import type { Event } from '../../../events/event.ts';
 import type { Agents } from '../../../inputs/agents/agents.ts';
 import { createCheckAnnouncer } from '../../../inputs/connections/check-announcer.ts';
 import { createReports, type Reports } from '../../../inputs/connections/reports.ts';
+import type { Connections, ConnectionsListener, ServerConnections } from '../../../inputs/connections/server-connections.ts';
 import { runInSlices, startInSlices } from '../../../platform/run-in-slices.ts';
 import { groupBy } from '../../../projections/routing/group-by.ts';
 import { type Endpoint, endpointText } from '../../../projections/servers/endpoint.ts';
 import { type Server, serverOf, serversOf } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
 import type { Node } from '../../node.ts';
-import { connectionRoutes } from './routes.ts';
+import { connectionRoutes, type ReadConnections } from './routes.ts';
 
 /** After these, agents learn of drains at once. Other drains reach them after their next report. */
 const drainEvents: ReadonlySet<Event['type']> = new Set(['override.set', 'region.drained', 'agent.cordoned'] as const);
@@ -24,16 +25,16 @@ const searchDelayMs = 100;
 export function setupConnections(
   node: Pick<Node, 'engine' | 'world' | 'onChange' | 'onStop' | 'routes'>,
   agents: Pick<Agents, 'connections' | 'isOutdated'> | undefined,
-): Connections {
+): Connections & { readonly read: ReadConnections } {
   const { state } = node.engine;
   const { clock } = node.world;
   const reports = createReports(state, (agent) => agents?.isOutdated(agent) ?? false);
   const listeners: ConnectionsListener[] = [];
-  const connections: Connections = {
+  const connections: ReturnType<typeof setupConnections> = {
     read: (filter) => runInSlices(listServers(state, reports, filter, () => clock.now())),
     onReport: (listener) => void listeners.push(listener),
   };
-  node.routes((api, context) => connectionRoutes(api, context, connections));
+  node.routes((api, context) => connectionRoutes(api, context, connections.read));
   if (agents === undefined) return connections;
 
   const announcer = createCheckAnnouncer(state, clock, agents.connections);

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
 import { noQuery, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
+import { isoTime } from '../../../base/values/scalars.ts';
 import { familyOf } from '../../../projections/answers/address-family.ts';
 import type { AnsweredQueries, QueryMix } from '../../../projections/clients/query-mix.ts';
 
@@ -27,7 +27,7 @@ const answer = z.strictObject({
   services: z
     .array(z.strictObject({ name: z.string().describe('Service or alias.'), queries: count, answers: z.array(answerSchema) }))
     .describe(`The ${namesMax} names with the most queries.`),
-  generated_at: timestamp,
+  generated_at: isoTime,
 });
 
 export function trafficRoutes(api: Api, { generatedAt }: RouteContext, recentQueries: () => QueryMix): void {

@@ -12,7 +12,7 @@ import type { Api } from '../../../api/http/server.ts';
 import { adminAccess, flag, formatDeadline, noQuery, responses, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { formatTime } from '../../../base/format-time.ts';
-import { domainName } from '../../../base/values/scalars.ts';
+import { domainName, isoTime } from '../../../base/values/scalars.ts';
 import { isRejection } from '../../../commands/command.ts';
 import type { KeySync, SyncResult } from '../../../dns/dnssec/key-sync/key-sync.ts';
 import { keySyncLimits } from '../../../dns/dnssec/key-sync/protocol.ts';
@@ -20,7 +20,6 @@ import { dsRecordOf, dsText } from '../../../dns/dnssec/keys/key-records.ts';
 import type { Keys } from '../../../dns/dnssec/keys/keys.ts';
 import { keyLimits } from '../../../dns/dnssec/keys/limits.ts';
 import { keyStages } from '../../../events/keys/keys.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
 import { truncateText } from '../../../platform/truncate-text.ts';
 import { dnskeyTtlSecondsOf } from '../../../projections/answers/record-ttls.ts';
 import { keyFlags, keysOf, stepOfZone, successorOf, type ZoneKey } from '../../../projections/keys/key-rotation.ts';
@@ -36,13 +35,13 @@ const keySchema = z.strictObject({
   algorithm,
   flags: z.literal(keyFlags),
   public_key: z.string().describe('Base64, as in the DNSKEY record.'),
-  created_at: timestamp,
+  created_at: isoTime,
   age_seconds: z.number(),
   node_id: z.string().describe('Node that generated the key, or the peer that sent it.'),
   can_sign: z.boolean().describe('Whether this node has the private key.'),
   stage: stage.describe('Stage in the rotation; the `active` key signs.'),
-  since: timestamp,
-  until: timestamp.nullable().describe('Earliest end of the stage; null: not limited by time.'),
+  since: isoTime,
+  until: isoTime.nullable().describe('Earliest end of the stage; null: not limited by time.'),
   successor_of: z.int().nullable(),
 });
 
@@ -77,7 +76,7 @@ const dsSchema = z.strictObject({
   digest_type: z.literal(2),
   digest: z.string(),
   ds_record: z.string().describe('Record in the format for the parent zone.'),
-  created_at: timestamp.describe('Time when the key was generated.'),
+  created_at: isoTime.describe('Time when the key was generated.'),
   stage: stage.describe('Stage of the key.'),
 });
 
@@ -112,9 +111,9 @@ const zoneSchema = z.strictObject({
     .enum(['key', 'rotate', 'announced', 'ask-parent', 'active', 'remove'])
     .nullable()
     .describe('Next step of the rotation; null: none.'),
-  until: timestamp.nullable().describe('Earliest time of the next step; null: not limited by time.'),
+  until: isoTime.nullable().describe('Earliest time of the next step; null: not limited by time.'),
   parent: z
-    .strictObject({ result: z.enum(['published', 'waiting', 'failed']), message: z.string(), at: timestamp })
+    .strictObject({ result: z.enum(['published', 'waiting', 'failed']), message: z.string(), at: isoTime })
     .nullable()
     .describe('Latest DS query to the parent zone while the new key is announced.'),
   blocked_by: z.string().nullable().describe('Peer that delays the next step, because it does not have the key yet; null: none.'),
@@ -155,8 +154,8 @@ const message = z.string().optional().describe('Why answers are not signed, or w
 const zone = domainName.describe('Signed zone.');
 const ofOneZone = z.strictObject({ zone: zone.optional().describe('Default: all zones.') });
 
-const dsAnswer = z.strictObject({ enabled, message, ds_records: z.array(dsSchema), generated_at: timestamp });
-const keysAnswer = z.strictObject({ enabled, message, keys: z.array(keySchema), generated_at: timestamp });
+const dsAnswer = z.strictObject({ enabled, message, ds_records: z.array(dsSchema), generated_at: isoTime });
+const keysAnswer = z.strictObject({ enabled, message, keys: z.array(keySchema), generated_at: isoTime });
 const syncSchema = z.strictObject({
   running: z.boolean().describe('Whether peers are configured.'),
   poll_interval: z.string(),
@@ -169,8 +168,8 @@ const syncSchema = z.strictObject({
     z.strictObject({
       peer: z.string().describe('URL of the peer.'),
       fingerprint: z.string().nullable(),
-      last_sync: timestamp.nullable().describe('Time of the last request.'),
-      last_success: timestamp.nullable().describe('Time of the last complete sync.'),
+      last_sync: isoTime.nullable().describe('Time of the last request.'),
+      last_success: isoTime.nullable().describe('Time of the last complete sync.'),
       last_error: z.string().nullable().describe('Error of the latest attempt; null: it succeeded.'),
       rejected_keys: z.int().describe('Number of unrelated keys that were rejected since the start.'),
     }),
@@ -182,7 +181,7 @@ const statusAnswer = z.strictObject({
   zones: z.array(zoneSchema),
   keys: z.array(keySchema),
   sync: syncSchema.optional(),
-  generated_at: timestamp,
+  generated_at: isoTime,
 });
 const done = z.strictObject({ success: z.literal(true), message: z.string(), repeated: z.boolean() });
 const changeAnswer = z.strictObject({ ...zoneSchema.shape, keys: z.array(keySchema), repeated: z.boolean() });

@@ -1,7 +1,7 @@
 /** Measures how long clients take to leave drained servers, records that as events, and serves the figures. */
 
-import type { Connections } from '../../../api/operations/connections.ts';
 import { createDrainMeasurements } from '../../../history/drain-decay/drain-measurements.ts';
+import type { Connections } from '../../../inputs/connections/server-connections.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
 import type { Node } from '../../node.ts';
 import { drainDecayRoutes } from './routes.ts';

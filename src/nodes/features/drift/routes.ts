@@ -5,9 +5,9 @@ import type { Api } from '../../../api/http/server.ts';
 import { flag, noQuery, responses, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { formatTime } from '../../../base/format-time.ts';
+import { isoTime } from '../../../base/values/scalars.ts';
 import type { Drift } from '../../../cluster/peers/drift.ts';
 import { exchangeLimits } from '../../../cluster/peers/intent-protocol.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
 import { bucketCount, itemsIn } from '../../../projections/drift/digests.ts';
 import { emptiedNames } from '../../../projections/drift/emptied-names.ts';
@@ -31,7 +31,7 @@ const driftAnswer = z.strictObject({
       removed_this_node: z.boolean().describe('Whether this node was removed, as reported by any peer.'),
       wrong_clock_ms: z.int().nullable().describe('Its clock minus that of this node; null: at most a minute, or unknown.'),
       differing: z.array(z.enum(sectionNames)).nullable().describe('null: not compared.'),
-      differing_since: z.record(z.string(), timestamp).describe('By section, when this node found the difference, after its start.'),
+      differing_since: z.record(z.string(), isoTime).describe('By section, when this node found the difference, after its start.'),
     }),
   ),
   suspended: z
@@ -42,7 +42,7 @@ const driftAnswer = z.strictObject({
   emptied: z
     .array(z.strictObject({ service: z.string(), changes: z.array(z.strictObject({ id: z.string(), node: z.string() })) }))
     .describe(`The first ${listedMax} services without a healthy server after changes on several overwatches, with the newest of these.`),
-  generated_at: timestamp,
+  generated_at: isoTime,
 });
 
 const sectionsQuery = z.strictObject({ answers: flag.describe('Adds the section `answer`: the addresses that clients receive.') });
@@ -56,7 +56,7 @@ const sectionsAnswer = z.strictObject({
       buckets: z.array(z.int()).describe(`The digests of its ${bucketCount} parts.`),
     }),
   ),
-  generated_at: timestamp,
+  generated_at: isoTime,
 });
 
 const itemsQuery = z.strictObject({
@@ -78,7 +78,7 @@ const itemsAnswer = z.strictObject({
     }),
   ),
   omitted: z.int().describe(`Items after the first ${itemsMax}: request fewer parts.`),
-  generated_at: timestamp,
+  generated_at: isoTime,
 });
 
 export function driftRoutes(

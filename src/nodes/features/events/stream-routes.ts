@@ -15,6 +15,7 @@ import { ApiError, shortened } from '../../../api/http/errors.ts';
 import { apiLimits } from '../../../api/http/limits.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { viewerAccess } from '../../../api/http/shapes.ts';
+import { streamPath } from '../../../api/http/upgrades.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { clientOf } from '../../../api/stream/log-scans.ts';
 import { createLogTail } from '../../../api/stream/log-tail.ts';
@@ -31,7 +32,6 @@ import {
 import { oldStreamMessage } from '../../../base/compatibility/old-outputs.ts';
 import { truncateTextToBytes } from '../../../platform/truncate-text.ts';
 
-export const streamPath = '/events/stream';
 /** RFC 6455 section 5.5: a control frame has at most 125 bytes, of which the code takes two. */
 const closeReasonBytesMax = 123;
 

@@ -16,9 +16,8 @@ import { identityOf } from '../../../api/http/authentication.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { errorResponses, flag, noQuery, operatorAccess, responses, routeSchema, textLine, viewerAccess } from '../../../api/http/shapes.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
-import { address, network } from '../../../base/values/scalars.ts';
+import { address, isoTime, network } from '../../../base/values/scalars.ts';
 import type { Geography } from '../../../dns/geography/geography.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
 import { clientLocationSchema, locateClient } from '../../../history/client-location.ts';
 import { activeMappings, type Mapping } from '../../../projections/clients/geo-mappings.ts';
 
@@ -35,7 +34,7 @@ function encodeMapping({ cidr, region, comment, source }: Mapping): z.output<typ
   return { cidr, region, ...(comment !== null && { comment }), source };
 }
 
-const listAnswer = z.strictObject({ mappings: z.array(mappingSchema), generated_at: timestamp });
+const listAnswer = z.strictObject({ mappings: z.array(mappingSchema), generated_at: isoTime });
 const setBody = z.strictObject({
   cidr: network,
   region: textLine(100).describe('Region in the configuration.'),

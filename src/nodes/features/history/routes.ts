@@ -7,9 +7,8 @@ import type { Api } from '../../../api/http/server.ts';
 import { flag, noQuery, responses, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
 import { momentText, readMoment, readPeriod } from '../../../api/moment-parameter.ts';
 import type { OverwatchContext } from '../../../api/route-context.ts';
-import { serviceName } from '../../../base/values/scalars.ts';
+import { isoTime, serviceName } from '../../../base/values/scalars.ts';
 import { readMetadata } from '../../../cluster/identity/member-metadata.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
 import { differencesSchema } from '../../../history/differences.ts';
 import { featuresOf, featuresSchema } from '../../../history/features.ts';
 import { overviewOf, overviewSchema, serviceStatuses } from '../../../history/overview.ts';
@@ -63,7 +62,7 @@ const whatIfBody = z.strictObject({
     .describe('Maximum number of entries of each timeline; the first are returned.'),
 });
 
-const withTime = { generated_at: timestamp };
+const withTime = { generated_at: isoTime };
 
 export function historyRoutes(api: Api, context: OverwatchContext): void {
   const { engine, history, generatedAt } = context;

@@ -3,8 +3,8 @@ import { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
 import { noQuery, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
+import { isoTime } from '../../../base/values/scalars.ts';
 import type { LeaseView } from '../../../cluster/leases/lease-view.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
 
 const leaseSchema = z.strictObject({
   name: z.string(),
@@ -17,7 +17,7 @@ const leaseSchema = z.strictObject({
   own: z.boolean().describe('Whether it is this node.'),
   problem: z.string().nullable().describe('Why this node cannot do the work of the holder, such as a failed command.'),
 });
-const answer = z.strictObject({ leases: z.array(leaseSchema), generated_at: timestamp });
+const answer = z.strictObject({ leases: z.array(leaseSchema), generated_at: isoTime });
 
 export function leaseRoutes(api: Api, { generatedAt }: RouteContext, leases: () => readonly LeaseView[]): void {
   const leasesRoute = routeSchema('List leases with their holders, such as the leader', noQuery, answer);

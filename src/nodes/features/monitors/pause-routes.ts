@@ -6,16 +6,15 @@ import type { Api } from '../../../api/http/server.ts';
 import { formatDeadline, noQuery, operatorAccess, responses, textLine } from '../../../api/http/shapes.ts';
 import { rejectLimited } from '../../../api/http/token-limits.ts';
 import { durationMs } from '../../../base/values/duration.ts';
-import { duration } from '../../../base/values/scalars.ts';
+import { duration, isoTime } from '../../../base/values/scalars.ts';
 import type { LeaseStatus } from '../../../cluster/leases/lease-keeper.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
 import type { Pauses } from '../../../inputs/monitors/pauses.ts';
 import { pollMs } from '../../../inputs/monitors/shared-values.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import { activePause, type MonitorState } from '../../../projections/monitors/monitors.ts';
 
 export const pauseSchema = z
-  .strictObject({ reason: z.string(), until: timestamp, by: z.string().nullable() })
+  .strictObject({ reason: z.string(), until: isoTime, by: z.string().nullable() })
   .nullable()
   .describe('null: the monitor is not paused.');
 

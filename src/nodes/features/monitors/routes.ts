@@ -7,11 +7,11 @@ import { noQuery, operatorAccess, responses, routeSchema, viewerAccess } from '.
 import { momentText, readTime } from '../../../api/moment-parameter.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { formatTime } from '../../../base/format-time.ts';
+import { isoTime } from '../../../base/values/scalars.ts';
 import type { LeaseStatus } from '../../../cluster/leases/lease-keeper.ts';
 import type { Event, EventOf } from '../../../events/event.ts';
 import { monitorSettings } from '../../../events/settings/monitor.ts';
 import { isPush } from '../../../events/settings/push-monitor.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
 import { firstPositionSince } from '../../../history/moments/find-position.ts';
 import type { FullResult } from '../../../inputs/health/check.ts';
 import type { NotifiedWebhook } from '../../../outputs/notifications/notifier.ts';
@@ -32,9 +32,9 @@ const result = {
   http_status: z.int().nullable(),
   address: z.string().nullable().describe('Address that the name resolved to.'),
   timings: z.strictObject({ dns: phaseMs, connect: phaseMs, tls: phaseMs, first_byte: phaseMs, transfer: phaseMs, total: ms }),
-  certificate_expires_at: timestamp.nullable(),
+  certificate_expires_at: isoTime.nullable(),
 };
-const recordedResult = z.strictObject({ scheduled_at: timestamp, started_at: timestamp, ...result });
+const recordedResult = z.strictObject({ scheduled_at: isoTime, started_at: isoTime, ...result });
 
 const monitorSchema = z.strictObject({
   id: z.string(),
@@ -44,7 +44,7 @@ const monitorSchema = z.strictObject({
   labels: z.record(z.string(), z.string()),
   source: z.enum(['configuration', 'database']),
   status: z.enum(monitorStatuses),
-  since: timestamp,
+  since: isoTime,
   reason: z.string().describe('Reason of the status, as a sentence.'),
   failing: z.boolean().describe('Whether the newest check failed, although too few did for the status down.'),
   causes: z.array(z.int()).describe('Positions of the results that caused it.'),
@@ -68,9 +68,9 @@ const listSchema = z.strictObject({
   monitors: z.array(monitorSchema),
   lease: leaseSchema,
   webhooks: z.array(webhookSchema),
-  generated_at: timestamp,
+  generated_at: isoTime,
 });
-const oneSchema = monitorSchema.extend({ settings: monitorSettings, lease: leaseSchema, generated_at: timestamp });
+const oneSchema = monitorSchema.extend({ settings: monitorSettings, lease: leaseSchema, generated_at: isoTime });
 const idPath = z.strictObject({ id: z.string().min(1) });
 
 const resultsQuery = z.strictObject({
@@ -86,7 +86,7 @@ const resultsQuery = z.strictObject({
 });
 const resultsSchema = z.strictObject({
   results: z.array(recordedResult),
-  missed: z.array(z.strictObject({ from: timestamp, to: timestamp, checks: z.int(), reason: z.string() })),
+  missed: z.array(z.strictObject({ from: isoTime, to: isoTime, checks: z.int(), reason: z.string() })),
   next: z.int().nullable().describe('For the next page. An empty page does not mean the end. null: the period is complete.'),
 });
 

@@ -4,7 +4,7 @@ import { identityOf, roles } from '../../../api/http/authentication.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { noQuery, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
 import type { OverwatchContext, Readiness, RouteContext } from '../../../api/route-context.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
+import { isoTime } from '../../../base/values/scalars.ts';
 import { clockOffsetSeconds } from '../../../platform/clock.ts';
 
 const readySchema = z.strictObject({
@@ -23,7 +23,7 @@ const versionSchema = z.strictObject({
   event_time_offset_seconds: z
     .int()
     .describe('How far event timestamps are ahead of the system clock, after it was set back; they approach it by 10 ms a second.'),
-  generated_at: timestamp,
+  generated_at: isoTime,
 });
 
 const identitySchema = z.strictObject({
@@ -35,7 +35,7 @@ const identitySchema = z.strictObject({
 const config = { access: 'open' } as const;
 
 /** Of an overwatch. */
-export function readinessRoute(api: Api, { engine, readiness, geography }: OverwatchContext): void {
+export function readyRoute(api: Api, { engine, readiness, geography }: OverwatchContext): void {
   const readyRoute = { summary: 'Get readiness', response: { 200: readySchema, 503: readySchema } };
   api.get('/ready', { config, schema: readyRoute }, (_request, reply) => {
     const { dns, health } = readiness();

@@ -32,10 +32,9 @@ import {
 import type { RouteContext } from '../../../api/route-context.ts';
 import { formatTime } from '../../../base/format-time.ts';
 import { durationMs } from '../../../base/values/duration.ts';
-import { duration } from '../../../base/values/scalars.ts';
+import { duration, isoTime } from '../../../base/values/scalars.ts';
 import type { CommandEnvelope, SetOverride } from '../../../commands/command.ts';
 import { actor } from '../../../events/event.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
 import { originOfOverride } from '../../../projections/overrides/override-origin.ts';
 import { type Override, overrideOn } from '../../../projections/overrides/overrides.ts';
 import { targetText } from '../../../projections/servers/endpoint.ts';
@@ -51,8 +50,8 @@ const overrideSchema = z.strictObject({
   source: z.string().describe('Name of the client that set it.'),
   authority: z.enum(['human', 'tool']).describe('Source of the override; `human` takes precedence over `tool`.'),
   actor: actor.optional(),
-  created_at: timestamp,
-  expires_at: timestamp.nullable().describe('Expiry by the system clock; null: permanent.'),
+  created_at: isoTime,
+  expires_at: isoTime.nullable().describe('Expiry by the system clock; null: permanent.'),
   position: z.int().describe('Position of the event that set it.'),
   node: z.string().optional().describe('The overwatch where it was set. Omitted: unknown.'),
   only_this_node: z.boolean().describe('Whether peers do not have it.'),
@@ -126,7 +125,7 @@ export function overrideRoutes(api: Api, context: RouteContext): void {
   const { engine, generatedAt, sharing } = context;
   const scoped = (envelope: CommandEnvelope, onlyThisNode: boolean): CommandEnvelope =>
     onlyThisNode && sharing !== undefined ? { ...envelope, onlyThisNode, origin: sharing.origin } : envelope;
-  const listAnswer = z.strictObject({ overrides: z.array(overrideSchema), generated_at: timestamp });
+  const listAnswer = z.strictObject({ overrides: z.array(overrideSchema), generated_at: isoTime });
   const overridesRoute = routeSchema('List active overrides', noQuery, listAnswer);
   api.get('/overrides', { config: viewerAccess, schema: overridesRoute }, () => {
     const all = [...engine.state.overrides.values()].flatMap((ofService) => [...ofService.values()]);

@@ -4,7 +4,6 @@
  */
 
 import { createRateLimiter } from '../../../api/http/rate-limit.ts';
-import type { Sharing } from '../../../api/route-context.ts';
 import { ProgramError } from '../../../base/program-error.ts';
 import { joinHostPort, splitHostPort } from '../../../base/values/host-port.ts';
 import type { Channel } from '../../../cluster/peers/channel.ts';
@@ -17,6 +16,7 @@ import {
   redeem,
 } from '../../../cluster/peers/join-protocol.ts';
 import type { Caller } from '../../../cluster/peers/operation.ts';
+import type { Sharing } from '../../../cluster/peers/sharing.ts';
 import { isRejection } from '../../../commands/command.ts';
 import type { Configured } from '../../../commands/intent/intent-values.ts';
 import { agentRegion, forContainerHost, inviterUrl, newMember } from '../../../commands/intent/join-rules.ts';

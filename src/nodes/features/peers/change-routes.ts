@@ -15,12 +15,12 @@ import type { Api } from '../../../api/http/server.ts';
 import { formatDeadline, noQuery, operatorAccess, responses, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { formatTime } from '../../../base/format-time.ts';
+import { isoTime } from '../../../base/values/scalars.ts';
 import { statusesOf } from '../../../cluster/peers/change-status.ts';
 import { type ChangeStatus, changeStatus } from '../../../cluster/peers/intent-protocol.ts';
 import { type Configured, settingsWith } from '../../../commands/intent/intent-values.ts';
 import { actor } from '../../../events/event.ts';
 import type { IntentChange, IntentEntry } from '../../../events/intent/intent.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
 import {
   allEntries,
   changesOf,
@@ -40,13 +40,13 @@ const entrySchema = z.strictObject({
   value: z.unknown().describe('null: ended, or as in the configuration file.'),
   previous: z.unknown().optional().describe('The value that an undo restores. Omitted: the change is final.'),
   configured: z.unknown().optional().describe('What null stands for: the value without this entry. Omitted: none, or unknown.'),
-  expires_at: timestamp.optional(),
+  expires_at: isoTime.optional(),
 });
 
 const changeSchema = z.strictObject({
   id: z.string(),
   node: z.string().describe('The overwatch that accepted it.'),
-  at: timestamp,
+  at: isoTime,
   actor: actor.optional(),
   reason: z.string().optional(),
   undoes: z.string().optional(),
@@ -116,7 +116,7 @@ export function changeRoutes(api: Api, context: RouteContext): void {
     };
   }
 
-  const listAnswer = z.strictObject({ changes: z.array(changeSchema).describe('Newest first.'), generated_at: timestamp });
+  const listAnswer = z.strictObject({ changes: z.array(changeSchema).describe('Newest first.'), generated_at: isoTime });
   api.get(
     '/changes',
     { config: viewerAccess, schema: routeSchema('List the changes of operators', listQuery, listAnswer) },

@@ -9,14 +9,13 @@ import type { RouteContext } from '../../../api/route-context.ts';
 import { formatTime } from '../../../base/format-time.ts';
 import { ProgramError } from '../../../base/program-error.ts';
 import { durationMs } from '../../../base/values/duration.ts';
-import { duration, port, serviceName } from '../../../base/values/scalars.ts';
+import { duration, isoTime, port, serviceName } from '../../../base/values/scalars.ts';
 import type { Exchange } from '../../../cluster/peers/exchange.ts';
 import { formatJoinToken } from '../../../cluster/peers/join-protocol.ts';
 import type { Configured } from '../../../commands/intent/intent-values.ts';
 import { inviterUrl, regionsFor } from '../../../commands/intent/join-rules.ts';
 import { removalEntries } from '../../../commands/intent/member-entries.ts';
 import { backendCheck } from '../../../events/settings/health-check.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
 import { type Member, membersOf } from '../../../projections/intent/peers.ts';
 import { isSigned } from '../../../projections/keys/key-rotation.ts';
 import type { AdmissionParts } from './admission.ts';
@@ -50,7 +49,7 @@ export function membershipRoutes(api: Api, context: RouteContext, { invitations,
   const { clock, logger } = context;
   const state = context.engine.state as Configured;
 
-  const issued = z.strictObject({ tokens: z.array(z.string()).describe('For `opengslb join`; shown only once.'), expires_at: timestamp });
+  const issued = z.strictObject({ tokens: z.array(z.string()).describe('For `opengslb join`; shown only once.'), expires_at: isoTime });
   const inviteSchema = { summary: 'Create join tokens', querystring: noQuery, body: invitationBody, response: responses(issued) };
   api.post('/invitations', { config: adminAccess, schema: inviteSchema }, (request) =>
     orRejected(() => {

@@ -5,9 +5,9 @@ import type { Api } from '../../../api/http/server.ts';
 import { noQuery, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { formatTime } from '../../../base/format-time.ts';
+import { isoTime } from '../../../base/values/scalars.ts';
 import type { Channel } from '../../../cluster/peers/channel.ts';
 import type { Exchange, PeerView } from '../../../cluster/peers/exchange.ts';
-import { timestamp } from '../../../history/answer-shapes.ts';
 
 export const peerPath = z.strictObject({ peer: z.string().min(1).max(300).describe('Name, URL or fingerprint.') });
 
@@ -18,7 +18,7 @@ const peerSchema = z.strictObject({
   connection: z.enum(['connected', 'unreachable', 'outdated']).describe('`outdated`: it runs a release that exchanges no intent.'),
   error: z.string().nullable(),
   removed_this_node: z.boolean().describe('Whether this node was removed, as reported by any peer.'),
-  synced_at: timestamp.nullable().describe('When both last had the same changes; null: not since the start.'),
+  synced_at: isoTime.nullable().describe('When both last had the same changes; null: not since the start.'),
   clock_offset_ms: z.int().nullable().describe('Its clock minus that of this node.'),
 });
 
@@ -27,7 +27,7 @@ const listAnswer = z.strictObject({
   fingerprint: z.string().nullable().describe('null: this node has no peers, and no port for them.'),
   identity_problem: z.string().nullable().describe('With its remedy, if a copy of this node is running.'),
   peers: z.array(peerSchema),
-  generated_at: timestamp,
+  generated_at: isoTime,
 });
 
 function encodePeer({ peer, name, connection, error, hasRemovedThisNode, syncedAt, clockOffsetMs }: PeerView): z.output<typeof peerSchema> {

@@ -2,7 +2,6 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import type { Sharing } from '../../../api/route-context.ts';
 import { type Channel, openChannel } from '../../../cluster/peers/channel.ts';
 import { createExchange, type Exchange } from '../../../cluster/peers/exchange.ts';
 import { openFirstMerge } from '../../../cluster/peers/first-merge.ts';
@@ -10,6 +9,7 @@ import { exchangeLimits } from '../../../cluster/peers/intent-protocol.ts';
 import { serveOutdatedPeers } from '../../../cluster/peers/outdated-peers.ts';
 import { createResumer } from '../../../cluster/peers/resume.ts';
 import { openSharedSecrets, type SharedSecrets } from '../../../cluster/peers/shared-secrets.ts';
+import type { Sharing } from '../../../cluster/peers/sharing.ts';
 import { isRaiseDue } from '../../../projections/intent/serials.ts';
 import type { Node } from '../../node.ts';
 import { changeRoutes } from './change-routes.ts';

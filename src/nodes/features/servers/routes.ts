@@ -18,13 +18,13 @@ import type { Api } from '../../../api/http/server.ts';
 import { endpoint, noQuery, operatorAccess, responses, textLine, viewerAccess } from '../../../api/http/shapes.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { formatTime } from '../../../base/format-time.ts';
-import { address, port, serviceName } from '../../../base/values/scalars.ts';
+import { address, isoTime, port, serviceName } from '../../../base/values/scalars.ts';
 import type { Command } from '../../../commands/command.ts';
 import { unknownService } from '../../../commands/configuration/unknown-service.ts';
 import type { ConditionSettings } from '../../../events/settings/conditions.ts';
 import { withoutFileOnlySettings } from '../../../events/settings/connection.ts';
 import { healthCheck } from '../../../events/settings/health-check.ts';
-import { encodeStatus, statusSchema, timestamp } from '../../../history/answer-shapes.ts';
+import { encodeStatus, statusSchema } from '../../../history/answer-shapes.ts';
 import { hasPathSecret } from '../../../inputs/configuration/secrets.ts';
 import { conditionProblems } from '../../../platform/compile-condition.ts';
 import { allPartsOf } from '../../../projections/health/check-parts.ts';
@@ -49,8 +49,8 @@ const serverSchema = z.strictObject({
     .describe('Health check settings of the server; the others come from its region. Header values are digests.'),
   source: z.enum(['static', 'agent', 'api']).describe('`static`: from the configuration.'),
   dns_name: z.string().optional().describe('DNS name in the configuration that has this address.'),
-  registered_at: timestamp,
-  updated_at: timestamp,
+  registered_at: isoTime,
+  updated_at: isoTime,
   position: z.int().describe('Position of the event that registered it.'),
   health: statusSchema,
 });
@@ -143,7 +143,7 @@ export function serverRoutes(api: Api, context: RouteContext): void {
   const ofService = z.strictObject({ service: serviceName });
   const oneServer = z.strictObject({ service: serviceName, server: endpoint });
 
-  const listAnswer = z.strictObject({ servers: z.array(serverSchema), generated_at: timestamp });
+  const listAnswer = z.strictObject({ servers: z.array(serverSchema), generated_at: isoTime });
   const listSchema = { summary: 'List the servers of a service', params: ofService, querystring: noQuery, response: responses(listAnswer) };
   api.get('/services/:service/servers', { config: viewerAccess, schema: listSchema }, ({ params: { service } }) => {
     const servers = [...serversOf(engine.state.registry, service)];

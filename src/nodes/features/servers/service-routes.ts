@@ -7,9 +7,9 @@ import { flag, responses, routeSchema, viewerAccess } from '../../../api/http/sh
 import { momentText, readMoment } from '../../../api/moment-parameter.ts';
 import type { OverwatchContext } from '../../../api/route-context.ts';
 import { formatTime } from '../../../base/format-time.ts';
-import { serviceName } from '../../../base/values/scalars.ts';
+import { isoTime, serviceName } from '../../../base/values/scalars.ts';
 import { unknownService } from '../../../commands/configuration/unknown-service.ts';
-import { encodeFamilies, familiesSchema, nodata, tier, timestamp } from '../../../history/answer-shapes.ts';
+import { encodeFamilies, familiesSchema, nodata, tier } from '../../../history/answer-shapes.ts';
 import { networkOfClient } from '../../../history/client-location.ts';
 import { describeService, explainService, explanationSchema, serviceDescription } from '../../../history/explanation.ts';
 import { momentName } from '../../../history/moments/moment.ts';
@@ -58,11 +58,11 @@ const answersQuery = z
   })
   .refine(({ client, selection: value }) => value === undefined || client !== undefined, 'selection requires client');
 
-const answersAnswer = explanationSchema.extend({ generated_at: timestamp });
+const answersAnswer = explanationSchema.extend({ generated_at: isoTime });
 
 export function serviceRoutes(api: Api, context: OverwatchContext): void {
   const { engine, geography, dnsNames, history, log, generatedAt } = context;
-  const listAnswer = z.strictObject({ services: z.array(serviceSchema), generated_at: timestamp });
+  const listAnswer = z.strictObject({ services: z.array(serviceSchema), generated_at: isoTime });
   const servicesRoute = routeSchema('List services with their active tier and candidates', listQuery, listAnswer);
   api.get('/services', { config: viewerAccess, schema: servicesRoute }, ({ query }) => {
     const { state } = engine;

@@ -1,12 +1,12 @@
 /** Records the DNS queries of this node and the connections that agents report, and sums them with those of its peers. */
 
-import type { Connections } from '../../../api/operations/connections.ts';
 import type { Steps } from '../../../base/steps.ts';
 import type { TableReaders } from '../../../dns/server/table-readers.ts';
 import { type RecordedTraffic, sumOverwatches } from '../../../history/traffic/all-overwatches.ts';
 import { followConnections } from '../../../history/traffic/new-connections.ts';
 import { type AddCount, createRecorder } from '../../../history/traffic/recorder.ts';
 import { columns, minuteMs, ofRegion } from '../../../history/traffic/series.ts';
+import type { Connections } from '../../../inputs/connections/server-connections.ts';
 import { getOrCreate } from '../../../projections/servers/endpoint.ts';
 import { serversOf } from '../../../projections/servers/registry.ts';
 import type { Node } from '../../node.ts';
