@@ -6,8 +6,12 @@ import assert from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { get } from 'node:https';
+import { type AddressInfo, connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { pipeline } from 'node:stream';
+import { text as textOf } from 'node:stream/consumers';
 import { after, test } from 'node:test';
 import { DNSSEC_OK, decode, encode, type RecordType } from 'dns-packet';
 import { read } from '../house/source.ts';
@@ -134,6 +138,27 @@ test('sets up two overwatches and four agents with 10 commands and 5 lines of YA
   assert.match(ds, / DS /);
   assert.equal(await run('ns1', 'dnssec', 'ds', '--zone', zone), ds);
   assert.match(readFileSync(join(folder, 'ns2/opengslb/cli.yaml'), 'utf8'), /https:\/\/127\.0\.3\.53:/);
+});
+
+test('serves the dashboard and the API through the tunnel of docs/dashboard.md', async (context) => {
+  const described = read('docs/dashboard.md');
+  const [, target = ''] = /^ssh -L 8080:(\S+):8080 192\.0\.2\.53$/m.exec(described) ?? assert.fail('no tunnel');
+  const [, url = '', tokenFile = ''] = /open <(\S+)>.* `\/var\/lib\/opengslb\/(\S+)`/.exec(described) ?? assert.fail('no URL and token');
+  // As sshd does, it connects from the node's host.
+  const tunnel = createServer((client) => pipeline(client, connect(apiPort, target.replace('192.0.2.', '127.0.2.')), client, () => {}));
+  await once(tunnel.listen(0, '127.0.0.1'), 'listening');
+  context.after(() => tunnel.close());
+  const ofNode = (file: string) => readFileSync(join(folder, 'ns1/data', file), 'utf8');
+  const request = async (path: string) => {
+    const { port } = tunnel.address() as AddressInfo;
+    // A person accepts the node's certificate, although it does not name the near end of the tunnel.
+    const trust = { ca: ofNode('credentials/api.crt'), checkServerIdentity: () => undefined };
+    const headers = { authorization: `Bearer ${ofNode(tokenFile)}` };
+    const [response] = await once(get(new URL(path, url), { port, headers, agent: false, ...trust }), 'response');
+    return textOf(response);
+  };
+  assert.match(await request('/'), /<!doctype html>/i);
+  assert.match(await request('/api/v1/state'), /app\.gslb\.example\.com/);
 });
 
 test('adds a third overwatch with 2 commands, without a restart or a failed query', async () => {

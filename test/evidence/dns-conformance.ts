@@ -167,7 +167,7 @@ export const dnsConformance: Evidence<keyof typeof files> = {
       },
       {
         section: '5',
-        claim: 'Zones are not read from master files. `export` writes master files that NSD and other programs can read',
+        claim: 'Master files are neither read nor written. Tests write the records of a zone as one, for NSD and other programs',
         tests: {
           export: ['starts with the SOA and contains all records', 'escapes characters with a meaning in zone files'],
           verifiers: ['accepts the export of'],
