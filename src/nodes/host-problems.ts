@@ -41,8 +41,8 @@ import { openFilesLimit } from '../platform/file-limit.ts';
 import { parseListenAddress } from '../platform/listen.ts';
 import { checkSecretsFolder } from '../platform/secrets-folder.ts';
 import { peerSettings } from '../projections/intent/peers.ts';
-import { checkControlPath, controlPath } from './agent/control-socket.ts';
-import { openDrains } from './agent/drains.ts';
+import { openDrains } from './agent/backends/drains.ts';
+import { checkControlPath, controlPath } from './agent/control/control-socket.ts';
 import { existingStateFolder, openPins } from './agent/state-folder.ts';
 
 export function hostProblems(configuration: Configuration): readonly ConfigurationProblem[] {

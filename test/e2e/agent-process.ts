@@ -8,8 +8,8 @@ import { randomBytes } from 'node:crypto';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { AgentStatus } from '../../src/nodes/agent/control-messages.ts';
-import { requestAgentStatus } from '../../src/nodes/agent/control-socket.ts';
+import type { AgentStatus } from '../../src/nodes/agent/control/control-messages.ts';
+import { requestAgentStatus } from '../../src/nodes/agent/control/control-socket.ts';
 import { until } from '../support/until.ts';
 import {
   acknowledgment,

@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { openOverwatchIdentity } from '../../src/cluster/identity/node-identity.ts';
-import { requestAgentKeys, requestAgentStatus } from '../../src/nodes/agent/control-socket.ts';
+import { requestAgentKeys, requestAgentStatus } from '../../src/nodes/agent/control/control-socket.ts';
 import { makeKey } from '../support/gossip-members.ts';
 import { until } from '../support/until.ts';
 import {

@@ -7,7 +7,7 @@ import { readFile, rm, writeFile } from 'node:fs/promises';
 import { after, before, describe, test } from 'node:test';
 import { createClient } from '../../src/cli/demo/client.ts';
 import { createClientLog, isRequest } from '../../src/cli/demo/client-log.ts';
-import { requestAgentStatus } from '../../src/nodes/agent/control-socket.ts';
+import { requestAgentStatus } from '../../src/nodes/agent/control/control-socket.ts';
 import { systemClock } from '../../src/platform/clock.ts';
 import { until } from '../support/until.ts';
 import { type AgentHost, type AgentStage, openAgentStage, type RunningAgent, service, staleAfterMs, ttlSeconds } from './agent-process.ts';

@@ -4,7 +4,7 @@ import { after, before, describe, test } from 'node:test';
 import { configuration } from '../../src/events/settings/configuration.ts';
 import { healthCheck } from '../../src/events/settings/health-check.ts';
 import { createChecks } from '../../src/inputs/health/checks/check-kinds.ts';
-import { watchBackends } from '../../src/nodes/agent/watched-backends.ts';
+import { watchBackends } from '../../src/nodes/agent/backends/watched-backends.ts';
 import { systemClock } from '../../src/platform/clock.ts';
 import { type DockerEngine, engineMissing, startDockerEngine } from '../support/docker-engine.ts';
 import { until } from '../support/until.ts';

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { createOutbox } from '../../src/nodes/agent/outbox.ts';
-import { createReconnect } from '../../src/nodes/agent/reconnect.ts';
+import { createOutbox } from '../../src/nodes/agent/links/outbox.ts';
+import { createReconnect } from '../../src/nodes/agent/links/reconnect.ts';
 import { tries } from '../support/tries.ts';
 
 const names = ['o1', 'o2', 'o3'] as const;

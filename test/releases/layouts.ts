@@ -14,7 +14,7 @@ import { configuration } from '../../src/events/settings/configuration.ts';
 import { healthCheck } from '../../src/events/settings/health-check.ts';
 import { monitorSettings } from '../../src/events/settings/monitor.ts';
 import { type EventVersion, openCatalogue } from '../../src/events/versions.ts';
-import { drainsSchema } from '../../src/nodes/agent/drains.ts';
+import { drainsSchema } from '../../src/nodes/agent/backends/drains.ts';
 import { pinsSchema } from '../../src/nodes/agent/state-folder.ts';
 import { note } from '../../src/outputs/notifications/note.ts';
 

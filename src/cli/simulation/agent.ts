@@ -3,8 +3,8 @@
 import { type Configuration, configuration as configurationSchema } from '../../events/settings/configuration.ts';
 import { restoreSecrets } from '../../inputs/configuration/secrets.ts';
 import { type AgentCore, createAgentCore } from '../../nodes/agent/agent-core.ts';
-import { startAgentGossip } from '../../nodes/agent/agent-gossip.ts';
 import type { AgentSettings } from '../../nodes/agent/agent-settings.ts';
+import { startAgentGossip } from '../../nodes/agent/links/agent-gossip.ts';
 import type { StateFolder } from '../../nodes/agent/state-folder.ts';
 import { type Closer, closeAll } from '../../platform/close-all.ts';
 import { silentLogger } from '../../platform/logger.ts';

@@ -9,7 +9,7 @@ import {
   type ControlRequest,
   isAccepted,
   notAccepted,
-} from '../../nodes/agent/control-messages.ts';
+} from '../../nodes/agent/control/control-messages.ts';
 import {
   AgentRequestError,
   controlPath,
@@ -17,7 +17,7 @@ import {
   defaultStateFolder,
   requestAgentKeys,
   requestAgentStatus,
-} from '../../nodes/agent/control-socket.ts';
+} from '../../nodes/agent/control/control-socket.ts';
 import { hostPath } from '../../platform/host-path.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import { findingExitCode } from './compatibility.ts';

@@ -13,9 +13,9 @@ import {
 import { gossipMetrics } from '../../outputs/metrics/gossip.ts';
 import { logOutputMetrics, reloadCounter } from '../../outputs/metrics/node.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
-import type { AgentStatus, BackendConnections } from './control-messages.ts';
-import type { LinkEvent } from './link.ts';
-import type { SignalName } from './signals.ts';
+import type { AgentStatus, BackendConnections } from './control/control-messages.ts';
+import type { LinkEvent } from './links/link.ts';
+import type { SignalName } from './reports/signals.ts';
 
 export interface AgentCounters {
   checked(service: string, ok: boolean): void;

@@ -21,13 +21,13 @@ import { type Closer, closeAll } from '../../platform/close-all.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { openSupervisor, type Supervisor } from '../../platform/supervisor.ts';
 import { type AgentCore, type AgentMemory, createAgentCore } from './agent-core.ts';
-import { startAgentGossip } from './agent-gossip.ts';
 import type { AgentSettings } from './agent-settings.ts';
-import { executeControl, executeKeyRequest, isKeyRequest } from './control-commands.ts';
-import type { AgentStatus } from './control-messages.ts';
-import { type ControlHandler, controlPath, openControlSocket } from './control-socket.ts';
-import { type Drains, drainBeforeStop, stopDrainMs, watchDrainFile } from './drains.ts';
-import { type OverwatchAddresses, openOverwatchAddresses } from './overwatch-addresses.ts';
+import { type Drains, drainBeforeStop, stopDrainMs, watchDrainFile } from './backends/drains.ts';
+import { executeControl, executeKeyRequest, isKeyRequest } from './control/control-commands.ts';
+import type { AgentStatus } from './control/control-messages.ts';
+import { type ControlHandler, controlPath, openControlSocket } from './control/control-socket.ts';
+import { startAgentGossip } from './links/agent-gossip.ts';
+import { type OverwatchAddresses, openOverwatchAddresses } from './links/overwatch-addresses.ts';
 import { countBoot, openStateFolder } from './state-folder.ts';
 
 export interface Agent {

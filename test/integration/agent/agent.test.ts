@@ -11,7 +11,7 @@ import { after, before, beforeEach, describe, test } from 'node:test';
 import { pino } from 'pino';
 import { readConfiguration } from '../../../src/inputs/configuration/read.ts';
 import { type Agent, startAgent } from '../../../src/nodes/agent/agent.ts';
-import { requestAgentStatus } from '../../../src/nodes/agent/control-socket.ts';
+import { requestAgentStatus } from '../../../src/nodes/agent/control/control-socket.ts';
 import { until } from '../../support/until.ts';
 
 const key = randomBytes(32).toString('base64');

@@ -8,8 +8,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
-import type { AgentStatus, ControlReply, ControlRequest } from '../../../src/nodes/agent/control-messages.ts';
-import { type ControlSocket, openControlSocket, requestAgentStatus } from '../../../src/nodes/agent/control-socket.ts';
+import type { AgentStatus, ControlReply, ControlRequest } from '../../../src/nodes/agent/control/control-messages.ts';
+import { type ControlSocket, openControlSocket, requestAgentStatus } from '../../../src/nodes/agent/control/control-socket.ts';
 
 let folder: string;
 before(async () => {

@@ -3,7 +3,7 @@ import { chmod, mkdir, mkdtemp, rename, rm, symlink, writeFile } from 'node:fs/p
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { watchDrainFile } from '../../../src/nodes/agent/drains.ts';
+import { watchDrainFile } from '../../../src/nodes/agent/backends/drains.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
 
 /** A watched file in its own folder. `next` returns the next reported change. */

@@ -7,10 +7,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
-import { executeControl, executeKeyRequest, isKeyRequest } from '../../../src/nodes/agent/control-commands.ts';
-import type { AgentStatus } from '../../../src/nodes/agent/control-messages.ts';
-import { type ControlHandler, type ControlSocket, controlPathIn, openControlSocket } from '../../../src/nodes/agent/control-socket.ts';
-import { type Drains, openDrains } from '../../../src/nodes/agent/drains.ts';
+import { type Drains, openDrains } from '../../../src/nodes/agent/backends/drains.ts';
+import { executeControl, executeKeyRequest, isKeyRequest } from '../../../src/nodes/agent/control/control-commands.ts';
+import type { AgentStatus } from '../../../src/nodes/agent/control/control-messages.ts';
+import {
+  type ControlHandler,
+  type ControlSocket,
+  controlPathIn,
+  openControlSocket,
+} from '../../../src/nodes/agent/control/control-socket.ts';
 import { openStateFolder } from '../../../src/nodes/agent/state-folder.ts';
 import { program } from '../../e2e/overwatch-process.ts';
 import { oneDomain, order, settingOverride } from '../../support/given.ts';

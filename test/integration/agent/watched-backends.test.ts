@@ -5,7 +5,7 @@ import { type TestContext, test } from 'node:test';
 import type { z } from 'zod';
 import type { configuration as configurationSchema } from '../../../src/events/settings/configuration.ts';
 import { createChecks } from '../../../src/inputs/health/checks/check-kinds.ts';
-import { type WatchedBackend, watchBackends } from '../../../src/nodes/agent/watched-backends.ts';
+import { type WatchedBackend, watchBackends } from '../../../src/nodes/agent/backends/watched-backends.ts';
 import { systemClock } from '../../../src/platform/clock.ts';
 import { configurationOf } from '../../support/given.ts';
 import { until } from '../../support/until.ts';

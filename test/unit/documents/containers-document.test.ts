@@ -5,7 +5,7 @@ import { parse } from 'yaml';
 import { configurationProblems } from '../../../src/commands/settings/validate.ts';
 import { routesOf } from '../../../src/inputs/discovery/docker/container-routes.ts';
 import type { AgentSettings } from '../../../src/nodes/agent/agent-settings.ts';
-import { discoverBackends } from '../../../src/nodes/agent/discovered-backends.ts';
+import { discoverBackends } from '../../../src/nodes/agent/backends/discovered-backends.ts';
 import { read } from '../../house/source.ts';
 import { configurationOf } from '../../support/given.ts';
 

@@ -1,0 +1,158 @@
+/**
+ * Checks the agent's backends locally, with the same checks and thresholds as an overwatch. `projections/health/health.ts` applies
+ * the results, in memory only. A backend that was not checked yet is not healthy.
+ */
+import assert from 'node:assert/strict';
+import { durationMs } from '../../../base/values/duration.ts';
+import { defaultEngineAddress } from '../../../base/values/engine-address.ts';
+import type { EventOf } from '../../../events/event.ts';
+import type { Configuration } from '../../../events/settings/configuration.ts';
+import type { Checks } from '../../../inputs/health/checks/check-kinds.ts';
+import { targetOf } from '../../../inputs/health/checks/combined-check.ts';
+import {
+  createHealthChecker,
+  type HealthChecker,
+  type ScheduledCheck,
+  type ServerCheckResult,
+} from '../../../inputs/health/health-checker.ts';
+import type { DiscardCause } from '../../../inputs/health/scheduling/discarded-results.ts';
+import type { Clock } from '../../../platform/clock.ts';
+import { type ActiveConfiguration, activeConfigurationOf } from '../../../projections/configuration/configuration.ts';
+import { type CheckedServer, checkSettingsOf, retrySettingsOf, thresholdsOf } from '../../../projections/health/checks.ts';
+import { evolveHealth, forgetHealth, type Health, healthOf } from '../../../projections/health/health.ts';
+import type { Thresholds } from '../../../projections/health/hysteresis.ts';
+import { endpointText } from '../../../projections/servers/endpoint.ts';
+
+export type BackendSettings = NonNullable<Configuration['agent']>['backends'][number];
+
+/** A backend with its check results. */
+export interface WatchedBackend {
+  readonly service: string;
+  readonly address: string;
+  readonly port: number;
+  readonly weight: number;
+  /** Null: not checked yet. */
+  readonly healthy: boolean | null;
+  /** Time of the last change of `healthy`, and of the latest check; null: not checked yet. */
+  readonly since: number | null;
+  readonly checkedAt: number | null;
+  /** Error of the latest check; null: it succeeded. */
+  readonly error: string | null;
+}
+
+export interface WatchedBackends extends Pick<HealthChecker, 'delays'> {
+  /** In the order of the configuration, then of the discovered ones. */
+  list(): readonly WatchedBackend[];
+  /** Replaces the backends that are not in the configuration. Unchanged ones keep their health and the schedule of their checks. */
+  setDiscovered(backends: readonly BackendSettings[]): void;
+  /** Resolves when the last check has ended; no callback is called any more. */
+  stop(): Promise<void>;
+}
+
+export interface WatchedBackendsOptions {
+  readonly configuration: Configuration;
+  readonly clock: Clock;
+  readonly checks: Checks;
+  /** Default: no limit. */
+  readonly maxConcurrent?: number;
+  /** Called after a check that changed whether a backend is healthy. */
+  readonly changed: () => void;
+  /** Called when a backend changes from healthy to unhealthy; not for further failed checks. */
+  readonly failed: (at: number) => void;
+  /** Called after each check, before the others. */
+  readonly checked?: (service: string, ok: boolean) => void;
+  /** Called for each discarded result. */
+  readonly discarded?: (cause: DiscardCause) => void;
+}
+
+/** Checks all backends immediately, and then each at its own interval. */
+export function watchBackends(options: WatchedBackendsOptions): WatchedBackends {
+  const { configuration, clock, checks, changed, failed, checked, discarded = () => {} } = options;
+  const { agent } = configuration;
+  assert(agent !== undefined, 'the configuration has no agent');
+  // Regions apply to overwatches only: a backend has its own settings and the defaults.
+  const settings = activeConfigurationOf({ configuration: { ...configuration, regions: [] }, digest: '', position: 0, at: 0 });
+  let backends: readonly BackendSettings[] = [];
+  let thresholds: ReadonlyMap<string, Thresholds> = new Map();
+  const health: Health = new Map();
+  let position = 0;
+
+  const record = (result: ServerCheckResult) => {
+    position += 1;
+    const event = eventOf(result, clock.now(), position);
+    checked?.(result.service, result.ok);
+    const before = isHealthy(health, result);
+    evolveHealth(health, event, thresholds.get(keyOf(result)) as Thresholds);
+    if (isHealthy(health, result) === before) return;
+    if (before) failed(event.at);
+    changed();
+  };
+
+  const { maxConcurrent = Number.POSITIVE_INFINITY } = options;
+  const checker = createHealthChecker({ clock, checks, maxConcurrent, discarded, record: (results) => results.forEach(record) });
+  const setDiscovered = (discovered: readonly BackendSettings[]) => {
+    const before = backends;
+    backends = [...agent.backends, ...discovered];
+    thresholds = new Map(backends.map((backend) => [keyOf(backend), thresholdsOf(undefined, asServer(backend))]));
+    for (const backend of before) if (!thresholds.has(keyOf(backend))) forgetHealth(health, backend.service, backend.address, backend.port);
+    checker.setChecks(backends.map((backend, index) => scheduledCheckOf(settings, backend, index >= agent.backends.length)));
+  };
+  setDiscovered([]);
+  return {
+    list: () => backends.map((backend) => watched(backend, health)),
+    setDiscovered,
+    delays: checker.delays,
+    stop: () => checker.stop(),
+  };
+}
+
+const defaultTimeout = '2s';
+/** Time for the proxy of the engine to find that nothing listens in a container. */
+const holdMs = 100;
+const defaultTraceUrl = 'https://www.cloudflare.com/cdn-cgi/trace';
+
+/** A server with the same check settings. */
+function asServer({ health_check: check }: BackendSettings): CheckedServer {
+  const { interval, timeout = durationMs(interval) < durationMs(defaultTimeout) ? interval : defaultTimeout } = check;
+  return { source: 'static', region: '', host: undefined, healthCheck: { ...check, timeout } };
+}
+
+export const keyOf = ({ service, address, port }: Pick<BackendSettings, 'service' | 'address' | 'port'>) =>
+  `${service} ${endpointText(address, port)}`;
+
+/** Null: not checked yet. */
+function isHealthy(health: Health, { service, address, port }: Pick<BackendSettings, 'service' | 'address' | 'port'>): boolean | null {
+  const known = healthOf(health, service, address, port);
+  return known === undefined ? null : known.status === 'healthy';
+}
+
+function eventOf(data: ServerCheckResult, at: number, position: number): EventOf<'validation.recorded'> {
+  return { type: 'validation.recorded', v: 1, node: 'agent', position, at, data };
+}
+
+function watched(backend: BackendSettings, health: Health): WatchedBackend {
+  const { service, address, port, weight } = backend;
+  const known = healthOf(health, service, address, port);
+  return {
+    service,
+    address,
+    port,
+    weight,
+    healthy: isHealthy(health, backend),
+    since: known?.since ?? null,
+    checkedAt: known?.lastAt ?? null,
+    error: known?.last.error ?? null,
+  };
+}
+
+function scheduledCheckOf(settings: ActiveConfiguration, backend: BackendSettings, isContainer: boolean): ScheduledCheck {
+  const { intervalMs, ...request } = checkSettingsOf(settings, asServer(backend));
+  const { service, address, port } = backend;
+  const check = targetOf(request, backend, ({ warpContainer: container = 'warp-nat-gateway', traceUrl = defaultTraceUrl, ...target }) => {
+    if (target.type === 'tcp' && isContainer) return { ...target, holdMs };
+    if (target.type !== 'warp') return target;
+    const socket = settings.configuration.agent?.docker?.socket ?? defaultEngineAddress(process.env);
+    return { ...target, warp: { container, traceUrl, socket } };
+  });
+  return { service, address, port, intervalMs, retries: retrySettingsOf(undefined, asServer(backend), intervalMs), check };
+}

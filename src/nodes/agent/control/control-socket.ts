@@ -1,0 +1,273 @@
+/**
+ * The Unix socket for commands to the agent on this host: its path, the server in the agent and the client of the command line.
+ * Only the agent's user and root can open it; there is no other authentication. A socket left by a killed agent is replaced; a
+ * socket in use stops the second start. On Windows it is a named pipe with the same path.
+ */
+
+import { lstatSync, rmSync } from 'node:fs';
+import { connect, createServer, type Server, type Socket } from 'node:net';
+import { join, resolve } from 'node:path';
+import { type Translation, translate } from '../../../base/compatibility/translation.ts';
+import { CodedError, ProgramError } from '../../../base/program-error.ts';
+import { configuration } from '../../../events/settings/configuration.ts';
+import type { Environment } from '../../../inputs/configuration/environment.ts';
+import { ConfigurationError, type Problem } from '../../../inputs/configuration/problem.ts';
+import { readSources } from '../../../inputs/configuration/read-sources.ts';
+import { typedValue } from '../../../inputs/configuration/typed-values.ts';
+import { hostPath, withHostPaths } from '../../../platform/host-path.ts';
+import { parseJson } from '../../../platform/parse-json.ts';
+import {
+  type AgentStatus,
+  type ControlReply,
+  type ControlRequest,
+  controlLimits,
+  controlReply,
+  controlRequest,
+  rejectControl,
+} from './control-messages.ts';
+
+/** Default of `agent.state_dir` in the schema, which the command line does not load. */
+export const defaultStateFolder = hostPath('/var/lib/opengslb/agent');
+
+export interface ControlPathSettings {
+  readonly control_socket?: string | undefined;
+  readonly state_dir: string;
+}
+
+export function controlPath({ control_socket: socket, state_dir: folder }: ControlPathSettings): string {
+  return socket ?? join(folder, 'agent.sock');
+}
+
+/**
+ * Finds the path of the socket in a configuration file without validating the file, because `opengslb drain` must work without the
+ * agent's secrets in the environment. Throws a `ConfigurationError` if the file, or one of the two settings, cannot be read.
+ */
+export function controlPathIn(path: string, environment: Environment): string {
+  const problems: Problem[] = [];
+  const { tree } = readSources({ path, environment, report: (problem) => problems.push(problem), warn: () => {} });
+  const typing = { environment, folder: '.', report: () => {}, warn: () => {} };
+  const agent: unknown = Reflect.get(tree === undefined ? {} : typedValue(tree, configuration, typing), 'agent');
+  const relevant = problems.filter((problem) => ['agent.control_socket', 'agent.state_dir'].includes(problem.path));
+  if (tree === undefined || relevant.length > 0) throw new ConfigurationError(tree === undefined ? problems : relevant);
+  const setting = (name: string): string | undefined => {
+    const value: unknown = Reflect.get(Object(agent), name);
+    return typeof value === 'string' && value !== '' ? value : undefined;
+  };
+  return controlPath(withHostPaths({ control_socket: setting('control_socket'), state_dir: setting('state_dir') ?? defaultStateFolder }));
+}
+
+const isWindows = process.platform === 'win32';
+
+/** The name under which the system knows the socket. By default, only administrators and the user of the agent can write to a pipe. */
+function addressOf(path: string): string {
+  return isWindows ? join('\\\\.\\pipe', resolve(path)) : path;
+}
+
+type ControlSocketErrorCode = 'control-socket-in-use' | 'control-socket-unusable';
+class ControlSocketError extends CodedError<ControlSocketErrorCode> {}
+
+export interface ControlSocket {
+  readonly path: string;
+  /** Resolves when all connections are closed. */
+  close(): Promise<void>;
+}
+
+export type ControlHandler = (request: ControlRequest) => ControlReply | Promise<ControlReply>;
+
+/** Throws `ControlSocketError` if no socket can have this path. */
+export function checkControlPath(path: string): void {
+  const absolute = resolve(path);
+  if (Buffer.byteLength(absolute) > controlLimits.pathBytesMax) throw unusable(absolute, 'the path is too long for a socket');
+}
+
+/** `translation` applies to every reply. Throws `ControlSocketError`. */
+export async function openControlSocket(path: string, handler: ControlHandler, translation: Translation = {}): Promise<ControlSocket> {
+  const absolute = resolve(path);
+  checkControlPath(absolute);
+  const open = new Set<Socket>();
+  const server = createServer({ allowHalfOpen: true }, (socket) => {
+    open.add(socket);
+    socket.once('close', () => open.delete(socket));
+    // A client that disconnects early needs no reply.
+    socket.on('error', () => socket.destroy());
+    void serve(socket, handler, translation);
+  });
+  server.maxConnections = controlLimits.connectionsMax;
+  await listen(server, absolute);
+  return {
+    path: absolute,
+    close: () =>
+      new Promise((closed) => {
+        // Removes the file as well.
+        server.close(() => closed());
+        for (const socket of open) socket.destroy();
+      }),
+  };
+}
+
+async function serve(socket: Socket, handler: ControlHandler, translation: Translation): Promise<void> {
+  // The timeout includes the reply: clients that do not read it are disconnected.
+  const timeout = setTimeout(() => socket.destroy(), controlLimits.requestMs);
+  socket.once('close', () => clearTimeout(timeout));
+  const line = await readLine(socket, controlLimits.requestBytesMax);
+  if (line === undefined) socket.destroy();
+  else socket.end(`${JSON.stringify(translate(await replyTo(line, handler), translation))}\n`, () => socket.destroySoon());
+}
+
+async function replyTo(line: string, handler: ControlHandler): Promise<ControlReply> {
+  const request = controlRequest.safeParse(parseJson(line));
+  if (request.success) return handler(request.data);
+  const reason = request.error.issues[0]?.message ?? 'no request';
+  return rejectControl('malformed-request', `invalid request: ${reason}`, 'use the same release of opengslb as the agent');
+}
+
+async function listen(server: Server, path: string): Promise<void> {
+  try {
+    await listenOnce(server, path);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EADDRINUSE') throw unusable(path, (error as Error).message, error);
+    await removeStaleSocket(path);
+    await listenOnce(server, path).catch((again: Error) => {
+      throw unusable(path, again.message, again);
+    });
+  }
+}
+
+function listenOnce(server: Server, path: string): Promise<void> {
+  return new Promise<void>((listening, failed) => {
+    server.once('error', failed);
+    // The socket must never have a wider mode, not even for a moment. It is created before `listen` returns.
+    const before = process.umask(0o177);
+    try {
+      server.listen(addressOf(path), () => {
+        server.off('error', failed);
+        listening();
+      });
+    } finally {
+      process.umask(before);
+    }
+  });
+}
+
+/** Removes the socket of a killed agent; throws if the path is in use. */
+async function removeStaleSocket(path: string): Promise<void> {
+  // A pipe ends with its process.
+  if (!isWindows && !lstatSync(path).isSocket()) throw unusable(path, 'it exists and is not a socket; move it away');
+  if (isWindows || (await isListenedOn(path))) {
+    const remedy = 'stop it, or set another agent.state_dir for this one';
+    throw new ControlSocketError('control-socket-in-use', `another agent is running: it listens on ${path}`, remedy);
+  }
+  rmSync(path, { force: true });
+}
+
+function isListenedOn(path: string): Promise<boolean> {
+  return new Promise((resolved) => {
+    const socket = connect(path);
+    const finish = (isInUse: boolean) => {
+      socket.destroy();
+      resolved(isInUse);
+    };
+    socket.once('connect', () => finish(true));
+    // Only ECONNREFUSED proves that the socket is unused: a full queue or missing permission means that it is in use.
+    socket.once('error', ({ code }: NodeJS.ErrnoException) => finish(code !== 'ECONNREFUSED' && code !== 'ENOENT'));
+  });
+}
+
+function unusable(path: string, reason: string, cause?: unknown): ControlSocketError {
+  const remedy = "set agent.control_socket to a path in a folder of the agent's user";
+  return new ControlSocketError('control-socket-unusable', `the control socket ${path} cannot be used: ${reason}`, remedy, cause);
+}
+
+/** A request to the agent failed. */
+export class AgentRequestError extends ProgramError {
+  /** `refused`: the agent rejected the request. `unreachable`: no agent replied. */
+  readonly kind: 'refused' | 'unreachable';
+  /** Code of the rejection. */
+  readonly code: string | undefined;
+  constructor(kind: AgentRequestError['kind'], message: string, remedy: string, code?: string) {
+    super(message, remedy);
+    this.kind = kind;
+    this.code = code;
+  }
+}
+
+const replyTimeoutMs = 10_000;
+
+type SuccessReply = Extract<ControlReply, { ok: true }>;
+
+/** Returns the status after the request was executed. Rejects with an `AgentRequestError`. */
+export async function requestAgentStatus(path: string, request: ControlRequest): Promise<AgentStatus> {
+  return (await requestAgent(path, request)).status;
+}
+
+/** Returns the gossip keys after the request was executed. Rejects with an `AgentRequestError`. */
+export async function requestAgentKeys(path: string, request: ControlRequest): Promise<NonNullable<SuccessReply['keys']>> {
+  return (await requestAgent(path, request)).keys ?? [];
+}
+
+async function requestAgent(path: string, request: ControlRequest): Promise<SuccessReply> {
+  const line = await exchange(path, `${JSON.stringify(request)}\n`);
+  const reply = controlReply.safeParse(line === undefined ? undefined : parseJson(line));
+  if (!reply.success)
+    throw unreachable(`invalid reply from ${path}`, 'use the same release of opengslb as the agent; restart the agent after an upgrade');
+  if (reply.data.ok) return reply.data;
+  throw new AgentRequestError('refused', reply.data.error, reply.data.remedy, reply.data.code);
+}
+
+async function exchange(path: string, line: string): Promise<string | undefined> {
+  const socket = connect(addressOf(path));
+  socket.setTimeout(replyTimeoutMs, () => socket.destroy());
+  try {
+    await new Promise<void>((connected, failed) => {
+      socket.once('connect', connected);
+      socket.once('error', failed);
+    });
+    socket.on('error', () => socket.destroy());
+    socket.write(line);
+    return await readLine(socket, controlLimits.replyBytesMax);
+  } catch (error) {
+    throw connectError(path, error as NodeJS.ErrnoException);
+  } finally {
+    socket.destroy();
+  }
+}
+
+function connectError(path: string, { code, message }: NodeJS.ErrnoException): AgentRequestError {
+  switch (code) {
+    case 'ENOENT':
+      return unreachable(`no agent listens on ${path}`, 'start it, or name its socket with --socket, or its configuration with --config');
+    case 'ECONNREFUSED':
+      return unreachable(`no agent listens on ${path} any more`, 'start it');
+    case 'EACCES':
+    case 'EPERM':
+      return unreachable(`permission denied for ${path}`, "run the command as the agent's user, or as root");
+    default:
+      return unreachable(`cannot connect to ${path}: ${message}`, 'name the socket of the agent with --socket');
+  }
+}
+
+function unreachable(message: string, remedy: string): AgentRequestError {
+  return new AgentRequestError('unreachable', message, remedy);
+}
+
+/** Reads one line. Undefined: the socket ended before. `too-long`: the line exceeds the limit. */
+function readLine(socket: Socket, bytesMax: number): Promise<string | 'too-long' | undefined> {
+  return new Promise((resolved) => {
+    const chunks: Buffer[] = [];
+    let bytes = 0;
+    const add = (chunk: Buffer) => {
+      const end = chunk.indexOf(0x0a);
+      chunks.push(end === -1 ? chunk : chunk.subarray(0, end));
+      bytes += chunks.at(-1)?.length ?? 0;
+      if (bytes > bytesMax) finish('too-long');
+      else if (end !== -1) finish(Buffer.concat(chunks).toString('utf8'));
+    };
+    const finish = (line: string | undefined) => {
+      socket.off('data', add);
+      resolved(line);
+    };
+    socket.on('data', add);
+    socket.once('close', () => finish(undefined));
+    socket.once('end', () => finish(undefined));
+  });
+}

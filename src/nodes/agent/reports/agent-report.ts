@@ -1,0 +1,258 @@
+/**
+ * The report of the agent: claims about its backends from checks, containers and drains, signals from measurements, and its status. A
+ * changed configuration applies after each of its backends has been checked once.
+ */
+
+import { durationMs } from '../../../base/values/duration.ts';
+import type { Claims, Signals } from '../../../cluster/identity/agent-messages.ts';
+import { type ContainerRestart, commandCheckFails } from '../../../events/agents/heartbeats.ts';
+import type { Configuration } from '../../../events/settings/configuration.ts';
+import { claimOf } from '../../../inputs/discovery/docker/container-claim.ts';
+import type { Checks } from '../../../inputs/health/checks/check-kinds.ts';
+import type { DiscardCause } from '../../../inputs/health/scheduling/discarded-results.ts';
+import type { Clock } from '../../../platform/clock.ts';
+import { singleChecksOf } from '../../../projections/health/check-parts.ts';
+import type { Endpoint } from '../../../projections/servers/endpoint.ts';
+import type { AgentSettings } from '../agent-settings.ts';
+import type { AgentContainers } from '../backends/agent-containers.ts';
+import type { DiscoveredBackend } from '../backends/discovered-backends.ts';
+import { type Drains, reasonText } from '../backends/drains.ts';
+import { keyOf, type WatchedBackend, type WatchedBackends, watchBackends } from '../backends/watched-backends.ts';
+import type { AgentStatus, BackendConnections } from '../control/control-messages.ts';
+import type { OverwatchAddresses } from '../links/overwatch-addresses.ts';
+import type { OverwatchLinks } from '../links/overwatch-links.ts';
+import { hostDescriptionOf } from './host-description.ts';
+import { badSignals, createErrorRate, loadReader, type SignalName, type SignalPolicy, signalsMessageOf, watchSignals } from './signals.ts';
+
+export interface ReportedBackend extends WatchedBackend {
+  /** Reason why this backend drains by itself, whatever `drains` contains. */
+  readonly draining?: string | null;
+  /** Whether its check has a command, and fails. */
+  readonly failsCommand?: boolean;
+  /** Such backends follow all others. */
+  readonly isContainer?: boolean;
+  /** Those of its container for Traefik. */
+  readonly labels?: readonly string[];
+  readonly derived?: Claims['backends'][number]['derived'];
+}
+
+export interface AgentReport extends Pick<WatchedBackends, 'delays'> {
+  readonly settings: AgentSettings;
+  backends(): readonly ReportedBackend[];
+  /** Applies changes of the containers. */
+  updateContainers(): void;
+  claims(): Claims;
+  /** The latest measurement; null: signals are not measured. */
+  signals(): Signals | null;
+  badSignals(): ReadonlySet<SignalName>;
+  /** Resolves when every backend was checked once. */
+  complete(): Promise<void>;
+  /** Resolves when all checks have ended; no callback is called any more. */
+  stop(): Promise<void>;
+}
+
+export interface AgentReportOptions {
+  /** It has a section `agent`. */
+  readonly configuration: Configuration;
+  readonly clock: Clock;
+  readonly checks: Checks;
+  readonly maxConcurrent: number;
+  readonly drains: Pick<Drains, 'reasonOf'>;
+  readonly containers: Pick<AgentContainers, 'backends' | 'isEngineReachable' | 'restarts'>;
+  /** The Tailscale address of this host; undefined: none, or not known yet. */
+  readonly hostAddress?: () => string | undefined;
+  /** Called when a check or a signal changed the report. */
+  readonly changed: () => void;
+  /** Called after each check. */
+  readonly checked: (service: string, ok: boolean) => void;
+  /** Called for each discarded check result. */
+  readonly discarded: (cause: DiscardCause) => void;
+}
+
+/** Starts checks and measurements. */
+export function createAgentReport(options: AgentReportOptions): AgentReport {
+  const { configuration, clock, checks, drains, containers, hostAddress, changed, checked, discarded } = options;
+  const settings = configuration.agent as AgentSettings;
+  const { predictive } = settings;
+  const failures = createErrorRate(durationMs(predictive.error_rate.window));
+  let signals: Signals | null = null;
+  let bad: ReadonlySet<SignalName> = new Set();
+  let completed: (() => void)[] = [];
+
+  let inContainers: ReadonlyMap<string, DiscoveredBackend> = new Map();
+  const checkCompleteness = () => {
+    if (backends.list().some(({ healthy }) => healthy === null)) return;
+    for (const resolve of completed) resolve();
+    completed = [];
+  };
+  const backends = watchBackends({
+    configuration,
+    clock,
+    checks,
+    checked,
+    discarded,
+    maxConcurrent: options.maxConcurrent,
+    failed: (at) => failures.failed(at),
+    changed() {
+      checkCompleteness();
+      changed();
+    },
+  });
+  const updateContainers = () => {
+    const discovered = containers.backends();
+    inContainers = new Map(discovered.map((backend) => [keyOf(backend), backend]));
+    backends.setDiscovered(discovered);
+    checkCompleteness();
+  };
+  updateContainers();
+  const withCommand = new Set(
+    settings.backends.filter(({ health_check: check }) => singleChecksOf(check).some(({ type }) => type === 'command')).map(keyOf),
+  );
+  const reported = () =>
+    backends.list().map((backend): ReportedBackend => {
+      const found = inContainers.get(keyOf(backend));
+      if (found === undefined) return { ...backend, failsCommand: backend.healthy === false && withCommand.has(keyOf(backend)) };
+      const own = {
+        healthy: backend.healthy,
+        error: backend.error,
+        isHttp: found.health_check.type === 'http',
+        isEngineReachable: containers.isEngineReachable(),
+      };
+      const { healthy, draining } = claimOf(found.container, own);
+      return {
+        ...backend,
+        healthy,
+        isContainer: true,
+        labels: found.labels,
+        derived: found.derived,
+        draining: draining === null ? null : reasonText(draining),
+      };
+    });
+  const claims = () => claimsOf(settings, reported(), drains, containers.restarts(), hostAddress?.());
+  const stopMeasuring = predictive.enabled
+    ? watchSignals({
+        clock,
+        intervalMs: durationMs(predictive.check_interval),
+        readLoad: loadReader(),
+        failuresPerMinute: (at) => failures.perMinute(at),
+        measured(measured) {
+          signals = signalsMessageOf(measured);
+          const before = bad;
+          bad = badSignals(policyOf(settings), signals, before);
+          if (bad.size !== before.size || [...bad].some((name) => !before.has(name))) changed();
+        },
+      })
+    : () => {};
+
+  return {
+    settings,
+    claims,
+    complete: () =>
+      new Promise((resolve) => {
+        completed.push(resolve);
+        checkCompleteness();
+      }),
+    updateContainers,
+    backends: reported,
+    signals: () => signals,
+    badSignals: () => bad,
+    delays: backends.delays,
+    stop() {
+      stopMeasuring();
+      return backends.stop();
+    },
+  };
+}
+
+/** A backend that was not checked yet is never claimed as healthy. */
+export function claimsOf(
+  settings: AgentSettings,
+  backends: readonly ReportedBackend[],
+  drains: Pick<Drains, 'reasonOf'>,
+  restarts: readonly ContainerRestart[] = [],
+  tailscaleAddress?: string,
+): Claims {
+  return {
+    missedThreshold: settings.heartbeat.missed_threshold,
+    predictive: settings.predictive.enabled ? policyOf(settings) : null,
+    backends: backends.map(({ service, address, port, weight, healthy, draining = null, failsCommand, labels = [], derived }) => {
+      const reason = drains.reasonOf(service) ?? (failsCommand ? commandCheckFails : draining);
+      return {
+        service,
+        address,
+        port,
+        weight,
+        healthy: healthy === true,
+        draining: reason,
+        ...(labels.length > 0 && { labels }),
+        ...(derived && { derived }),
+      };
+    }),
+    host: hostDescriptionOf(settings, restarts, tailscaleAddress, backends.filter(({ isContainer }) => isContainer).length),
+  };
+}
+
+function policyOf({ predictive: { cpu, memory, error_rate: errorRate } }: AgentSettings): SignalPolicy {
+  return { cpu: thresholdsOf(cpu), memory: thresholdsOf(memory), errorRate: thresholdsOf(errorRate) };
+}
+
+/** Default of `leave_threshold`, as a share of the threshold. */
+const leaveShare = 0.9;
+
+function thresholdsOf({
+  threshold,
+  leave_threshold: leave,
+  bleed_duration: duration,
+}: AgentSettings['predictive']['cpu']): SignalPolicy[SignalName] {
+  return { threshold, leave: leave ?? threshold * leaveShare, bleedMs: durationMs(duration) };
+}
+
+export interface AgentStatusSources extends Pick<AgentStatus, 'agent' | 'version' | 'boot'> {
+  readonly report: Pick<AgentReport, 'backends'>;
+  readonly drains: Pick<Drains, 'list' | 'reasonOf'>;
+  readonly links: Pick<OverwatchLinks, 'status'>;
+  readonly connections?: { statusOf(backend: Endpoint): BackendConnections | undefined } | undefined;
+  readonly latency: () => AgentStatus['latency'];
+  readonly containers: Pick<AgentContainers, 'status'>;
+  readonly overwatches: Pick<OverwatchAddresses, 'status'>;
+}
+
+/** The status for the control socket and the metrics. */
+export function agentStatusOf({
+  agent,
+  version,
+  boot,
+  report,
+  drains,
+  links,
+  connections,
+  latency,
+  containers,
+  overwatches,
+}: AgentStatusSources): AgentStatus {
+  const docker = containers.status();
+  const tailscale = overwatches.status();
+  return {
+    agent,
+    version,
+    boot,
+    backends: report.backends().map(({ service, address, port, weight, healthy, error, draining = null }) => {
+      const counted = connections?.statusOf({ address, port });
+      return {
+        service,
+        address,
+        port,
+        weight,
+        healthy,
+        error,
+        draining: drains.reasonOf(service) ?? draining,
+        ...(counted && { connections: counted }),
+      };
+    }),
+    drains: drains.list().map(({ by, service, reason }) => ({ by, service, reason })),
+    overwatches: [...links.status()],
+    latency: latency(),
+    ...(docker !== undefined && { docker }),
+    ...(tailscale !== undefined && { tailscale }),
+  };
+}

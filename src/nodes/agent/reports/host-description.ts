@@ -1,0 +1,50 @@
+/**
+ * Describes the host to overwatches, together with the newest restarts of its containers.
+ *
+ *     agent.host    agent.docker    description
+ *     set           any             as configured
+ *     missing       set             the defaults, because restarts are part of it
+ *     missing       missing         null: none
+ *
+ *     private_address    Tailscale address    public addresses    private address
+ *     set                any                  any                 as configured
+ *     missing            known                any                 the Tailscale address
+ *     missing            unknown              some                the first public address
+ *     missing            unknown              none                null: unknown
+ */
+
+import { identityLimits } from '../../../cluster/identity/limits.ts';
+import {
+  type ContainerRestart,
+  containersCapability,
+  type HostDescription,
+  hostDescriptionMax,
+} from '../../../events/agents/heartbeats.ts';
+import { host as hostSettings } from '../../../events/settings/discovery.ts';
+import { truncateTextToBytes } from '../../../platform/truncate-text.ts';
+import type { AgentSettings } from '../agent-settings.ts';
+
+/** The address at which other hosts reach this one. `tailscaleAddress`: undefined if there is none, or it is not known yet. */
+export function privateAddressOf({ host }: Pick<AgentSettings, 'host'>, tailscaleAddress: string | undefined): string | undefined {
+  return host?.private_address ?? tailscaleAddress ?? host?.public_addresses[0];
+}
+
+/** `restarts`: the newest ones. `containers`: how many of the claimed backends are containers. */
+export function hostDescriptionOf(
+  settings: Pick<AgentSettings, 'host' | 'docker'>,
+  restarts: readonly ContainerRestart[],
+  tailscaleAddress?: string,
+  containers = 0,
+): HostDescription | null {
+  if (settings.host === undefined && settings.docker === undefined) return null;
+  const { public_addresses: publicAddresses, priority, capabilities: own } = settings.host ?? hostSettings.parse({});
+  const capabilities = containers === 0 ? own : [`${containersCapability}${containers}`, ...own].slice(0, hostDescriptionMax.capabilities);
+  const privateAddress = privateAddressOf(settings, tailscaleAddress) ?? null;
+  return { publicAddresses, privateAddress, priority, capabilities, restarts: restarts.map(sendable) };
+}
+
+/** Texts of Docker and of programs in containers may contain control characters or be too long, and such a message cannot be sent. */
+function sendable({ container, reason, at }: ContainerRestart): ContainerRestart {
+  const lineOf = (text: string, bytesMax: number) => truncateTextToBytes(text.replace(/[\p{Cc}\p{Cs}]/gu, ' '), bytesMax) || '-';
+  return { container: lineOf(container, 128), reason: lineOf(reason, identityLimits.reasonBytesMax), at };
+}

@@ -1,0 +1,77 @@
+/** Measures the latency of clients, and sends the networks with another latency to every overwatch at an interval. */
+import { isDeepStrictEqual } from 'node:util';
+import { durationMs } from '../../../base/values/duration.ts';
+import { startLatencyCollector } from '../../../inputs/latency/latency-collector.ts';
+import type { Clock, RandomSource } from '../../../platform/clock.ts';
+import type { Logger } from '../../../platform/logger.ts';
+import type { AgentSettings } from '../agent-settings.ts';
+import type { AgentStatus } from '../control/control-messages.ts';
+import type { OverwatchLinks } from '../links/overwatch-links.ts';
+
+export interface LatencyReports {
+  status(): AgentStatus['latency'];
+  /** Starts again if the settings or the ports of the backends changed. */
+  apply(settings: AgentSettings): Promise<void>;
+  stop(): Promise<void>;
+}
+
+export interface LatencyReportOptions {
+  readonly settings: AgentSettings;
+  readonly clock: Clock;
+  readonly random: RandomSource;
+  readonly logger: Pick<Logger, 'info' | 'warn'>;
+  readonly links: Pick<OverwatchLinks, 'reportLatencies'>;
+}
+
+export function startLatencyReports({ settings: initial, clock, random, logger, links }: LatencyReportOptions): LatencyReports {
+  let running = start(initial);
+
+  /** The settings of the measurement. */
+  function inputsOf({ latency_learning: learning, backends }: AgentSettings) {
+    return { learning, ports: [...new Set(backends.map(({ port }) => port))] };
+  }
+
+  function start(settings: AgentSettings) {
+    const inputs = inputsOf(settings);
+    const { learning, ports } = inputs;
+    const collector = startLatencyCollector({
+      settings: ports.length === 0 ? { ...learning, enabled: false } : learning,
+      ports,
+      clock,
+      random,
+      onStatus({ state, ...problem }) {
+        if ('reason' in problem) logger.warn({ state, ...problem }, 'cannot measure client latency');
+        else if (state === 'ok') logger.info('measuring client latency');
+      },
+    });
+    let cancel = () => {};
+    const schedule = () => {
+      cancel = clock.schedule(clock.now() + durationMs(learning.report_interval), () => {
+        links.reportLatencies(collector.takeChanged().map(({ subnet: network, rttUs, samples }) => ({ network, rttUs, samples })));
+        schedule();
+      });
+    };
+    if (learning.enabled) schedule();
+    return {
+      inputs,
+      collector,
+      async stop() {
+        cancel();
+        await collector.stop();
+      },
+    };
+  }
+
+  return {
+    status() {
+      const { tcpInfo, connections, samples, subnets: networks } = running.collector.status();
+      return { ...tcpInfo, connections, samples, networks };
+    },
+    async apply(settings) {
+      if (isDeepStrictEqual(running.inputs, inputsOf(settings))) return;
+      await running.stop();
+      running = start(settings);
+    },
+    stop: () => running.stop(),
+  };
+}
