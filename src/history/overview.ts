@@ -15,14 +15,14 @@ import { servicesOf } from '../projections/configuration/configuration.ts';
 import { suspendedChanges } from '../projections/configuration/runtime-changes.ts';
 import { isSelected } from '../projections/explain/candidates.ts';
 import { originOfOverride } from '../projections/overrides/override-origin.ts';
+import { allProblemsOf, createRankings, type Ranking, type Rankings } from '../projections/problems/rankings.ts';
+import { severities } from '../projections/problems/severities.ts';
 import { serversOf } from '../projections/servers/registry.ts';
 import type { State } from '../projections/state.ts';
 import { encodeFamilies, encodeStatus, familiesSchema, statusSchema } from './answer-shapes.ts';
 import { causeSchema, encodeCause } from './cause-shapes.ts';
 import { notRunningField } from './not-running.ts';
-import { allProblemsOf, createRankings, type Ranking, type Rankings } from './rankings.ts';
 import { recomputedField } from './recomputed.ts';
-import { severities } from './severities.ts';
 
 const count = z.int().nonnegative();
 

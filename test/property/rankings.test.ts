@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { createRankings } from '../../src/history/rankings.ts';
 import { advanceOnce, evolve } from '../../src/projections/evolve.ts';
+import { createRankings } from '../../src/projections/problems/rankings.ts';
 import { initialState } from '../../src/projections/state.ts';
 import { tries } from '../support/tries.ts';
 import { names, scenario } from './projections-scenario.ts';

@@ -31,7 +31,6 @@ import { openMemoryLog } from '../../src/engine/log/memory-log.ts';
 import { createAssessor } from '../../src/engine/readiness-assessor.ts';
 import type { Configuration } from '../../src/events/settings/configuration.ts';
 import { followAvailability } from '../../src/history/availability/live-availability.ts';
-import { createRankings } from '../../src/history/rankings.ts';
 import { sumOverwatches } from '../../src/history/traffic/all-overwatches.ts';
 import { createRecorder } from '../../src/history/traffic/recorder.ts';
 import { followUptime } from '../../src/history/uptime/history.ts';
@@ -70,6 +69,7 @@ import { webhookRoutes } from '../../src/nodes/webhooks.ts';
 import { type VirtualClock, virtualClock } from '../../src/platform/clock.ts';
 import { causesOf } from '../../src/projections/causes/causes.ts';
 import type { QueryMix } from '../../src/projections/clients/query-mix.ts';
+import { createRankings } from '../../src/projections/problems/rankings.ts';
 import { applying, order } from './given.ts';
 import { noKeys } from './overwatch-metrics.ts';
 

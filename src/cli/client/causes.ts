@@ -1,5 +1,5 @@
 /** The causes of all nodes of a context, and the lines of `status` in which they replace the problems of their services. */
-import { onlyRepeatDrains, type Severity, severities } from '../../history/severities.ts';
+import { onlyRepeatDrains, type Severity, severities } from '../../projections/problems/severities.ts';
 import type { NodeView, SeenProblem, ShownCause } from './problems.ts';
 
 export type SeenCause = ShownCause & Pick<SeenProblem, 'nodes'>;

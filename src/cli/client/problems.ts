@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 import { durationText } from '../../base/values/duration.ts';
-import { type Severity, severities } from '../../history/severities.ts';
+import { type Severity, severities } from '../../projections/problems/severities.ts';
 import { dnsNameProblems } from './answer-text.ts';
 import type { NodeClient } from './client.ts';
 import { driftWarnings, type ShownDrift } from './drift.ts';

@@ -3,7 +3,7 @@
  * first. Among equals, a problem of this overwatch comes before the causes, because it may be why it sees them.
  */
 import type { Overview } from '../../history/overview.ts';
-import { type Severity, severities } from '../../history/severities.ts';
+import { type Severity, severities } from '../../projections/problems/severities.ts';
 import type { PageAddress } from './page-address.ts';
 import type { Overload } from './region-load.ts';
 import { countText, momentText } from './time-text.ts';

@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import type { Explanation } from '../../history/explanation.ts';
 import type { Overview } from '../../history/overview.ts';
-import type { Severity } from '../../history/severities.ts';
+import type { Severity } from '../../projections/problems/severities.ts';
 import { Answer } from '../parts/answer.tsx';
 import { regionSharesOf, sharesOf } from '../parts/answer-shares.ts';
 import { causesOf, entriesUntil } from '../parts/causes.ts';

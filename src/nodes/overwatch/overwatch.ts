@@ -79,7 +79,7 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
     if (configuration.api.enabled) {
       const { overwatchRoutes } = await import('./overwatch-routes.ts');
       const { setupAvailability } = await import('../features/availability/setup.ts');
-      const { createRankings } = await import('../../history/rankings.ts');
+      const { createRankings } = await import('../../projections/problems/rankings.ts');
       const rankings = createRankings(node.engine.state);
       node.onChange(({ services }) => rankings.forget(services));
       const { snapshots, recentQueries } = node;

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { createGeography } from '../../../src/dns/geography/geography.ts';
 import { explainService } from '../../../src/history/explanation.ts';
-import { problemsOf } from '../../../src/history/service-problems.ts';
 import { answerOf } from '../../../src/projections/answers/answers.ts';
+import { answerProblems } from '../../../src/projections/problems/service-problems.ts';
 import { a, at, b, configurationOf, configured, stateOf } from '../../support/given.ts';
 
 const [wildcard, proxied, alias] = ['*.apps.example.com', 'shop.apps.example.com', 'apps.example.com'] as const;
@@ -39,5 +39,5 @@ describe('records of an explanation', () => {
 
 it('does not say that clients lack an address if they receive that of a proxy', () => {
   const empty = stateOf(at(1_000, ...configured(configurationOf({ regions: [{ ...region, servers: [region.servers[0]] }], domains }))));
-  assert.equal(problemsOf(answerOf(empty, proxied))[0].text, 'its proxies have no server to send requests to');
+  assert.equal(answerProblems(answerOf(empty, proxied))[0].text, 'its proxies have no server to send requests to');
 });

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { cnameProblems } from '../../../../src/commands/settings/cnames.ts';
-import { problemsOf } from '../../../../src/history/service-problems.ts';
 import { answerOf, type ServiceAnswer } from '../../../../src/projections/answers/answers.ts';
 import { answerForRegion } from '../../../../src/projections/answers/client-answers.ts';
 import { activeConfigurationOf, servicesChanged } from '../../../../src/projections/configuration/configuration.ts';
+import { answerProblems } from '../../../../src/projections/problems/service-problems.ts';
 import { type AnswerSet, contentsOf } from '../../../../src/projections/routing/answer-variants.ts';
 import { variantForClient } from '../../../../src/projections/routing/sticky.ts';
 import { a, a6, app, applied, at, b, b6, c, configurationOf, overridden, registered, stateOf, unchecked } from '../../../support/given.ts';
@@ -103,7 +103,10 @@ describe('fallback_cname', () => {
   it('replaces SERVFAIL in both families, and stays a critical problem', () => {
     const answer = answerWith(domain, { down });
     assert.deepEqual(received(answer), [`${status} 100`, `${status} 100`]);
-    assert.deepEqual(problemsOf(answer)[0], { severity: 'critical', text: `no server is available, clients receive a CNAME to ${status}` });
+    assert.deepEqual(answerProblems(answer)[0], {
+      severity: 'critical',
+      text: `no server is available, clients receive a CNAME to ${status}`,
+    });
   });
 
   for (const allowed of [['eu'], ['eu', 'cdn']]) {

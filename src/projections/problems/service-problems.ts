@@ -12,15 +12,16 @@
  *     notice     a shift, or a gradual drain or return, moves clients
  *     notice     a person, a tool or an agent took a server out, or an override keeps it in
  */
-import { type Candidate, isFailing, type ServiceAnswer, type Tier } from '../projections/answers/answers.ts';
-import { activeFallbackOf, inactiveRegionsOf, shownFamilies, unavailableRegionsOf } from '../projections/answers/client-answers.ts';
-import { isManual } from '../projections/causes/failed-servers.ts';
-import { isSelected } from '../projections/explain/candidates.ts';
-import { shiftTargetText } from '../projections/explain/traffic-moves.ts';
-import type { EffectiveStatus } from '../projections/servers/effective-status.ts';
-import { endpointText, getOrCreate } from '../projections/servers/endpoint.ts';
-import type { State } from '../projections/state.ts';
-import { drainOn, keptSharesOf, percentAt } from '../projections/traffic-moves/traffic-moves.ts';
+
+import { type Candidate, isFailing, type ServiceAnswer, type Tier } from '../answers/answers.ts';
+import { activeFallbackOf, inactiveRegionsOf, shownFamilies, unavailableRegionsOf } from '../answers/client-answers.ts';
+import { isManual } from '../causes/failed-servers.ts';
+import { isSelected } from '../explain/candidates.ts';
+import { shiftTargetText } from '../explain/traffic-moves.ts';
+import type { EffectiveStatus } from '../servers/effective-status.ts';
+import { endpointText, getOrCreate } from '../servers/endpoint.ts';
+import type { State } from '../state.ts';
+import { drainOn, keptSharesOf, percentAt } from '../traffic-moves/traffic-moves.ts';
 import type { Severity } from './severities.ts';
 
 export interface ServiceProblem {
@@ -42,7 +43,7 @@ const fallbackTexts: Readonly<Record<Exclude<Tier, 'healthy'>, string>> = {
 /** Servers that are listed by address; the others are counted. */
 const namedMax = 3;
 
-export function problemsOf(answer: ServiceAnswer): readonly ServiceProblem[] {
+export function answerProblems(answer: ServiceAnswer): readonly ServiceProblem[] {
   const problems: ServiceProblem[] = [];
   const tiers = shownFamilies(answer).map(([, { tier }]) => tier);
   const withoutAddress = unavailableRegionsOf(answer);

@@ -3,12 +3,12 @@
  * A node keeps the rankings until a service changes, so that a request computes only the answers that it lists.
  */
 
-import type { Steps } from '../base/steps.ts';
-import { answerOf, type ServiceAnswer } from '../projections/answers/answers.ts';
-import { activeFallbackOf, shownFamilies, unavailableRegionsOf } from '../projections/answers/client-answers.ts';
-import { servicesOf } from '../projections/configuration/configuration.ts';
-import type { State } from '../projections/state.ts';
-import { moveProblems, problemsOf, type ServiceProblem } from './service-problems.ts';
+import type { Steps } from '../../base/steps.ts';
+import { answerOf, type ServiceAnswer } from '../answers/answers.ts';
+import { activeFallbackOf, shownFamilies, unavailableRegionsOf } from '../answers/client-answers.ts';
+import { servicesOf } from '../configuration/configuration.ts';
+import type { State } from '../state.ts';
+import { answerProblems, moveProblems, type ServiceProblem } from './service-problems.ts';
 import { onlyRepeatDrains, severities } from './severities.ts';
 
 export interface Ranking {
@@ -31,7 +31,7 @@ export interface Rankings {
 
 /** The worst first. */
 export function allProblemsOf(state: State, answer: ServiceAnswer): readonly ServiceProblem[] {
-  return [...problemsOf(answer), ...moveProblems(state, answer.service)].sort((a, b) => rankOf(a) - rankOf(b));
+  return [...answerProblems(answer), ...moveProblems(state, answer.service)].sort((a, b) => rankOf(a) - rankOf(b));
 }
 
 const rankOf = (problem: ServiceProblem | undefined) => (problem === undefined ? severities.length : severities.indexOf(problem.severity));
