@@ -3,6 +3,8 @@
  * this node, and parses those of others, which must be exactly one certificate, signed by its own key. Only the key and the name
  * are used; pins decide which certificate may use a name, not dates or issuers.
  */
+// Before `toLegacyObject`, which on Node 20 loads a part of this module first, and so leaves it without `createSecureContext`.
+import 'node:tls';
 import {
   createHash,
   createPrivateKey,

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
 import { describe, it } from 'node:test';
+import { Worker } from 'node:worker_threads';
 import { isDueForRotation, makeCertificate, mayBePinned, readCertificate } from '../../../../src/cluster/identity/certificate.ts';
 import { agentCertificate, agentCertificateFingerprint, agentPublicKey, certificateOnAnotherCurve } from './vectors.ts';
 
@@ -10,6 +12,15 @@ const day = 24 * hour;
 const own = makeCertificate({ role: 'agent', id: 'web-1', now });
 
 describe('readCertificate', () => {
+  it('leaves TLS usable in a thread that has not loaded it before', async () => {
+    const module = JSON.stringify(new URL('../../../../src/cluster/identity/certificate.ts', import.meta.url));
+    const script = `import { parentPort, workerData } from 'node:worker_threads';
+      (await import(${module})).readCertificate(workerData);
+      parentPort.postMessage(typeof (await import('node:tls')).createSecureContext);`;
+    const worker = new Worker(new URL(`data:text/javascript,${encodeURIComponent(script)}`), { workerData: agentCertificate });
+    assert.deepEqual(await once(worker, 'message'), ['function']);
+  });
+
   it('returns key, name, dates and fingerprint', () => {
     const read = readCertificate(agentCertificate);
     assert.equal(read?.fingerprint, agentCertificateFingerprint);
