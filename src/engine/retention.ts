@@ -176,7 +176,7 @@ export function createRetention(options: RetentionOptions): Retention {
       if (!('event' in cause)) return;
       if (cause.event.type === 'log.checkpoint') previous.set(cause.event.position, cause.event.data.previous);
       eventsSinceRun += 1;
-      if (eventsSinceRun >= eventsPerRunMax && running && !isApplying) queueMicrotask(runNow);
+      if (eventsSinceRun === eventsPerRunMax) queueMicrotask(runNow);
     },
     start() {
       running = true;

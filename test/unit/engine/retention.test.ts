@@ -7,6 +7,7 @@ import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
 import { createRetention, type DeletionReport, type RetentionLimits } from '../../../src/engine/retention.ts';
 import { virtualClock } from '../../../src/platform/clock.ts';
 import { a, applying, b, checked, oneDomain, order, times } from '../../support/given.ts';
+import { until } from '../../support/until.ts';
 
 const start = 1_000_000;
 const hourMs = 3_600_000;
@@ -27,13 +28,25 @@ async function running(
   const reports: DeletionReport[] = [];
   const warnings: string[] = [];
   const snapshots: number[] = [];
+  let removal = Promise.resolve();
+  /** Keeps each run that deletes events from ending, until the result is called. */
+  const holdRuns = () => {
+    let release = () => {};
+    removal = new Promise((resolve) => {
+      release = resolve;
+    });
+    return release;
+  };
   const keeper = createRetention({
     log,
     clock,
     engine: () => engine,
     ...(limits && { limits: () => limits }),
     ...(firstNeeded && { firstNeeded }),
-    removeSnapshotsBefore: async (position) => void snapshots.push(position),
+    removeSnapshotsBefore(position) {
+      snapshots.push(position);
+      return removal;
+    },
     onDeleted: (report) => reports.push(report),
     warn: (_details, message) => warnings.push(message),
   });
@@ -50,12 +63,13 @@ async function running(
       await settled();
     }
   };
-  return { log, clock, engine, keeper, reports, warnings, snapshots, refuse: setDiskFailure, pass };
+  return { log, clock, engine, keeper, reports, warnings, snapshots, refuse: setDiskFailure, pass, holdRuns };
 }
 
 /** The position of the last checkpoint; 0: there is none. */
 const positionOf = ({ state: { checkpoint } }: Engine) => checkpoint?.position ?? 0;
 
+const soon = { withinMs: 10_000, pause: 0 };
 const plenty = { retentionMs: 1_000 * dayMs, bytesMax: 2 ** 40 };
 
 describe('checkpoint', () => {
@@ -99,6 +113,34 @@ describe('checkpoint', () => {
     keeper.stop();
     await pass(3 * dayMs);
     assert.equal(engine.state.checkpoint, undefined);
+  });
+});
+
+describe('a run that becomes due during another one', () => {
+  /** A node whose run has deleted the first day, and has not ended. */
+  async function held(limits: RetentionLimits) {
+    const node = await running(limits);
+    const release = node.holdRuns();
+    await node.pass(2 * dayMs);
+    assert.deepEqual([node.snapshots.length, node.reports.length], [1, 0]);
+    return { ...node, release };
+  }
+
+  it('follows it, if its time has come', async () => {
+    const { engine, pass, release } = await held({ ...plenty, retentionMs: dayMs });
+    await pass(dayMs);
+    assert.equal(engine.state.checkpoint?.at, start + 2 * dayMs);
+    release();
+    await until('the next checkpoint is taken', () => engine.state.checkpoint?.at === start + 3 * dayMs, soon);
+  });
+
+  it('follows it, if many events were written', async () => {
+    const { engine, log, release } = await held({ retentionMs: dayMs, bytesMax: 100_000 });
+    const before = positionOf(engine);
+    for (const fact of times(10_000, checked(a, 'ok'))) engine.observe(fact);
+    await until('the events are applied', () => engine.state.position === before + 10_000, soon);
+    release();
+    await until('the log has its maximum size', async () => (await log.size()) <= 100_000, soon);
   });
 });
 
