@@ -62,24 +62,40 @@ const run = ({ within }: Machine, ...args: readonly string[]) => {
   return child;
 };
 
+/** Resolves when the process has printed the text. */
+async function printed(child: ReturnType<typeof run>, text: string): Promise<void> {
+  let output = '';
+  child.stdout.setEncoding('utf8').on('data', (piece: string) => {
+    output += piece;
+  });
+  await until(`${child.spawnargs.join(' ')} prints ${text}`, () => output.includes(text), { instead: () => output });
+}
+
+function startWeb(web: Machine): Promise<void> {
+  const serve = `require('node:http').createServer((_, r) => r.end('ok')).listen(80, '${web.address}', () => console.log('serving'))`;
+  return printed(run(web, '-e', serve), 'serving');
+}
+
+/** Resolves when the API is open, which is later than the first DNS answer. */
 async function start(one: Machine, folder: string, configuration: object): Promise<void> {
   const file = join(folder, `${one.name}.yaml`);
   await writeFile(file, stringify(configuration), { mode: 0o600 });
   const mode = 'monitor' in configuration ? 'monitor' : 'overwatch';
-  run(one, program, mode, '--config', file).stdout.resume();
+  await printed(run(one, program, mode, '--config', file), '"serving"');
 }
 
 const command = async (...args: readonly string[]) => (await collectOutput(run(home, program, ...args))).stdout;
 
 async function play(folder: string): Promise<VantageSeen> {
   const network = await buildNetwork('10.20.0.100', [home, va, ny, web1, web2]);
-  for (const web of [web1, web2]) run(web, '-e', `require('node:http').createServer((_, r) => r.end('ok')).listen(80, '${web.address}')`);
-  await start(va, folder, {
-    mode: 'monitor',
-    monitor: { node_id: 'va', data_dir: join(folder, 'va'), monitors: [{ id: 'own', url: 'tcp://127.0.0.1:8080' }] },
-    api: access('probe'),
-  });
-  await start(ny, folder, overwatchOf(ny, folder, {}, 'probe'));
+  const monitor = { node_id: 'va', data_dir: join(folder, 'va'), monitors: [{ id: 'own', url: 'tcp://127.0.0.1:8080' }] };
+  // Before the overwatch: a vantage point that fails its first test has no vote until the next one.
+  await Promise.all([
+    startWeb(web1),
+    startWeb(web2),
+    start(va, folder, { mode: 'monitor', monitor, api: access('probe') }),
+    start(ny, folder, overwatchOf(ny, folder, {}, 'probe')),
+  ]);
   const points = [va, ny].map(({ name, address }) => ({ name, url: `http://${address}:8080`, token }));
   await start(home, folder, overwatchOf(home, folder, { vantage_points: points }, 'viewer'));
 
@@ -102,7 +118,7 @@ async function play(folder: string): Promise<VantageSeen> {
   };
   const answers: Record<string, string> = {};
   answers.start = await answered('both servers are healthy', [web1, web2]);
-  await until('the vantage points serve', async () => ((await command('status')).includes('unreachable') ? undefined : true));
+  await until('the first check of web1 succeeds', async () => (await checksOfWeb1())?.healthy);
 
   const own = await network.cut([home], [web1]);
   const seen = await until('ten checks fail', async () => {

@@ -7,6 +7,7 @@ import { connect, createServer, type Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { describe, it, type TestContext } from 'node:test';
 import { pino } from 'pino';
+import { freePort } from '../../src/cli/demo/ports.ts';
 import { createResponder } from '../../src/dns/authority/responder.ts';
 import { dnsLimits } from '../../src/dns/protocol/limits.ts';
 import { createDnsCounter, type DropReason } from '../../src/dns/protocol/statistics.ts';
@@ -132,7 +133,7 @@ describe('DNS server', () => {
     assert.equal(counter.totals().failed, 2);
   });
 
-  it('listens on IPv6', { skip: hasIpv6 ? false : 'no IPv6 on this machine' }, async (t) => {
+  it('listens on IPv6', { skip: hasIpv6 ? false : 'needs IPv6' }, async (t) => {
     const { server, clients } = await start(t, { listenAddress: '[::1]:0' });
     await udpReply(server.port, query('app.demo.local'), '::1');
     assert.deepEqual([...clients], ['udp ::1']);
@@ -149,7 +150,7 @@ describe('DNS server', () => {
   });
 
   it('closes both sockets, and releases the port', async (t) => {
-    const { server } = await start(t);
+    const { server } = await start(t, { listenAddress: `127.0.0.1:${await freePort(['127.0.0.1'])}` });
     await server.close();
     const again = await startDnsServer({ listenAddress: `127.0.0.1:${server.port}`, respond: () => ({ reply: null, reason: 'short' }) });
     await again.close();
@@ -219,10 +220,11 @@ describe('unavailable listen address', () => {
     await once(tcp, 'listening');
     await refusal(`127.0.0.1:${(tcp.address() as { port: number }).port}`, 'dns-address-in-use');
 
-    const udp = createSocket('udp4').bind(0, '127.0.0.1');
+    // A port that the kernel selects for UDP may be that of a TCP client.
+    const port = await freePort(['127.0.0.1']);
+    const udp = createSocket('udp4').bind(port, '127.0.0.1');
     t.after(() => udp.close());
     await once(udp, 'listening');
-    const { port } = udp.address();
     await refusal(`127.0.0.1:${port}`, 'dns-address-in-use');
     const free = createServer().listen(port, '127.0.0.1');
     await once(free, 'listening');

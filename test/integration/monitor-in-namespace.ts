@@ -7,18 +7,20 @@ import { once, setMaxListeners } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer, type RequestListener } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import tls from 'node:tls';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { FullResult } from '../../src/inputs/health/check.ts';
-import { startNameServer } from './name-server.ts';
+import { afterExactly, startNameServer } from './name-server.ts';
 import { runMonitor } from './run-monitor.ts';
 
 const run = promisify(execFile);
 const fixture = (name: string) => fileURLToPath(new URL(`../fixtures/tls/${name}`, import.meta.url));
 
 const delays = { dnsMs: 80, firstByteMs: 60, transferMs: 40 } as const;
+
+/** For both clients. With P-384, which some machines prefer, a handshake computes for 8 to 17 ms, and that spread exceeds the tolerance. */
+const curve = 'X25519';
 
 /** Microseconds of each phase, in the order of `phaseNames`. */
 export type Phases = readonly number[];
@@ -45,10 +47,10 @@ async function serve(): Promise<void> {
     if (url === '/redirect') response.writeHead(302, { Location: '/' }).end();
     else if (url === '/') response.end('ok');
     else
-      setTimeout(() => {
+      afterExactly(delays.firstByteMs, () => {
         response.write('a');
-        setTimeout(() => response.end('b'), delays.transferMs);
-      }, delays.firstByteMs);
+        afterExactly(delays.transferMs, () => response.end('b'));
+      });
   };
   createServer(respond).listen(80, '::');
   createTlsServer({ cert: readFileSync(fixture('valid.crt')), key: readFileSync(fixture('valid.key')) }, respond).listen(443, '::');
@@ -69,9 +71,11 @@ async function curl(url: string): Promise<Phases> {
     .map((name) => `%{time_${name}}`)
     .join(' ');
   const options = ['--silent', '--location', '--output', '/dev/null', '--cacert', fixture('valid.crt'), '--header', 'Connection: close'];
-  const { stdout } = await run('curl', [...options, '--write-out', format, url]);
-  const [lookup = 0, connect = 0, tls = 0, , firstByte = 0, total = 0] = stdout.split(' ').map((seconds) => Number(seconds) * 1_000_000);
-  const connected = Math.max(connect, tls);
+  const { stdout } = await run('curl', [...options, '--curves', curve, '--write-out', format, url]);
+  const [lookup = 0, connect = 0, secured = 0, , firstByte = 0, total = 0] = stdout
+    .split(' ')
+    .map((seconds) => Number(seconds) * 1_000_000);
+  const connected = Math.max(connect, secured);
   return [lookup, connect - lookup, connected - connect, firstByte - connected, total - firstByte, total].map(Math.round);
 }
 
@@ -88,13 +92,14 @@ async function fastest(measure: () => Promise<Phases>, best: Phases | undefined)
 }
 
 /** More rounds only while a target is not close: on a busy machine the fastest of few may be slow. */
-const [roundsMin, roundsMax] = [5, 40];
+const [roundsMin, roundsMax] = [5, 120];
 
 async function measure(): Promise<Measurements> {
   // Other processes of a busy machine must not add to the durations. Some containers do not permit it.
   await run('chrt', ['--fifo', '--all-tasks', '--pid', '1', String(process.pid)]).catch(() => {});
+  tls.DEFAULT_ECDH_CURVE = curve;
   await run('ip', ['link', 'set', 'lo', 'up']);
-  const resolvConf = join(tmpdir(), `opengslb-resolv-${process.pid}`);
+  const resolvConf = '/run/resolv.conf';
   writeFileSync(resolvConf, 'nameserver 127.0.0.1\nsearch example\n');
   await run('mount', ['--bind', resolvConf, '/etc/resolv.conf']);
   await run('nft', [

@@ -1,9 +1,10 @@
 /** A DNS server for tests, over UDP and TCP, with a table of records and an optional delay. */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { type AddressInfo, createServer } from 'node:net';
+import { createServer } from 'node:net';
 import type { TestContext } from 'node:test';
 import { type Answer, AUTHORITATIVE_ANSWER, decode, encode, TRUNCATED_RESPONSE } from 'dns-packet';
+import { freePort } from '../../src/cli/demo/ports.ts';
 
 export interface NameServerOptions {
   readonly records: readonly Answer[];
@@ -14,6 +15,16 @@ export interface NameServerOptions {
   readonly silentBelow?: string;
   /** Default: any free port. */
   readonly port?: number;
+}
+
+/** A timer alone is up to a millisecond early or late, which is half of what a comparison of durations tolerates. */
+export function afterExactly(ms: number, act: () => void): void {
+  const due = performance.now() + ms;
+  const finish = () => {
+    while (performance.now() < due);
+    act();
+  };
+  setTimeout(finish, Math.max(0, ms - 2));
 }
 
 /** Resolves with the port. Names without records do not exist. */
@@ -34,7 +45,7 @@ export async function startNameServer(context: Pick<TestContext, 'after'>, optio
   udp.on('message', (query, { port, address }) => {
     if (silentBelow !== undefined && decode(query).questions?.[0]?.name.endsWith(`.${silentBelow}`)) return;
     const response = respond(query, true);
-    setTimeout(() => udp.send(response, port, address, () => {}), delayMs);
+    afterExactly(delayMs, () => udp.send(response, port, address, () => {}));
   });
   const tcp = createServer((socket) =>
     socket
@@ -48,9 +59,9 @@ export async function startNameServer(context: Pick<TestContext, 'after'>, optio
         setTimeout(() => socket.end(Buffer.concat([length.subarray(1), response])), delayMs);
       }),
   );
-  tcp.listen(options.port ?? 0, '127.0.0.1');
+  const port = options.port ?? (await freePort(['127.0.0.1']));
+  tcp.listen(port, '127.0.0.1');
   await once(tcp, 'listening');
-  const { port } = tcp.address() as AddressInfo;
   udp.bind(port, '127.0.0.1');
   await once(udp, 'listening');
   context.after(() => {
