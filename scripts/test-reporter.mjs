@@ -1,6 +1,6 @@
 /**
- * Formats the results of a test run: one line per file, complete failures, diagnostics of tests, and node's summary lines
- * (`# tests N`, ...). Output of tests has a prefix, so that it cannot be mistaken for a summary line.
+ * Formats the results of a test run: one line per file, complete failures, skipped tests, diagnostics of tests, and node's summary
+ * lines (`# tests N`, ...). Output of tests has a prefix, so that it cannot be mistaken for a summary line.
  */
 import { relative } from 'node:path';
 import { inspect } from 'node:util';
@@ -41,10 +41,24 @@ function errorText(error) {
   return error.cause === undefined ? stack : `${stack}\ncaused by ${errorText(error.cause)}`;
 }
 
-function failure(event, titles, path) {
+/** The file of a test, and its title with those of its suites. `titles`: of the tests that have started, by nesting. */
+function placeOf(event, titles) {
+  const shares = titles[0]?.endsWith('.test.ts') && titles[0] !== event.file;
+  const own = isFile(event) ? [pathOf(event)] : [...titles.slice(shares ? 1 : 0, event.nesting), event.name];
+  return { path: shares ? titles[0] : event.file && shown(event.file), title: own.join(' > ') };
+}
+
+function failure(event, titles) {
+  const { path, title } = placeOf(event, titles);
   const error = event.details.error;
   const where = path === undefined ? '' : `  in ${path}\n`;
-  return `\n✖ ${titles.join(' > ')}\n${where}${prefixed(errorText(error?.cause ?? error), '    ')}\n`;
+  return `\n✖ ${title}\n${where}${prefixed(errorText(error?.cause ?? error), '    ')}\n`;
+}
+
+function skip(event, titles) {
+  const { path, title } = placeOf(event, titles);
+  const reason = typeof event.skip === 'string' ? event.skip : 'no reason given';
+  return `# skip ${[`${path}: ${title}`, reason].map((text) => text.replace(/\s+/g, ' ')).join('\t')}\n`;
 }
 
 export default async function* report(events) {
@@ -63,10 +77,10 @@ export default async function* report(events) {
     } else if (type === 'test:pass' && isFile(data)) {
       // Node reports a file as a test only if the file contains no tests.
       empty.push(pathOf(data));
+    } else if (type === 'test:pass' && data.skip !== undefined) {
+      yield skip(data, titles);
     } else if (type === 'test:fail' && (!onlyByChildren(data) || (isSharing(data) && !tested.has(data.name)))) {
-      const shares = titles[0]?.endsWith('.test.ts') && titles[0] !== data.file;
-      const path = shares ? titles[0] : data.file && shown(data.file);
-      yield failure(data, isFile(data) ? [pathOf(data)] : [...titles.slice(shares ? 1 : 0, data.nesting), data.name], path);
+      yield failure(data, titles);
     } else if (type === 'test:stdout' || type === 'test:stderr') yield prefixed(data.message, '  | ');
     else if (type === 'test:diagnostic') {
       if (data.nesting === 0 && summaryLine.test(data.message)) lines.push(data.message);

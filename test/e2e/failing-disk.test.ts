@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { canMount, failDisk } from '../torture/failing-disk.ts';
 
-const skip = canMount() ? false : 'only root can mount a tmpfs';
+const skip = canMount() ? false : 'needs root to mount a tmpfs';
 
 test('answers DNS while the disk is full and read-only, and loses no acknowledged command or observation', {
   skip,

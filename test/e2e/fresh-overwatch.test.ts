@@ -10,7 +10,8 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { types } from '../../src/dns/protocol/codes.ts';
 import { type ParentZone, startParentZone } from '../support/parent-zone.ts';
-import { missing, startUnbound, type Unbound } from '../support/unbound.ts';
+import { missing } from '../support/programs.ts';
+import { startUnbound, type Unbound } from '../support/unbound.ts';
 import { until } from '../support/until.ts';
 import { api, freePort, type RunningOverwatch, resolve, runProgram, startOverwatchProcess } from './overwatch-process.ts';
 

@@ -4,11 +4,10 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { seed } from '../support/tries.ts';
 import { playCampaign } from '../torture/campaign.ts';
-import { freshSeed } from '../torture/chance.ts';
 
 test('keeps all acknowledged commands over twenty rounds that end with kill -9', { timeout: 600_000 }, async (t) => {
-  const seed = freshSeed();
   const again = `npm run torture -- --rounds 20 --seed ${seed}`;
   const tally = await playCampaign({ rounds: 20, seed, verifyEvery: 5 }).catch((error: unknown) => {
     throw new Error(`${error instanceof Error ? error.message : error}. The same again: ${again}`, { cause: error });

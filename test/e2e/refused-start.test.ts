@@ -175,7 +175,7 @@ async function contents(): Promise<ReadonlyMap<string, string>> {
   return new Map(await Promise.all(names.map(async (name) => [name, (await readFile(join(log, name))).toString('hex')] as const)));
 }
 
-const skip = canMount() ? false : 'only root can mount a tmpfs';
+const skip = canMount() ? false : 'needs root to mount a tmpfs';
 
 describe('a start is rejected with an error for', () => {
   for (const { damage, on, damaging, sentence, remedy } of rows) {

@@ -33,8 +33,9 @@ const inGroup = ['setpriv', `--regid=${group}`, '--clear-groups'] as const;
 
 /** Undefined: an overwatch can be cut off. */
 export function whyNoCut(): string | undefined {
+  if (process.getuid?.() !== 0) return 'needs root for the packet filter';
   const works = spawnSync(inGroup[0], [...inGroup.slice(1), 'nft', 'list', 'tables']).status === 0;
-  return works ? undefined : "needs root and Debian's package nftables";
+  return works ? undefined : "nft does not work (Debian's package is nftables)";
 }
 
 export interface SitesOptions {

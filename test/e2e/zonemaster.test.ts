@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { missing } from '../support/unbound.ts';
+import { missing } from '../support/programs.ts';
 import { inOwnNetwork, whyNoNamespaces } from './network-namespaces.ts';
 
 const skip =

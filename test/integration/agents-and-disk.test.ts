@@ -108,7 +108,7 @@ test('acknowledged claims are in the log after kill -9', { timeout: 120_000 }, a
 
 test('a drain during a disk failure changes DNS immediately, and is acknowledged when it is on the disk', {
   timeout: 120_000,
-  skip: canMount() ? false : 'only root can mount a tmpfs',
+  skip: canMount() ? false : 'needs root to mount a tmpfs',
 }, async (test) => {
   const place = await makePlace(test, { isSmall: true });
   const disk = place.disk as SmallDisk;

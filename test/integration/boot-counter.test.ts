@@ -48,7 +48,7 @@ it('boot numbers increase after kill -9', { timeout: 60_000 }, async () => {
 });
 
 it('a start on a full disk has a higher boot number and logs a warning', {
-  skip: canMount() ? false : 'only root can mount a tmpfs',
+  skip: canMount() ? false : 'needs root to mount a tmpfs',
 }, async () => {
   const folder = mkdtempSync(join(tmpdir(), 'opengslb-boots-'));
   const disk = smallDisk(join(folder, 'disk'), 1);

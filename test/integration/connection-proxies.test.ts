@@ -1,6 +1,6 @@
 /** Monitors, health checks and webhooks through real proxies: tinyproxy and microsocks. */
 import assert from 'node:assert/strict';
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -9,13 +9,12 @@ import { type TestContext, test } from 'node:test';
 import { createChecks } from '../../src/inputs/health/checks/check-kinds.ts';
 import { createThreadedChecks } from '../../src/inputs/health/threaded/threaded-checks.ts';
 import { sendMessage } from '../../src/outputs/notifications/send-message.ts';
+import { missing } from '../support/programs.ts';
 import { until } from '../support/until.ts';
 import { answerWith, closedPort, ok, target, tcpServer, tlsServer } from './check-servers.ts';
 import { runMonitor } from './run-monitor.ts';
 
 const { signal } = new AbortController();
-const missing = (program: string) =>
-  process.env.OPENGSLB_CI_RUN === undefined && spawnSync('which', [program]).status !== 0 && `${program} is not installed`;
 /** The proxies connect from this address, by which a server tells them from a direct client. */
 const outgoing = '127.0.0.77';
 

@@ -1,14 +1,15 @@
 /** The DNS server as `dig` shows it. */
 import assert from 'node:assert/strict';
-import { execFile, spawnSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import { createResponder } from '../../src/dns/authority/responder.ts';
+import { missing } from '../support/programs.ts';
 import { type DnsServer, startDnsServer } from '../support/reference-server.ts';
 import { createVariantSelector } from '../support/variant-selector.ts';
 import { demoTable } from '../unit/dns/authority/demo.ts';
 
-const skip = spawnSync('dig', ['-v']).error === undefined ? false : "dig is not installed (Debian's package is bind9-dnsutils)";
+const skip = missing('dig', 'bind9-dnsutils');
 const soa = 'SOA ns1.demo.local. hostmaster.demo.local. 1700000000 14400 3600 604800 30';
 const denial = `demo.local. 30 IN ${soa}`;
 

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { answer } from '../../src/dns/compiled/answer.ts';
-import { freshSeed } from '../torture/chance.ts';
+import { seed } from '../support/tries.ts';
 import type { Answer } from '../torture/fuzz/beside.ts';
 import { type Difference, FoundDifference, playFuzz } from '../torture/fuzz/fuzz.ts';
 
@@ -81,7 +81,7 @@ const faults: readonly (readonly [what: string, faulty: Answer, found: RegExp])[
 describe('fuzzer', () => {
   for (const [what, faulty, expected] of faults) {
     it(`finds ${what}, minimizes the packet, and reproduces the fault from its report`, async () => {
-      const found = await foundIn(faulty, freshSeed());
+      const found = await foundIn(faulty, seed);
       assert.match(found.fault, expected);
       assert.ok(found.shortest.length <= found.packet.length && found.shortest.length <= 2 * questionBytesMax, found.shortest);
       const { packet, transport, client } = await foundIn(faulty, found.seed, found.packets);
@@ -92,7 +92,6 @@ describe('fuzzer', () => {
 
 describe('answer table', () => {
   it('returns the same responses as the reference for a million packets', async (t) => {
-    const seed = freshSeed();
     const begun = performance.now();
     const figures = await playFuzz({ seed, packets: 1_000_000 });
     t.diagnostic(`${JSON.stringify(figures)} in ${((performance.now() - begun) / 1000).toFixed(1)} s, seed ${seed}`);

@@ -3,7 +3,7 @@
  * the main thread over TCP. A row has the expected result. Without dig the tests are skipped.
  */
 import assert from 'node:assert/strict';
-import { execFile, spawnSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import { pino } from 'pino';
@@ -11,9 +11,10 @@ import { createTableReaders } from '../../src/dns/server/table-readers.ts';
 import { startTableServer, type TableServer } from '../../src/dns/server/table-server.ts';
 import { systemClock } from '../../src/platform/clock.ts';
 import { signedZones } from '../support/dnssec-keys.ts';
+import { missing } from '../support/programs.ts';
 import { demoTable } from '../unit/dns/authority/demo.ts';
 
-const skip = spawnSync('dig', ['-v']).error === undefined ? false : "dig is not installed (Debian's package is bind9-dnsutils)";
+const skip = missing('dig', 'bind9-dnsutils');
 
 interface Row {
   /** The section and its name of the test. */

@@ -1,7 +1,7 @@
 /** External programs verify the signatures: whole zones as files, and responses over the network. */
 
 import assert from 'node:assert/strict';
-import { execFile, spawnSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,12 +9,10 @@ import { after, before, describe, it } from 'node:test';
 import type { AnswerTable } from '../../src/dns/compiled/answer-table.ts';
 import type { Zone } from '../../src/dns/zones/zone.ts';
 import { named } from '../support/dnssec-keys.ts';
+import { missing } from '../support/programs.ts';
 import type { DnsServer } from '../support/reference-server.ts';
 import { exportZone } from '../support/zone-export.ts';
 import { answeringTable, demoZones, dsOf, serve, tampered, zoneNames } from './signed-server.ts';
-
-const missing = (program: string, debian: string) =>
-  spawnSync(program, ['-h']).error === undefined ? false : `${program} is not installed (Debian's package is ${debian})`;
 
 interface Ran {
   readonly code: number;

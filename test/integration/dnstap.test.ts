@@ -10,7 +10,7 @@ import { encode } from 'dns-packet';
 import { pino } from 'pino';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { configurationOf } from '../support/given.ts';
-import { missing } from '../support/unbound.ts';
+import { missing } from '../support/programs.ts';
 import { until } from '../support/until.ts';
 import { askTcp, askUdp } from './nsd-server.ts';
 

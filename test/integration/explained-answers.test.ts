@@ -1,11 +1,10 @@
 /** `explain --at` reproduces what DNS clients received: a short run of `npm run torture -- explain`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { freshSeed } from '../torture/chance.ts';
+import { seed } from '../support/tries.ts';
 import { explainAnswers, figuresTable } from '../torture/explain/campaign.ts';
 
 test('explains every recorded answer of a node whose answers change', { timeout: 300_000 }, async (t) => {
-  const seed = freshSeed();
   t.diagnostic(`npm run torture -- explain --queries 30000 --seed ${seed}`);
   const figures = await explainAnswers({ queries: 30_000, seed });
   t.diagnostic(figuresTable(figures));

@@ -185,7 +185,7 @@ describe('joining', { timeout: 60_000 }, () => {
     await until('both see each other', () => seen(one) === 'one alive, other alive' && seen(other) === seen(one), gossipWaiting);
   });
 
-  it('works over IPv6, and over IPv4 on a dual-stack socket', { skip: hasIpv6 ? false : 'no IPv6 on this machine' }, async () => {
+  it('works over IPv6, and over IPv4 on a dual-stack socket', { skip: hasIpv6 ? false : 'needs IPv6' }, async () => {
     const key = makeKey();
     const six = await start({ key, name: 'six', bind: '[::1]:0' });
     const both = await start({ key, name: 'both', bind: ':0', advertise: '127.0.0.1:0' });

@@ -341,7 +341,7 @@ describe('log directory', () => {
   });
 
   it('is not taken for a running log of another disk with the same inode', {
-    skip: canMount() ? false : 'only root can mount a tmpfs',
+    skip: canMount() ? false : 'needs root to mount a tmpfs',
   }, async () => {
     const paths = ['disk-1', 'disk-2'].map((name) => join(folder, name));
     const disks = paths.map((path) => smallDisk(path, 8));

@@ -118,7 +118,7 @@ describe('log output', () => {
   });
 
   test('continues when the disk of a log file is full, and when it has space again', {
-    skip: canMount() ? false : 'only root can mount a tmpfs',
+    skip: canMount() ? false : 'needs root to mount a tmpfs',
   }, async () => {
     const disk = smallDisk(join(folder, 'disk'), 32);
     try {

@@ -14,7 +14,7 @@ import { pino } from 'pino';
 import { originalNames } from '../../scripts/monitoring/metric-definitions.ts';
 import { type Overwatch, startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { clearingOverride, configurationOf, order, settingOverride } from '../support/given.ts';
-import { missing } from '../support/unbound.ts';
+import { missing } from '../support/programs.ts';
 
 const service = 'app.demo.local';
 const [alive, refusing] = ['127.0.0.51', '127.0.0.52'] as const;

@@ -1,6 +1,6 @@
 /** NSD with the given zones on loopback, and a client for both servers. */
 
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -8,15 +8,13 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '../e2e/overwatch-process.ts';
+import { missing, pathWithServers } from '../support/programs.ts';
 import { until } from '../support/until.ts';
 import { query } from '../unit/dns/authority/demo.ts';
 
-// Debian installs it in a folder that is only in root's path.
-const environment = { ...process.env, PATH: `${process.env.PATH}:/usr/sbin` };
-const isThere = spawnSync('nsd', ['-v'], { env: environment }).error === undefined;
+const environment = { ...process.env, PATH: pathWithServers };
 
-/** Why tests with NSD are skipped, or false. */
-export const withoutNsd = isThere ? false : "nsd is not installed (Debian's package is nsd)";
+export const withoutNsd = missing('nsd');
 
 export interface Nsd {
   readonly port: number;

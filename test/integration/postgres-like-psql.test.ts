@@ -11,7 +11,7 @@ import { after, before, describe, test } from 'node:test';
 import { promisify } from 'node:util';
 import { openPostgres } from '../../src/platform/postgres/postgres.ts';
 import { type PostgresServer, postgresMissing, postgresPath, startPostgres } from '../support/postgres-server.ts';
-import { missing } from '../support/unbound.ts';
+import { missing } from '../support/programs.ts';
 
 const psql = process.env.OPENGSLB_PSQL ?? 'psql';
 const session = `select concat_ws(' ', current_user, nullif(current_database(), 'app'),

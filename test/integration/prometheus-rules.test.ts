@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { stringify } from 'yaml';
 import { type Alert, alerts, ruleOf } from '../../scripts/monitoring/alerts.ts';
-import { missing } from '../support/unbound.ts';
+import { missing } from '../support/programs.ts';
 
 const skip = missing('promtool', 'prometheus');
 const rules = resolve('config/monitoring/alerts.yaml');

@@ -11,7 +11,8 @@ import { stringify } from 'yaml';
 import { readConfiguration } from '../../src/inputs/configuration/read.ts';
 import { startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
 import { freePort } from '../e2e/overwatch-process.ts';
-import { endOf, missing, pathWithServers } from '../support/unbound.ts';
+import { missing, pathWithServers } from '../support/programs.ts';
+import { endOf } from '../support/unbound.ts';
 import { until } from '../support/until.ts';
 
 const clients = { eu: '127.1.0.1', us: '127.2.0.1' };

@@ -1,5 +1,5 @@
 /** Debian's `serf`, which uses memberlist: one agent as a process, with its log and commands. */
-import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -7,13 +7,10 @@ import { join } from 'node:path';
 import { freePort } from '../../src/cli/demo/ports.ts';
 import { encodeMap } from '../../src/cluster/gossip/wire/msgpack.ts';
 import { gossipWaiting } from '../support/gossip-members.ts';
+import { missing } from '../support/programs.ts';
 import { until } from '../support/until.ts';
 
-/** Why serf cannot be used, or false. It is required where all tests must run. */
-export const serfMissing: string | false =
-  spawnSync('serf', ['version']).error === undefined || process.env.OPENGSLB_CI_RUN !== undefined
-    ? false
-    : "serf is not installed (Debian's package is serf)";
+export const serfMissing = missing('serf');
 
 /** Application versions that serf requires to exchange state. */
 export const serfVersions = [2, 5, 5] as const;

@@ -143,7 +143,9 @@ describe('TCP statistics of Linux', { skip: !isLinux && 'needs Linux', timeout: 
     ['EPROTONOSUPPORT', 93, 'unsupported'],
     ['EMFILE', 24, 'degraded'],
   ] as const) {
-    test(`${state}: netlink sockets fail with ${name}`, { skip: process.arch !== 'x64' && 'the seccomp filter is for x64' }, async () => {
+    test(`${state}: netlink sockets fail with ${name}`, {
+      skip: process.arch !== 'x64' && 'needs x64 for the seccomp filter',
+    }, async () => {
       const program = new URL('./without-netlink.ts', import.meta.url).pathname;
       const { NODE_TEST_CONTEXT: _, ...env } = process.env;
       const { stdout, code } = await collectOutput(spawn(process.execPath, ['--import', 'tsx', program, String(error)], { env }));

@@ -8,18 +8,16 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { missing } from './programs.ts';
 import { until } from './until.ts';
-
-const programs = { dockerd: 'docker.io', docker: 'docker.io', busybox: 'busybox-static', unshare: 'util-linux' };
-const missing = Object.entries(programs).find(([program]) => spawnSync('which', [program]).status !== 0);
 
 /** Why tests with an engine are skipped, or false. */
 export const engineMissing: string | false =
-  process.getuid?.() !== 0
-    ? 'a test engine needs root'
-    : missing !== undefined
-      ? `${missing[0]} is not installed (Debian's package is ${missing[1]})`
-      : spawnSync('unshare', ['--mount', '--net', '--propagation', 'private', 'true']).status !== 0 && 'this machine permits no namespaces';
+  (process.getuid?.() !== 0 && 'needs root for a test engine') ||
+  missing('dockerd', 'docker.io') ||
+  missing('docker', 'docker.io') ||
+  missing('busybox', 'busybox-static') ||
+  (spawnSync('unshare', ['--mount', '--net', '--propagation', 'private', 'true']).status !== 0 && 'this machine permits no namespaces');
 
 export interface DockerEngine {
   readonly socket: string;

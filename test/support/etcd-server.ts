@@ -1,17 +1,14 @@
 /** A real etcd for tests, with one or more members on free ports of 127.0.0.1. It ends with the process that started it. */
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '../e2e/overwatch-process.ts';
+import { missing } from './programs.ts';
 import { until } from './until.ts';
 
-/** Why tests with etcd are skipped, or false. They are required where all tests must run. */
-export const etcdMissing: string | false =
-  spawnSync('etcd', ['--version']).error === undefined || process.env.OPENGSLB_CI_RUN !== undefined
-    ? false
-    : "etcd is not installed (Debian's package is etcd-server)";
+export const etcdMissing = missing('etcd', 'etcd-server');
 
 export interface EtcdServer {
   readonly url: string;

@@ -8,7 +8,8 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Machine } from '../../src/cli/demo/agents/machines.ts';
 import { freePort } from '../e2e/overwatch-process.ts';
-import { endOf, pathWithServers } from './unbound.ts';
+import { pathWithServers } from './programs.ts';
+import { endOf } from './unbound.ts';
 
 export interface ParentZone {
   /** DS of its key: what a validator begins with. */

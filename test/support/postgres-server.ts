@@ -2,13 +2,14 @@
  * A real PostgreSQL for tests: a cluster of its own in a temporary folder, on a free port of 127.0.0.1. It can be stopped, frozen,
  * copied to a replica and promoted. It ends with the process that started it, whatever happens.
  */
-import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { openPostgres, type Postgres } from '../../src/platform/postgres/postgres.ts';
 import { freePort } from '../e2e/overwatch-process.ts';
+import { missing } from './programs.ts';
 import { until } from './until.ts';
 
 // Debian keeps the programs of each version in a folder that is in no path.
@@ -24,11 +25,7 @@ const path = [...versions.map((version) => join(debianFolder, version, 'bin')), 
 
 export { path as postgresPath };
 
-const isThere = spawnSync('initdb', ['--version'], { env: { PATH: path } }).error === undefined;
-
-/** Why tests with PostgreSQL are skipped, or false. They are required where all tests must run. */
-export const postgresMissing: string | false =
-  isThere || process.env.OPENGSLB_CI_RUN !== undefined ? false : "initdb is not installed (Debian's package is postgresql)";
+export const postgresMissing = missing('initdb', 'postgresql', path);
 
 // PostgreSQL refuses to run as root.
 const isRoot = process.getuid?.() === 0;

@@ -1,8 +1,11 @@
 /**
  * How often a property is tried: as often as its file says, multiplied by `OPENGSLB_PROPERTY_TIMES`. `npm run test:property` sets a fifth,
- * `.ci/run` sets 1, and `npm run torture -- properties` sets more. Each run has new seeds, so many short runs find rare
- * failures as well as one long run.
+ * `.ci/run` sets 1, and `npm run torture -- properties` sets more. Only the last draws a new seed, so that a commit always gets the same result.
  */
+
+/** The seed of the run, for tests with generators of their own. The test runner gives the same one to fast-check. */
+export const seed = Number(process.env.OPENGSLB_SEED ?? '1');
+
 const times = Number(process.env.OPENGSLB_PROPERTY_TIMES ?? '1');
 if (!(times > 0 && times < Infinity)) {
   throw new Error(`invalid OPENGSLB_PROPERTY_TIMES ${process.env.OPENGSLB_PROPERTY_TIMES}. Use a number above 0.`);

@@ -3,7 +3,7 @@
  * leaves loopback. What it says is heard over the wire.
  */
 import assert from 'node:assert/strict';
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
@@ -11,15 +11,7 @@ import { join } from 'node:path';
 import { decode, type Packet } from 'dns-packet';
 import { freePort } from '../e2e/overwatch-process.ts';
 import { lines, query } from '../unit/dns/authority/demo.ts';
-
-/** Debian puts servers where only root's path looks. */
-export const pathWithServers = `${process.env.PATH}:/usr/sbin`;
-
-/** For `skip`: false where the program is there. */
-export function missing(program: string, debianPackage = program): string | false {
-  const isThere = spawnSync('sh', ['-c', `command -v ${program}`], { env: { PATH: pathWithServers } }).status === 0;
-  return isThere ? false : `${program} is not installed (Debian's package is ${debianPackage})`;
-}
+import { pathWithServers } from './programs.ts';
 
 export interface UnboundOptions {
   readonly folder: string;

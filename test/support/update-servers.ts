@@ -10,15 +10,10 @@ import { join } from 'node:path';
 import { parse } from 'yaml';
 import { publishers } from '../../src/events/settings/publishers.ts';
 import { freePort } from '../e2e/overwatch-process.ts';
+import { missing, pathWithServers } from './programs.ts';
 import { until } from './until.ts';
 
-// Debian installs them in a folder that is only in root's path.
-const environment = { ...process.env, PATH: `${process.env.PATH}:/usr/sbin` };
-
-const missing = (command: string, debianPackage: string): string | false =>
-  process.env.OPENGSLB_CI_RUN !== undefined || spawnSync(command, ['-V'], { env: environment }).error === undefined
-    ? false
-    : `${command} is not installed (Debian's package is ${debianPackage})`;
+const environment = { ...process.env, PATH: pathWithServers };
 
 const document = readFileSync(new URL('../../docs/dynamic-updates.md', import.meta.url), 'utf8');
 

@@ -26,6 +26,3 @@ export function drawsFrom(seed: number): Draws {
     pick: (choices) => choices[whole(choices.length)] as (typeof choices)[number],
   };
 }
-
-/** A new random seed. The run prints it, so that it can be repeated. */
-export const freshSeed = (): number => Math.floor(Math.random() * 2 ** 31);

@@ -5,19 +5,19 @@
  *     npm run torture -- dns [--seconds 60] [--seed N]                        answers during constant changes, then with killed workers
  *     npm run torture -- explain [--queries 1000000] [--seconds 1] [--seed N] recorded answers compared with the explanations of the log
  *     npm run torture -- fuzz [--packets 50000000] [--seed N]                 the answer table compared with the reference responder
- *     npm run torture -- properties [--times 30]                              every property test with this multiple of runs
+ *     npm run torture -- properties [--times 30] [--seed N]                   every property with a new seed and this multiple of runs
  *     npm run torture -- gossip [--seeds 200] [--seed N] [--members 1000]     gossip clusters in virtual time
  *     npm run torture -- peers [--seeds 5000] [--seed N]                      overwatches that share their intent, in virtual time
  *     npm run torture -- dashboard                                            the browser tests of causes, with 3,000 services
  *     npm run torture -- windows-service                                      the Windows service of the agent, with Wine
  */
 import { execFileSync } from 'node:child_process';
+import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { playGossipCampaign } from '../simulation/gossip/campaign.ts';
 import type { ScenarioFigures } from '../simulation/gossip/scenario.ts';
 import { playPeersCampaign } from '../simulation/peers/campaign.ts';
 import { playCampaign } from './campaign.ts';
-import { freshSeed } from './chance.ts';
 import { playDnsCampaign } from './dns.ts';
 import { explainAnswers, figuresTable } from './explain/campaign.ts';
 import { canMount, failDisk } from './failing-disk.ts';
@@ -54,7 +54,7 @@ const whole = <Otherwise extends number | undefined>(name: keyof typeof values, 
   console.error(`torture: --${name} requires a whole number, not ${values[name]}`);
   process.exit(2);
 };
-const seed = whole('seed', freshSeed());
+const seed = whole('seed', randomInt(2 ** 31));
 const [rounds, diskSeconds] = campaign === 'all' ? [whole('rounds', 200), whole('disk-seconds', 60)] : [0, 0];
 const gossip = { seeds: whole('seeds', 200), members: whole('members', undefined) };
 
@@ -95,7 +95,7 @@ if (campaign === 'fuzz') {
 }
 if (campaign === 'properties') {
   const times = whole('times', 30);
-  await part(`every property test with ${times} times as many runs`, () => tryProperties(times));
+  await part(`every property with ${times} times as many runs, --seed ${seed}`, () => tryProperties(times, seed));
 }
 if (campaign === 'gossip') {
   const onSeed = ({ seed: played, count, troubles, healedMs, allFoundMs }: ScenarioFigures) =>

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Machine } from '../../src/cli/demo/agents/machines.ts';
-import { pathWithServers } from '../support/unbound.ts';
+import { pathWithServers } from '../support/programs.ts';
 
 export interface Program {
   readonly machine: Machine;

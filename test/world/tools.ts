@@ -1,7 +1,7 @@
 /** Required programs, and their Debian packages. */
 
 import { whyNoNamespaces } from '../e2e/network-namespaces.ts';
-import { missing } from '../support/unbound.ts';
+import { missing } from '../support/programs.ts';
 
 const packages: Readonly<Record<string, string>> = {
   ip: 'iproute2',

@@ -253,7 +253,9 @@ for (const [kind, skip] of udps) {
       await until(() => server.counted('received') === 25 && server.counted('sent') === 25, withPauses);
     });
 
-    test('counts a datagram from port 0 and does not reply', { skip: process.getuid?.() !== 0 && 'only root sends such' }, async () => {
+    test('counts a datagram from port 0 and does not reply', {
+      skip: process.getuid?.() !== 0 && 'needs root for a raw socket',
+    }, async () => {
       const [socket] = await open(await loadUdp(kind));
       const server = await serve([socket!]);
       sendWithoutPort(socket!.port);

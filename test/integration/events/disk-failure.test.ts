@@ -41,7 +41,7 @@ async function digestFromZero(log: EventLog, at: number): Promise<string> {
 }
 
 test('DNS follows the health checks while the disk is full and read-only, and the log is complete afterwards', async (t) => {
-  if (!mounted) return t.skip('only root can mount a tmpfs');
+  if (!mounted) return t.skip('needs root to mount a tmpfs');
   const directory = join(folder, 'log');
   await mkdir(directory);
   const log = await openLevelLog({ directory, node: 'ow-1', writeBufferBytes: 256 * 1024 });

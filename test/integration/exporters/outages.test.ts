@@ -76,7 +76,9 @@ describe('an outage of the database', { skip: postgresMissing, timeout: 400_000 
     );
   });
 
-  test('a full disk of the server loses and repeats nothing', { skip: canMount() ? false : 'mounting needs root' }, async (context) => {
+  test('a full disk of the server loses and repeats nothing', {
+    skip: canMount() ? false : 'needs root to mount a tmpfs',
+  }, async (context) => {
     const place = mkdtempSync(join(tmpdir(), 'opengslb-export-disk-'));
     const disk = smallDisk(place, 160);
     chmodSync(place, 0o755);

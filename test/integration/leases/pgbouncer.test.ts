@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { openPostgresLeases } from '../../../src/cluster/leases/postgres-leases.ts';
 import { freePort } from '../../e2e/overwatch-process.ts';
 import { postgresMissing, spawnAsPostgres, startPostgres } from '../../support/postgres-server.ts';
-import { missing } from '../../support/unbound.ts';
+import { missing } from '../../support/programs.ts';
 import { until } from '../../support/until.ts';
 
 test('leases work through PgBouncer in transaction mode', { skip: postgresMissing || missing('pgbouncer'), timeout: 60_000 }, async () => {

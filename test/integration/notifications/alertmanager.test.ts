@@ -1,17 +1,17 @@
 /** A real Alertmanager: its alerts follow the statuses of monitors. */
 import assert from 'node:assert/strict';
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { freePort } from '../../e2e/overwatch-process.ts';
 import { datacenter } from '../../support/notifying-nodes.ts';
+import { missing } from '../../support/programs.ts';
 import { until } from '../../support/until.ts';
 
 const program = 'prometheus-alertmanager';
-const isThere = spawnSync(program, ['--version']).error === undefined;
-const skip = isThere || process.env.OPENGSLB_CI_RUN !== undefined ? false : `${program} is not installed`;
+const skip = missing(program);
 
 /** Returns the URL of its API. */
 async function startAlertmanager(context: TestContext): Promise<string> {

@@ -1,7 +1,7 @@
-/** The test runner must fail when no test ran: every cause, with real runs. */
+/** The test runner must fail when no test ran, and must hide no failure: every cause, with real runs. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
@@ -23,15 +23,22 @@ interface Outcome {
 
 /** Runs the script on a new folder with these files. */
 function runOn(name: string, files: Readonly<Record<string, string>>, ...args: readonly string[]): Promise<Outcome> {
-  const suite = join(folder, name);
-  mkdirSync(suite);
-  for (const [file, text] of Object.entries(files)) writeFileSync(join(suite, file), text);
-  return run('--folders', suite, ...args);
+  return run(['--folders', suiteOf(name, files), ...args]);
 }
 
-function run(...args: readonly string[]): Promise<Outcome> {
+function suiteOf(name: string, files: Readonly<Record<string, string>>): string {
+  const suite = join(folder, name);
+  mkdirSync(suite, { recursive: true });
+  for (const [file, text] of Object.entries(files)) writeFileSync(join(suite, file), text);
+  return suite;
+}
+
+function run(args: readonly string[], seed?: string): Promise<Outcome> {
   return new Promise((resolve, reject) => {
-    const child = spawn(process.execPath, [script, ...args], { stdio: ['ignore', 'pipe', 'pipe'] });
+    const child = spawn(process.execPath, [script, ...args], {
+      stdio: ['ignore', 'pipe', 'pipe'],
+      env: { ...process.env, OPENGSLB_SEED: seed },
+    });
     let out = '';
     let error = '';
     child.stdout.setEncoding('utf8').on('data', (text: string) => {
@@ -47,7 +54,7 @@ function run(...args: readonly string[]): Promise<Outcome> {
 
 describe('a run fails', { concurrency: true }, () => {
   test('with an unknown folder', async () => {
-    const { code, error } = await run('--folders', join(folder, 'nowhere'));
+    const { code, error } = await run(['--folders', join(folder, 'nowhere')]);
     assert.equal(code, 1);
     assert.match(error, /folder .*nowhere does not exist/);
   });
@@ -123,11 +130,17 @@ describe('a run fails', { concurrency: true }, () => {
 
   test('with a file that does not end, and runs the others', async () => {
     const open = `import { createServer } from 'node:net';\n${head}test('passes', () => { createServer().listen(0); });\n`;
-    const { code, out } = await runOn('open', { 'a.test.ts': open, 'b.test.ts': passing }, '--file-minutes', '0.2', '--attempts', '2');
+    const { code, out } = await runOn(
+      'open/test/e2e',
+      { 'a.test.ts': open, 'b.test.ts': passing },
+      '--file-minutes',
+      '0.2',
+      '--repeat-failed',
+    );
     assert.equal(code, 1);
     assert.match(out, /^✖ .*a\.test\.ts \(\d/m);
     assert.match(out, /^✔ .*b\.test\.ts \(\d/m);
-    assert.match(out, /^attempt 2 of 2: .*a\.test\.ts$/m);
+    assert.match(out, /^second attempt: .*a\.test\.ts$/m);
   });
 });
 
@@ -196,23 +209,83 @@ describe('a second attempt', { concurrency: true }, () => {
 test('flakes', () => { if (!existsSync(${marker(name)})) { writeFileSync(${marker(name)}, ''); throw new Error('busy'); } });\n`;
 
   test('runs failed files again and lists those that pass as flaky', async () => {
-    const { code, out } = await runOn('flaky', { 'a.test.ts': flaky('once'), 'b.test.ts': passing }, '--attempts', '2');
+    const report = join(folder, 'flaky-report');
+    const files = { 'a.test.ts': flaky('once'), 'b.test.ts': passing };
+    const { code, out } = await runOn('flaky/test/integration', files, '--repeat-failed', '--report', report);
     assert.equal(code, 0);
-    assert.match(out, /^attempt 2 of 2: \S*a\.test\.ts$/m);
+    assert.match(readFileSync(report, 'utf8'), /^(?:time \d+ s \S*[ab]\.test\.ts\n){2}repeat \S*a\.test\.ts\n$/);
+    assert.match(out, /^second attempt: \S*a\.test\.ts$/m);
     assert.match(out, /^flaky: failed at first, passed when run again: \S*a\.test\.ts$/m);
   });
 
+  for (const suite of ['unit', 'property', 'simulation']) {
+    test(`is never made in test/${suite}`, async () => {
+      const { code, out } = await runOn(`never/test/${suite}`, { 'a.test.ts': flaky(suite) }, '--repeat-failed');
+      assert.deepEqual([code, out.includes('second attempt')], [1, false]);
+    });
+  }
+
   test('is not made by default', async () => {
-    assert.equal((await runOn('flaky-once', { 'a.test.ts': flaky('default') })).code, 1);
+    assert.equal((await runOn('flaky-once/test/integration', { 'a.test.ts': flaky('default') })).code, 1);
   });
 
   test('does not hide a file that fails twice, or one without a test', async () => {
     const failing = `${head}test('fails', () => { throw new Error('because'); });\n`;
-    assert.equal((await runOn('fails-twice', { 'a.test.ts': failing, 'b.test.ts': passing }, '--attempts', '2')).code, 1);
+    assert.equal((await runOn('fails-twice/test/integration', { 'a.test.ts': failing, 'b.test.ts': passing }, '--repeat-failed')).code, 1);
     const files = { 'a.test.ts': flaky('hollow'), 'b.test.ts': 'export const x: number = 1;\n' };
-    const { code, error } = await runOn('flaky-hollow', files, '--attempts', '2');
+    const { code, error } = await runOn('flaky-hollow/test/integration', files, '--repeat-failed');
     assert.equal(code, 1);
     assert.match(error, /no test in .*b\.test\.ts$/m);
+  });
+});
+
+describe('a property', { concurrency: true }, () => {
+  // In parts, or this file would count as one with properties.
+  const library = `import fc from '${'fast-check'}';\n`;
+
+  test('that is false for one input in 150 fails the run, also among tests that may be repeated', async () => {
+    const property = 'fc.property(fc.noBias(fc.nat(149)), (number) => number !== 77)';
+    const files = { 'a.test.ts': `${head}${library}test('holds', () => fc.assert(${property}, { numRuns: 1_000 }));\n` };
+    const { code, out } = await runOn('false/test/integration', files, '--repeat-failed');
+    assert.match(out, /seed: 1, .*\n *Counterexample: \[77\]/);
+    assert.deepEqual([code, out.includes('second attempt')], [1, false]);
+  });
+
+  test('gets the same inputs in each run, and others with another seed', async () => {
+    const drawing = `${head}${library}test('draws', (t) => t.diagnostic('inputs ' + fc.sample(fc.nat(), 5)));\n`;
+    const words = ['--folders', suiteOf('seeds', { 'a.test.ts': drawing, 'b.test.ts': 'throw new Error();\n' }), '--seeded'];
+    const outcomes = await Promise.all([run(words), run(words), run(words, '2')]);
+    for (const { code, out } of outcomes) assert.equal(code, 0, out);
+    const [first, again, other] = outcomes.map(({ out }) => /inputs .+/.exec(out)?.[0]);
+    assert.equal(again, first);
+    assert.notEqual(other, first);
+  });
+});
+
+describe('a skipped test', { concurrency: true }, () => {
+  const skipping = (skip: string | true) => ({
+    'a.test.ts': `${passing}describe('peer', { skip: ${JSON.stringify(skip)} }, () => { test('answers', () => {}); });\n`,
+  });
+
+  test('is printed, and fails only a complete run', async () => {
+    const { code, out } = await runOn('skip', skipping('traefik is not installed'));
+    assert.equal(code, 0);
+    assert.match(out, /^# skip \S*a\.test\.ts: peer\ttraefik is not installed$/m);
+    const complete = await runOn('skip-complete', skipping('traefik is not installed'), '--complete');
+    assert.equal(complete.code, 1);
+    assert.match(complete.error, /tests were skipped.*\n {2}\S*a\.test\.ts: peer: traefik is not installed$/m);
+  });
+
+  test('fails a complete run if it has no reason, also in a shared process', async () => {
+    const { code, error } = await runOn('skip-shared', skipping(true), '--complete', '--together', folder);
+    assert.equal(code, 1);
+    assert.match(error, /a\.test\.ts: peer: no reason given$/m);
+  });
+
+  test('is reported if it needs another kind of machine', async () => {
+    const report = join(folder, 'skip-report');
+    assert.equal((await runOn('skip-machine', skipping('needs IPv6'), '--complete', '--report', report)).code, 0);
+    assert.match(readFileSync(report, 'utf8'), /^skip \S*a\.test\.ts: peer: needs IPv6$/m);
   });
 });
 

@@ -60,7 +60,7 @@ test('completes every command and option', () => {
 for (const shell of ['zsh', 'fish'] as const) {
   const installed = spawnSync(shell, ['--version']).status === 0;
   test(`generates a valid ${shell} script`, { skip: installed ? false : `${shell} is not installed` }, () => {
-    const { status, stderr } = spawnSync(shell, ['-n', '/dev/stdin'], { input: completionScript(shell, tree), encoding: 'utf8' });
+    const { status, stderr } = spawnSync(shell, ['-n'], { input: completionScript(shell, tree), encoding: 'utf8' });
     assert.equal(status, 0, stderr);
   });
 }
