@@ -60,7 +60,8 @@ test('completes every command and option', () => {
 for (const shell of ['zsh', 'fish'] as const) {
   const installed = spawnSync(shell, ['--version']).status === 0;
   test(`generates a valid ${shell} script`, { skip: installed ? false : `${shell} is not installed` }, () => {
-    const { status, stderr } = spawnSync(shell, ['-n'], { input: completionScript(shell, tree), encoding: 'utf8' });
+    // The standard input of a child process is a socket, which fish cannot read.
+    const { status, stderr } = spawnSync('sh', ['-c', `cat | ${shell} -n`], { input: completionScript(shell, tree), encoding: 'utf8' });
     assert.equal(status, 0, stderr);
   });
 }
