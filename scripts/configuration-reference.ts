@@ -64,9 +64,8 @@ function unwrap(schema: z.core.$ZodType): Unwrapped {
     const { type, innerType, defaultValue, in: input, out } = definitionOf(current);
     if (type === 'default' || type === 'prefault') byDefault ??= defaultValue;
     if (type === 'default' || type === 'prefault' || type === 'optional') isNeeded = false;
-    const next =
-      innerType ??
-      (type === 'pipe' ? (definitionOf(input as z.core.$ZodType).type === 'transform' ? out : pipeEnd(input, out)) : undefined);
+    const piped = () => (definitionOf(input as z.core.$ZodType).type === 'transform' ? out : pipeEnd(input, out));
+    const next = innerType ?? (type === 'pipe' ? piped() : undefined);
     if (next === undefined) return { schema: current, byDefault, isNeeded };
     current = next;
   }
@@ -136,14 +135,19 @@ function kindOf(schema: z.core.$ZodType): readonly string[] {
 
 const joined = (a: string, b: string) => [...new Set([...a.split(', '), ...b.split(', ')])].join(', ');
 
+function rangeOfShape(schema: z.core.$ZodType, word: string | undefined) {
+  if (word === 'duration') return leastOf(schema, '0s');
+  return word === 'bytes' ? leastOf(schema, 1) : rangeText(limitsOf(schema));
+}
+
 function settingAt(path: string, field: z.core.$ZodType, { comment = '', shape }: Partial<SourceField> = {}): Setting {
   const { schema, byDefault, isNeeded } = unwrap(field);
   const isList = definitionOf(schema).type === 'array';
   const word = shape === undefined ? undefined : shapeNames[shape];
-  const isDuration = word === 'duration';
-  const range = isDuration ? leastOf(schema, '0s') : word === 'bytes' ? leastOf(schema, 1) : rangeText(limitsOf(schema));
-  const type = word === undefined ? typeText(schema) : isList ? `list of ${plural(word)}` : word;
-  const plain = !isPlain(byDefault) ? undefined : typeof byDefault === 'string' && byDefault !== '' ? byDefault : JSON.stringify(byDefault);
+  const range = rangeOfShape(schema, word);
+  const type = word !== undefined && isList ? `list of ${plural(word)}` : (word ?? typeText(schema));
+  const written = typeof byDefault === 'string' && byDefault !== '' ? byDefault : JSON.stringify(byDefault);
+  const plain = isPlain(byDefault) ? written : undefined;
   return {
     path,
     type,
@@ -229,7 +233,8 @@ function typeText(schema: z.core.$ZodType): string {
 
 function listText(element: z.core.$ZodType): string {
   const word = typeText(element);
-  return word === 'section' || word.includes('section') ? 'list of sections' : word === 'text' ? 'list of texts' : `list of ${word}`;
+  if (word === 'section' || word.includes('section')) return 'list of sections';
+  return word === 'text' ? 'list of texts' : `list of ${word}`;
 }
 
 /** The longest note whose key the path ends with. */

@@ -185,7 +185,8 @@ function problem(sentence: string): Problem {
 }
 
 function shown(value: unknown): string {
-  return value === undefined ? 'nothing' : typeof value === 'object' && value !== null ? 'an object' : JSON.stringify(value).slice(0, 100);
+  if (value === undefined) return 'nothing';
+  return typeof value === 'object' && value !== null ? 'an object' : JSON.stringify(value).slice(0, 100);
 }
 
 /** Lines of the program's own catalogue. */

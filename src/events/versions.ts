@@ -121,5 +121,6 @@ function nilMeaning(where: string, field: string, schema: DataSchema): NilMeanin
   const optional = takes(undefined);
   const nullable = takes(null);
   assert(!(optional && nullable), `${where}: field ${field} is optional and nullable, but the log has one nil for both`);
-  return optional ? 'absent' : nullable ? 'null' : 'error';
+  if (optional) return 'absent';
+  return nullable ? 'null' : 'error';
 }

@@ -136,17 +136,13 @@ export function differencesBetween(before: ComparedState, after: ComparedState, 
 function settingsOf(configuration: Configuration | undefined): Values {
   const values = new Map<string, { subject: object; json: string }>();
   const visit = (value: unknown, path: string): void => {
-    const elements = Array.isArray(value)
-      ? namedElements(value)
-      : typeof value === 'object' && value !== null
-        ? Object.entries(value)
-        : undefined;
+    const elements = elementsOf(value);
     if (elements === undefined) {
       if (value !== undefined) values.set(path, { subject: { path }, json: JSON.stringify(value) });
       return;
     }
-    for (const [name, element] of elements)
-      visit(element, Array.isArray(value) ? `${path}[${name}]` : path === '' ? name : `${path}.${name}`);
+    const prefix = path === '' ? '' : `${path}.`;
+    for (const [name, element] of elements) visit(element, Array.isArray(value) ? `${path}[${name}]` : prefix + name);
   };
   visit(configuration ?? {}, '');
   return values;
@@ -162,4 +158,10 @@ function namedElements(list: readonly unknown[]): readonly (readonly [string, un
   });
   if (list.length === 0 || names.includes(undefined) || new Set(names).size < names.length) return undefined;
   return list.map((element, index) => [names[index] as string, element]);
+}
+
+/** Undefined: the value is compared as a whole. */
+function elementsOf(value: unknown): Iterable<readonly [string, unknown]> | undefined {
+  if (Array.isArray(value)) return namedElements(value);
+  return typeof value === 'object' && value !== null ? Object.entries(value) : undefined;
 }

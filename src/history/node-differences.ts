@@ -131,7 +131,8 @@ export function remedyOf(
     (has('file') || (has('settings') && !has('run-time'))) && remedies.file,
     isOfRunTime && (hasSuspended ? remedies.suspended : remedies.missed),
   ].filter((remedy) => remedy !== false);
-  return causes.length > 0 ? causes.join('\n    ') : has('agent') ? remedies.agent : remedies.answer;
+  if (causes.length > 0) return causes.join('\n    ');
+  return has('agent') ? remedies.agent : remedies.answer;
 }
 
 const charactersShown = 80;

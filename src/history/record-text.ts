@@ -23,7 +23,10 @@ const fieldsByType: Readonly<Record<string, readonly string[]>> = {
 export const fieldsOf = (type: string) => (Object.hasOwn(fieldsByType, type) && fieldsByType[type]) || ['data'];
 
 export function recordText(type: string, record: Fields): string {
-  const parameter = ([key, value]: [string, unknown]) => (value === false ? [] : value === true ? [key] : [`${key}=${value}`]);
+  const parameter = ([key, value]: [string, unknown]) => {
+    if (value === false) return [];
+    return value === true ? [key] : [`${key}=${value}`];
+  };
   const words = fieldsOf(type).flatMap((field) => {
     if (field === 'params') return Object.entries(record.params ?? {}).flatMap(parameter);
     return field === 'text' || field === 'value' ? [record[field]].flat().map((text) => JSON.stringify(text)) : [String(record[field])];

@@ -214,13 +214,10 @@ export function socketIn(view: DataView, at: number, length: number): WatchedSoc
   const isIpv4 = view.getUint8(at + 16) === diagnosticFamily[4];
   const addressAt = (first: number): AddressWords =>
     isIpv4 ? [0, 0, 0xffff, word(first)] : [word(first), word(first + 4), word(first + 8), word(first + 12)];
-  const state = view.getUint8(at + 17);
-  // The client has received everything, and no process has the socket any more.
-  const isEnded = state === tcpState.finWait2 && word(84) === 0;
-  const openState = state === tcpState.closeWait ? 'halfClosed' : 'open';
+
   return {
     id: view.getUint32(at + 64, true) * 2 ** 32 + view.getUint32(at + 60, true),
-    state: state === tcpState.listen ? 'listening' : state === tcpState.closed ? 'destroyed' : isEnded ? 'ended' : openState,
+    state: socketStateOf(view.getUint8(at + 17), word(84)),
     local: addressAt(24),
     localPort: view.getUint16(at + 20),
     remote: addressAt(40),
@@ -229,3 +226,11 @@ export function socketIn(view: DataView, at: number, length: number): WatchedSoc
 }
 
 const aligned = (length: number): number => (length + 3) & ~3;
+
+function socketStateOf(state: number, inode: number): 'listening' | 'destroyed' | 'ended' | 'halfClosed' | 'open' {
+  if (state === tcpState.listen) return 'listening';
+  if (state === tcpState.closed) return 'destroyed';
+  // The client has received everything, and no process has the socket any more.
+  if (state === tcpState.finWait2 && inode === 0) return 'ended';
+  return state === tcpState.closeWait ? 'halfClosed' : 'open';
+}

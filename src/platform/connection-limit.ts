@@ -21,7 +21,9 @@ export function limitConnections(server: Server, connectionsMax: number): void {
   function makeRoom(client: string): void {
     const all = [...connections.values()];
     const ofClient = all.filter((open) => open.client === client);
-    const among = ofClient.length >= connectionsMax / 2 ? ofClient : all.length >= connectionsMax ? all : [];
+    const isClientAtLimit = ofClient.length >= connectionsMax / 2;
+    if (!isClientAtLimit && all.length < connectionsMax) return;
+    const among = isClientAtLimit ? ofClient : all;
     const closing = among.find(({ activeRequests }) => activeRequests === 0) ?? among[0];
     if (closing === undefined) return;
     connections.delete(closing.key);

@@ -108,7 +108,7 @@ describe('the secrets of an overwatch', () => {
         .replace(/\{(server|target|id)\}/, '192.0.2.1:80')
         .replace('{address}', '192.0.2.1')
         .replace('{port}', '80');
-      const query = filled === '/events' ? '?from=1&limit=1000' : filled === '/geo/test' ? '?ip=192.0.2.7' : '';
+      const query = { '/events': '?from=1&limit=1000', '/geo/test': '?ip=192.0.2.7' }[filled] ?? '';
       statuses.set(filled, await send(`${filled}${query}`));
     }
     assert([...statuses.values()].filter((status) => status === 200).length > 15, JSON.stringify([...statuses]));

@@ -1,6 +1,8 @@
 /** A DNS message for comparison: flags, rcode, and each section as a set of records, independent of order and compression. */
 import { type DecodedPacket, type Answer as DnsRecord, decode } from 'dns-packet';
 
+const kindOfOpt = (flags: number) => ((flags & 0x8000) === 0 ? 'plain' : 'do');
+
 export interface Said {
   readonly rcode: string;
   readonly aa: boolean;
@@ -43,7 +45,7 @@ export function parsed(packet: Buffer): Said {
     answer: recordTexts(answers),
     authority: recordTexts(authorities),
     additional: recordTexts(additionals),
-    opt: opt === undefined ? 'none' : (opt.flags & 0x8000) === 0 ? 'plain' : 'do',
+    opt: opt === undefined ? 'none' : kindOfOpt(opt.flags),
   };
 }
 

@@ -92,8 +92,7 @@ export function* questions({ zones }: AnswerTable, isSigned: boolean): Generator
   const beside = [...existing].map((name) => name.replace(/^(.)/, '$1-'));
   const names = [...new Set([...existing, ...below, ...beside, 'local', 'elsewhere.example', ''])];
   for (const [index, name] of names.entries()) {
-    const capitals =
-      index % 3 === 0 ? name.toUpperCase() : index % 3 === 1 ? name : name.replace(/[aeiou]/g, (letter) => letter.toUpperCase());
+    const capitals = [name.toUpperCase(), name, name.replace(/[aeiou]/g, (letter) => letter.toUpperCase())][index % 3]!;
     const isThere = existing.has(name);
     for (const type of isThere ? askedTypes : [types.A, types.DS, types.NS, types.ANY]) {
       yield question(capitals, type, {}, 'udp');

@@ -36,7 +36,8 @@ function expectedSeconds(events: readonly TimedEvent[], id: string, from: number
   const ms = { up: 0, degraded: 0, down: 0, maintenance: inMaintenance(from, to) };
   for (const { scheduledAt, ok, totalUs } of resultsOf(events, id)) {
     const [a, b] = [Math.max(from, scheduledAt), Math.min(to, scheduledAt + intervals[id]!)];
-    if (a < b) ms[!ok ? 'down' : id === 'shop' && totalUs > 500_000 ? 'degraded' : 'up'] += b - a - inMaintenance(a, b);
+    const success = id === 'shop' && totalUs > 500_000 ? 'degraded' : 'up';
+    if (a < b) ms[ok ? success : 'down'] += b - a - inMaintenance(a, b);
   }
   const all = { ...ms, no_data: to - from - ms.up - ms.degraded - ms.down - ms.maintenance };
   return Object.fromEntries(Object.entries(all).map(([state, value]) => [state, value / 1_000])) as typeof all;

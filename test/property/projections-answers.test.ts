@@ -97,7 +97,7 @@ describe('answer', () => {
     always((state) => {
       for (const { service, families: answers, candidates } of answersOf(state)) {
         const size = state.configuration?.domains.get(service)?.answers ?? 'single';
-        const most = size === 'single' ? 1 : size === 'all' ? candidates.length : size;
+        const most = { single: 1, all: candidates.length }[size] ?? size;
         for (const variant of families.flatMap((family) => answers[family]?.answerSet.variants ?? [])) {
           assert.ok(variant.addresses.length >= 1 && variant.addresses.length <= most);
           assert.equal(new Set(variant.addresses).size, variant.addresses.length);

@@ -46,12 +46,8 @@ for (const { name, port } of containers) {
   /** It repeats the start of the header of the PROXY protocol. */
   const mail = (socket: net.Socket) =>
     socket.on('error', () => {}).once('data', (data) => socket.end(`HTTP/1.0 200 OK\r\n\r\nmail ${data.subarray(0, 10)}`));
-  const server =
-    name === 'kube'
-      ? https.createServer({ key: pem, cert: pem }, answer)
-      : name === 'mail'
-        ? net.createServer(mail)
-        : http.createServer(answer);
+  const webServer = () => (name === 'kube' ? https.createServer({ key: pem, cert: pem }, answer) : http.createServer(answer));
+  const server = name === 'mail' ? net.createServer(mail) : webServer();
   server.listen(port, '0.0.0.0');
 }
 /** The Docker provider uses the port in the container, and other hosts the published one. */

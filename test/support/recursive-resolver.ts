@@ -33,9 +33,10 @@ export async function startRecursiveResolver(port = 0, names = new Map<string, N
     queries.push(`${type} ${name}`);
     const found = names.get(name.toLowerCase());
     if (found === 'silent') return undefined;
-    const code = found === undefined ? responseCodes.NXDOMAIN : found === 'SERVFAIL' ? responseCodes.SERVFAIL : 0;
+    const codeIfKnown = found === 'SERVFAIL' ? responseCodes.SERVFAIL : 0;
+    const code = found === undefined ? responseCodes.NXDOMAIN : codeIfKnown;
     const { A = [], AAAA = [], ttl = 1 } = typeof found === 'object' ? found : {};
-    const answers = (type === 'A' ? A : type === 'AAAA' ? AAAA : []).map((data) => ({ type, name, ttl, data }) as Answer);
+    const answers = ({ A, AAAA }[type] ?? []).map((data) => ({ type, name, ttl, data }) as Answer);
     return { type: 'response', id, flags: noError | code, questions, answers };
   }
 

@@ -113,4 +113,5 @@ async function playWhatIf(): Promise<void> {
   if (predictions.some(({ isMet }) => !isMet)) process.exitCode = exitCodes.violations;
 }
 
-await (isWhatIf ? playWhatIf() : measurement !== undefined ? measure(measurement) : playScenarios());
+if (isWhatIf) await playWhatIf();
+else await (measurement === undefined ? playScenarios() : measure(measurement));

@@ -34,7 +34,8 @@ export function startObserver(): Observer {
       const askedMs = nowMs();
       const seen = await query();
       const isError = seen.kind === 'no-answer' && seen.error.startsWith('the answer');
-      const addresses = seen.kind === 'answer' ? seen.addresses : isError ? [] : undefined;
+      const withoutAnswer = isError ? [] : undefined;
+      const addresses = seen.kind === 'answer' ? seen.addresses : withoutAnswer;
       const answer = { overwatch: name, address, askedMs, addresses };
       answers.push(answer);
       newest.set(name, answer);

@@ -133,7 +133,7 @@ function fishScript(all: readonly CommandContext[]): string {
       ...choices.map((word) => `${condition} -f -a ${word}`),
       ...flags.map(({ word, description }) => {
         const ofFlag = choicesOf.get(word);
-        const value = ofFlag === undefined ? '' : ofFlag.length === 0 ? ' -r' : ` -x -a ${quoted(ofFlag.join(' '))}`;
+        const value = ofFlag === undefined ? '' : fishValue(ofFlag);
         return `${condition} -l ${word.replace(/^--/, '')}${value} -d ${quoted(description)}`;
       }),
     ];
@@ -153,4 +153,9 @@ function fishScript(all: readonly CommandContext[]): string {
     ...rows,
     '',
   ].join('\n');
+}
+
+/** The options of `complete` for a flag that requires a value. */
+function fishValue(choices: readonly string[]): string {
+  return choices.length === 0 ? ' -r' : ` -x -a ${quoted(choices.join(' '))}`;
 }

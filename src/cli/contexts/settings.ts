@@ -150,7 +150,8 @@ function selectTimeout(flags: ClientFlags, environment: Environment, context: Co
   const written = /^\d{1,6}$/.test(text) ? `${text}s` : canonicalDuration(text);
   const ms = durationPattern.test(written) ? durationMs(written) : Number.NaN;
   if (ms >= clientLimits.timeoutMsMin && ms <= clientLimits.timeoutMsMax) return ms;
-  const where = flags.timeout !== undefined ? '--timeout' : environment.OPENGSLB_TIMEOUT ? 'OPENGSLB_TIMEOUT' : 'timeout of the context';
+  const withoutFlag = environment.OPENGSLB_TIMEOUT ? 'OPENGSLB_TIMEOUT' : 'timeout of the context';
+  const where = flags.timeout === undefined ? withoutFlag : '--timeout';
   const range = `from ${durationText(clientLimits.timeoutMsMin)} to ${durationText(clientLimits.timeoutMsMax)}`;
   throw new SettingsError(`${where}: invalid timeout`, `expected a duration such as 5s, ${range}`);
 }

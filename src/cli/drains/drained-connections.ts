@@ -68,8 +68,11 @@ export async function drainedConnections(overwatches: readonly NodeClient[], sco
 }
 
 /** An overwatch that does not know the agent says least. */
-const rankOf = ({ measuredAt, state }: ServerConnections) =>
-  measuredAt ?? (state === 'no_agent' ? -3e15 : state === 'stale' ? -2e15 : -1e15);
+const rankOf = ({ measuredAt, state }: ServerConnections): number => {
+  if (measuredAt !== undefined) return measuredAt;
+  if (state === 'no_agent') return -3e15;
+  return state === 'stale' ? -2e15 : -1e15;
+};
 
 export function serverText({ service, address, port }: Pick<ServerConnections, 'service' | 'address' | 'port'>): string {
   return `${endpointText(address, port)} of ${service}`;

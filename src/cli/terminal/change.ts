@@ -106,7 +106,8 @@ export async function applyToNodes<Preview extends DryRun>(flags: ChangeFlags, c
   const { client: holder, receipt: { id } = {} } = accepted.find(({ receipt }) => receipt !== undefined) ?? {};
   const read = confirmationReader(accepted);
   const isAwaited = wait && accepted.length === clients.length;
-  const overwatches = isAwaited ? await waitForAll(read, (await clientSettings(flags, process.env)).timeoutMs) : id ? await read() : [];
+  const readOnce = async () => (id ? read() : []);
+  const overwatches = isAwaited ? await waitForAll(read, (await clientSettings(flags, process.env)).timeoutMs) : await readOnce();
 
   const results = outcomes.map((outcome) => (outcome.ok ? { ...where(outcome), result: outcome.value } : failed(outcome)));
   const details = { key, results, ...(id !== undefined && { change: { id, overwatches } }), ...summary?.fields };

@@ -1,7 +1,7 @@
 /** Drains of regions and shifts of names as tables. */
 import { shiftTargetText } from '../../projections/explain/traffic-moves.ts';
 import type { ShownDrain, ShownMove, ShownShift } from '../client/traffic-moves.ts';
-import { filledColumns, momentOf, plain, style } from './table.ts';
+import { filledColumns, momentOf, plain, style, styledStatus } from './table.ts';
 
 const commonHeads = ['next step', 'set by', 'since', 'expires', 'reason'];
 
@@ -34,7 +34,7 @@ export function shiftLines(shifts: readonly ShownShift[], shownMax = 20): readon
   const rows = shown.map((shift) => [
     plain(shift.service),
     plain(shiftTargetText(shift.to)),
-    (shift.state === 'active' ? style.good : shift.state === 'aborted' ? style.bad : style.odd)(plain(shift.state)),
+    styledStatus(shift.state, 'active', 'aborted'),
     shift.state === 'active' ? `${shift.percent} %` : '0 %',
     ...commonCells(shift),
   ]);

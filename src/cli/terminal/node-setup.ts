@@ -156,17 +156,14 @@ export function completeSetup({ mode, node, files, nameserver, notes = [] }: Set
   const fitsUnit = !flags.containers && config === defaultsOf(mode).config && dataDir === defaultsOf(mode).dataDir;
   const unit = flags.start && !flags.foreground && fitsUnit && canUseSystemd() ? startUnit(mode) : null;
 
+  const withoutUnit = flags.foreground ? `Starting the ${mode} ${name}.` : `The ${mode} is not running. Start it: ${startCommand}`;
   const selection = context?.isDefault === false ? ` --context ${context.name}` : '';
   const lines = [
     `Wrote ${config}${files.agent ? ` and ${files.agent.path}` : ''}, and secrets in ${dataDir}.`,
     ...(context === undefined
       ? []
       : [`Added the context ${context.name} to ${settingsPath(process.env)}. Try: opengslb status${selection}`]),
-    unit !== null
-      ? `Started ${unit}.`
-      : flags.foreground
-        ? `Starting the ${mode} ${name}.`
-        : `The ${mode} is not running. Start it: ${startCommand}`,
+    unit === null ? withoutUnit : `Started ${unit}.`,
     ...(delegation.length === 0
       ? []
       : ['', 'When it answers, add these records to the parent zone:', ...delegation.map((line) => `  ${line}`)]),

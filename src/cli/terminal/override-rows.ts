@@ -1,7 +1,7 @@
 /** Overrides as a table. */
 import { targetText } from '../../projections/servers/endpoint.ts';
 import type { ShownOverride } from '../client/node-api.ts';
-import { filledColumns, momentOf, plain, style } from './table.ts';
+import { filledColumns, momentOf, plain, style, styledStatus } from './table.ts';
 
 export function overrideRows(overrides: readonly ShownOverride[]): string {
   const rows = overrides.map((override) => {
@@ -10,7 +10,7 @@ export function overrideRows(overrides: readonly ShownOverride[]): string {
     return [
       plain(service),
       plain(targetText(address, port)),
-      action === 'up' ? style.good(action) : action === 'down' ? style.bad(action) : style.odd(plain(action)),
+      styledStatus(action, 'up', 'down'),
       applies === 'yes' ? applies : style.odd(applies),
       override.only_this_node ? style.odd(`only ${plain(override.node ?? 'this node')}`) : '',
       `${plain(authority)} ${plain(source)}`,

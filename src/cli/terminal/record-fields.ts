@@ -40,10 +40,8 @@ function parametersIn(text: string): Fields {
     const [, key = '', written] = /^([^=]*)(?:=(.*))?$/.exec(word) ?? [];
     if (written === undefined) return [key, true];
     const value = unquoted(written);
-    return [
-      key,
-      /^(?:mandatory|alpn|ipv[46]hint)$/.test(key) ? value.split(',') : key === 'port' && /^\d+$/.test(value) ? Number(value) : value,
-    ];
+    if (/^(?:mandatory|alpn|ipv[46]hint)$/.test(key)) return [key, value.split(',')];
+    return [key, key === 'port' && /^\d+$/.test(value) ? Number(value) : value];
   });
   return Object.fromEntries(entries);
 }

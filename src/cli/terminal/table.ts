@@ -97,3 +97,9 @@ export function momentOf(text: string): string {
 export function minuteOf(text: string): string {
   return momentOf(text).replace(/:\d\d\.\d{3}Z$/, 'Z');
 }
+
+/** A status in green if it is `good`, in red if it is `bad`, and else in yellow. */
+export function styledStatus(status: string, good: string, bad: string): string {
+  if (status === good) return style.good(status);
+  return status === bad ? style.bad(status) : style.odd(plain(status));
+}

@@ -86,7 +86,7 @@ export function currentAgents({ agents, rejected }: Agents, { nodes }: Members):
     return {
       name,
       region,
-      status: agent.status !== 'healthy' ? agent.status : cordon !== null ? 'cordoned' : problems.length > 0 ? 'degraded' : 'healthy',
+      status: statusOf(agent.status, cordon !== null, problems),
       isCordoned: cordon !== null,
       notes: [...(cordon === null ? [] : [`Cordoned${cordon.by === null ? '' : ` by ${cordon.by}`}: ${cordon.reason}`]), ...problems],
       heardAt: agent.last_seen,
@@ -136,4 +136,10 @@ export function sumConnections(
     counts: measured.length === 0 ? undefined : { open: sum('open'), perSecond: sum('new_per_second') },
     reasons: [...new Set(servers.flatMap(({ reason }) => reason ?? []))],
   };
+}
+
+function statusOf(reported: AgentRow['status'], isCordoned: boolean, problems: readonly string[]): AgentRow['status'] {
+  if (reported !== 'healthy') return reported;
+  if (isCordoned) return 'cordoned';
+  return problems.length > 0 ? 'degraded' : 'healthy';
 }

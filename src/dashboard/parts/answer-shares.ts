@@ -29,7 +29,8 @@ export function sharesOf(answer: { readonly A?: FamilyAnswer | undefined; readon
     if (family === undefined) continue;
     const all = 'variants' in family ? addressesOf(family.variants) : family.addresses;
     for (const { address, share } of all) shares.set(address, (shares.get(address) ?? 0) + share);
-    const share = family.nodata ? 1 : 'variants' in family ? nodataShare(family.variants) : (family.nodata_share ?? 0);
+    const partialShare = 'variants' in family ? nodataShare(family.variants) : (family.nodata_share ?? 0);
+    const share = family.nodata ? 1 : partialShare;
     if (share > 0) nodata.set(`${type}: NODATA`, share);
   }
   return new Map([...[...shares].sort(([, one], [, other]) => other - one), ...(shares.size === 0 ? [] : nodata)]);

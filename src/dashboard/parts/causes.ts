@@ -94,12 +94,8 @@ export function markOfCause({ effects, by, group }: Cause): readonly [Mark, stri
   if (group?.check !== undefined) return group.check.ok ? ['fine', 'checks passed'] : ['warning', 'checks failed'];
   const marks = effects.map(markOfEffect);
   const worst = bySeverity.find((severity) => marks.some(([mark]) => mark === severity));
-  return (
-    marks.find(([mark]) => mark === worst) ?? [
-      'notice',
-      by !== undefined ? 'request' : group === undefined ? 'no changed answer' : 'changed',
-    ]
-  );
+  const effect = group === undefined ? 'no changed answer' : 'changed';
+  return marks.find(([mark]) => mark === worst) ?? ['notice', by === undefined ? effect : 'request'];
 }
 
 /** What clients receive afterwards decides how serious a change is. */

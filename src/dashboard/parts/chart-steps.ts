@@ -55,7 +55,8 @@ export function trafficSteps({ steps, step_seconds: stepSeconds }: TrafficHistor
 export function rateText(rate: number): string {
   if (rate > 0 && rate < 0.01) return '<0.01';
   const rounded = Number(rate < 1 ? rate.toFixed(2) : rate.toPrecision(3));
-  return rounded >= 1e6 ? `${rounded / 1e6}M` : rounded >= 1e3 ? `${rounded / 1e3}k` : String(rounded);
+  if (rounded >= 1e6) return `${rounded / 1e6}M`;
+  return rounded >= 1e3 ? `${rounded / 1e3}k` : String(rounded);
 }
 
 export interface ServerChecks {

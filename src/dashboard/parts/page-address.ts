@@ -65,7 +65,8 @@ export function parseAddress(fragment: string, now: number): PageAddress {
 
 export function addressText(address: PageAddress): string {
   const { page, service = '', monitor, region, at, client } = address;
-  const path = page === 'service' ? `services/${encodeURIComponent(service)}` : page === 'overview' ? '' : page;
+  const pagePath = page === 'overview' ? '' : page;
+  const path = page === 'service' ? `services/${encodeURIComponent(service)}` : pagePath;
   const parameters = new URLSearchParams();
   if (at !== undefined) parameters.set('at', new Date(at).toISOString());
   if (client !== undefined && page === 'service') parameters.set('client', client);

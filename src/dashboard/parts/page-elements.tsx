@@ -66,7 +66,7 @@ export function Meter({ parts }: { readonly parts: readonly (readonly [share: nu
 /** Load against capacity, in the unit of the weights of regions. */
 export function LoadMeter({ load, capacity }: { readonly load: number; readonly capacity: number }) {
   const share = load === 0 ? 0 : load / capacity;
-  const color = share > 1 ? '--down' : share > 0.85 ? '--degraded' : '--up';
+  const color = colorOfLoad(share);
   return <Meter parts={[[Math.min(1, share), `var(${color})`]]} />;
 }
 
@@ -139,4 +139,9 @@ export function useRows<T>(all: readonly T[]): readonly [readonly T[], Component
 export function useOperator(): LiveNode | undefined {
   const { source, address } = useDashboard();
   return source.live?.role !== 'viewer' && address.at === undefined ? source.live : undefined;
+}
+
+function colorOfLoad(share: number): string {
+  if (share > 1) return '--down';
+  return share > 0.85 ? '--degraded' : '--up';
 }

@@ -39,7 +39,8 @@ export function useUsage(): Usage {
   const shareOf = (region: string) => traffic?.ofRegion(region).share;
   const notes = [
     `Health as ${source.node} finds it.`,
-    source.live === undefined ? 'A recording has no queries.' : node === undefined ? 'Loads are known only for the present.' : [],
+    source.live === undefined ? 'A recording has no queries.' : [],
+    source.live !== undefined && node === undefined ? 'Loads are known only for the present.' : [],
     node === undefined || traffic === undefined ? [] : loadNotes(traffic),
     history?.overwatches.missing.map(({ name }) => `Traffic and load lack the queries of ${name}.`) ?? [],
   ];
@@ -90,7 +91,7 @@ export function RegionFigures({ region, names, usage }: RegionFiguresProps) {
         <dt>Load at peak</dt>
         <dd>
           {load !== undefined && `${loadText(load.load, load.capacity)} `}
-          <small>{region.capacity === null ? 'no capacity set' : load === undefined ? 'no data' : `of ${amountText(load.capacity)}`}</small>
+          <small>{region.capacity === null ? 'no capacity set' : capacityText(load?.capacity)}</small>
           <LoadMeter load={0} capacity={1} {...load} />
         </dd>
       </div>
@@ -120,4 +121,8 @@ export function RegionReasons({ region: { causes, drain }, at }: { readonly regi
         ))}
     </>
   );
+}
+
+function capacityText(capacity: number | undefined): string {
+  return capacity === undefined ? 'no data' : `of ${amountText(capacity)}`;
 }

@@ -99,7 +99,8 @@ function headline(agents: readonly AgentRow[]): string {
   const [worst] = agents;
   if (worst === undefined) return 'No agent has enrolled';
   const { length } = agents.filter(({ status }) => status === worst.status);
-  const subject = length === 1 ? worst.name : length === agents.length ? `All ${amountText(length)} agents` : countText(length, 'agent');
+  const several = length === agents.length ? `All ${amountText(length)} agents` : countText(length, 'agent');
+  const subject = length === 1 ? worst.name : several;
   if (worst.status === 'left') return `${subject} left`;
   return `${subject} ${length === 1 ? 'is' : 'are'} ${worst.status === 'unknown' ? 'without a heartbeat' : worst.status}`;
 }
@@ -157,7 +158,7 @@ function Row({ agent, connections, onChoose }: RowProps) {
         <Pill tone={agentTones[status]} text={status} />
       </td>
       <td data-label="Region">{region === null ? '–' : <PageLink to={{ page: 'regions', region }} text={region} />}</td>
-      <td data-label="Last heartbeat">{age === undefined ? 'none' : age < 1_000 ? 'just now' : `${durationText(age)} ago`}</td>
+      <td data-label="Last heartbeat">{age === undefined ? 'none' : ageText(age)}</td>
       {connections !== undefined && (
         <>
           <td data-label="Backends">{backends ?? '–'}</td>
@@ -200,4 +201,8 @@ function CordonDialog({ node, agent: { name, isCordoned }, onClose }: CordonDial
       </div>
     </ChangeDialog>
   );
+}
+
+function ageText(ms: number): string {
+  return ms < 1_000 ? 'just now' : `${durationText(ms)} ago`;
 }

@@ -97,13 +97,14 @@ function AnswerChange({ entry: { before, after, ttl, behind, unchecked } }: { re
   const rest =
     behind === undefined ? `${countText(left, 'address', 'addresses')} in DNS` : `${countText(left, 'server')} behind its proxies`;
   const none = behind === undefined ? 'no address' : 'no server for its proxies';
+  const checked = left === 0 ? <em class="critical">{none} left</em> : rest;
   return (
     <span>
       <Addresses sign="+" all={added} />
       <Addresses sign="−" all={removed} />
       {ttl !== undefined && behind === undefined && `TTL ${ttl.after} s instead of ${ttl.before} s, `}
       {added.length + removed.length === 0 && ttl === undefined && before !== null && 'other shares, '}
-      {unchecked ? `${left === 0 ? none : rest}, not checked yet` : left === 0 ? <em class="critical">{none} left</em> : rest}
+      {unchecked ? `${left === 0 ? none : rest}, not checked yet` : checked}
     </span>
   );
 }

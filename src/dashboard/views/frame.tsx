@@ -76,7 +76,8 @@ export function Frame({ isConnected, children }: FrameProps) {
 }
 
 function useTab(node: string, { tone, headline }: Situation, isPast: boolean): void {
-  const prefix = isPast ? 'Past · ' : headline === undefined || tone === 'fine' ? '' : `${headline.title} · `;
+  const problem = headline === undefined || tone === 'fine' ? '' : `${headline.title} · `;
+  const prefix = isPast ? 'Past · ' : problem;
   const color = iconColors[isPast ? 'past' : tone];
   const sign = !isPast && (tone === 'critical' || tone === 'warning') ? 'M8 3.5v5M8 12.4v.1' : logo;
   useEffect(() => {

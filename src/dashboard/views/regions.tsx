@@ -66,7 +66,8 @@ function headline(regions: readonly RegionSummary[]): string {
   const worst = regions.filter((region) => region.status === status).map(({ name }) => name);
   if (status === undefined) return 'There is no region';
   const isOne = worst.length === 1;
-  const subject = isOne ? worst[0] : worst.length === regions.length ? 'All regions' : `${worst.length} regions`;
+  const several = worst.length === regions.length ? 'All regions' : `${worst.length} regions`;
+  const subject = isOne ? worst[0] : several;
   if (status === 'empty') return `${subject} ${isOne ? 'has' : 'have'} no server`;
   return `${subject} ${isOne ? 'is' : 'are'} ${status === 'unknown' ? 'not checked yet' : status}`;
 }

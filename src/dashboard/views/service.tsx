@@ -79,8 +79,7 @@ function Summary({
 }) {
   const servers = candidates.flatMap((candidate) => candidate.servers);
   const healthy = servers.filter(({ health }) => health.status === 'healthy').length;
-  const severity =
-    healthy === 0 || worst === 'critical' ? 'critical' : healthy < servers.length || worst === 'warning' ? 'warning' : 'fine';
+  const severity = severityOf(worst, healthy, servers.length);
   return (
     <section class="summary">
       <div class="service-name">
@@ -192,4 +191,9 @@ function ClientForm() {
       <button type="submit">Explain</button>
     </form>
   );
+}
+
+function severityOf(worstProblem: string | undefined, healthy: number, servers: number): 'critical' | 'warning' | 'fine' {
+  if (healthy === 0 || worstProblem === 'critical') return 'critical';
+  return healthy < servers || worstProblem === 'warning' ? 'warning' : 'fine';
 }

@@ -165,7 +165,10 @@ function Compared({ measure: { title, rangeOf }, policies }: { readonly measure:
 }
 
 /** Policies often differ by less than a second. */
-const timeText = (ms: number): string => (ms < 60_000 ? `${(ms / 1_000).toFixed(ms === 0 ? 0 : ms < 100 ? 3 : 1)} s` : durationText(ms));
+const timeText = (ms: number): string => {
+  if (ms === 0) return '0 s';
+  return ms < 60_000 ? `${(ms / 1_000).toFixed(ms < 100 ? 3 : 1)} s` : durationText(ms);
+};
 
 function Changes({ title, policy: { timeline, omitted, groups } }: { readonly title: string; readonly policy: Policy }) {
   const causes = causesOf(timeline, groups);

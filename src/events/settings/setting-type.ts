@@ -25,7 +25,10 @@ export function settingType(...schemas: readonly z.core.$ZodType[]): SettingType
   const formsAt = (path: readonly (string | number)[]) => schemas.flatMap((schema) => schemasAt(schema, path, undefined));
   const forms = formsAt([]);
   const kinds = new Set(forms.map((form) => form._zod.def.type));
-  const words = forms.flatMap((form) => (form instanceof z.ZodEnum ? form.options : form instanceof z.ZodLiteral ? [...form.values] : []));
+  const words = forms.flatMap((form) => {
+    if (form instanceof z.ZodEnum) return form.options;
+    return form instanceof z.ZodLiteral ? [...form.values] : [];
+  });
   const known = new Map<string | number, SettingType>();
   return {
     forms,

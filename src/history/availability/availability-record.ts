@@ -146,7 +146,8 @@ function gradeOf(state: State, service: string, before: Grade): Grade {
   if (failed === 0 && healthy > 0) return 'u';
   if (failed === 0 && unknown === 0) {
     const works = (server: Server) => domain.regions.includes(server.region) && observedStatusOf(state, server).status === 'healthy';
-    return before === 'd' && ![...serversOf(state.registry, service)].some(works) ? 'd' : out > 0 ? 'm' : '-';
+    if (before === 'd' && ![...serversOf(state.registry, service)].some(works)) return 'd';
+    return out > 0 ? 'm' : '-';
   }
   if (healthy === 0) return failed === 0 || (unknown > 0 && isValidationEnabled(state.configuration)) ? '-' : 'd';
   const answer = answerOf(state, service);

@@ -132,7 +132,8 @@ function resolve(value: unknown, steps: readonly string[], text: string): readon
     const names = value.map(nameOf);
     for (let used = 1; used <= steps.length; used += 1) {
       const name = steps.slice(0, used).join('.');
-      const index = names.includes(name) ? names.indexOf(name) : /^\d+$/.test(name) && Number(name) < value.length ? Number(name) : -1;
+      const asNumber = /^\d+$/.test(name) && Number(name) < value.length ? Number(name) : -1;
+      const index = names.includes(name) ? names.indexOf(name) : asNumber;
       if (index >= 0) return below(index, value[index], used);
     }
     throw new SettingError(`${text}: the configuration has no ${steps[0]} there`, `known are: ${listText(names)}; * means all`);

@@ -112,7 +112,8 @@ function transportsOf(parameters: PostgresParameters, folder: string, environmen
       checkServerIdentity: (_, certificate) => (sslmode === 'verify-full' ? checkServerIdentity(host, certificate) : undefined),
       ...(sslsni !== '0' && host !== '' && isIP(host) === 0 && { servername: host }),
     };
-    return sslmode === 'allow' ? [false, tls] : sslmode === 'prefer' ? [tls, false] : [tls];
+    if (sslmode === 'allow') return [false, tls];
+    return sslmode === 'prefer' ? [tls, false] : [tls];
   };
 }
 

@@ -61,7 +61,7 @@ export function evolveTrust(trust: Trust, event: TrustEvent): void {
       pinnedAt: at,
       revokedAt: null,
       revokedBecause: null,
-      past: known === undefined ? [] : isSame ? known.past : withPast(known, known.fingerprint),
+      past: known === undefined ? [] : pastAfterPinning(known, isSame),
       boot: isSame ? known.boot : 0,
       sequence: isSame ? known.sequence : 0,
     });
@@ -101,4 +101,8 @@ export function raiseMark(pin: Pin, { boot, sequence }: Mark): boolean {
   pin.boot = boot;
   pin.sequence = sequence;
   return true;
+}
+
+function pastAfterPinning(known: Pin, isSame: boolean): Pin['past'] {
+  return isSame ? known.past : withPast(known, known.fingerprint);
 }

@@ -65,14 +65,15 @@ export function evolveWeightReduction(
   const stepMs = bad.length > 0 && policy !== undefined ? stepMsOf(bad, policy) : (known?.stepMs ?? 0);
   const changesDirection = known === undefined || known.sinks !== sinks;
   const before = known?.tenths ?? tenthsInAll;
-  const tenths = stepMs === 0 ? (sinks ? 0 : tenthsInAll) : before;
-  const isAtEnd = tenths === (sinks ? 0 : tenthsInAll);
+  const end = sinks ? 0 : tenthsInAll;
+  const tenths = stepMs === 0 ? end : before;
+  const nextAt = changesDirection ? at + stepMs : (known.nextAt ?? at + stepMs);
   store(weightReductions, deadlines, agent, {
     tenths,
     bad,
     sinks,
     stepMs,
-    nextAt: isAtEnd ? null : changesDirection ? at + stepMs : (known.nextAt ?? at + stepMs),
+    nextAt: tenths === end ? null : nextAt,
     since: changesDirection ? at : known.since,
     position: changesDirection ? (measurement.position ?? known?.position ?? 0) : known.position,
   });

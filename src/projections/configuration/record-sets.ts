@@ -8,7 +8,8 @@ import { getOrCreate } from '../servers/endpoint.ts';
 
 /** `@` is the zone itself, `www` is relative to it, `www.example.com.` is absolute. Not validated. */
 export function ownerName(text: string, zone: string): string {
-  return text === '@' ? zone : text.endsWith('.') ? text.slice(0, -1) : `${text}.${zone}`;
+  if (text === '@') return zone;
+  return text.endsWith('.') ? text.slice(0, -1) : `${text}.${zone}`;
 }
 
 export function recordSetName({ name, type }: Pick<StaticRecord, 'name' | 'type'>, zone: string): string {

@@ -33,7 +33,8 @@ type Names = Pick<ActiveConfiguration, 'domains' | 'aliases'>;
 export function discovererOf({ domains, aliases }: Names, service: string): string | undefined {
   const isKnown = (name: string) => domains.has(name) || aliases.has(name);
   const isApex = !domains.has(service) && aliases.get(service) === `*.${service}`;
-  const closest = isApex ? `*.${service}` : isKnown(service) ? undefined : wildcardsAbove(service).find(isKnown);
+  if (!isApex && isKnown(service)) return undefined;
+  const closest = isApex ? `*.${service}` : wildcardsAbove(service).find(isKnown);
   return closest !== undefined && domains.get(closest)?.discover === true ? closest : undefined;
 }
 

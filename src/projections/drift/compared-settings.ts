@@ -109,7 +109,8 @@ export function comparedSettings(configuration: Configuration): SettingTexts {
 function comparedOf(settings: unknown, table: object): object {
   const entries = Object.entries(table).map(([name, treatment]: [string, Treatment | object]) => {
     const value: unknown = Reflect.get(Object(settings), name);
-    return [name, typeof treatment === 'object' ? comparedOf(value, treatment) : treatment === 'compared' ? value : undefined];
+    if (typeof treatment === 'object') return [name, comparedOf(value, treatment)];
+    return [name, treatment === 'compared' ? value : undefined];
   });
   return Object.fromEntries(entries);
 }

@@ -13,6 +13,7 @@ import { listedPlacesOf } from '../clients/client-places.ts';
 import { activeMappings, clientRegionsOf } from '../clients/geo-mappings.ts';
 import { withoutServers } from '../configuration/compact-configuration.ts';
 import { type ActiveConfiguration, cnameTargetsOf, servicesOf } from '../configuration/configuration.ts';
+import { ownerName } from '../configuration/record-sets.ts';
 import { type ShownFamily, shown } from '../explain/timeline.ts';
 import { shiftText } from '../explain/traffic-moves.ts';
 import { entriesOf, wholeEntry } from '../intent/intent.ts';
@@ -94,8 +95,7 @@ function* records(_state: State, { configuration }: ActiveConfiguration): Items 
   for (const { name: zone, records: all } of configuration.dns.zones) {
     for (const record of all) {
       const { name, type } = record;
-      const owner = name === '@' ? zone : name.endsWith('.') ? name.slice(0, -1) : `${name}.${zone}`;
-      getOrCreate(sets, `${owner} ${type}`, () => []).push(recordText(record, zone));
+      getOrCreate(sets, `${ownerName(name, zone)} ${type}`, () => []).push(recordText(record, zone));
       yield;
     }
   }

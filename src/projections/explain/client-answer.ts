@@ -64,12 +64,11 @@ function explainSelection(
   const regional = regions.filter(([, region]) => region !== null);
   const [[, answering = null] = []] = regional;
   const families = regional.length === regions.length ? '' : ` for ${regional.map(([family]) => family).join(' and ')}`;
-  const received =
-    answering === null
-      ? explainDefaultAnswer(client)
-      : answering === client.region
-        ? `receives the answer of that region${families}`
-        : `the region has no available server, receives the answer of ${answering}${families}`;
+  const ofRegion =
+    answering === client.region
+      ? 'receives the answer of that region'
+      : `the region has no available server, receives the answer of ${answering}`;
+  const received = answering === null ? explainDefaultAnswer(client) : ofRegion + families;
   const unmeasured = algorithm === 'learned_latency' ? 'no measured latency decides; ' : '';
   return `${unmeasured}${explainRegion(client)}; ${received}${sender}`;
 }

@@ -53,7 +53,8 @@ export function applyThresholds(
   // One success is enough for a status that was never unhealthy; earlier failures do not count.
   if (ok && steady.status === 'unknown') steady.against = [position];
   else steady.against.push(position);
-  const needed = ok ? (steady.status === 'unknown' ? 1 : thresholds.success) : thresholds.failure;
+  const successes = steady.status === 'unknown' ? 1 : thresholds.success;
+  const needed = ok ? successes : thresholds.failure;
   if (steady.against.length < needed) return false;
   steady.status = ok ? 'healthy' : 'unhealthy';
   steady.since = at;

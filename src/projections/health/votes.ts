@@ -48,7 +48,8 @@ export function evolveVotes(
   const undecidedSince = majority === undefined ? (before.undecidedSince ?? at) : null;
   const isUndecided = undecidedSince !== null && at - undecidedSince < undecidedMsMax;
   const ok = isUndecided ? before.ok : (majority ?? false);
-  const run = isUndecided ? before.run : before.ok === ok ? before.run + 1 : 1;
+  const nextRun = before.ok === ok ? before.run + 1 : 1;
+  const run = isUndecided ? before.run : nextRun;
   backend.repeated = { ok, run, undecidedSince, votes: data.votes };
   if (isUndecided) return false;
   const isChanged = applyThresholds(backend, ok, at, position, thresholds, run);

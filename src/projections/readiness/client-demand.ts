@@ -81,7 +81,8 @@ export function* weighDemand(
       queries.map(({ client, count }) => [client, count * perQuery]),
     );
   }
-  return { source: connections === 0 ? 'queries' : otherQueries === 0 ? 'connections' : 'mixed', services };
+  if (connections === 0) return { source: 'queries', services };
+  return { source: otherQueries === 0 ? 'connections' : 'mixed', services };
 }
 
 /** Undefined: agents did not count all connections of the service. */

@@ -95,7 +95,7 @@ export function* readinessOf(
     const found = findings.get(region) ?? noFindings();
     const problems = problemsOf(found, own);
     const isKnown = common.length === 0 && unlimitedIn(own).length === 0 && region !== alone?.[0];
-    const result = problems.length > 0 ? 'not_ready' : isKnown ? 'ready' : 'unknown';
+    const result = resultOf(problems, isKnown);
     return { region, result, summary: `Without ${region}, ${problems.join('; ') || movesText(own)}.`, ...own, ...found };
   });
 
@@ -114,7 +114,7 @@ export function* readinessOf(
   if (losses.length === 0)
     unknowns.push({ text: `${options.region ?? 'The configuration'} has no servers.`, remedy: 'add servers, or start their agents' });
   const failed = losses.flatMap(({ region, result }) => (result === 'not_ready' ? [region] : []));
-  const result = failed.length > 0 ? 'not_ready' : unknowns.length > 0 ? 'unknown' : 'ready';
+  const result = resultOf(failed, unknowns.length === 0);
   const summaries: Readonly<Record<Result, string>> = {
     ready: `Ready for the loss of ${options.region ?? 'any one region'}.`,
     not_ready: `Not ready for the loss of ${someOf(failed).replace(/ and (?!\d+ more$)/, ' or ')}.`,
@@ -227,4 +227,9 @@ function assumptionsOf({ configuration: { domains } }: ActiveConfiguration, sour
       ? ['Clients of `learned_latency` move as with `geolocation`, although their measured latencies may select another region.']
       : []),
   ];
+}
+
+function resultOf(failures: readonly string[], isKnown: boolean): Result {
+  if (failures.length > 0) return 'not_ready';
+  return isKnown ? 'ready' : 'unknown';
 }

@@ -122,10 +122,11 @@ export function serviceLossesOf(state: State, service: string): ServiceLosses | 
 
   const isDown = flows.every((flow) => unservedShare(flow) > 1 - 1e-9);
   const isUnchecked = evaluated.some(({ effectiveStatus: { status } }) => status === 'unknown' || status === 'stale');
+  const knowledge = isUnchecked ? 'unchecked' : 'known';
   return {
     ttlSeconds: answer.ttlSeconds,
     hasOneRegion: domain.regions.length === 1,
-    condition: isDown ? 'down' : isUnchecked ? 'unchecked' : 'known',
+    condition: isDown ? 'down' : knowledge,
     flows,
     losses: regions.map(lossOf),
   };

@@ -39,7 +39,8 @@ export function answerSetOf(service: RoutedService, pools: readonly Pool[], fami
 }
 
 function sizeOf({ domain: { answers } }: RoutedService): number {
-  return answers === 'single' ? 1 : answers === 'all' ? Number.POSITIVE_INFINITY : answers;
+  if (answers === 'single') return 1;
+  return answers === 'all' ? Number.POSITIVE_INFINITY : answers;
 }
 
 type SelectServers = (candidates: readonly RoutingCandidate[], size: number, service: RoutedService) => AnswerSet;

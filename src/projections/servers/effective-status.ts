@@ -271,8 +271,9 @@ function withoutChecks(state: State, server: Server, claim: ActiveClaim | undefi
   if (claim !== undefined) {
     const awaitsCheck = claim.healthy && server.source === 'agent' && waitsForFirstCheck(state.configuration);
     const report = `${isUnauthenticated(state, server) ? 'unauthenticated ' : ''}agent ${server.agent} reports it ${claim.healthy ? 'healthy' : 'unhealthy'}`;
+    const claimed = claim.healthy ? 'healthy' : 'unhealthy';
     return {
-      status: awaitsCheck ? 'unknown' : claim.healthy ? 'healthy' : 'unhealthy',
+      status: awaitsCheck ? 'unknown' : claimed,
       decidedBy: 'agent-claim',
       since: claim.since,
       reason: awaitsCheck ? `${report}, no health check has succeeded yet` : report,

@@ -123,8 +123,10 @@ function createStage(folder: string): Stage {
   const servers = new Map<string, BenchServer>();
   const overwatches = new Map<WorldName, BenchOverwatch>();
   const namesFiles = new Map<number, string>();
-  const keyOf = (name: ServerName, world: WorldName) =>
-    name === 'overwatch' ? `overwatch ${world}` : name === 'floor' ? 'floor' : `${name} ${worlds[world].names}`;
+  const keyOf = (name: ServerName, world: WorldName) => {
+    if (name === 'overwatch') return `overwatch ${world}`;
+    return name === 'floor' ? 'floor' : `${name} ${worlds[world].names}`;
+  };
 
   async function start(name: ServerName, world: WorldName): Promise<BenchServer | undefined> {
     const { names } = worlds[world];

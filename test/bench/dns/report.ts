@@ -102,7 +102,8 @@ const goals: readonly Goal[] = [
 export function goalsText(measured: Measurements): string {
   const lines = goals.map((goal) => {
     const value = goal.value(measured);
-    const outcome = value === undefined ? 'open' : value <= goal.most ? 'met' : 'not met';
+    const judged = value <= goal.most ? 'met' : 'not met';
+    const outcome = value === undefined ? 'open' : judged;
     const why = value === undefined ? (measured.leftOut.get(goal.from) ?? 'not measured this time') : '';
     return `  ${outcome.padEnd(9)}${goal.what.padEnd(54)} goal ${String(goal.most).padStart(5)}  ${column(value, value !== undefined && value >= 10 ? 0 : 3, 7)}${why}`.trimEnd();
   });

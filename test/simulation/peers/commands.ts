@@ -87,8 +87,11 @@ export function randomOrder(draws: Draws, view: Subjects, file: Subjects, change
     const action = draws.pick(['add', 'add', 'update', 'update', 'update', 'replace', 'remove', 'reset'] as const);
     const names: readonly string[] = subject === 'domain' ? domains : regions;
     const missing = names.filter((each) => !view.has(`${subject} ${each}`));
-    const name =
-      action === 'add' ? (draws.pick(missing) ?? names[0]) : action === 'replace' ? draws.pick(names) : nameOf(existing(subject, ' '));
+    const pickName = () => {
+      if (action === 'add') return draws.pick(missing) ?? names[0];
+      return action === 'replace' ? draws.pick(names) : nameOf(existing(subject, ' '));
+    };
+    const name = pickName();
     const [kind, key] = [`${subject} ${action}`, `${subject} ${name}`];
     if (action === 'reset') return orderOf(kind, changing(subject, name, action, force));
     if (action === 'remove') return orderOf(kind, changing(subject, name, action, force), { key, settings: null });

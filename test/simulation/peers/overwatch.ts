@@ -68,7 +68,8 @@ export function createOverwatch(index: number, aheadMs: number, { clock: trueClo
     const clock = createNodeClock({ trueClock, offsetMs: () => aheadMs, isKilled: () => isKilled, notBefore: log.end.at });
     const listeners: Listener[] = [];
     const options = stateOfSnapshot();
-    if (log.end.position > 0) count(`start from ${options ? 'a snapshot' : log.oldest.position > 1 ? 'a checkpoint' : 'the whole log'}`);
+    const inLog = log.oldest.position > 1 ? 'a checkpoint' : 'the whole log';
+    if (log.end.position > 0) count(`start from ${options ? 'a snapshot' : inLog}`);
     const engine = createEngine({ clock, random: draws.fraction, log }, listeners, assert.ifError, options);
     const { state } = engine;
     await engine.fold(log);

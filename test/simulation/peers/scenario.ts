@@ -109,7 +109,8 @@ export async function playScenario(seed: number, count: (what: string) => void):
     const [before, suspended] = [view(site), order.aim?.isUpdate ? suspendedOn(overwatch.state) : new Map()];
     const outcome = await overwatch.change(order.envelope);
     if (isRejection(outcome) || outcome.repeated || outcome.events.length === 0) {
-      count(isRejection(outcome) ? 'command rejected' : outcome.repeated ? 'command recognized by its key' : 'command without effect');
+      if (isRejection(outcome)) count('command rejected');
+      else count(outcome.repeated ? 'command recognized by its key' : 'command without effect');
       return;
     }
     const last = outcome.events.at(-1);

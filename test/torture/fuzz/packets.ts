@@ -102,10 +102,12 @@ export function packetMaker(draws: Draws, names: Names): PacketMaker {
     put16(happens(0.9) ? pick(sizes) : whole(65_536));
     bytes[at++] = happens(0.02) ? whole(256) : 0;
     bytes[at++] = happens(0.02) ? whole(256) : 0;
-    put16(happens(0.6) ? 0x8000 : happens(0.9) ? 0 : whole(65_536));
+    if (happens(0.6)) put16(0x8000);
+    else put16(happens(0.9) ? 0 : whole(65_536));
     const lengthAt = at;
     put16(0);
-    for (let option = happens(0.5) ? 0 : happens(0.8) ? 1 : 2 + whole(2); option > 0 && at < packetBytesMax - 64; option -= 1) putOption();
+    const someOptions = () => (happens(0.8) ? 1 : 2 + whole(2));
+    for (let option = happens(0.5) ? 0 : someOptions(); option > 0 && at < packetBytesMax - 64; option -= 1) putOption();
     bytes.writeUInt16BE(happens(0.02) ? whole(65_536) : at - lengthAt - 2, lengthAt);
   };
   /** Another record, such as TSIG, or a SOA as in an IXFR query. */
@@ -124,8 +126,10 @@ export function packetMaker(draws: Draws, names: Names): PacketMaker {
   };
   const putQuestion = () => {
     putName();
-    put16(happens(0.85) ? pick(usualTypes) : happens(0.7) ? pick(oddTypes) : whole(65_536));
-    put16(happens(0.95) ? 1 : happens(0.5) ? 255 : whole(65_536));
+    if (happens(0.85)) put16(pick(usualTypes));
+    else put16(happens(0.7) ? pick(oddTypes) : whole(65_536));
+    if (happens(0.95)) put16(1);
+    else put16(happens(0.5) ? 255 : whole(65_536));
   };
   const putQuery = () => {
     at = 0;

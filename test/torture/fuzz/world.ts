@@ -280,9 +280,10 @@ export function makeWorld(draws: Draws, workers: number): World {
 
   const services = drafts.domains.map(({ name }) => name);
   fold([...configured(configuration), pinned('web-1', { services })]);
+  const sizeOf = (service: string) => (service.startsWith('small-') ? 1 : 1 + whole(happens(0.5) ? 4 : 24));
   const servers = services.flatMap((service) =>
     Array.from(
-      { length: happens(0.05) ? 0 : service.startsWith('small-') ? 1 : 1 + whole(happens(0.5) ? 4 : 24) },
+      { length: happens(0.05) ? 0 : sizeOf(service) },
       (): Server => ({ service, address: pick(addresses), port: pick([80, 81]), region: pick(regionNames), weight: pick(weights) }),
     ),
   );

@@ -23,7 +23,7 @@ import { drainOfServers } from '../../terminal/follow-move.ts';
 import { withIdleFlags } from '../../terminal/idle-wait.ts';
 import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { nodesOf, requestOne } from '../../terminal/node-selection.ts';
-import { ago, columns, momentOf, plain, seconds, style } from '../../terminal/table.ts';
+import { ago, columns, momentOf, plain, seconds, style, styledStatus } from '../../terminal/table.ts';
 
 interface AgentChangeFlags extends ChangeFlags {
   readonly reason: string;
@@ -120,7 +120,7 @@ function agentDetails(agent: OneAgent): string {
   const rows = backends.map((backend) => [
     plain(backend.service),
     plain(endpointText(backend.address, backend.port)),
-    backend.draining !== null ? style.odd('draining') : backend.healthy ? style.good('healthy') : style.bad('unhealthy'),
+    backend.draining === null ? styledStatus(backend.healthy ? 'healthy' : 'unhealthy', 'healthy', 'unhealthy') : style.odd('draining'),
     effectiveStatus(backend),
     String(backend.weight),
     plain(backend.draining ?? ''),

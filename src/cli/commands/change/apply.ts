@@ -104,7 +104,8 @@ async function apply(path: string, given: ApplyFlags): Promise<void> {
     apply: async (client, key) => {
       const own = await send(client, key);
       if (plan.repeated || own.differences.length > plan.differences.length) plan = own;
-      return own.repeated ? 'already applied' : own.differences.every(({ action }) => action === 'left') ? 'unchanged' : 'applied';
+      if (own.repeated) return 'already applied';
+      return own.differences.every(({ action }) => action === 'left') ? 'unchanged' : 'applied';
     },
     preview: async (client) => ({ events: [], ...(await send(client)) }),
     summary: {

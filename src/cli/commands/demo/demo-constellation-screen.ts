@@ -63,13 +63,16 @@ function liveScreen(stream: NodeJS.WriteStream, now: () => number): Constellatio
 }
 
 function renderConstellation({ situation, counts, killed, steps }: Progress, at: number, width: number): string {
-  const has = (hosts: readonly HostName[] | null | undefined, name: HostName) =>
-    hosts == null ? '-' : hosts.includes(name) ? 'yes' : 'no';
+  const has = (hosts: readonly HostName[] | null | undefined, name: HostName) => {
+    if (hosts == null) return '-';
+    return hosts.includes(name) ? 'yes' : 'no';
+  };
   const rows = hostNames.map((name) => {
     const { total, failed } = counts?.[name] ?? { total: 0, failed: 0 };
+    const role = name === situation?.leader ? style.good('leader') : '';
     return [
       style.strong(name),
-      name === killed ? style.bad('killed') : name === situation?.leader ? style.good('leader') : '',
+      name === killed ? style.bad('killed') : role,
       has(situation?.routes, name),
       has(situation?.answers, name),
       has(situation?.records, name),

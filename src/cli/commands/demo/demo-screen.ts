@@ -10,7 +10,7 @@ import type { DemoEvent } from '../../demo/demo.ts';
 import { type DemoProgress, emptyProgress, type StepProgress, updateProgress } from '../../demo/progress.ts';
 import type { StepOutcome } from '../../demo/run-steps.ts';
 import { type DemoServer, servers } from '../../demo/servers.ts';
-import { columns, seconds, style } from '../../terminal/table.ts';
+import { columns, seconds, style, styledStatus } from '../../terminal/table.ts';
 
 export interface DemoScreen<Event = DemoEvent> {
   show(event: Event): void;
@@ -133,7 +133,7 @@ export function stepLine({ action, startedAt, outcome }: ShownStep, at: number):
 
 function statusCell(status: string | undefined): string {
   if (status === undefined) return '-';
-  return status === 'healthy' ? style.good(status) : status === 'unhealthy' ? style.bad(status) : style.odd(status);
+  return styledStatus(status, 'healthy', 'unhealthy');
 }
 
 interface TimedLines {

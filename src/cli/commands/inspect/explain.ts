@@ -230,6 +230,7 @@ function serverDetails(service: string, { servers }: AnswersCandidate, events: R
 }
 
 function voteText({ site, ok, error }: AnswersCandidate['servers'][number]['health']['votes'][number]): string {
-  const found = ok === null ? 'no vote' : ok ? 'check succeeded' : 'check failed';
+  const result = ok ? 'check succeeded' : 'check failed';
+  const found = ok === null ? 'no vote' : result;
   return `  vantage point ${plain(site)}: ${found}${error === null ? '' : `: ${plain(error)}`}`;
 }

@@ -20,7 +20,7 @@ import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { canonicalTime, momentText } from '../../terminal/moment-flag.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { nodesOf, requestOne } from '../../terminal/node-selection.ts';
-import { columns, minuteOf, momentOf, plain, style } from '../../terminal/table.ts';
+import { columns, minuteOf, momentOf, plain, style, styledStatus } from '../../terminal/table.ts';
 import { pauseCommand, resumeCommand } from './monitor-pauses.ts';
 import { incidentsCommand, percent, uptimeCommand, uptimeLines } from './monitors-uptime.ts';
 
@@ -76,7 +76,7 @@ export function monitorRows({ monitors, lease, webhooks }: ShownMonitors, shares
 
 function statusText({ status, failing, maintenance, pause }: ShownMonitor): string {
   const word = failing === true ? `${status}, failing` : status;
-  const text = word === 'up' ? style.good(word) : word === 'down' ? style.bad(word) : style.odd(plain(word));
+  const text = styledStatus(word, 'up', 'down');
   if (pause) return `${text}, paused until ${minuteOf(pause.until)} (${plain(pause.reason)})`;
   return maintenance ? `${text}, maintenance` : text;
 }
@@ -160,7 +160,9 @@ const resultHeads = ['result', ...phases.map((phase) => phase.replace('_', ' '))
 
 function resultCells({ ok, error, warning, http_status: status, address, timings }: ShownResult): string[] {
   const words = [status === null ? '' : String(status), plain(error ?? warning ?? '')].filter((word) => word !== '');
-  const result = !ok ? style.bad(words.join(' ')) : warning === null ? style.good(words.join(' ') || 'ok') : style.odd(words.join(' '));
+  const text = words.join(' ');
+  const success = warning === null ? style.good(text || 'ok') : style.odd(text);
+  const result = ok ? success : style.bad(text);
   const times = phases.map((phase) => (timings[phase] === null ? '-' : `${timings[phase].toFixed(1)} ms`));
   return [result, ...times, plain(address ?? '')];
 }

@@ -151,8 +151,10 @@ function cellsOf(outcome: ServiceOutcome | undefined): readonly string[] {
     const known = durations.filter((ms) => ms !== null);
     return known.length === 0 ? null : Math.max(...known);
   };
-  const range = (least: number | null, most = least) =>
-    least === null || most === null ? '-' : least === most ? seconds(least) : `${seconds(least)} to ${seconds(most)}`;
+  const range = (least: number | null, most = least) => {
+    if (least === null || most === null) return '-';
+    return least === most ? seconds(least) : `${seconds(least)} to ${seconds(most)}`;
+  };
   const [first] = failures;
   return [
     first === undefined ? '-' : moment(first.failedAt).slice(11),

@@ -79,11 +79,11 @@ export function MonitorActions({ node, monitor }: { readonly node: LiveNode; rea
 function CheckResult({ ok, error, warning, http_status: status, address, timings }: Result) {
   const times = phases.flatMap((phase) => (timings[phase] === null ? [] : `${phaseNames[phase]} ${msText(timings[phase])}`));
   const problem = error ?? warning;
+  const success = warning === null ? 'up' : 'degraded';
   return (
     <div class="client" role="status">
       <p>
-        <ConditionMark of={ok ? (warning === null ? 'up' : 'degraded') : 'failing'} /> {ok ? 'Succeeded in' : 'Failed after'}{' '}
-        {msText(timings.total)}
+        <ConditionMark of={ok ? success : 'failing'} /> {ok ? 'Succeeded in' : 'Failed after'} {msText(timings.total)}
         {problem !== null && `: ${problem}`}
       </p>
       <p>{[status && `HTTP ${status}`, address, ...times, 'not recorded'].filter(Boolean).join(' · ')}</p>

@@ -132,11 +132,7 @@ function Figures({ uptime, expiresAt, now }: { readonly uptime: Uptime; readonly
     ['No data', time(seconds.no_data)],
     ['Median response', response !== null && msText(response.p50)],
     ['95th percentile', response !== null && msText(response.p95)],
-    [
-      `Certificate, ${expiresAt?.slice(0, 10)}`,
-      expiresAt !== null &&
-        (leftMs <= 0 ? 'expired' : leftMs < dayMs ? durationText(leftMs) : countText(Math.floor(leftMs / dayMs), 'day')),
-    ],
+    [`Certificate, ${expiresAt?.slice(0, 10)}`, expiresAt !== null && remainingText(leftMs)],
   ] as const;
   return (
     <dl class="figures">
@@ -206,4 +202,9 @@ function Incidents({ incidents, total, now }: IncidentList & { readonly now: num
       {total > incidentsMax && <p class="more">{`The newest ${incidentsMax} of ${countText(total, 'incident')}`}</p>}
     </section>
   );
+}
+
+function remainingText(ms: number): string {
+  if (ms <= 0) return 'expired';
+  return ms < dayMs ? durationText(ms) : countText(Math.floor(ms / dayMs), 'day');
 }

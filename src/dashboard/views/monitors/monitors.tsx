@@ -35,13 +35,14 @@ export function MonitorsPage() {
   if (value === undefined) return error === undefined ? <p class="loading">Loading</p> : <Failure error={error} />;
   const { monitors, lease, webhooks } = value;
   const isCurrent = error === undefined && runsChecks(lease);
+  const whyNotCurrent = lease.state === 'standby' ? 'This node is a standby' : 'No current statuses';
   const { search = '' } = address;
   const sections = sectionsOf(monitors, isCurrent, search);
   let found = 0;
   return (
     <>
       <section class="summary">
-        <h1>{isCurrent ? monitorsHeadline(monitors) : lease.state === 'standby' ? 'This node is a standby' : 'No current statuses'}</h1>
+        <h1>{isCurrent ? monitorsHeadline(monitors) : whyNotCurrent}</h1>
         <p class="of">{error?.message ?? leaseTexts[lease.state](lease.holder)}</p>
         {webhooks.map(
           ({ name, error: problem }) =>

@@ -84,7 +84,7 @@ export function checkMetrics(exposition: Exposition, state: State, discardedResu
     onEvent({ type, data }) {
       if (type === 'validation.recorded') count(data);
       if (type !== 'vote.recorded') return;
-      for (const { site, ok } of data.votes) bySite.add(site, ok === null ? 'none' : ok ? 'healthy' : 'unhealthy');
+      for (const { site, ok } of data.votes) bySite.add(site, voteLabel(ok));
     },
     forget({ registry, configuration }) {
       const sites = new Set(configuration?.configuration.overwatch.validation.vantage_points?.map(({ name }) => name));
@@ -107,4 +107,9 @@ export function checkMetrics(exposition: Exposition, state: State, discardedResu
       }
     },
   };
+}
+
+function voteLabel(ok: boolean | null): 'none' | 'healthy' | 'unhealthy' {
+  if (ok === null) return 'none';
+  return ok ? 'healthy' : 'unhealthy';
 }

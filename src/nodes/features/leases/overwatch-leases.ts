@@ -116,8 +116,12 @@ interface LeadershipOptions {
 function holdLeadership(leases: NodeLeases, settings: LeaderSettings, { state, isAlone, clock, logger }: LeadershipOptions): Held {
   const { lease, agent, on_gained: onGained, on_lost: onLost } = settings;
   const hooks = createLeaderHooks({ onGained, onLost, clock, logger });
+  const condition = (): Candidate['condition'] => {
+    if (hooks.problem() !== undefined) return 'failed';
+    return state.cordons.has(agent) ? 'cordoned' : 'ready';
+  };
   const candidate = (): Candidate => ({
-    condition: hooks.problem() !== undefined ? 'failed' : state.cordons.has(agent) ? 'cordoned' : 'ready',
+    condition: condition(),
     priority: hostOf(state, agent)?.priority ?? defaultPriority,
   });
   const lastTerm = leases.lastTerm(lease);

@@ -30,7 +30,8 @@ export async function setupStatusPage(node: Node, settings: Settings, { lease, i
     const monitors = histories.monitors.map((history): PublicMonitor => {
       const monitor = chosen.get(history.id) as MonitorState;
       const { id, name = id, group } = monitor.settings;
-      const status = !isCurrent ? 'unknown' : isInMaintenance(monitor) ? 'maintenance' : monitorStatusOf(monitor, at).status;
+      const current = isInMaintenance(monitor) ? 'maintenance' : monitorStatusOf(monitor, at).status;
+      const status = isCurrent ? current : 'unknown';
       // Rows of a database are often named by their URL.
       return { id, name: name.includes('://') ? id : name, group, status, uptime: history.uptime, strip: history.strip };
     });

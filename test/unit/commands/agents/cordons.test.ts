@@ -44,7 +44,8 @@ function given(...facts: readonly NewEvent[]): State {
 /** The event types, or the reason of the rejection. */
 function ruled(command: Command, state: State): string | readonly string[] {
   const ruling = decide(order(command), state);
-  return 'rejected' in ruling ? ruling.rejected : 'facts' in ruling ? ruling.facts.map(({ type }) => type) : 'executed';
+  if ('rejected' in ruling) return ruling.rejected;
+  return 'facts' in ruling ? ruling.facts.map(({ type }) => type) : 'executed';
 }
 
 const both = [...joined(agent1, a), ...joined('web-2', b)];

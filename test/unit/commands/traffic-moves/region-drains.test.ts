@@ -43,7 +43,8 @@ type Step = Command | number | 'undo';
 function after(steps: readonly Step[]) {
   const node = overwatchState(threeRegions());
   for (const step of steps) {
-    const outcome = typeof step === 'number' ? node.wait(step) : step === 'undo' ? node.undo() : node.execute(step);
+    const change = () => (step === 'undo' ? node.undo() : node.execute(step));
+    const outcome = typeof step === 'number' ? node.wait(step) : change();
     assert.notEqual(typeof outcome, 'string', String(outcome));
   }
   return node;

@@ -210,7 +210,8 @@ export function lines(records: readonly DnsRecord[]): string[] {
     const { data } = record as { readonly data: unknown };
     const parts =
       typeof data === 'object' ? Object.values(data ?? {}).map((part) => (Buffer.isBuffer(part) ? part.toString('hex') : part)) : [];
-    const shown = Array.isArray(data) || Buffer.isBuffer(data) ? String(data) : typeof data === 'object' ? parts.join(' ') : data;
+    const fields = typeof data === 'object' ? parts.join(' ') : data;
+    const shown = Array.isArray(data) || Buffer.isBuffer(data) ? String(data) : fields;
     return [`${record.name} ${record.type} ${shown}`];
   });
 }

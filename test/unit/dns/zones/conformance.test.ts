@@ -334,7 +334,9 @@ describe('RFC 4592', () => {
   const said = (name: string, type: keyof typeof types) => {
     const { rcode, answers, authorities } = read(plain(`${name}.example.test`, { type: types[type] }));
     secure(`${name}.example.test`, { type: types[type], ...dnssecOk });
-    return answers.length > 0 ? lines(answers).join() : authorities[0]?.type === 'NS' ? 'referral' : rcode === 'NOERROR' ? 'NODATA' : rcode;
+    if (answers.length > 0) return lines(answers).join();
+    if (authorities[0]?.type === 'NS') return 'referral';
+    return rcode === 'NOERROR' ? 'NODATA' : rcode;
   };
 
   const rows: readonly (readonly [name: string, type: keyof typeof types, reply: string])[] = [

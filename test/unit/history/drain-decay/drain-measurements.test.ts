@@ -60,7 +60,11 @@ function measured({
 
 const figures = (story: Story) => measured(story).map(({ p50Ms, p95Ms, p99Ms }) => [p50Ms, p95Ms, p99Ms].map((ms) => ms && ms / 1_000));
 /** Most clients leave within the TTL, 10 % after five TTLs, and 2 % after eight. */
-const usual = (second: number) => (second <= 9 ? 105 - 10 * second : second <= 50 ? 10 : second <= 80 ? 2 : 0);
+const usual = (second: number) => {
+  if (second <= 9) return 105 - 10 * second;
+  if (second <= 50) return 10;
+  return second <= 80 ? 2 : 0;
+};
 
 test('records one measurement with the times until 50, 95 and 99 % have left', () => {
   const whole = { servers: 1, ttlSeconds: 10, perMinute: 6_000, observedMs: 88_000, ceased: true };
@@ -68,7 +72,11 @@ test('records one measurement with the times until 50, 95 and 99 % have left', (
 });
 
 test('is misled neither by pauses of remaining clients nor by a single late connection', () => {
-  const after = (second: number) => (second <= 5 ? 100 : second <= 40 && second % 5 === 0 ? 50 : second === 45 ? 1 : 0);
+  const after = (second: number) => {
+    if (second <= 5) return 100;
+    if (second <= 40 && second % 5 === 0) return 50;
+    return second === 45 ? 1 : 0;
+  };
   assert.deepEqual(figures({ after }), [[5, 40, 40]]);
 });
 

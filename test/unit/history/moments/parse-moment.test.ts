@@ -8,7 +8,8 @@ const now = Date.parse('2026-12-25T20:30:00Z');
 /** The time in RFC 3339, the position, or the problem. */
 function read(text: string, { at = now, position = 5_000, edge = 'start' as Edge } = {}): string | number {
   const moment = parseMoment(text, { at, position }, edge);
-  return 'at' in moment ? new Date(moment.at).toISOString() : 'position' in moment ? moment.position : moment.problem;
+  if ('at' in moment) return new Date(moment.at).toISOString();
+  return 'position' in moment ? moment.position : moment.problem;
 }
 
 const spellings: Readonly<Record<string, readonly string[]>> = {

@@ -368,7 +368,10 @@ test('discards a failure during a stall and repeats the check immediately', asyn
 });
 
 test('repeats a discarded check before those that wait for a slot', async () => {
-  const behaviour = (port: number, at: number) => (port !== 1 ? dead : at === 0 ? { ...dead, isStalled: true } : live);
+  const behaviour = (port: number, at: number) => {
+    if (port !== 1) return dead;
+    return at === 0 ? { ...dead, isStalled: true } : live;
+  };
   const { clock, validator, startsOf } = world(2, behaviour);
   validator.setChecks([1, 2, 3, 4].map((port) => target(port)));
   await clock.moveTo(1_500);

@@ -13,7 +13,7 @@ const start = Date.UTC(2026, 0, 1);
 const [minute, hour] = [60, 3_600];
 
 function cause(key: string, level: Level = 1, servers = 1): Cause {
-  const event = level === 0 ? null : level === 1 ? 'failover' : 'no_healthy_server';
+  const event = [null, 'failover', 'no_healthy_server'][Math.min(level, 2)];
   const counts = { servers, names: 1, failover: 1, no_healthy_server: 0 };
   return { kind: 'host', key, subject: key, event, level, text: `${key} <!channel> fails`, since: start, counts, names: ['app'] };
 }

@@ -83,7 +83,8 @@ function aaaa({ families: { AAAA } }: ServiceAnswer): string {
 }
 
 function unavailable(family: FamilyAnswer | undefined): string {
-  return family === undefined ? 'no server' : family.answerSet.isNodata ? 'NODATA' : 'SERVFAIL';
+  if (family === undefined) return 'no server';
+  return family.answerSet.isNodata ? 'NODATA' : 'SERVFAIL';
 }
 
 describe('IPv6 failure while IPv4 is healthy', () => {

@@ -42,7 +42,7 @@ describe('the votes on a failed check', () => {
     ['++??', undefined],
   ];
   for (const [results, majority] of table) {
-    it(`this overwatch failed, others ${results}: ${majority === undefined ? 'no majority' : majority ? 'a success' : 'a failure'}`, () => {
+    it(`this overwatch failed, others ${results}: ${{ true: 'a success', false: 'a failure', undefined: 'no majority' }[String(majority)]}`, () => {
       assert.equal(majorityOf(sites.slice(0, results.length), votesOf(results)), majority);
     });
   }

@@ -51,7 +51,11 @@ describe('LZW', () => {
     const packed = compress(withoutRepetition(4000));
     // Without repetition each byte is one code: 255 codes of 9 bits fill the dictionary up to 512, and so on up to 4095.
     const codesTo = (top: number) => top - 257;
-    const width = (index: number) => (index < codesTo(512) ? 9 : index < codesTo(1024) ? 10 : index < codesTo(2048) ? 11 : 12);
+    const width = (index: number) => {
+      if (index < codesTo(512)) return 9;
+      if (index < codesTo(1024)) return 10;
+      return index < codesTo(2048) ? 11 : 12;
+    };
     const bitsBefore = 9 + Array.from({ length: codesTo(4095) }, (_, index) => width(index)).reduce((sum, bits) => sum + bits, 0);
     const at = Math.floor(bitsBefore / 8);
     const found = (Buffer.from(packed).readUIntLE(at, 3) >>> (bitsBefore % 8)) & 0xfff;
@@ -77,7 +81,7 @@ describe('LZW', () => {
     // 3839 codes fill it: the first one adds no entry, the others add 258 to 4095.
     const literals = Array.from({ length: 3839 }, (_, index): [number, number] => {
       const top = 257 + index;
-      return [index % 256, top < 512 ? 9 : top < 1024 ? 10 : top < 2048 ? 11 : 12];
+      return [index % 256, 9 + [512, 1024, 2048].filter((limit) => top >= limit).length];
     });
     const output = decompress(codesOf(...literals, [4095, 12], [4095, 12], [97, 12], [257, 12]), bytesMax);
     assert(output instanceof Uint8Array);

@@ -16,7 +16,7 @@ const asText = (records: readonly WireRecord[]) =>
   records.map((record) => {
     const [type] = [{ 1: 'A', 5: 'CNAME', 16: 'TXT' }[record.type]];
     const value = record.type === 1 ? record.rdata.join('.') : '...';
-    const which = record.class === 254 ? 'none' : record.class === 255 ? 'all' : `${record.ttlSeconds} ${value}`;
+    const which = { 254: 'none', 255: 'all' }[record.class] ?? `${record.ttlSeconds} ${value}`;
     return `${textOf(record.name).replace('.example.com', '')} ${type} ${which}`;
   });
 
