@@ -38,8 +38,8 @@ export function TrafficChart({ service, region }: TrafficChartProps) {
   if (live === undefined) return null;
   const { included = [], missing = [] } = traffic?.overwatches ?? {};
   const unrecorded = [...new Set(traffic?.steps.flatMap((step) => step.unrecorded))].sort();
-  const all = unrecorded.length > 0 ? '' : 'all ';
-  const counted = missing.length > 0 ? `${included.length} of ` : all;
+  const ifComplete = unrecorded.length > 0 ? '' : 'all ';
+  const counted = missing.length > 0 ? `${included.length} of ` : ifComplete;
   return (
     <section class="card traffic">
       <header class="section">
