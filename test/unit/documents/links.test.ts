@@ -42,10 +42,10 @@ test('every page of the manual is in its index', () => {
 });
 
 test('documents for developers refer to existing source files', () => {
-  const missing = ['ARCHITECTURE.md', 'CONTRIBUTING.md'].flatMap((document) =>
+  const missing = ['ARCHITECTURE.md', 'CONTRIBUTING.md', ...documents.filter((path) => path.startsWith('src/'))].flatMap((document) =>
     [...read(document).matchAll(/`((?:src\/|test\/|scripts\/)?[a-z-]+(?:\/[a-z0-9-]+)+\.(?:test\.)?ts)`/g)]
       .map(([, path = '']) => path)
-      .filter((path) => ![path, `src/${path}`].some((each) => existsSync(each)))
+      .filter((path) => ![path, `src/${path}`, join(dirname(document), path)].some((each) => existsSync(each)))
       .map((path) => `${document}: ${path}`),
   );
   assert.deepEqual(missing, []);
