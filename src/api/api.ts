@@ -6,6 +6,7 @@
 
 import { type FastifyReply, fastify } from 'fastify';
 import { serializerCompiler, validatorCompiler, type ZodTypeProvider } from 'fastify-type-provider-zod';
+import { hasOldWords } from '../base/compatibility/mode.ts';
 import { formatTime } from '../base/format-time.ts';
 import type { Clock } from '../platform/clock.ts';
 import { limitConnections } from '../platform/connection-limit.ts';
@@ -76,7 +77,7 @@ export function createApi(options: ApiOptions): Api {
   handleErrors(api, logger);
   limitCloseTime(api, clock);
   acceptOldParameters(api);
-  if (options.compatibility !== undefined) returnOldWords(api);
+  if (hasOldWords(options.compatibility)) returnOldWords(api);
   // Before routes are collected for the OpenAPI document, because pages are not part of the API.
   if (options.dashboard !== undefined) dashboardPages(api, options.dashboard);
   const context = { ...options, routes: collectRoutes(api), scans: createLogScans(), generatedAt: () => formatTime(clock.now()) };

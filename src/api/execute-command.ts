@@ -2,6 +2,7 @@
  * Executes the command of a request, or its dry run: the events that it would append and the answers that it would change.
  * A rejection becomes an error response.
  */
+
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { type Command, type CommandEnvelope, isRejection, type Sender } from '../commands/command.ts';
@@ -10,6 +11,7 @@ import type { Event, NewEvent } from '../events/event.ts';
 import { encodeFamilies, familiesSchema } from '../history/answer-shapes.ts';
 import { type AnswerChange, isSeen } from '../projections/preview.ts';
 import type { Identity } from './http/authentication.ts';
+import { staysOnNode } from './http/compatibility.ts';
 import { rejectionError } from './http/errors.ts';
 import { flag, textLine } from './http/shapes.ts';
 import { permitted } from './http/token-limits.ts';
@@ -94,11 +96,12 @@ const changeOfRequest = new WeakMap<FastifyRequest, SharedChange>();
 
 /** Executes a command that all overwatches share, and waits briefly for connected peers. Throws a rejection as its error response. */
 export async function executeChange(
-  { engine, sharing }: Pick<RouteContext, 'engine' | 'sharing'>,
+  { engine, sharing, compatibility }: Pick<RouteContext, 'engine' | 'sharing' | 'compatibility'>,
   request: FastifyRequest,
   envelope: CommandEnvelope,
 ): Promise<{ readonly events: readonly Event[]; readonly repeated: boolean; readonly change: SharedChange | undefined }> {
-  if (sharing === undefined) return { ...(await executeCommand(engine, envelope)), change: undefined };
+  if (sharing === undefined || staysOnNode(request, envelope, compatibility))
+    return { ...(await executeCommand(engine, envelope)), change: undefined };
   await sharing.caughtUp;
   const reason = reasonText.safeParse(Object(request.body).reason ?? Object(request.query).reason).data;
   const outcome = await executeCommand(engine, { ...envelope, origin: sharing.origin, ...(reason !== undefined && { reason }) });

@@ -220,9 +220,9 @@ function isForced(command: Command): boolean {
   return ['node', 'observer', 'peer'].includes(kinds[command.kind].from) || ('force' in command && command.force);
 }
 
-/** Excludes randomly generated values, because they differ in a repetition with the same key. */
+/** Excludes what may differ in a repetition with the same key: randomly generated values, and the compatibility mode of the node. */
 function commandDigest(command: Command): string {
-  const fields = Object.entries(command).filter(([name]) => name !== 'made');
+  const fields = Object.entries(command).filter(([name]) => name !== 'made' && name !== 'mayHideWildcard');
   const entries = fields.sort(([a], [b]) => (a < b ? -1 : 1));
   return createHash('sha256').update(JSON.stringify(entries)).digest('hex');
 }

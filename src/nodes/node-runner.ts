@@ -7,10 +7,12 @@
  *
  * Everything is closed in the reverse order, but the engine and the log last, so that they record the end of the others.
  */
+
 import assert from 'node:assert/strict';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { Readiness, Routes } from '../api/route-context.ts';
+import { hasOldWords } from '../base/compatibility/mode.ts';
 import type { Sharing } from '../cluster/peers/sharing.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
@@ -115,11 +117,11 @@ async function openNode(options: NodeOptions, { folder, nodeId, firstNeeded }: D
   await checkAfterCrash(join(folder, 'log'), logger);
   const log = await openOwnLog({ directory: join(folder, 'log'), node: nodeId ?? hostname(), nodeIsExplicit: nodeId !== undefined });
   closers.engine.push(() => log.close());
-  const isCompatible = configuration.compatibility !== undefined;
+  const isCompatible = hasOldWords(configuration.compatibility);
   const parts = { folder, redactionKey, version, isCompatible, logger, supervisor, firstNeeded, engineClosers: closers.engine };
   const { engine, world, listeners, snapshots, recentQueries, atRest } = await recoverEngine(log, parts);
 
-  // That release had no monitor nodes.
+  // For a monitor node, the mode only has other defaults.
   const compatibility = configuration.mode === 'overwatch' ? configuration.compatibility : undefined;
   const metrics = configuration.metrics.enabled ? createMetrics({ engine, log, version, lostLines, compatibility }) : undefined;
   const routes: Routes[] = [];

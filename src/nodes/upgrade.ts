@@ -3,7 +3,7 @@
  * now: answers, servers that the configuration no longer allows, and the words of the API.
  */
 
-import { compatibilityVariable, oldRelease } from '../base/compatibility/mode.ts';
+import { compatibilityVariable, firstRelease } from '../base/compatibility/mode.ts';
 import { serverNetworkProblem } from '../commands/servers/server-networks.ts';
 import type { EventLog } from '../engine/log/log.ts';
 import { createPublishedFold, type Listener } from '../engine/published-fold.ts';
@@ -36,7 +36,7 @@ export async function inspectUpgrade(
   if (state.configuration === undefined || state.version === version) return [];
   logger.info({ from: state.version ?? '0.1.0', to: version }, 'version changed');
   const isFirstRelease = mayBeFirstRelease(state) && (await endsWithFirstRelease(log, state));
-  if (isFirstRelease && !isCompatible) logger.warn({ remedy: compatibilityRemedy }, `API names and defaults changed since ${oldRelease}`);
+  if (isFirstRelease && !isCompatible) logger.warn({ remedy: compatibilityRemedy }, `API names and defaults changed since ${firstRelease}`);
   const primaries = isFirstRelease && state.failoverStates.size > 0 ? await answeredPrimaries(log, state) : [];
   const upgraded = { ...state, failoverStates: new Map(state.failoverStates) };
   evolvePrimaries(upgraded, primaries);
@@ -47,7 +47,7 @@ export async function inspectUpgrade(
   return primaries.length === 0 ? [] : [{ type: 'primaries.recorded', actor: { kind: 'system', name: 'upgrade' }, data: { primaries } }];
 }
 
-const compatibilityRemedy = `to keep the earlier ones, set ${compatibilityVariable}=${oldRelease}; see docs/upgrading.md`;
+const compatibilityRemedy = `to keep the earlier ones, set ${compatibilityVariable}=${firstRelease}; see docs/upgrading.md`;
 
 /** Every start of a later release records its configuration again, because the defaults differ. */
 async function endsWithFirstRelease(log: EventLog, { configuration }: State): Promise<boolean> {

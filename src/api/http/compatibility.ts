@@ -1,9 +1,12 @@
 /** Applies the tables of `compatibility/` to requests and responses. Routes and their schemas know only the current words. */
+
 import type { FastifyRequest } from 'fastify';
-import { compatibilityHeader, noCompatibility } from '../../base/compatibility/mode.ts';
+import { compatibilityHeader, guardsHeader, noCompatibility, type OldRelease, secondRelease } from '../../base/compatibility/mode.ts';
+import { unsharedCommands } from '../../base/compatibility/old-behavior.ts';
 import { oldParameters } from '../../base/compatibility/old-inputs.ts';
 import { oldError, oldResponses } from '../../base/compatibility/old-outputs.ts';
 import { translateSchema, translateText } from '../../base/compatibility/translation.ts';
+import type { CommandEnvelope } from '../../commands/command.ts';
 import { ApiError } from './errors.ts';
 import type { Api } from './server.ts';
 
@@ -32,21 +35,33 @@ function renameParameters(parameters: unknown, renamed: Readonly<Record<string, 
   }
 }
 
-/** In the compatibility mode: whether the client receives old words. */
-export function usesOldWords({ headers }: FastifyRequest): boolean {
+/** Whether the guards that came after 2026-12-25 are skipped. `release`: the mode of the node. */
+export function skipsLaterGuards(request: FastifyRequest, release: OldRelease | undefined): boolean {
+  return request.headers[guardsHeader] === secondRelease || (release !== undefined && followsMode(request));
+}
+
+/** Whether peers do not receive the command of this request. `release`: the mode of the node. */
+export function staysOnNode(request: FastifyRequest, envelope: CommandEnvelope, release: OldRelease | undefined): boolean {
+  const { command, idempotencyKey, onlyThisNode } = envelope;
+  const isOldRequest = idempotencyKey === undefined && !onlyThisNode && unsharedCommands.has(command.kind);
+  return release === secondRelease && followsMode(request) && isOldRequest;
+}
+
+/** Whether the compatibility mode of a node applies to this client. */
+export function followsMode({ headers }: FastifyRequest): boolean {
   return headers[compatibilityHeader] !== noCompatibility;
 }
 
-/** Turns the compatibility mode on. Responses are translated after their validation. Must be registered before the routes. */
+/** Responses are translated after their validation. Must be registered before the routes. */
 export function returnOldWords(api: Api): void {
   api.addHook('onRequest', async (request) => {
-    if (!usesOldWords(request) || request.headers[compatibilityHeader] === undefined) return;
+    if (!followsMode(request) || request.headers[compatibilityHeader] === undefined) return;
     const remedy = `send ${noCompatibility} for the current words, or omit the header`;
     throw new ApiError('request-invalid', `header.${compatibilityHeader}: expected ${noCompatibility}`, remedy);
   });
   api.addHook('onSend', (request, reply, body, done) => {
     const isJson = typeof body === 'string' && body !== '' && String(reply.getHeader('content-type')).startsWith('application/json');
-    if (!isJson || !usesOldWords(request)) return done(null, body);
+    if (!isJson || !followsMode(request)) return done(null, body);
     const route = routeOf(request.method, request.routeOptions.url);
     const translation = reply.statusCode >= 400 ? oldError : oldResponses[route];
     if (translation !== undefined) return done(null, translateText(body, translation));

@@ -1,15 +1,37 @@
 /**
- * The compatibility mode, in which nodes and the command line return the words of an earlier release. This folder has the tables of old
- * words; the API, the metrics, the command line and the reader of configurations apply them. No other code contains old words.
+ * The compatibility mode, in which nodes and the command line act as an earlier release did. This folder has the tables; the API, the
+ * metrics, the command line and the reader of configurations apply them. No other code contains old words.
+ *
+ *     value         words   refusals, exit codes and lines    defaults of a node
+ *     2026-12-17    old     old                               those of `firstDefaults`
+ *     2026-12-25    current old                               those of `secondDefaults`; requests without a key stay on the node
+ *
+ * A script of the first release meets the same refusals as one of the second. But 0.2.0 had the first value, and its nodes must answer
+ * and share the same after an upgrade, so that value does not get the defaults of the second.
  */
 
-/** The only release whose words differ from the current ones. */
-export const oldRelease = '2026-12-17';
-export type OldRelease = typeof oldRelease;
+export const oldReleases = ['2026-12-17', '2026-12-25'] as const;
+export const [firstRelease, secondRelease] = oldReleases;
+export type OldRelease = (typeof oldReleases)[number];
 
 /** Turns the mode on in the command line, and in a node like its setting `compatibility`. */
 export const compatibilityVariable = 'OPENGSLB_COMPATIBILITY';
 
-/** With this header and value, a client receives the current words from every node. */
+/** Undefined: the variable is not set, or has another value. */
+export function releaseIn(environment: Readonly<Record<string, string | undefined>>): OldRelease | undefined {
+  return oldReleases.find((release) => release === environment[compatibilityVariable]);
+}
+
+export function hasOldWords(release: OldRelease | undefined): boolean {
+  return release === firstRelease;
+}
+
+/** With this header and value, every node treats a client as if the mode were off. */
 export const compatibilityHeader = 'opengslb-compatibility';
 export const noCompatibility = 'none';
+
+/**
+ * With this header and the value `secondRelease`, every node skips the guards that this release did not have. It is a header of its own,
+ * because a node of 0.2.0 in the mode rejects other values of `compatibilityHeader`.
+ */
+export const guardsHeader = 'opengslb-guards';

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { setTimeout } from 'node:timers/promises';
 import { z } from 'zod';
-import { compatibilityHeader, noCompatibility } from '../../base/compatibility/mode.ts';
+import { compatibilityHeader, guardsHeader, noCompatibility, secondRelease } from '../../base/compatibility/mode.ts';
 import { durationText } from '../../base/values/duration.ts';
 import { printable, printableLines } from '../../inputs/configuration/problem.ts';
 import { isTimeout, type JsonResponse, openResponse, requestJson } from '../../platform/http-request.ts';
@@ -49,12 +49,15 @@ export interface ClientOptions {
   /** The trusted certificates, in PEM. Default: those of the system. */
   readonly ca?: string | undefined;
   readonly timeoutMs: number;
+  /** For the compatibility mode. Default: false. */
+  readonly skipsLaterGuards?: boolean;
 }
 
-export function createClient({ endpoint, token, ca, timeoutMs }: ClientOptions): NodeClient {
+export function createClient({ endpoint, token, ca, timeoutMs, skipsLaterGuards }: ClientOptions): NodeClient {
   const commonHeaders = {
     accept: 'application/json',
     [compatibilityHeader]: noCompatibility,
+    ...(skipsLaterGuards && { [guardsHeader]: secondRelease }),
     ...(token !== undefined && { authorization: `Bearer ${token}` }),
   };
 

@@ -1,5 +1,7 @@
 /** The peers of overwatches. A client that knows one overwatch reads the others through it. */
+
 import { z } from 'zod';
+import { restores } from '../terminal/compatibility.ts';
 import type { NodeClient } from './client.ts';
 import { requestEach } from './many-nodes.ts';
 import { NodeError } from './node-error.ts';
@@ -34,7 +36,8 @@ export async function withPeers(clients: readonly NodeClient[]): Promise<readonl
 }
 
 async function readPeers(clients: readonly NodeClient[]) {
-  const outcomes = await requestEach(clients, async (client) => ({ client, ...(await peersOfAnyRelease(client)) }));
+  const asked = restores('context-only') ? [] : clients;
+  const outcomes = await requestEach(asked, async (client) => ({ client, ...(await peersOfAnyRelease(client)) }));
   const lists = outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : []));
   const direct = new Set(lists.map(({ fingerprint }) => fingerprint));
   const relayed = new Map<string, NodeClient>();

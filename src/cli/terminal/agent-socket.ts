@@ -20,7 +20,7 @@ import {
 } from '../../nodes/agent/control/control-socket.ts';
 import { hostPath } from '../../platform/host-path.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
-import { findingExitCode } from './compatibility.ts';
+import { findingExitCode, laterLines } from './compatibility.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 import { printStep } from './follow-move.ts';
 import { printJson } from './node-flags.ts';
@@ -120,7 +120,7 @@ function agentStatusText({ agent, version, boot, backends, drains, overwatches, 
     ...drainLines,
     '',
     columns(['service', 'backend', 'health', 'weight', 'details'], backendRows),
-    ...connectionLines(backends),
+    ...laterLines(connectionLines(backends)),
     ...containerLines(docker),
     '',
     columns(['overwatch', 'name', 'connection', 'sent', 'acknowledged', 'claims'], overwatchRows),

@@ -19,6 +19,7 @@ import type { NodeError } from '../client/node-error.ts';
 import { withPeers } from '../client/peers.ts';
 import { type Acceptance, confirmationReader } from '../comparison/confirmations.ts';
 import { clientSettings } from '../contexts/settings.ts';
+import { laterLines } from './compatibility.ts';
 import { confirmationRows, requireApplied, requireMember, waitForAll } from './confirmations.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 import { type FollowedMove, followMove, notSafe, printStep } from './follow-move.ts';
@@ -113,7 +114,9 @@ export async function applyToNodes<Preview extends DryRun>(flags: ChangeFlags, c
   const details = { key, results, ...(id !== undefined && { change: { id, overwatches } }), ...summary?.fields };
   const head = id === undefined ? '' : `change ${id}${flags.onlyThisNode ? ', only on this node' : ''}: `;
   const shared = confirmationRows(overwatches).map((row, index) => `${index === 0 ? head : '  '}${row}`);
-  const text = [...summaryLines(summary, outcomes), resultRows(outcomes), ...shared, style.dim(`idempotency key ${key}`)].join('\n');
+  const text = [...summaryLines(summary, outcomes), resultRows(outcomes), ...laterLines(shared), style.dim(`idempotency key ${key}`)].join(
+    '\n',
+  );
   const followed = wait ? follow : undefined;
   if (followed !== undefined) printStep(json, 'accepted', details, text);
   else if (json) printJson(details);
@@ -235,7 +238,7 @@ export function shiftText({ moved, moved_at_least: least, queries, seconds: peri
 }
 
 export function readinessLines({ readiness = [] }: Pick<DryRun, 'readiness'>): readonly string[] {
-  return readiness.map((sentence) => `${style.odd('readiness:')} ${plain(sentence)}`);
+  return laterLines(readiness.map((sentence) => `${style.odd('readiness:')} ${plain(sentence)}`));
 }
 
 interface FailureOptions {

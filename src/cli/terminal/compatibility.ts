@@ -1,21 +1,31 @@
 /** Applies the tables of `compatibility/` to the command line: old flags always, old output and exit codes in the compatibility mode. */
+
 import { type Command, Option } from 'commander';
-import { compatibilityVariable, oldRelease } from '../../base/compatibility/mode.ts';
-import { oldFlags } from '../../base/compatibility/old-inputs.ts';
+import { compatibilityVariable, hasOldWords, oldReleases, releaseIn } from '../../base/compatibility/mode.ts';
+import { type OldBehavior, oldBehaviors } from '../../base/compatibility/old-behavior.ts';
+import { oldFlagDefaults, oldFlags } from '../../base/compatibility/old-inputs.ts';
 import { oldJson } from '../../base/compatibility/old-outputs.ts';
 import { type Translation, translate } from '../../base/compatibility/translation.ts';
 
 /** Of the running command; a process runs only one. Undefined: the mode is off, or the command has no old output. */
 let translation: Translation | undefined;
+/** The running command. Undefined: the mode is off. */
+let oldCommand: string | undefined;
 
 /** `commands`: the root and all its descendants. */
 export function addCompatibility(root: Command, commands: readonly Command[]): void {
   for (const command of commands) for (const [flag, old] of Object.entries(oldFlags[pathOf(command)] ?? {})) addOldFlag(command, flag, old);
   root.hook('preAction', (_root, command) => {
-    const release = process.env[compatibilityVariable] || undefined;
-    if (release !== undefined && release !== oldRelease)
-      root.error(`error: ${compatibilityVariable} has the unknown value ${JSON.stringify(release)}. Set it to ${oldRelease}, or unset it.`);
-    translation = release === undefined ? undefined : oldJson[pathOf(command)];
+    const written = process.env[compatibilityVariable];
+    const release = releaseIn(process.env);
+    if (written && release === undefined) {
+      const remedy = `Set it to ${oldReleases.join(' or ')}, or unset it.`;
+      root.error(`error: ${compatibilityVariable} has the unknown value ${JSON.stringify(written)}. ${remedy}`);
+    }
+    oldCommand = release && pathOf(command);
+    translation = hasOldWords(release) ? oldJson[pathOf(command)] : undefined;
+    for (const [name, value] of Object.entries(oldFlagDefaults[oldCommand ?? ''] ?? {}))
+      if (command.getOptionValueSource(name) === 'default') command.setOptionValue(name, value);
   });
 }
 
@@ -42,7 +52,17 @@ export function jsonOutput<T>(value: T): T {
   return translation === undefined ? value : (translate(value, translation) as T);
 }
 
-/** The exit code of a command that did its work and found a problem. For the old release, that was a success. */
+/** The exit code of a command that did its work and found a problem. For the first release, that was a success. */
 export function findingExitCode(exitCode: number): number {
   return translation === undefined ? exitCode : 0;
+}
+
+/** Whether the running command has this behavior of an earlier release. */
+export function restores(behavior: OldBehavior): boolean {
+  return oldBehaviors[behavior].some((command) => command === oldCommand);
+}
+
+/** Lines of standard output that earlier releases did not print. */
+export function laterLines(lines: readonly string[]): readonly string[] {
+  return restores('short-output') ? [] : lines;
 }

@@ -1,14 +1,16 @@
 /** Selects the nodes to connect to from the flags of a command. */
+
 import { type ClientOptions, createClient, type NodeClient } from '../client/client.ts';
 import { requestFirst } from '../client/many-nodes.ts';
 import { type ClientFlags, clientSettings } from '../contexts/settings.ts';
+import { restores } from './compatibility.ts';
 import { warn } from './node-flags.ts';
 
 export async function nodesOf(flags: ClientFlags): Promise<readonly NodeClient[]> {
   const { endpoints, token, ca, timeoutMs, warnings } = await clientSettings(flags, process.env);
   warnings?.forEach(warn);
   return endpoints.map((endpoint) => {
-    const options: ClientOptions = { endpoint, timeoutMs, ca };
+    const options: ClientOptions = { endpoint, timeoutMs, ca, skipsLaterGuards: restores('fewer-guards') };
     return createClient(token === undefined ? options : { ...options, token });
   });
 }

@@ -1,5 +1,6 @@
 /** Problems of monitors: of their settings with each other, and of the node that runs them. */
 
+import { hasOldWords } from '../../base/compatibility/mode.ts';
 import { checkProtocols, checkTypes, monitorSchemes } from '../../base/values/check-types.ts';
 import { durationMs } from '../../base/values/duration.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
@@ -16,8 +17,7 @@ export function* monitorNodeProblems(configuration: Configuration): Iterable<Con
   const { mode, monitor, postgres } = configuration;
   if (mode !== 'monitor') return;
   yield* statusPageProblems(configuration);
-  if (configuration.compatibility !== undefined)
-    yield warning(['compatibility'], 'ignored: that release had no monitor nodes', 'remove it');
+  if (hasOldWords(configuration.compatibility)) yield warning(['compatibility'], 'ignored: that release had no monitor nodes', 'remove it');
   if ((monitor?.monitors ?? []).length === 0 && monitor?.from_database !== true) {
     yield error(['monitor', 'monitors'], 'at least one monitor is required', 'add one under monitor.monitors:, or set from_database: true');
   }

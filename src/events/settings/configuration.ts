@@ -2,7 +2,9 @@
  * The schema of a configuration. The keys are those of the original OpenGSLB and additions of this project. Durations stay text
  * (`30s`), so that an event reads like the file. Rules that involve several fields are in `commands/configuration/`.
  */
+
 import { z } from 'zod';
+import { oldReleases } from '../../base/compatibility/mode.ts';
 import { byteSizePattern, bytesOf, canonicalByteSize } from '../../base/values/byte-size.ts';
 import { duration } from '../../base/values/scalars.ts';
 import { agent } from './agent.ts';
@@ -28,8 +30,8 @@ const byteSize = z.union(
 export const configuration = z.strictObject({
   /** `overwatch`: answers DNS. `agent`: checks applications. `monitor`: checks URLs at scheduled times. */
   mode: z.enum(['agent', 'overwatch', 'monitor']).default('overwatch'),
-  /** Release whose field names, values, metrics and defaults an overwatch or agent uses. Default: the current one. */
-  compatibility: z.literal('2026-12-17', 'expected 2026-12-17, the only release with other words').optional(),
+  /** Release whose [words, guards and defaults](compatibility.md) the node uses. Default: the current one. */
+  compatibility: z.enum(oldReleases, `expected ${oldReleases.join(' or ')}; later releases need no such setting`).optional(),
   /** Settings of a monitor node. For monitor mode only. */
   monitor: monitor.optional(),
   /** PostgreSQL, for results of monitors, leases and the history of events. */

@@ -2,6 +2,7 @@
  * The configuration of a monitor node that is started like UptimeOAgent: without a file, from `DB_CONN_STRING` and `DATACENTER_ID` alone.
  * `OPENGSLB_LISTEN` adds the API and metrics. All other settings have their defaults, except for the data folder.
  */
+
 import { accessSync, constants } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
@@ -11,6 +12,7 @@ import { configurationProblems } from '../../commands/settings/validate.ts';
 import { type Configuration, configuration } from '../../events/settings/configuration.ts';
 import { token as tokenSchema } from '../../events/settings/fields.ts';
 import { parseListenAddress } from '../../platform/listen.ts';
+import { withCompatibility } from './compatibility.ts';
 import type { Environment } from './environment.ts';
 
 /** Undefined: the variable for the database is not set. Throws an error with a remedy if a value is not valid. */
@@ -32,7 +34,7 @@ export function monitorConfiguration(environment: Environment): Configuration | 
   if (parsed.data === undefined) throw new ProgramError('DB_CONN_STRING is not valid', 'write postgres://user:password@host:5432/database');
   const problem = configurationProblems(parsed.data).find(({ severity }) => severity === 'error');
   if (problem !== undefined) throw new ProgramError(problem.message, problem.remedy ?? '');
-  return parsed.data;
+  return withCompatibility(parsed.data, {}, environment).configuration;
 }
 
 /** Loopback and private networks (RFC 1918, RFC 6598, RFC 4193): a port that is published by mistake shows nothing to the internet. */

@@ -4,6 +4,7 @@
  */
 
 import { join } from 'node:path';
+import { hasOldWords } from '../../base/compatibility/mode.ts';
 import { oldAgentReply } from '../../base/compatibility/old-outputs.ts';
 import { durationMs } from '../../base/values/duration.ts';
 import type { GossipKeys } from '../../cluster/gossip/host/gossip.ts';
@@ -118,7 +119,8 @@ async function openListeners(options: ListenerOptions): Promise<Agent> {
     );
     return executeControl(request, { drains, services, status });
   };
-  const socket = await openControlSocket(controlPath(settings), execute, configuration.compatibility && oldAgentReply);
+  const translation = hasOldWords(configuration.compatibility) ? oldAgentReply : undefined;
+  const socket = await openControlSocket(controlPath(settings), execute, translation);
   closers.push(() => socket.close());
   const metricsListener = configuration.metrics.enabled ? await listenMetrics(metrics, configuration.metrics.address) : undefined;
   closers.push(() => metricsListener?.close());

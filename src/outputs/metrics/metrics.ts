@@ -3,7 +3,7 @@
  * listener. Metrics never change state.
  */
 
-import type { OldRelease } from '../../base/compatibility/mode.ts';
+import { hasOldWords, type OldRelease } from '../../base/compatibility/mode.ts';
 import type { Change, Listener } from '../../engine/engine.ts';
 import type { Event } from '../../events/event.ts';
 import { changesConfiguration } from '../../projections/configuration/runtime-changes.ts';
@@ -48,7 +48,7 @@ export interface Metrics {
 const removingTypes: ReadonlySet<Event['type']> = new Set(['server.deregistered', 'server.updated', 'agent.revoked', 'agent.forgotten']);
 
 export function createMetrics(options: MetricsOptions): Metrics {
-  const exposition = options.compatibility === undefined ? createExposition() : withOldMetrics(createExposition());
+  const exposition = hasOldWords(options.compatibility) ? withOldMetrics(createExposition()) : createExposition();
   logOutputMetrics(exposition, options.lostLines);
   const node = nodeMetrics(exposition, options);
   const features: MetricHooks[] = [{ onEvent: node.count }];

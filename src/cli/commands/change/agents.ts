@@ -1,4 +1,5 @@
 /** `opengslb agents`: lists agents with their status, and cordons or revokes an agent on every node. */
+
 import type { Command } from 'commander';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import {
@@ -18,6 +19,7 @@ import { requestEach } from '../../client/many-nodes.ts';
 import { withPeers } from '../../client/peers.ts';
 import type { DrainedServer } from '../../drains/drained-servers.ts';
 import { applyToNodes, type ChangeFlags, serviceName, withChangeFlags, withDryRunFlags, withWaitFlag } from '../../terminal/change.ts';
+import { restores } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { drainOfServers } from '../../terminal/follow-move.ts';
 import { withIdleFlags } from '../../terminal/idle-wait.ts';
@@ -211,7 +213,7 @@ async function cordonedServers(
   if (notDrained.length === 0) return [...servers.values()];
   throw new CommandFailure(
     `agent ${agent} is cordoned, but its claims are rejected, so these servers do not drain: ${notDrained.join(', ')}`,
-    exitCodes.failed,
+    !isComplete && restores('cordon-succeeds') ? exitCodes.done : exitCodes.failed,
     `drain them with "opengslb drain SERVICE SERVER"; "opengslb agents show ${agent}" explains the rejection`,
   );
 }

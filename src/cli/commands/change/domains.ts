@@ -2,6 +2,7 @@
  * `opengslb domains` and `opengslb regions`: list them, and change them on every node without a new configuration file. Settings have
  * the names of the file: `ttl=30 regions=eu,us health_check.interval=5s`.
  */
+
 import type { Command } from 'commander';
 import { domainSettings, regionSettings } from '../../../events/configuration/runtime-changes.ts';
 import { settingType, typedArgument } from '../../../events/settings/setting-type.ts';
@@ -10,6 +11,7 @@ import { changeItem, type ItemChange, itemOf, itemsOf, type ShownItem, type Subj
 import { decaysIfAny, decayText } from '../../client/drain-decay.ts';
 import { drainsOf, type ShownDrain } from '../../client/traffic-moves.ts';
 import { applyToNodes, type ChangeFlags, requireReason, serviceName, withChangeFlags } from '../../terminal/change.ts';
+import { laterLines } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { drainLines } from '../../terminal/move-rows.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
@@ -97,7 +99,7 @@ function showCommand({ subject, name, examples }: SubjectWords): Command {
       const drains = all?.filter(({ region }) => region === item.name);
       const notes = decay === undefined ? drainLines(drains ?? []) : [decayText(decay)];
       if (flags.json) printJson({ [subject]: item, drains, decay });
-      else process.stdout.write(`${[filledColumns(['setting', 'value'], settingRows(item)), ...notes].join('\n')}\n`);
+      else process.stdout.write(`${[filledColumns(['setting', 'value'], settingRows(item)), ...laterLines(notes)].join('\n')}\n`);
     });
 }
 

@@ -10,7 +10,7 @@ import { eventPages, isDropped, latestEvents } from '../../client/events.ts';
 import { type EventsPage, eventsOf, type ShownEvent } from '../../client/node-api.ts';
 import { NodeError } from '../../client/node-error.ts';
 import { serviceName } from '../../terminal/change.ts';
-import { jsonOutput } from '../../terminal/compatibility.ts';
+import { jsonOutput, restores } from '../../terminal/compatibility.ts';
 import { eventLine } from '../../terminal/event-text.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { momentText, nodeMoment } from '../../terminal/moment-flag.ts';
@@ -84,7 +84,8 @@ function tailCommand(): Command {
 
 function firstPage(client: NodeClient, flags: TailFlags): Promise<EventsPage> {
   const { type, service, since, until, from = since === undefined ? -10 : undefined } = flags;
-  if (from === undefined || from > 0 || (type ?? service) === undefined) return getEvents(client, flags, from, since);
+  const countsMatches = (type ?? service) !== undefined && !restores('tail-by-position');
+  if (from === undefined || from > 0 || !countsMatches) return getEvents(client, flags, from, since);
   return latestEvents(client, -from, { type, service, until: nodeMoment(until, 'end') });
 }
 

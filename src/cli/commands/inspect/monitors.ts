@@ -1,4 +1,5 @@
 /** `opengslb monitors`: shows the monitors of a datacenter and their results, and runs a check on request. */
+
 import type { Command } from 'commander';
 import { certificateRemedy } from '../../../events/health/certificate-remedy.ts';
 import type { NodeClient } from '../../client/client.ts';
@@ -16,6 +17,7 @@ import {
 } from '../../client/monitors.ts';
 import { type ShownWebhook, versionOf, webhooksOf } from '../../client/node-api.ts';
 import { listUptime, unlessRejected, uptimeOf } from '../../client/uptime.ts';
+import { laterLines, restores } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { canonicalTime, momentText } from '../../terminal/moment-flag.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
@@ -42,7 +44,7 @@ function listCommand(): Command {
     const day = await unlessRejected(listUptime(client, { from: '-24h' }));
     const shares = day && new Map(day.monitors.map(({ id, uptime }) => [id, uptime]));
     if (flags.json) printJson({ ...shown, monitors: shown.monitors.map((monitor) => ({ ...monitor, uptime: shares?.get(monitor.id) })) });
-    else process.stdout.write(`${monitorRows(shown, shares)}\n`);
+    else process.stdout.write(`${monitorRows(shown, restores('short-output') ? undefined : shares)}\n`);
   });
 }
 
@@ -75,7 +77,7 @@ export function monitorRows({ monitors, lease, webhooks }: ShownMonitors, shares
 }
 
 function statusText({ status, failing, maintenance, pause }: ShownMonitor): string {
-  const word = failing === true ? `${status}, failing` : status;
+  const word = failing === true && !restores('short-output') ? `${status}, failing` : status;
   const text = styledStatus(word, 'up', 'down');
   if (pause) return `${text}, paused until ${minuteOf(pause.until)} (${plain(pause.reason)})`;
   return maintenance ? `${text}, maintenance` : text;
@@ -104,7 +106,8 @@ function showCommand(): Command {
         recorded?.missed.map(({ from: first, checks, reason }) => `${momentOf(first)}: ${checks} missed, ${plain(reason)}`) ?? [];
       const rows = results.map((result) => [momentOf(result.scheduled_at), ...resultCells(result)]);
       const table = rows.length === 0 ? 'no results' : columns(['scheduled', ...resultHeads], rows);
-      const lines = [...leaseNote(shown.lease), head, plain(monitor.url), ...(history ? uptimeLines(history) : []), '', table, ...missed];
+      const uptime = laterLines(history ? uptimeLines(history) : []);
+      const lines = [...laterLines(leaseNote(shown.lease)), head, plain(monitor.url), ...uptime, '', table, ...missed];
       process.stdout.write(`${lines.join('\n')}\n`);
     });
 }

@@ -10,7 +10,7 @@ import { answerTextsOf, type NodeStatus, statusOf } from '../../client/node-stat
 import { counted, delayProblems } from '../../client/problems.ts';
 import { differencesBetween } from '../../comparison/differences.ts';
 import { emptiedServices } from '../../comparison/emptied-services.ts';
-import { findingExitCode } from '../../terminal/compatibility.ts';
+import { findingExitCode, restores } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { type NodeFlags, printJson } from '../../terminal/node-flags.ts';
 import { failureOf, overwatchesOf } from '../../terminal/side-by-side.ts';
@@ -21,7 +21,8 @@ const differencesShown = 40;
 const notesShown = 10;
 
 async function readNode(client: NodeClient) {
-  const [status, sections, drift] = await Promise.all([statusOf(client), sectionsOf(client), driftOf(client)]);
+  const details = restores('short-comparison') ? [] : Promise.all([sectionsOf(client), driftOf(client)]);
+  const [status, [sections, drift]] = await Promise.all([statusOf(client), details]);
   return { client, status, sections, drift, answers: await answerTextsOf(client, status.services) };
 }
 type ReadNode = Awaited<ReturnType<typeof readNode>>;
@@ -205,6 +206,7 @@ function scopeText(
   const line = (what: string, count: number) =>
     agree ? style.good(`${what} of ${count} nodes agree`) : `compared on ${count} nodes: ${what}`;
   const earlier = nodes.filter((node) => !described.includes(node));
+  const cause = restores('short-comparison') ? 'compatibility mode' : 'an earlier release';
   const ofSections = plain(sections.map((section) => sectionWords[section] ?? `${section}s`).join(', '));
   return [
     ...(earlier.length === 0
@@ -212,9 +214,7 @@ function scopeText(
       : [
           line('answers, algorithms, TTLs, overrides, agents and signing keys', nodes.length),
           ...(sections.length === 0 ? [] : [line(ofSections, described.length)]),
-          style.odd(
-            `not compared on ${earlier.join(', ')} (an earlier release): records, zones, regions, servers, networks and other settings`,
-          ),
+          style.odd(`not compared on ${earlier.join(', ')} (${cause}): records, zones, regions, servers, networks and other settings`),
         ]),
     ...missing,
   ].join('\n');

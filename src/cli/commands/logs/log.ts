@@ -9,6 +9,7 @@ import { writeChecked } from '../../../engine/log/read-back.ts';
 import { type RepairReport, repairLog } from '../../../engine/log/repair.ts';
 import { type PublishedHead, type VerificationReport, verifyLog } from '../../../engine/log/verify.ts';
 import { catalogue } from '../../../events/event.ts';
+import { restores } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { momentText } from '../../terminal/moment-flag.ts';
 import { withOutput } from '../../terminal/new-file.ts';
@@ -108,7 +109,7 @@ async function* exportText(log: EventLog, options: ExportOptions): AsyncGenerato
   const line = progress();
   let lines = 0;
   try {
-    for await (const batch of exportLines(log, options)) {
+    for await (const batch of exportLines(log, options, { statesEnd: !restores('no-end-line') })) {
       if (batch.length === 0) continue;
       lines += batch.length;
       yield `${batch.join('\n')}\n`;

@@ -1,4 +1,5 @@
 /** `opengslb simulate`: runs a scenario on virtual time, shows what happened, and checks the guarantees. */
+
 import { type Command, InvalidArgumentError } from 'commander';
 import { durationText } from '../../../base/values/duration.ts';
 import { exportLines } from '../../../engine/log/export.ts';
@@ -12,6 +13,7 @@ import { type ReadScenario, readScenario, shippedScenarios } from '../../simulat
 import { type SimulationReport, type StepEntry, simulate } from '../../simulation/simulation.ts';
 import { type MergedChange, mergeTimeline } from '../../simulation/timeline.ts';
 import { changedAnswerText, shownAnswerText } from '../../terminal/answer-text.ts';
+import { restores } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { withNewFile } from '../../terminal/new-file.ts';
 import { commandWith, printJson, warn } from '../../terminal/node-flags.ts';
@@ -134,7 +136,7 @@ function logOf({ logs }: SimulationReport, name: string): EventLog {
 
 async function writeLog(path: string, log: EventLog): Promise<void> {
   async function* text(): AsyncGenerator<string> {
-    for await (const lines of exportLines(log, {})) yield `${lines.join('\n')}\n`;
+    for await (const lines of exportLines(log, {}, { statesEnd: !restores('no-end-line') })) yield `${lines.join('\n')}\n`;
   }
   await withNewFile(path, (write) => writeChecked(text(), write, true));
 }

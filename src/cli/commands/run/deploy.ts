@@ -1,4 +1,5 @@
 /** `opengslb deploy`: runs services that are defined in code as containers of this host. */
+
 import type { Command } from 'commander';
 import { assertNever } from '../../../base/assert-never.ts';
 import { ProgramError } from '../../../base/program-error.ts';
@@ -11,6 +12,7 @@ import { lockDeployment } from '../../deployment/deployment-lock.ts';
 import { pullImage, readExisting, requireGatewayPriority } from '../../deployment/engine-state.ts';
 import { loadDeployment } from '../../deployment/load-deployment.ts';
 import { planSteps, type Step } from '../../deployment/plan.ts';
+import { laterLines } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, printJson } from '../../terminal/node-flags.ts';
 import { plain, stderrStyle, style } from '../../terminal/table.ts';
@@ -117,7 +119,7 @@ function stepText(step: Step): string {
       const stop = step.stopsFirst === null ? '' : ` (the old container stops first: ${plain(step.stopsFirst)})`;
       const drain = step.drainMs === 0 ? '' : ` (the old container drains for ${durationText(step.drainMs)})`;
       if (step.stopsFirst?.startsWith('both publish'))
-        lines.push('    requests fail until the new one runs; without `host` in `ports`, both can run');
+        lines.push(...laterLines(['    requests fail until the new one runs; without `host` in `ports`, both can run']));
       return [style.odd(`~ ${name}: replace${stop}${drain}`), ...lines].join('\n');
     }
     default:

@@ -1,6 +1,8 @@
 /** `opengslb config export`: the active domains and regions of a node, to move changes at run time into its configuration file. */
+
 import type { Command } from 'commander';
 import { exportOf } from '../../client/domains.ts';
+import { restores } from '../../terminal/compatibility.ts';
 import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
 
@@ -16,6 +18,6 @@ export function configExportCommand(): Command {
       for (const setting of omitted) warn(`secret not exported: ${setting}`);
       if (flags.json) return printJson({ regions, domains, dns, omitted });
       const { yamlText } = await import('../../../inputs/configuration/yaml/yaml-text.ts');
-      process.stdout.write(yamlText({ regions, domains, ...(dns && { dns }) }));
+      process.stdout.write(yamlText({ regions, domains, ...(dns && !restores('short-output') && { dns }) }));
     });
 }

@@ -1,9 +1,11 @@
 /** `opengslb config validate FILE`: reports everything that a start with this configuration would reject. */
+
 import type { Command } from 'commander';
 import type { Configuration } from '../../../events/settings/configuration.ts';
 import { ConfigurationError, type Problem } from '../../../inputs/configuration/problem.ts';
 import { type ReadConfiguration, type ReadConfigurationOptions, readConfiguration } from '../../../inputs/configuration/read.ts';
 import { counted } from '../../client/problems.ts';
+import { laterLines } from '../../terminal/compatibility.ts';
 import { exitCodes } from '../../terminal/failure.ts';
 import { commandWith, printJson, warn } from '../../terminal/node-flags.ts';
 import { style } from '../../terminal/table.ts';
@@ -43,7 +45,7 @@ async function validate(path: string, { json, host }: ValidateOptions): Promise<
   found.warnings.forEach(warn);
   const files = found.files.length === 1 ? '' : ` (${found.files.length} files)`;
   process.stdout.write(`${style.good('valid')}: ${path}${files}, ${found.configuration.mode} with ${contentsOf(found.configuration)}\n`);
-  if (host) for (const note of found.notes) process.stdout.write(`note: ${note}\n`);
+  if (host) for (const note of laterLines(found.notes)) process.stdout.write(`note: ${note}\n`);
 }
 
 function contentsOf({ mode, domains, agent, monitor }: Configuration): string {

@@ -44,7 +44,7 @@ export function challengeRoutes(api: Api, context: RouteContext, served?: () => 
     const holder = identity.byToken ? `token ${identity.actor.name}`.slice(0, holderLengthMax) : 'api';
     const envelope = commandEnvelope(identity, key, { kind: 'changeChallenges', holder, changes: [challenge] });
     const patient: Sharing | undefined = sharing && { ...sharing, confirm: (change) => awaitPropagation(sharing, change, clock, since) };
-    const { repeated, change } = await executeChange({ engine, sharing: patient }, request, envelope);
+    const { repeated, change } = await executeChange({ engine, sharing: patient, compatibility: undefined }, request, envelope);
     await served?.();
     return { repeated, change };
   }

@@ -2,9 +2,11 @@
  * Changes gossip keys at run time. The keyring of this node changes first, then the log records the change by
  * fingerprint, and peers follow (`shared-keys.ts`). Only the response that generates a key contains it, and that key is not stored.
  */
+
 import { z } from 'zod';
 import { changeFields, commandEnvelope, commandHeaders, executeChange } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
+import { skipsLaterGuards } from '../../../api/http/compatibility.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { adminAccess, flag, noQuery, responses, routeSchema } from '../../../api/http/shapes.ts';
@@ -69,7 +71,7 @@ export function gossipKeyRoutes(api: Api, context: AgentContext): void {
   api.post('/gossip/keys', { config: adminAccess, schema: changeSchema }, async (request) => {
     const { action, key } = request.body;
     const before = await keysOf(agents).list();
-    if (!request.query.force)
+    if (!request.query.force && !skipsLaterGuards(request, context.compatibility))
       protectAgents(
         context,
         action,

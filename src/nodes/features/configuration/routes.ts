@@ -2,6 +2,7 @@
  * Domains and regions, in the configuration file and changed at run time. Both have the same routes, with settings named as in the
  * file. The engine decides whether a change is accepted.
  */
+
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import {
@@ -15,6 +16,7 @@ import {
   guardedCommand,
 } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
+import { skipsLaterGuards } from '../../../api/http/compatibility.ts';
 import { ApiError, rejectionError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { flag, noQuery, operatorAccess, responses, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
@@ -156,7 +158,8 @@ function subjectRoutes(api: Api, context: OverwatchContext, subject: Subject): v
   async function send(request: FastifyRequest & ChangeRequest, reply: FastifyReply, name: string, change: ChangeAtRunTime['change']) {
     const { query, headers } = request;
     const identity = identityOf(request);
-    const command = { kind: 'changeAtRunTime', subject, name, change, force: query.force } as const;
+    const mayHideWildcard = skipsLaterGuards(request, context.compatibility);
+    const command = { kind: 'changeAtRunTime', subject, name, change, force: query.force, mayHideWildcard } as const;
     const envelope = commandEnvelope(identity, headers['idempotency-key'], command);
     if (query.dry_run) return reply.code(200).send(await executeDryRun(engine, envelope));
     const { repeated, change: shared } = await executeChange(context, request, envelope);

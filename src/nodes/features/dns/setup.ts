@@ -1,5 +1,7 @@
 /** Authoritative DNS, in two steps: the answer table, which other features need first, and then its listeners. */
+
 import { join } from 'node:path';
+import { hasOldWords } from '../../../base/compatibility/mode.ts';
 import { oldQueryLine } from '../../../base/compatibility/old-outputs.ts';
 import { translate } from '../../../base/compatibility/translation.ts';
 import { answerLog } from '../../../dns/publication/answer-log.ts';
@@ -72,7 +74,7 @@ export async function setupDns(
     onAddresses: publisher.replaceZones,
     clock: world.clock,
     random: world.random,
-    logger: configuration.compatibility === undefined ? logger : logger.child({}, { formatters }),
+    logger: hasOldWords(configuration.compatibility) ? logger.child({}, { formatters }) : logger,
     sample: queryLog.enabled ? queryLog.sample : 0,
     dnstap: dnstap && { ...dnstap, identity: world.log.node, version: `opengslb ${node.version}` },
   });

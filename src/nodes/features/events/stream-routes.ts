@@ -9,7 +9,7 @@ import type { Socket } from 'node:net';
 import websocket from '@fastify/websocket';
 import type { FastifyRequest } from 'fastify';
 import { identityOf, streamProtocol } from '../../../api/http/authentication.ts';
-import { usesOldWords } from '../../../api/http/compatibility.ts';
+import { followsMode } from '../../../api/http/compatibility.ts';
 import { crossSiteError } from '../../../api/http/cross-site.ts';
 import { ApiError, shortened } from '../../../api/http/errors.ts';
 import { apiLimits } from '../../../api/http/limits.ts';
@@ -29,6 +29,7 @@ import {
   serveStream,
   stopping,
 } from '../../../api/stream/stream-consumer.ts';
+import { hasOldWords } from '../../../base/compatibility/mode.ts';
 import { oldStreamMessage } from '../../../base/compatibility/old-outputs.ts';
 import { truncateTextToBytes } from '../../../platform/truncate-text.ts';
 
@@ -106,7 +107,7 @@ export function streamRoutes(api: Api, { log, scans, logger, access, clock, rece
         const query = parseStreamQuery(request.query);
         const problem = 'problem' in query ? { code: closeCodes.badFilter, reason: query.problem } : positionError(query, source);
         if (problem !== undefined) return socket.close(problem.code, truncateTextToBytes(problem.reason, closeReasonBytesMax));
-        const translation = compatibility !== undefined && usesOldWords(request) ? oldStreamMessage : undefined;
+        const translation = hasOldWords(compatibility) && followsMode(request) ? oldStreamMessage : undefined;
         const consumer = serveStream(source, socket, request.raw.socket, query as StreamQuery, translation);
         void consumer.caughtUp.then(admitted.get(request.raw.socket)?.endScan);
         open.add(consumer);

@@ -2,11 +2,14 @@
  * Keeps the monitors of a database current: loads them at start, at an interval, and when a trigger notifies. While the database is
  * unreachable, the last ones stay, also after a restart: the log contains them, and a private file the secrets that their digests replace.
  */
+
 import { join } from 'node:path';
 import { z } from 'zod';
+import { secondRelease } from '../../../base/compatibility/mode.ts';
 import { describeError, ProgramError } from '../../../base/program-error.ts';
 import { isRejection } from '../../../commands/command.ts';
 import { redactedSecret } from '../../../events/settings/secret-paths.ts';
+import { withSecondMonitorDefaults } from '../../../inputs/configuration/compatibility.ts';
 import { redactMonitors } from '../../../inputs/configuration/secrets.ts';
 import { monitorsOfRows, type RowProblem } from '../../../inputs/monitors/database-rows.ts';
 import { monitorChannel, readMonitorRows, UnknownDatacenterError } from '../../../inputs/monitors/database-tables.ts';
@@ -69,7 +72,8 @@ export async function followDatabaseMonitors(node: Node, options: DatabaseMonito
     const isTaken = (id: string) => engine.state.monitors.get(id)?.source === 'configuration';
     const read = monitorsOfRows(await readMonitorRows(postgres.query, datacenter), isTaken);
     reportProblems(read.problems);
-    const redacted = redactMonitors(read.monitors, node.redactionKey);
+    const monitors = node.configuration.compatibility === secondRelease ? read.monitors.map(withSecondMonitorDefaults) : read.monitors;
+    const redacted = redactMonitors(monitors, node.redactionKey);
     const before = secrets;
     // Both until the events are applied, which look up secrets immediately.
     secrets = new Map([...before, ...redacted.secrets]);

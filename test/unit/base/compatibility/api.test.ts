@@ -105,3 +105,25 @@ test('every place of the tables exists, and the OpenAPI document has its old wor
   assertPlaces('error', oldError, [now.components.schemas.Error], [old.components.schemas.Error]);
   assert.match(JSON.stringify(old), /"name":"draw","in":"query"/);
 });
+
+test('2026-12-25 returns the current words', async (context) => {
+  const { ask } = await runApi(context, { configuration: { ...configuration, compatibility: '2026-12-25' } });
+  assert.deepEqual(at(await ask('GET', '/services'), 'services.0.tiers'), { A: 'healthy' });
+});
+
+for (const [compatibility, headers, status] of [
+  [undefined, {}, 409],
+  [undefined, { 'OpenGSLB-Guards': '2026-12-25' }, 201],
+  ['2026-12-25', {}, 201],
+  ['2026-12-25', current.headers, 409],
+  ['2026-12-17', {}, 201],
+] as const) {
+  test(`a name that hides a wildcard gets ${status} in the mode ${compatibility} with ${JSON.stringify(headers)}`, async (context) => {
+    const { ask } = await runApi(context, { configuration: { ...configuration, ...(compatibility && { compatibility }) } });
+    const zone = app.replace(/^[^.]+\./, '');
+    const regions = configuration.regions.map(({ name }) => name);
+    await ask('POST', '/domains', { body: { name: `*.${zone}`, regions } });
+    await ask('POST', `/services/*.${zone}/servers`, { body: { address: a, port: 80 } });
+    assert.equal((await ask('POST', '/domains', { body: { name: `eu.shop.${zone}`, regions }, headers })).status, status);
+  });
+}

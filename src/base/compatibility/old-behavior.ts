@@ -1,0 +1,40 @@
+/**
+ * What release 2026-12-25 did otherwise without being wrong. Commands that it did not have are not listed, because no script of that time
+ * uses them.
+ */
+
+const changes = [
+  ...['drain', 'overrides set', 'overrides clear', 'servers add', 'servers set', 'servers remove', 'geo set', 'geo remove'],
+  ...['domains add', 'domains set', 'domains remove', 'domains reset', 'regions add', 'regions set', 'regions remove', 'regions reset'],
+  ...['agents cordon', 'agents uncordon', 'agents revoke', 'gossip-key install', 'gossip-key use', 'gossip-key remove'],
+];
+
+/** The commands of the command line that have each behavior in the compatibility mode. */
+export const oldBehaviors = {
+  /** No `--force` is needed to lock out an agent, or to hide a wildcard. */
+  'fewer-guards': ['gossip-key use', 'gossip-key remove', 'domains add', 'domains set', 'domains reset'],
+  /** Peers outside the context are not read. */
+  'context-only': ['status', 'sync'],
+  /** Records, zones, regions, servers, networks and further settings are not compared. */
+  'short-comparison': ['status'],
+  /** Without `--wait`, a server that stays in DNS is no failure. */
+  'cordon-succeeds': ['agents cordon'],
+  /** An export does not state its end. */
+  'no-end-line': ['log export', 'simulate'],
+  /** A negative `--from` counts all events, not the matches. */
+  'tail-by-position': ['events tail'],
+  /** Standard output lacks the lines and columns that were added later. */
+  'short-output': [
+    ...changes,
+    ...['agent status', 'drain on', 'drain off', 'config validate', 'config export', 'deploy'],
+    ...['domains show', 'monitors list', 'monitors show', 'status'],
+  ],
+} as const satisfies Record<string, readonly string[]>;
+
+export type OldBehavior = keyof typeof oldBehaviors;
+
+/** The kinds of commands that stayed on their node if the request had no idempotency key. */
+export const unsharedCommands: ReadonlySet<string> = new Set([
+  ...['setOverride', 'clearOverride', 'registerServer', 'updateServer', 'deregisterServer'],
+  ...['changeAtRunTime', 'setGeoMapping', 'removeGeoMapping', 'cordonAgent', 'uncordonAgent'],
+]);
