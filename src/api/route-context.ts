@@ -18,8 +18,9 @@ import type { Logger } from '../platform/logger.ts';
 import type { Causes } from '../projections/causes/causes.ts';
 import type { QueryMix } from '../projections/clients/query-mix.ts';
 import type { Rankings } from '../projections/problems/rankings.ts';
-import type { Access, AccessSettings, Identity } from './http/authentication.ts';
+import type { AccessSettings, Identity } from './http/authentication.ts';
 import type { Api } from './http/server.ts';
+import type { Access } from './operations/operation.ts';
 import type { RecentChanges } from './stream/changes.ts';
 import type { LogScans } from './stream/log-scans.ts';
 

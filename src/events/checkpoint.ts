@@ -9,7 +9,8 @@
  */
 
 import { z } from 'zod';
-import { address, agentName, network, serviceName, sha256, timestamp } from '../base/values/scalars.ts';
+import { address, network } from '../base/values/addresses.ts';
+import { agentName, serviceName, sha256, timestamp } from '../base/values/scalars.ts';
 import { agentPinned, mark } from './agents/agents.ts';
 import { claimedBackend, claims, labelsChanged } from './agents/heartbeats.ts';
 import { geoDatabaseFields, mappingFields } from './clients/geo.ts';

@@ -5,8 +5,9 @@
  * `test/property/events/quick-check.test.ts` fails if they change.
  */
 import type { z } from 'zod';
+import { address, canonicalAddress } from '../base/values/addresses.ts';
 import { isDomainName, isServiceName } from '../base/values/dns-name.ts';
-import { address, canonicalAddress, domainName, serviceName, sha256, sha256Pattern } from '../base/values/scalars.ts';
+import { domainName, serviceName, sha256, sha256Pattern } from '../base/values/scalars.ts';
 
 export type QuickCheck = (value: unknown) => boolean;
 

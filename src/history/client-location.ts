@@ -2,7 +2,7 @@
 import ipaddr from 'ipaddr.js';
 import { z } from 'zod';
 import { type AddressBits, addressBits, networkText } from '../base/network-bits.ts';
-import { canonicalAddress, canonicalNetwork } from '../base/values/scalars.ts';
+import { canonicalAddress, canonicalNetwork } from '../base/values/addresses.ts';
 import { type ClientAddress, type ClientLocation, locateClient as locateQuery } from '../dns/authority/client-address.ts';
 import { placeOf } from '../dns/geography/databases.ts';
 import type { Geography } from '../dns/geography/geography.ts';

@@ -4,7 +4,8 @@
  */
 import { z } from 'zod';
 import { formatTime } from '../base/format-time.ts';
-import { canonicalNetwork, isoTime } from '../base/values/scalars.ts';
+import { canonicalNetwork } from '../base/values/addresses.ts';
+import { isoTime } from '../base/values/scalars.ts';
 import { answerSetFor } from '../dns/authority/client-answer-set.ts';
 import { identityOfAll } from '../dns/geography/databases.ts';
 import type { Geography } from '../dns/geography/geography.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { canonicalAddress } from '../../src/base/values/scalars.ts';
+import { canonicalAddress } from '../../src/base/values/addresses.ts';
 import {
   type AgentMessage,
   decode,

@@ -7,7 +7,7 @@ import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import ipaddr from 'ipaddr.js';
 import { addressBits } from '../../src/base/network-bits.ts';
-import { canonicalNetwork } from '../../src/base/values/scalars.ts';
+import { canonicalNetwork } from '../../src/base/values/addresses.ts';
 import { locateClient } from '../../src/dns/authority/client-address.ts';
 import { clientMapOf, locate } from '../../src/dns/geography/client-map.ts';
 import { placelessNetworks } from '../../src/dns/geography/special-networks.ts';

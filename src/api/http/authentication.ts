@@ -22,6 +22,7 @@ import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
 import type { Authority } from '../../projections/overrides/overrides.ts';
+import type { Access } from '../operations/operation.ts';
 import { allowList, clientAddress, isForwarded, isLoopback } from './allowed-networks.ts';
 import { crossSiteError } from './cross-site.ts';
 import { ApiError } from './errors.ts';
@@ -36,9 +37,9 @@ declare module 'fastify' {
     /** The role that the route requires. Routes without confidential data that load balancers must reach are open. */
     readonly access?: Access;
     /** The handler takes turns with others, so that only the encoding of its response counts as a long read. */
-    readonly takesTurns?: boolean;
+    readonly takesTurns?: boolean | undefined;
     /** The handler needs the client's complete role, not only the required one. */
-    readonly tellsRole?: boolean;
+    readonly tellsRole?: boolean | undefined;
   }
   interface FastifyRequest {
     /** The authenticated client; undefined on open routes. */
@@ -167,9 +168,6 @@ const included: Readonly<Record<Role, readonly Role[]>> = {
   admin: ['viewer', 'operator', 'admin', 'probe'],
   probe: ['probe'],
 };
-
-/** The role that a route requires. `open`: none, not even the allow-list. `network`: none, but an allowed address. */
-export type Access = 'open' | 'network' | Role;
 
 export interface Identity {
   readonly actor: Actor;

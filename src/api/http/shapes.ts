@@ -2,8 +2,9 @@
 import type { FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { formatTime } from '../../base/format-time.ts';
+import { canonicalAddress } from '../../base/values/addresses.ts';
 import { splitHostPort } from '../../base/values/host-port.ts';
-import { canonicalAddress, serviceName } from '../../base/values/scalars.ts';
+import { serviceName } from '../../base/values/scalars.ts';
 import { type Clock, clockOffsetSeconds } from '../../platform/clock.ts';
 import { type EffectiveStatus, effectiveStatusOf } from '../../projections/servers/effective-status.ts';
 import type { Endpoint } from '../../projections/servers/endpoint.ts';

@@ -1,7 +1,8 @@
 /** The query and the response of `GET /connections`. */
 
 import { z } from 'zod';
-import { address, isoTime, serviceName } from '../../base/values/scalars.ts';
+import { address } from '../../base/values/addresses.ts';
+import { isoTime, serviceName } from '../../base/values/scalars.ts';
 import { type ServerConnections, serverConnections } from '../../inputs/connections/server-connections.ts';
 
 export const connectionsQuery = z.strictObject({

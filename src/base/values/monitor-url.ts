@@ -9,9 +9,9 @@
  *     grpc, grpcs             grpc://192.0.2.7:50051/shop.v1   the path is the name of the service; without one: the whole server
  */
 import { domainToASCII } from 'node:url';
+import { canonicalAddress } from './addresses.ts';
 import { checkTypes, type MonitorScheme, monitorSchemes } from './check-types.ts';
 import { hostOf } from './host-port.ts';
-import { canonicalAddress } from './scalars.ts';
 
 /** Record types that a monitor of a DNS server can query. */
 const monitoredRecordTypes = ['A', 'AAAA', 'CAA', 'CNAME', 'MX', 'NS', 'PTR', 'SOA', 'SRV', 'TXT'] as const;

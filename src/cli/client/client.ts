@@ -7,12 +7,22 @@ import assert from 'node:assert/strict';
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { setTimeout } from 'node:timers/promises';
 import { z } from 'zod';
-import { compatibilityHeader, guardsHeader, noCompatibility, secondRelease } from '../../base/compatibility/mode.ts';
+import {
+  type AnyRequest,
+  filledPath,
+  type Operation,
+  queryText,
+  type RequestArgument,
+  type RequestOf,
+  type ResponseSchema,
+} from '../../api/operations/operation.ts';
+import { compatibilityHeader, guardsHeader, noCompatibility } from '../../base/compatibility/mode.ts';
 import { durationText } from '../../base/values/duration.ts';
 import { printable, printableLines } from '../../inputs/configuration/problem.ts';
 import { isTimeout, type JsonResponse, openResponse, requestJson } from '../../platform/http-request.ts';
 import { parseJson } from '../../platform/parse-json.ts';
 import { readLimited } from '../../platform/read-limited.ts';
+import { checkResponse, type Received } from './check-response.ts';
 import { clientLimits } from './limits.ts';
 import { isClosedByNode, NodeError, tlsRequired, unreachable } from './node-error.ts';
 
@@ -21,7 +31,7 @@ export interface ApiRequest<S extends z.ZodType> {
   /** The path after `/api/v1`, percent-encoded. */
   readonly path: string;
   /** Undefined values are omitted. */
-  readonly query?: Readonly<Record<string, string | number | boolean | undefined>>;
+  readonly query?: NonNullable<AnyRequest['query']>;
   /** Sent as JSON. */
   readonly body?: unknown;
   /** Idempotency key: makes a retry safe. */
@@ -33,10 +43,17 @@ export interface ApiRequest<S extends z.ZodType> {
   readonly shape: S;
 }
 
+/** `key`: an idempotency key, which makes a retry safe. */
+type Sent<O> = RequestOf<O> & { readonly key?: string | undefined };
+
+/** The response to an operation, from a node of any release. */
+export type Answer<O extends Operation> = Received<ResponseSchema<O>>;
+
 export interface NodeClient {
   /** URL of the node, without `/api/v1`. */
   readonly endpoint: string;
   request<S extends z.ZodType>(options: ApiRequest<S>): Promise<z.output<S>>;
+  call<O extends Operation>(operation: O, ...request: RequestArgument<Sent<O>>): Promise<Answer<O>>;
   /** The body of a response of any size. Fails after a minute without data. */
   download(options: Pick<ApiRequest<z.ZodType>, 'path' | 'query'>): Promise<AsyncIterable<Uint8Array>>;
   /** A client that reads the API of a peer through this node. Its `endpoint` is the name of the peer. */
@@ -101,6 +118,7 @@ export function createClient({ endpoint, token, ca, timeoutMs, skipsLaterGuards 
   const client: NodeClient = {
     endpoint,
     through: (peer) => relayed(client, peer),
+    call: callBy((options) => client.request(options)),
     async download(options) {
       const timeout = Math.max(timeoutMs, clientLimits.downloadPauseMs);
       const response = await openResponse(urlOf(options), { headers: commonHeaders, ca, timeout }).catch(async (error) => {
@@ -126,11 +144,28 @@ export function createClient({ endpoint, token, ca, timeoutMs, skipsLaterGuards 
   return client;
 }
 
+export function callBy(request: NodeClient['request']): NodeClient['call'] {
+  return (operation, ...[sent]) => {
+    const { params, ...options } = (sent ?? {}) as AnyRequest;
+    const shape = z.unknown().superRefine((body, context) => {
+      const mismatch = checkResponse(Object.values(operation.responses)[0] as z.ZodType, body);
+      if (mismatch !== undefined) context.addIssue({ code: 'custom', path: [...mismatch.path], message: mismatch.message });
+    });
+    return request({ ...options, method: operation.method, path: filledPath(operation.path, params), shape }) as never;
+  };
+}
+
+/** Undefined: the node has an earlier release, or a mode without this operation. */
+export function unlessUnknown<T>(response: Promise<T>): Promise<T | undefined> {
+  return response.catch((error) => (error instanceof NodeError && error.reason === 'unknown-route' ? undefined : Promise.reject(error)));
+}
+
 function relayed(relay: NodeClient, { name, fingerprint }: Parameters<NodeClient['through']>[0]): NodeClient {
   const endpoint = printable(name);
-  return {
+  const client: NodeClient = {
     ...relay,
     endpoint,
+    call: callBy((options) => client.request(options)),
     async request({ method = 'GET', path, query = {}, ...options }) {
       assert.equal(method, 'GET', 'peers are only read through another node');
       try {
@@ -153,14 +188,10 @@ function relayed(relay: NodeClient, { name, fingerprint }: Parameters<NodeClient
       }
     },
   };
+  return client;
 }
 
 const tooManyRequests = 429;
-
-function queryText(query: Readonly<Record<string, string | number | boolean | undefined>>): string {
-  const written = Object.entries(query).flatMap(([name, value]) => (value === undefined ? [] : [[name, String(value)] as const]));
-  return written.length === 0 ? '' : `?${new URLSearchParams(Object.fromEntries(written))}`;
-}
 
 function parsedBody(bytes: Buffer | undefined): unknown {
   if (bytes === undefined || bytes.length === 0) return undefined;

@@ -2,9 +2,8 @@
 import { z } from 'zod';
 import { durationText } from '../../base/values/duration.ts';
 import { compareSections, type Difference } from '../../history/node-differences.ts';
-import type { NodeClient } from './client.ts';
+import { type NodeClient, unlessUnknown } from './client.ts';
 import { requestEach } from './many-nodes.ts';
-import { NodeError } from './node-error.ts';
 
 const driftShape = z.looseObject({
   peers: z.array(
@@ -31,11 +30,6 @@ type ShownSection = z.output<typeof sectionsShape>['sections'][number];
 
 const value = z.union([z.string(), z.record(z.string(), z.string())]).nullable();
 const itemsShape = z.looseObject({ items: z.array(z.looseObject({ name: z.string(), value, file: value })), omitted: z.number() });
-
-/** Undefined: the node has an earlier release. */
-function unlessUnknown<T>(request: Promise<T>): Promise<T | undefined> {
-  return request.catch((error) => (error instanceof NodeError && error.reason === 'unknown-route' ? undefined : Promise.reject(error)));
-}
 
 export const driftOf = (client: NodeClient) => unlessUnknown(client.request({ path: '/drift', shape: driftShape }));
 

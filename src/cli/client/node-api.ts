@@ -3,8 +3,9 @@
  * Additional fields of newer nodes are passed through unchecked.
  */
 import { z } from 'zod';
+import { listLeases } from '../../api/operations/leases.ts';
 import { assertNever } from '../../base/assert-never.ts';
-import type { NodeClient } from './client.ts';
+import { type Answer, type NodeClient, unlessUnknown } from './client.ts';
 
 const moment = z.string();
 const count = z.number();
@@ -230,24 +231,9 @@ const webhooksShape = z.looseObject({ webhooks: z.array(webhookShape).default([]
 export const webhooksOf = async (client: NodeClient) =>
   (await client.request({ path: '/webhooks', shape: webhooksShape, alsoStatus: 404 })).webhooks;
 
-const leasesShape = z.looseObject({
-  /** Missing: the node has an older release, without this route. */
-  leases: z
-    .array(
-      z.looseObject({
-        name: z.string(),
-        state: z.string(),
-        holder: z.string().nullable(),
-        own: z.boolean(),
-        problem: z.string().nullable(),
-      }),
-    )
-    .default([]),
-});
-export type ShownLease = z.output<typeof leasesShape>['leases'][number];
+export type ShownLease = Answer<typeof listLeases>['leases'][number];
 
-export const leasesOf = async (client: NodeClient) =>
-  (await client.request({ path: '/leases', shape: leasesShape, alsoStatus: 404 })).leases;
+export const leasesOf = async (client: NodeClient): Promise<ShownLease[]> => (await unlessUnknown(client.call(listLeases)))?.leases ?? [];
 
 export const dnssecOf = (client: NodeClient) => client.request({ path: '/dnssec/status', shape: dnssecShape });
 

@@ -1,8 +1,9 @@
 /** Validates the definitions of `services.ts` and adds defaults. Pure. */
 import { z } from 'zod';
 import { ProgramError } from '../../base/program-error.ts';
+import { address, network as subnet } from '../../base/values/addresses.ts';
 import { durationMs } from '../../base/values/duration.ts';
-import { address, duration, port, network as subnet } from '../../base/values/scalars.ts';
+import { duration, port } from '../../base/values/scalars.ts';
 
 const name = z.string().regex(/^[a-zA-Z0-9][a-zA-Z0-9_-]{0,62}$/, 'expected up to 63 letters, digits, dashes or underscores');
 const text = z.union([z.string(), z.number(), z.boolean()], 'expected a text').transform(String);

@@ -3,8 +3,9 @@
  * which lasts for `for`, or to the end.
  */
 import { z } from 'zod';
+import { address } from '../../base/values/addresses.ts';
 import { canonicalDuration, durationMs } from '../../base/values/duration.ts';
-import { address, domainName, duration, port, serviceName } from '../../base/values/scalars.ts';
+import { domainName, duration, port, serviceName } from '../../base/values/scalars.ts';
 
 const simulationLimits = {
   durationMsMax: 7 * 86_400_000,

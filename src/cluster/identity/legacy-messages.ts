@@ -4,8 +4,9 @@
  * backends are skipped and counted. Only heartbeats are used; other types are ignored, because those agents never send them or
  * they contain no health data.
  */
+
+import { canonicalAddress } from '../../base/values/addresses.ts';
 import { isServiceName } from '../../base/values/dns-name.ts';
-import { canonicalAddress } from '../../base/values/scalars.ts';
 import { truncateText } from '../../platform/truncate-text.ts';
 import { identityLimits } from './limits.ts';
 

@@ -3,8 +3,9 @@
  * decoded, then each field. Records are encoded by position, so the order of fields is the wire order; a new field is appended
  * in a new protocol version. Decoding never throws.
  */
+
+import { canonicalAddress, canonicalNetwork } from '../../base/values/addresses.ts';
 import { isServiceName } from '../../base/values/dns-name.ts';
-import { canonicalAddress, canonicalNetwork } from '../../base/values/scalars.ts';
 
 /** Result of decoding an invalid value. */
 export const invalid = Symbol('invalid');

@@ -1,7 +1,7 @@
 /** Problems of the connection settings of health checks, monitors and webhooks. Their files are read by `tls-file-problems.ts`. */
 
+import { canonicalAddress } from '../../base/values/addresses.ts';
 import { hostOf } from '../../base/values/host-port.ts';
-import { canonicalAddress } from '../../base/values/scalars.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Connection } from '../../events/settings/connection.ts';
 import { configuredChecks } from './health-checks.ts';

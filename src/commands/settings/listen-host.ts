@@ -1,7 +1,7 @@
 /** Checks whether addresses and networks are loopback. */
 
 import { isWithin, networkBits, unmappedNetwork } from '../../base/network-bits.ts';
-import { canonicalAddress } from '../../base/values/scalars.ts';
+import { canonicalAddress } from '../../base/values/addresses.ts';
 
 export function isLoopback(host: string): boolean {
   const canonical = canonicalAddress(host) ?? host;

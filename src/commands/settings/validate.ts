@@ -5,9 +5,9 @@
  */
 
 import type { Steps } from '../../base/steps.ts';
+import { canonicalAddress } from '../../base/values/addresses.ts';
 import { durationMs } from '../../base/values/duration.ts';
 import { hostOf } from '../../base/values/host-port.ts';
-import { canonicalAddress } from '../../base/values/scalars.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { HealthCheck } from '../../events/settings/health-check.ts';
 import { redactedSecret } from '../../events/settings/secret-paths.ts';

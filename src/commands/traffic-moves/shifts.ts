@@ -9,8 +9,9 @@
  */
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
+import { canonicalAddress } from '../../base/values/addresses.ts';
 import { splitHostPort } from '../../base/values/host-port.ts';
-import { canonicalAddress, domainName } from '../../base/values/scalars.ts';
+import { domainName } from '../../base/values/scalars.ts';
 import type { NewEvent } from '../../events/event.ts';
 import type { IntentEntry } from '../../events/intent/intent.ts';
 import { abortFields, shiftFields, shiftStarted } from '../../events/traffic-moves/traffic-moves.ts';

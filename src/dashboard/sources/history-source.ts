@@ -2,6 +2,8 @@
  * Where the dashboard reads from: a running node, or a recorded log that the page opened. Both answer the same questions about any moment,
  * with the same functions of `history/`, so that each view works with both.
  */
+
+import type { RequestArgument } from '../../api/operations/operation.ts';
 import { ProgramError } from '../../base/program-error.ts';
 import type { Availability, Outages } from '../../history/availability/availability-shapes.ts';
 import type { Explanation } from '../../history/explanation.ts';
@@ -10,6 +12,7 @@ import type { Overview, OverviewOptions } from '../../history/overview.ts';
 import type { PastTimeline } from '../../history/past-timeline.ts';
 import type { RegionSummaries } from '../../history/region-summaries.ts';
 import type { WhatIfResult } from '../../history/what-if/what-if-result.ts';
+import type { RequestTo, ResponseTo, Route } from './routes.ts';
 
 /** One health check of a server. Durations in milliseconds; null: the phase did not run. */
 export interface CheckResult {
@@ -63,6 +66,8 @@ export interface LiveNode {
   now(): number;
   /** Calls `onChange` for each changed answer or server, and `onConnection` when the stream connects or fails. Returns a function that ends it. */
   follow(onChange: () => void, onConnection: (isOpen: boolean) => void): () => void;
+  /** Rejects with a `RequestError`. */
+  call<R extends Route>(route: R, ...request: RequestArgument<RequestTo<R>>): Promise<ResponseTo<R>>;
   /** Requests a path below `/api/v1`. Rejects with a `RequestError`. */
   request<T>(method: string, path: string, body?: object): Promise<T>;
   /** The same for a command, with its idempotency key. Returns the id of the change; undefined: nothing changed. */

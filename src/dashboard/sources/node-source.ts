@@ -1,4 +1,6 @@
 /** A running node as a source: its public API and its event stream, with the token of the user. */
+
+import { type AnyRequest, filledPath, queryText } from '../../api/operations/operation.ts';
 import { compatibilityHeader, noCompatibility } from '../../base/compatibility/mode.ts';
 import type { Event } from '../../events/event.ts';
 import type { Features } from '../../history/features.ts';
@@ -83,6 +85,11 @@ export async function openNode(token: string | undefined): Promise<HistorySource
       byToken,
       now,
       request,
+      call(route, ...[sent]) {
+        const [method, path] = route.split(' ') as [string, string];
+        const { params, query, body } = (sent ?? {}) as AnyRequest;
+        return request(method, `${filledPath(path, params)}${queryText(query)}`, body as object | undefined);
+      },
       execute: async (method, path, key, body) => (await send(method, path, body, key)).headers.get('opengslb-change') ?? undefined,
       follow: (onChange, onConnection) => followChanges(token, mode, onChange, onConnection),
     },
@@ -121,11 +128,6 @@ export async function openNode(token: string | undefined): Promise<HistorySource
 
 function emptyTimeline(from: number, to: number): PastTimeline {
   return { from: new Date(from).toISOString(), to: new Date(to).toISOString(), entries: [], omitted: 0, services: [] };
-}
-
-function queryText(query: Readonly<Record<string, string | number | undefined>>): string {
-  const given = Object.entries(query).flatMap(([name, value]) => (value === undefined ? [] : [[name, String(value)]]));
-  return given.length === 0 ? '' : `?${new URLSearchParams(given)}`;
 }
 
 function timeText(at: number | undefined): string | undefined {

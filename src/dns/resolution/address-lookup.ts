@@ -1,6 +1,6 @@
 /** Looks up the IPv4 and IPv6 addresses of a DNS name with the resolvers of the host, or with others. */
 import { Resolver } from 'node:dns/promises';
-import { canonicalAddress } from '../../base/values/scalars.ts';
+import { canonicalAddress } from '../../base/values/addresses.ts';
 import { errorCode } from '../../platform/error-code.ts';
 import { type Family, familyOf } from '../../projections/answers/address-family.ts';
 import { resolutionLimits } from './limits.ts';

@@ -3,7 +3,7 @@
  * problems are returned, and the caller rejects a configuration that has any.
  */
 import ipaddr from 'ipaddr.js';
-import { canonicalAddress } from '../../base/values/scalars.ts';
+import { canonicalAddress } from '../../base/values/addresses.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Zone as ZoneConfiguration } from '../../events/settings/zones.ts';
 import { type ListenSetting, listenSettings, parseListenAddress } from '../../platform/listen.ts';

@@ -3,7 +3,8 @@
  * conclusions: a claim is not a health status, and a missing heartbeat is not an event.
  */
 import { z } from 'zod';
-import { address, agentName, port, serviceName, timestamp } from '../../base/values/scalars.ts';
+import { address } from '../../base/values/addresses.ts';
+import { agentName, port, serviceName, timestamp } from '../../base/values/scalars.ts';
 import { defineEvent } from '../define-event.ts';
 import { firstHeartbeatReceived } from '../first-release.ts';
 import { mark } from './agents.ts';

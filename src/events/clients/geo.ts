@@ -3,7 +3,8 @@
  * country database.
  */
 import { z } from 'zod';
-import { network, sha256, timestamp } from '../../base/values/scalars.ts';
+import { network } from '../../base/values/addresses.ts';
+import { sha256, timestamp } from '../../base/values/scalars.ts';
 import { defineEvent } from '../define-event.ts';
 
 export const mappingFields = { cidr: network, region: z.string().min(1).max(100), comment: z.string().max(1000).nullable() };

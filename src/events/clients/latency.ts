@@ -1,6 +1,7 @@
 /** Events about the latency between clients and the hosts of agents. They contain client networks, never addresses of clients. */
 import { z } from 'zod';
-import { agentName, network } from '../../base/values/scalars.ts';
+import { network } from '../../base/values/addresses.ts';
+import { agentName } from '../../base/values/scalars.ts';
 import { defineEvent } from '../define-event.ts';
 
 /** Networks in one report of an agent. */

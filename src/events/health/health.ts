@@ -1,6 +1,7 @@
 /** Events with the results of health checks, by this node and by its vantage points. The health status is derived from several of them. */
 import { z } from 'zod';
-import { address, port, serviceName } from '../../base/values/scalars.ts';
+import { address } from '../../base/values/addresses.ts';
+import { port, serviceName } from '../../base/values/scalars.ts';
 import { defineEvent } from '../define-event.ts';
 import { vantagePointsMax } from '../settings/vantage-points.ts';
 

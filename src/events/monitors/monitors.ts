@@ -1,6 +1,7 @@
 /** Events of a monitor node: its monitors, the results of their checks, and the lease that allows one node at a time to run them. */
 import { z } from 'zod';
-import { address, timestamp } from '../../base/values/scalars.ts';
+import { address } from '../../base/values/addresses.ts';
+import { timestamp } from '../../base/values/scalars.ts';
 import { defineEvent } from '../define-event.ts';
 import { monitorSettings } from '../settings/monitor.ts';
 

@@ -1,6 +1,7 @@
 /** Events about the node itself: when it ran, and what it served. */
 import { z } from 'zod';
-import { address, serviceName, sha256, timestamp } from '../../base/values/scalars.ts';
+import { address } from '../../base/values/addresses.ts';
+import { serviceName, sha256, timestamp } from '../../base/values/scalars.ts';
 import { defineEvent } from '../define-event.ts';
 
 export const nodeStarted = defineEvent({

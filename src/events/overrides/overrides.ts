@@ -1,6 +1,7 @@
 /** Events about overrides, which people and tools set independently of health checks. */
 import { z } from 'zod';
-import { address, port, serviceName, timestamp } from '../../base/values/scalars.ts';
+import { address } from '../../base/values/addresses.ts';
+import { port, serviceName, timestamp } from '../../base/values/scalars.ts';
 import { defineEvent } from '../define-event.ts';
 
 /** Target of an override. Without a port it applies to all ports of the address in that service. */

@@ -1,6 +1,7 @@
 /** Events about the DNS names that the configuration lists as servers. The servers themselves have their own events. */
 import { z } from 'zod';
-import { address, domainName } from '../../base/values/scalars.ts';
+import { address } from '../../base/values/addresses.ts';
+import { domainName } from '../../base/values/scalars.ts';
 import { defineEvent } from '../define-event.ts';
 
 export const dnsNameFields = {

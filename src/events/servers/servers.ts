@@ -1,6 +1,7 @@
 /** Events about the servers of a service. Their health status is derived elsewhere. */
 import { z } from 'zod';
-import { address, agentName, domainName, port, serviceName } from '../../base/values/scalars.ts';
+import { address } from '../../base/values/addresses.ts';
+import { agentName, domainName, port, serviceName } from '../../base/values/scalars.ts';
 import { defineEvent } from '../define-event.ts';
 import { healthCheck } from '../settings/health-check.ts';
 

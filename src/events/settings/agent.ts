@@ -1,6 +1,7 @@
 /** The section `agent`. */
 import { z } from 'zod';
-import { address, duration, network, port, serviceName } from '../../base/values/scalars.ts';
+import { address, network } from '../../base/values/addresses.ts';
+import { duration, port, serviceName } from '../../base/values/scalars.ts';
 import { docker, host } from './discovery.ts';
 import { gossipKey, gossipPreset, listenAddress, path, reachableAddress, token } from './fields.ts';
 import { backendCheck } from './health-check.ts';

@@ -1,7 +1,8 @@
 /** How a connection is opened: the settings that health checks, monitors and webhooks share (docs/connections.md). */
 import { z } from 'zod';
+import { canonicalNetwork } from '../../base/values/addresses.ts';
 import { parseProxyUrl, proxyWords } from '../../base/values/proxy-url.ts';
-import { canonicalNetwork, domainName } from '../../base/values/scalars.ts';
+import { domainName } from '../../base/values/scalars.ts';
 import { path } from './fields.ts';
 
 const proxyExpected = 'expected environment, none, or a URL such as http://proxy.example.com:3128 (also https, socks5), without a path';

@@ -1,7 +1,8 @@
 /** Settings of discovery: the containers and hosts that a node finds. */
 import { z } from 'zod';
+import { address } from '../../base/values/addresses.ts';
 import { defaultEngineSocket } from '../../base/values/engine-address.ts';
-import { address, domainName, duration, port } from '../../base/values/scalars.ts';
+import { domainName, duration, port } from '../../base/values/scalars.ts';
 
 const path = z.string().min(1);
 

@@ -1,7 +1,7 @@
 /** Schemas of the values that settings of several subjects have: paths, tokens, addresses with a port. */
 import { z } from 'zod';
+import { canonicalAddress } from '../../base/values/addresses.ts';
 import { hostOf, joinHostPort, splitHostPort } from '../../base/values/host-port.ts';
-import { canonicalAddress } from '../../base/values/scalars.ts';
 
 /** Path to a file or folder. */
 export const path = z

@@ -1,7 +1,8 @@
 /** Settings of the health checks of servers, and of the backends of agents. */
 import { z } from 'zod';
+import { address } from '../../base/values/addresses.ts';
 import { healthCheckTypes } from '../../base/values/check-types.ts';
-import { address, duration, httpHeaders, port, statusRange } from '../../base/values/scalars.ts';
+import { duration, httpHeaders, port, statusRange } from '../../base/values/scalars.ts';
 import { conditionSettings } from './conditions.ts';
 import { connectionFields, nodeConnectionMask } from './connection.ts';
 

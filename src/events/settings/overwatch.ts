@@ -1,7 +1,8 @@
 /** The section `overwatch`. */
 import { z } from 'zod';
+import { address } from '../../base/values/addresses.ts';
 import { durationMs } from '../../base/values/duration.ts';
-import { address, agentName, domainName, duration, serviceName, sha256 } from '../../base/values/scalars.ts';
+import { agentName, domainName, duration, serviceName, sha256 } from '../../base/values/scalars.ts';
 import {
   cidr,
   concurrentChecks,

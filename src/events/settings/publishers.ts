@@ -2,7 +2,8 @@
  * Settings of the publishers, which copy the answers of an overwatch to other systems: to Traefik, and to DNS zones of other providers.
  */
 import { z } from 'zod';
-import { canonicalAddress, domainName, port, serviceName } from '../../base/values/scalars.ts';
+import { canonicalAddress } from '../../base/values/addresses.ts';
+import { domainName, port, serviceName } from '../../base/values/scalars.ts';
 import { traefik } from './traefik.ts';
 
 /** Policies for records that opengslb created and that are no longer needed. */

@@ -1,6 +1,7 @@
 /** The section `regions`: static servers, and the clients that belong to a region. */
 import { z } from 'zod';
-import { addressBesideName, domainName, port, serviceName } from '../../base/values/scalars.ts';
+import { addressBesideName } from '../../base/values/addresses.ts';
+import { domainName, port, serviceName } from '../../base/values/scalars.ts';
 import { healthCheck } from './health-check.ts';
 
 const staticServer = z.strictObject({

@@ -1,6 +1,7 @@
 /** Settings of the publisher for Traefik. */
 import { z } from 'zod';
-import { network, serviceName } from '../../base/values/scalars.ts';
+import { network } from '../../base/values/addresses.ts';
+import { serviceName } from '../../base/values/scalars.ts';
 import { messageFor } from '../../base/values/schema-message.ts';
 
 const entryPoints = z.array(z.string().min(1).max(100)).min(1);

@@ -1,7 +1,8 @@
 /** The setting `dns.zones`: zones with their nameservers and static records. */
 import { z } from 'zod';
+import { address } from '../../base/values/addresses.ts';
 import { genericData, genericType } from '../../base/values/record-data.ts';
-import { address, asciiName, domainName } from '../../base/values/scalars.ts';
+import { asciiName, domainName } from '../../base/values/scalars.ts';
 import { ttlSeconds } from './fields.ts';
 
 /** Fully qualified host name; `@` is the zone itself. */

@@ -1,6 +1,6 @@
 /** Addresses as words, and the networks (/24, /48) from which the clients of one backend connect. No address is stored. */
 import ipaddr from 'ipaddr.js';
-import { canonicalNetwork } from '../../base/values/scalars.ts';
+import { canonicalNetwork } from '../../base/values/addresses.ts';
 import { type ConnectionCounts, connectionNetworksMax } from '../../events/agents/connections.ts';
 import type { AddressWords } from '../../native/socket-watch.ts';
 

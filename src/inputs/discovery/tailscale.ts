@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 import { ProgramError } from '../../base/program-error.ts';
-import { canonicalAddress } from '../../base/values/scalars.ts';
+import { canonicalAddress } from '../../base/values/addresses.ts';
 import { connectionErrorCode } from '../../platform/error-code.ts';
 import { requestJson } from '../../platform/http-request.ts';
 import { truncateWithEllipsis } from '../../platform/truncate-text.ts';

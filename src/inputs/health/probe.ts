@@ -4,7 +4,8 @@
  */
 
 import { z } from 'zod';
-import { address, port } from '../../base/values/scalars.ts';
+import { address } from '../../base/values/addresses.ts';
+import { port } from '../../base/values/scalars.ts';
 import { isWithoutRoute } from '../../events/health/health.ts';
 import { nodeConnectionMask } from '../../events/settings/connection.ts';
 import { healthCheck } from '../../events/settings/health-check.ts';

@@ -2,7 +2,7 @@
  * Networks of clients. The host part of an address is removed before anything is learned, so that neither averages nor reports contain
  * addresses of clients. A network is a key of two words: the first half of an IPv6 address, or a marker and an IPv4 address.
  */
-import { canonicalNetwork } from '../../base/values/scalars.ts';
+import { canonicalNetwork } from '../../base/values/addresses.ts';
 
 /** The first word of an IPv4 network. No IPv6 client begins with it, because it would be a multicast address. */
 const ipv4Marker = 0xffff_ffff;

@@ -11,7 +11,7 @@
  */
 import { createHash } from 'node:crypto';
 import { addressBits, isWithin, networkBits } from '../../base/network-bits.ts';
-import { canonicalNetwork } from '../../base/values/scalars.ts';
+import { canonicalNetwork } from '../../base/values/addresses.ts';
 import type { DataOf, EventOf } from '../../events/event.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Domain, RoutingAlgorithm } from '../../events/settings/domains.ts';

@@ -4,7 +4,7 @@
  * reasons and comments.
  */
 
-import { canonicalAddress } from '../../base/values/scalars.ts';
+import { canonicalAddress } from '../../base/values/addresses.ts';
 import type { Region } from '../../events/settings/regions.ts';
 import type { StaticRecord } from '../../events/settings/zones.ts';
 import { answerOf } from '../answers/answers.ts';

@@ -4,7 +4,8 @@
  * removal of one certificate covers all.
  */
 import { z } from 'zod';
-import { address, sha256 } from '../../base/values/scalars.ts';
+import { address } from '../../base/values/addresses.ts';
+import { sha256 } from '../../base/values/scalars.ts';
 import type { Event } from '../../events/event.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Zone } from '../../events/settings/zones.ts';

@@ -2,7 +2,7 @@
  * `opengslb geo`: shows the region of a client network, and sets or removes the mapping.
  */
 import { type Command, InvalidArgumentError } from 'commander';
-import { canonicalAddress, canonicalNetwork } from '../../../base/values/scalars.ts';
+import { canonicalAddress, canonicalNetwork } from '../../../base/values/addresses.ts';
 import { latencyText } from '../../../projections/explain/client-latency.ts';
 import {
   geoMappingsOf,

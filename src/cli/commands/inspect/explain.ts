@@ -3,7 +3,7 @@
  * events of each server's effective status.
  */
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { canonicalAddress, canonicalNetwork } from '../../../base/values/scalars.ts';
+import { canonicalAddress, canonicalNetwork } from '../../../base/values/addresses.ts';
 import { networkOfClient } from '../../../history/client-location.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import { answerText, familiesText, textsByRegion, variantTexts } from '../../client/answer-text.ts';

@@ -12,7 +12,7 @@
  * address only if the host has no private one: their requests are not encrypted.
  */
 
-import { address as addressSchema } from '../../../base/values/scalars.ts';
+import { address as addressSchema } from '../../../base/values/addresses.ts';
 import type { DockerSettings } from '../../../events/settings/discovery.ts';
 import type { LabelProblem } from '../../labels/label-table.ts';
 import type { Container, ContainerPort } from './container.ts';

@@ -12,9 +12,9 @@
  * Each variable is read in lower case, then in upper case. The entries of no_proxy mean what they mean in Go's `httpproxy`.
  */
 import { BlockList, isIP } from 'node:net';
+import { canonicalAddress, canonicalNetwork } from '../../../base/values/addresses.ts';
 import { splitHostPort } from '../../../base/values/host-port.ts';
 import { type ProxyServer, parseProxyUrl } from '../../../base/values/proxy-url.ts';
-import { canonicalAddress, canonicalNetwork } from '../../../base/values/scalars.ts';
 import type { CheckTarget } from '../check.ts';
 
 type Destination = Pick<CheckTarget, 'type' | 'address' | 'port' | 'proxy' | 'noProxy'>;

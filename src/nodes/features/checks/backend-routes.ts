@@ -23,7 +23,8 @@ import {
 import { rejectLimited } from '../../../api/http/token-limits.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { formatTime } from '../../../base/format-time.ts';
-import { address, isoTime, port, serviceName } from '../../../base/values/scalars.ts';
+import { address } from '../../../base/values/addresses.ts';
+import { isoTime, port, serviceName } from '../../../base/values/scalars.ts';
 import type { HealthChecker, ScheduledCheck, ServerCheckResult } from '../../../inputs/health/health-checker.ts';
 import { agentStatusOf } from '../../../projections/agents/agent-status.ts';
 import { claimOn } from '../../../projections/agents/claims.ts';

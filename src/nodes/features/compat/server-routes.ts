@@ -22,8 +22,9 @@ import {
 } from '../../../api/http/shapes.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { formatTime } from '../../../base/format-time.ts';
+import { address } from '../../../base/values/addresses.ts';
 import { type HealthCheckType, healthCheckTypes } from '../../../base/values/check-types.ts';
-import { address, isoTime, port, serviceName } from '../../../base/values/scalars.ts';
+import { isoTime, port, serviceName } from '../../../base/values/scalars.ts';
 import { claimOn } from '../../../projections/agents/claims.ts';
 import { checkSettingsOf, isValidationEnabled, thresholdsOf } from '../../../projections/health/checks.ts';
 import { healthOf } from '../../../projections/health/health.ts';

@@ -1,7 +1,7 @@
 /** A zone at Cloudflare: reads its records in pages, and writes changes in batches. */
 import { z } from 'zod';
+import { canonicalAddress } from '../../../base/values/addresses.ts';
 import { isServiceName } from '../../../base/values/dns-name.ts';
-import { canonicalAddress } from '../../../base/values/scalars.ts';
 import type { LeasePermission } from '../../../cluster/leases/lease-keeper.ts';
 import type { CloudflareSettings } from '../../../events/settings/publishers.ts';
 import type { Clock } from '../../../platform/clock.ts';

@@ -3,7 +3,7 @@
  * record. Other records are skipped, and so are names that opengslb cannot publish, such as those with a space.
  */
 
-import { canonicalAddress } from '../../../base/values/scalars.ts';
+import { canonicalAddress } from '../../../base/values/addresses.ts';
 import { types } from '../../../dns/protocol/codes.ts';
 import { type Name, nameOf, textOf } from '../../../dns/protocol/names.ts';
 import { opcodes, rcodes, type WireRecord } from '../../../dns/update/message.ts';

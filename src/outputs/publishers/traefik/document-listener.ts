@@ -4,7 +4,7 @@
  */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { BlockList, isIPv6 } from 'node:net';
-import { canonicalAddress } from '../../../base/values/scalars.ts';
+import { canonicalAddress } from '../../../base/values/addresses.ts';
 import { limitConnections } from '../../../platform/connection-limit.ts';
 import { type HttpListener, openHttpListener } from '../../../platform/listen.ts';
 import { truncateText } from '../../../platform/truncate-text.ts';
