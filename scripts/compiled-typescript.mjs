@@ -36,8 +36,11 @@ export function initialize(folder) {
   compiled = folder;
 }
 
-/** Module loader hook: `src/platform/worker-url.ts` would load a compiler in each thread. */
+/** Module loader hook: replaces the compiler that `worker-url.ts` would load in each thread. */
 export function resolve(specifier, context, next) {
+  // These need no search, which takes a sixth of the time in which a node loads.
+  if (specifier.startsWith('.') && typeScript.test(specifier))
+    return { url: new URL(specifier, context.parentURL).href, shortCircuit: true };
   if (specifier !== 'tsx/esm/api') return next(specifier, context);
   return { url: 'data:text/javascript,export const register = () => {};', shortCircuit: true };
 }

@@ -24,7 +24,7 @@ export function runPool(items, run, { least, most, idleCores = idleMeter(), samp
   return new Promise((resolve, reject) => {
     const sampling = setInterval(() => {
       if (idleCores() >= idleCoresMin && running < most && waiting.length > 0) startNext();
-    }, sampleMs).unref();
+    }, sampleMs);
 
     function startNext() {
       running += 1;

@@ -169,28 +169,38 @@ function startWitness({ name, address }: Machine) {
   };
 }
 
+const eachCurl = { pause: 200 };
+
 /** Waits until an overwatch reports these statuses of agents. */
 async function untilAgents(overwatch: Machine, wanted: Readonly<Record<string, string>>): Promise<void> {
-  await until(`${overwatch.name} reports ${JSON.stringify(wanted)}`, async () => {
-    const { agents } = await apiOf<{ agents: { agent_id: string; status: string }[] }>(overwatch, '/overwatch/agents');
-    return Object.entries(wanted).every(([id, status]) => agents.some((agent) => agent.agent_id === id && agent.status === status));
-  });
+  await until(
+    `${overwatch.name} reports ${JSON.stringify(wanted)}`,
+    async () => {
+      const { agents } = await apiOf<{ agents: { agent_id: string; status: string }[] }>(overwatch, '/overwatch/agents');
+      return Object.entries(wanted).every(([id, status]) => agents.some((agent) => agent.agent_id === id && agent.status === status));
+    },
+    eachCurl,
+  );
 }
 
 /** Waits until an overwatch reports this status for every server. */
 async function untilServers(overwatch: Machine, status: string): Promise<void> {
   type Answers = { candidates: { servers: { health: { status: string } }[] }[] };
-  await until(`${overwatch.name} reports all servers as ${status}`, async () => {
-    const { candidates } = await apiOf<Answers>(overwatch, `/services/${service}/answers`);
-    return candidates.every(({ servers }) => servers.every(({ health }) => health.status === status));
-  });
+  await until(
+    `${overwatch.name} reports all servers as ${status}`,
+    async () => {
+      const { candidates } = await apiOf<Answers>(overwatch, `/services/${service}/answers`);
+      return candidates.every(({ servers }) => servers.every(({ health }) => health.status === status));
+    },
+    eachCurl,
+  );
 }
 
 /** The API listens on loopback, and each machine has its own loopback interface. */
 async function apiOf<T>({ within }: Machine, path: string): Promise<T> {
   const [file = '', ...words] = within;
-  const ask = `fetch('http://127.0.0.1:${ports.api}/api/v1${path}').then((reply) => reply.text()).then(console.log)`;
-  const { stdout } = await promisify(execFile)(file, [...words, process.execPath, '-e', ask]);
+  const url = `http://127.0.0.1:${ports.api}/api/v1${path}`;
+  const { stdout } = await promisify(execFile)(file, [...words, 'curl', '--silent', '--show-error', '--noproxy', '*', url]);
   return JSON.parse(stdout) as T;
 }
 

@@ -10,6 +10,7 @@ import { before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { AgentSummary } from '../../src/cli/demo/agents/summary.ts';
+import { missing } from '../support/programs.ts';
 import type { PartitionSeen } from './agents-in-namespaces.ts';
 import { inOwnNetwork, whyNoNamespaces } from './network-namespaces.ts';
 
@@ -29,7 +30,7 @@ async function play<Seen>(scenario: string): Promise<Seen> {
   return JSON.parse(stdout) as Seen;
 }
 
-describe('agents in network namespaces', { skip: whyNoNamespaces() ?? false }, () => {
+describe('agents in network namespaces', { skip: whyNoNamespaces() ?? missing('curl') }, () => {
   before(async () => {
     await promisify(execFile)(process.execPath, [`${root}scripts/ready.mjs`, '--build'], { cwd: root });
   });

@@ -8,6 +8,8 @@ import { startLatencyCollector } from '../../../../src/inputs/latency/latency-co
 import type { TcpInfoOptions, TcpInfoStatus } from '../../../../src/native/tcp-info.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
 import { type Measured, samplesOf } from '../../../support/tcp-samples.ts';
+import { seed } from '../../../support/tries.ts';
+import { drawsFrom } from '../../../torture/chance.ts';
 
 const ok: TcpInfoStatus = { state: 'ok' };
 const failed: TcpInfoStatus = { state: 'degraded', reason: 'the kernel did not answer in time', remedy: 'none needed' };
@@ -28,7 +30,7 @@ function started(results: readonly (readonly [TcpInfoStatus, readonly Measured[]
     settings,
     ports: [443],
     clock,
-    random: Math.random,
+    random: drawsFrom(seed).fraction,
     onStatus: (status) => reported.push(status),
     open: async (options) => {
       opened.push(options);

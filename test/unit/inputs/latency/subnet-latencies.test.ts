@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { createSubnetLatencies, type SubnetLatency, type SubnetLatencyOptions } from '../../../../src/inputs/latency/subnet-latencies.ts';
 import { type Measured, samplesOf } from '../../../support/tcp-samples.ts';
+import { seed } from '../../../support/tries.ts';
+import { drawsFrom } from '../../../torture/chance.ts';
 
 const intervalMs = 10_000;
 
@@ -14,7 +16,7 @@ function learned(options: Partial<SubnetLatencyOptions> = {}) {
     subnetsMax: 100,
     ttlMs: 3_600_000,
     samplesMin: 1,
-    random: Math.random,
+    random: drawsFrom(seed).fraction,
     ...options,
   });
   return {
