@@ -16,7 +16,7 @@ import {
   type RequestOf,
   type ResponseSchema,
 } from '../../api/operations/operation.ts';
-import { compatibilityHeader, guardsHeader, noCompatibility } from '../../base/compatibility/mode.ts';
+import { compatibilityHeader, guardsHeader, noCompatibility, secondRelease } from '../../base/compatibility/mode.ts';
 import { durationText } from '../../base/values/duration.ts';
 import { printable, printableLines } from '../../inputs/configuration/problem.ts';
 import { isTimeout, type JsonResponse, openResponse, requestJson } from '../../platform/http-request.ts';

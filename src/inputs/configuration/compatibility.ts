@@ -2,8 +2,9 @@
 
 import { firstRelease, releaseIn, secondRelease } from '../../base/compatibility/mode.ts';
 import { firstDefaults, oldSettings, secondDefaults } from '../../base/compatibility/old-inputs.ts';
+import { canonicalAddress } from '../../base/values/addresses.ts';
 import { defaultEngineAddress } from '../../base/values/engine-address.ts';
-import { canonicalAddress, domainName } from '../../base/values/scalars.ts';
+import { domainName } from '../../base/values/scalars.ts';
 import { serverNetworks } from '../../commands/servers/server-networks.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { MonitorSettings } from '../../events/settings/monitor.ts';
