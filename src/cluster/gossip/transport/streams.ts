@@ -5,16 +5,13 @@
  * An application message can be answered on its stream as long as its sender keeps the stream open. So the answer arrives through
  * firewalls and address translation, and whatever address the gossip has for the sender.
  */
-import { randomBytes } from 'node:crypto';
+
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { clientNetwork } from '../../../platform/connection-limit.ts';
-import { errorCode } from '../../../platform/error-code.ts';
 import { type Address, normalizeAddress } from '../swim/address.ts';
-import { type KeyRing, nonceBytes } from '../wire/key-ring.ts';
 import type { Message } from '../wire/messages.ts';
-import { createStreamReader, encodeStream } from '../wire/wire.ts';
-import { type RejectionReason, rejectionMessages } from '../wire/wire-limits.ts';
-import type { TransportCounts, TransportLimits } from './transport-limits.ts';
+import { createStreamAdmission } from './stream-admission.ts';
+import { createStreamSockets, type FrameSettings, type StreamSockets } from './stream-sockets.ts';
 
 export interface StreamEvents {
   request(stream: number, message: Message, from: Address): void;
@@ -25,11 +22,7 @@ export interface StreamEvents {
   failed(stream: number, reason: string): void;
 }
 
-export interface StreamSettings {
-  readonly ring: () => KeyRing;
-  readonly limits: TransportLimits;
-  readonly counts: TransportCounts;
-  readonly compress: boolean;
+export interface StreamSettings extends FrameSettings {
   /** Timeout of incoming streams. */
   readonly timeoutMs: number;
   /** Source address of outgoing streams; undefined: selected by the system. */
@@ -57,96 +50,29 @@ export interface Streams {
 }
 
 export function createStreams(settings: StreamSettings, events: StreamEvents): Streams {
-  const { limits, counts, compress } = settings;
+  const sockets = createStreamSockets(settings);
+  const { server, reply, drop } = createIncomingStreams(settings, sockets, events);
+  return {
+    server,
+    open: createOutgoingStreams(settings, sockets, events),
+    reply,
+    drop,
+    async close() {
+      sockets.destroy();
+      if (server.listening) await new Promise((resolve) => server.close(resolve));
+    },
+  };
+}
+
+type IncomingStreams = Pick<Streams, 'server' | 'reply' | 'drop'>;
+
+function createIncomingStreams(settings: StreamSettings, sockets: StreamSockets, events: Pick<StreamEvents, 'request'>): IncomingStreams {
+  const { limits, counts } = settings;
+  const admission = createStreamAdmission(limits, counts);
   const requests = new Map<number, Socket>();
   /** Streams of application messages, oldest first. */
   const answerable = new Set<Socket>();
-  const incoming = new Map<string, number>();
-  /** Accepted streams without a message yet, by client, the oldest first. */
-  const silent = new Map<Socket, string>();
-  const sockets = new Set<Socket>();
-  let opened = 0;
-  let accepted = 0;
   let lastRequest = 0;
-  /** Received bytes of all unfinished streams. */
-  let pendingBytes = 0;
-
-  function encode(message: Message): Buffer {
-    const frame = encodeStream(message, settings.ring(), randomBytes(nonceBytes), { compress });
-    counts.streams.sent += 1;
-    counts.streams.sentBytes += frame.length;
-    return Buffer.from(frame.buffer, frame.byteOffset, frame.length);
-  }
-
-  /** Closes the socket after `timeoutMs`. */
-  function track(socket: Socket, timeoutMs: number, onTimeout: () => void): void {
-    sockets.add(socket);
-    socket.setNoDelay(true);
-    const timer = setTimeout(() => {
-      counts.dropped['stream-late'] += 1;
-      onTimeout();
-      socket.destroy();
-    }, timeoutMs);
-    socket.once('close', () => {
-      clearTimeout(timer);
-      sockets.delete(socket);
-    });
-  }
-
-  /** Reports the first message or the error, once. */
-  function readMessage(socket: Socket, onMessage: (message: Message) => void, onError: (reason: string) => void): void {
-    const reader = createStreamReader(settings.ring());
-    let receivedBytes = 0;
-    let isDone = false;
-    const finish = (report: () => void) => {
-      if (isDone) return;
-      isDone = true;
-      pendingBytes -= receivedBytes;
-      report();
-    };
-    const reject = (reason: RejectionReason) =>
-      finish(() => {
-        counts.rejected[reason] += 1;
-        onError(`response rejected: ${rejectionMessages[reason]}`);
-        socket.destroy();
-      });
-    const accept = (message: Message) =>
-      finish(() => {
-        counts.streams.received += 1;
-        onMessage(message);
-      });
-    socket.on('data', (bytes) => {
-      counts.streams.receivedBytes += bytes.length;
-      if (isDone) return;
-      receivedBytes += bytes.length;
-      pendingBytes += bytes.length;
-      if (pendingBytes > limits.streamBytesPending) {
-        counts.dropped['stream-bytes'] += 1;
-        return finish(() => {
-          onError('too much data is received at the same time; try again');
-          socket.destroy();
-        });
-      }
-      const result = reader.push(bytes);
-      if (result.type === 'message') accept(result.message);
-      else if (result.type === 'rejected') reject(result.reason);
-    });
-    socket.once('end', () => {
-      if (receivedBytes > 0) return reject('truncated');
-      finish(() => {
-        onError(closedWithoutResponse);
-        socket.destroy();
-      });
-    });
-    // After an error this does nothing.
-    socket.once('close', () => finish(() => onError('connection closed before a response; try again')));
-    socket.on('error', (error) =>
-      finish(() => {
-        counts.dropped['stream-broken'] += 1;
-        onError(connectionErrorText(error));
-      }),
-    );
-  }
 
   /** Keeps the stream open until the sender ends it. Most messages are not answered, so the number of streams is limited. */
   function keepForAnswer(socket: Socket): void {
@@ -157,48 +83,23 @@ export function createStreams(settings: StreamSettings, events: StreamEvents): S
     if (answerable.size > limits.streamsAnswerable) oldest?.destroy();
   }
 
-  /** At a limit, the stream that has waited longest for its message is closed. Without one, the new stream is refused. */
-  function makeRoom(client: string): boolean {
-    const isFull = accepted >= limits.streamsIn;
-    if (!isFull && (incoming.get(client) ?? 0) < limits.streamsInPerAddress) return true;
-    for (const [socket, other] of silent) {
-      if (!isFull && other !== client) continue;
-      counts.dropped['streams-in'] += 1;
-      silent.delete(socket);
-      socket.destroy();
-      return true;
-    }
-    return false;
-  }
-
   function acceptStream(socket: Socket): void {
     const address = normalizeAddress(socket.remoteAddress ?? '');
-    const client = clientNetwork(address);
-    if (socket.remoteAddress === undefined || !makeRoom(client)) {
+    if (socket.remoteAddress === undefined || !admission.admit(socket, clientNetwork(address))) {
       counts.dropped['streams-in'] += 1;
       socket.on('error', () => {});
       socket.destroy();
       return;
     }
-    accepted += 1;
-    incoming.set(client, (incoming.get(client) ?? 0) + 1);
-    silent.set(socket, client);
     lastRequest += 1;
     const stream = lastRequest;
-    socket.once('close', () => {
-      accepted -= 1;
-      requests.delete(stream);
-      silent.delete(socket);
-      const left = (incoming.get(client) ?? 1) - 1;
-      if (left === 0) incoming.delete(client);
-      else incoming.set(client, left);
-    });
-    track(socket, settings.timeoutMs, () => {});
+    socket.once('close', () => requests.delete(stream));
+    sockets.track(socket, settings.timeoutMs, () => {});
     const from: Address = { address, port: socket.remotePort ?? 0 };
-    readMessage(
+    sockets.readMessage(
       socket,
       (message) => {
-        silent.delete(socket);
+        admission.received(socket);
         requests.set(stream, socket);
         if (message.type === 'user') keepForAnswer(socket);
         events.request(stream, message, from);
@@ -206,6 +107,21 @@ export function createStreams(settings: StreamSettings, events: StreamEvents): S
       () => {},
     );
   }
+
+  return {
+    server: createServer({ allowHalfOpen: true }, acceptStream),
+    reply(stream, message) {
+      requests.get(stream)?.end(sockets.encode(message));
+    },
+    drop(stream) {
+      requests.get(stream)?.destroy();
+    },
+  };
+}
+
+function createOutgoingStreams(settings: StreamSettings, sockets: StreamSockets, events: Omit<StreamEvents, 'request'>): Streams['open'] {
+  const { limits, counts } = settings;
+  let opened = 0;
 
   function open({ stream, to, message, timeoutMs, expectsReply }: OpenStream): void {
     const fail = (reason: string) => events.failed(stream, reason);
@@ -227,8 +143,10 @@ export function createStreams(settings: StreamSettings, events: StreamEvents): S
     socket.once('close', () => {
       opened -= 1;
     });
-    track(socket, timeoutMs, () => reportOnce(() => fail('timed out; check that the member runs and that the firewall allows TCP')));
-    readMessage(
+    sockets.track(socket, timeoutMs, () =>
+      reportOnce(() => fail('timed out; check that the member runs and that the firewall allows TCP')),
+    );
+    sockets.readMessage(
       socket,
       (reply) => {
         if (reply.type === 'user') events.received([reply], to);
@@ -237,43 +155,10 @@ export function createStreams(settings: StreamSettings, events: StreamEvents): S
       },
       (reason) => reportOnce(() => fail(reason)),
     );
-    const frame = encode(message);
+    const frame = sockets.encode(message);
     if (expectsReply) socket.write(frame);
     else socket.end(frame);
   }
 
-  const server = createServer({ allowHalfOpen: true }, acceptStream);
-  return {
-    server,
-    open,
-    reply(stream, message) {
-      requests.get(stream)?.end(encode(message));
-    },
-    drop(stream) {
-      requests.get(stream)?.destroy();
-    },
-    async close() {
-      for (const socket of sockets) socket.destroy();
-      if (server.listening) await new Promise((resolve) => server.close(resolve));
-    },
-  };
-}
-
-const closedWithoutResponse = 'connection closed without a response; check that both nodes have the same gossip key';
-
-/** What failed, and what to check. */
-function connectionErrorText(error: Error): string {
-  switch (errorCode(error)) {
-    case 'ECONNREFUSED':
-      return 'connection refused; check that the member runs and that the port is correct';
-    case 'ENETUNREACH':
-    case 'EHOSTUNREACH':
-    case 'ETIMEDOUT':
-      return 'no route or no response; check that the member runs and that the firewall allows TCP';
-    case 'ECONNRESET':
-    case 'EPIPE':
-      return closedWithoutResponse;
-    default:
-      return `connection failed: ${error.message}`;
-  }
+  return open;
 }
