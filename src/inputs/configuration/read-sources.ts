@@ -16,7 +16,8 @@ import { fileIdentity, folderOf, type ReportFile, readArgumentFile } from './sou
 import { isEmpty, keyLocationAt, type MapEntry, type MapTree, plainValue, type Tree, treeAt } from './tree.ts';
 import { writtenPath } from './written-path.ts';
 import { treeWithPlainLists } from './yaml/plain-lists.ts';
-import { jsonTree, type YamlSource, yamlTree } from './yaml/yaml-tree.ts';
+import type { YamlSource } from './yaml/yaml-source.ts';
+import { jsonTree, yamlTree } from './yaml/yaml-tree.ts';
 
 export interface Sources {
   /** Undefined if the main file could not be read; validation then stops. */

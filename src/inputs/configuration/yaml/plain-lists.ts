@@ -4,7 +4,8 @@
  * with anything else (a variable, an anchor, an escape, a duplicate key, a mistake) is left to the YAML parser, like the rest of the file.
  */
 import type { MapTree } from '../tree.ts';
-import { treeOf, type YamlSource, yamlTree } from './yaml-tree.ts';
+import type { YamlSource } from './yaml-source.ts';
+import { treeOf, yamlTree } from './yaml-tree.ts';
 
 /** Stands for a list in the text that the YAML parser gets. */
 const placeholder = 'plain-list';
