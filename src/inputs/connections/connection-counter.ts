@@ -20,7 +20,8 @@ import type { Clock } from '../../platform/clock.ts';
 import { groupBy } from '../../projections/routing/group-by.ts';
 import { type Endpoint, endpointText } from '../../projections/servers/endpoint.ts';
 import { isSameAddress, isUnspecified, networkMatcher, receivesAt, wordsOf } from './client-networks.ts';
-import { counterLimits, createEndpointCounter, type EndpointCounter } from './endpoint-counter.ts';
+import { counterLimits } from './counter-limits.ts';
+import { createEndpointCounter, type EndpointCounter } from './endpoint-counter.ts';
 
 export const pollIntervals = { drainingMs: 1_000, otherMs: 10_000 } as const;
 /** Connections in memory for all backends (I9). */
