@@ -5,11 +5,12 @@
  *
  *     connecting --answer--> following --stream ends, request fails, timeout--> waiting --0.5 s, 1 s .. 30 s--> connecting
  */
-import { isDeepStrictEqual } from 'node:util';
+
 import { z } from 'zod';
 import { backoffMs } from '../../../platform/backoff.ts';
 import type { Clock } from '../../../platform/clock.ts';
-import { type Container, inspectedContainer } from './container.ts';
+import type { Container } from './container.ts';
+import { createContainerInventory } from './container-inventory.ts';
 import { type EngineClient, engineLimits } from './engine-client.ts';
 import { EngineError } from './engine-error.ts';
 
@@ -39,10 +40,7 @@ const compareIntervalMs = 30_000;
 const backoff = { firstMs: 500, maxMs: 30_000 };
 /** The agent reports its other backends although the engine hangs. */
 const readyMaxMs = 10_000;
-/** More waiting containers are covered by one comparison. */
-const waitingMax = 100;
 
-const listed = z.array(z.object({ Id: z.string().min(1), Labels: z.record(z.string(), z.string()).nullish() }));
 const engineEvent = z.object({
   Type: z.string().optional(),
   Action: z.string().optional(),
@@ -51,39 +49,33 @@ const engineEvent = z.object({
 
 /** Connects immediately. */
 export function watchContainers({ engine, clock, isRelevant, changed }: ContainerWatchOptions): ContainerWatch {
-  let containers: ReadonlyMap<string, Container> = new Map();
-  let problem: EngineError | null | undefined;
-  const waiting = new Set<string>();
-  let isComparisonDue = false;
-  let working: Promise<void> | undefined;
   let following: Promise<void> = Promise.resolve();
   let connection = new AbortController();
   let retries = 0;
   let cancelTimer = () => {};
   let isStopped = false;
-  /** Of a container that the engine describes in an unknown form, in the latest comparison. */
-  let invalid: EngineError | null = null;
   let becameReady = () => {};
   const ready = new Promise<void>((resolve) => {
     becameReady = resolve;
   });
   const cancelReadyTimer = clock.schedule(clock.now() + readyMaxMs, becameReady);
+  const inventory = createContainerInventory({ engine, isRelevant, signal: () => connection.signal, changed, compared, failed: fail });
 
   function connect(): void {
     connection = new AbortController();
-    following = follow(connection);
+    following = follow(connection.signal);
   }
 
-  async function follow(own: AbortController): Promise<void> {
+  async function follow(signal: AbortSignal): Promise<void> {
     const query = { filters: JSON.stringify({ type: ['container', 'network'] }) };
-    const request = { path: '/events', query, signal: own.signal, timeoutMs: engineLimits.timeoutMs };
+    const request = { path: '/events', query, signal, timeoutMs: engineLimits.timeoutMs };
     try {
       // The comparison starts after the stream, so nothing happens unnoticed between them.
-      for await (const event of engine.lines(request, engineEvent, compare)) receive(event);
+      for await (const event of engine.lines(request, engineEvent, inventory.compare)) receive(event);
       const remedy = 'wait for the engine to start again, or check its log';
       throw new EngineError('engine-connection-lost', `the container engine at ${engine.socket} closed the connection`, remedy);
     } catch (error) {
-      fail(own, error as EngineError);
+      fail(signal, error as EngineError);
     }
   }
 
@@ -92,112 +84,26 @@ export function watchContainers({ engine, clock, isRelevant, changed }: Containe
     if (action.startsWith('exec_')) return;
     const id = type === 'network' ? actor?.Attributes?.container : actor?.ID;
     if (id === undefined) return;
-    refresh(id);
+    inventory.refresh(id);
     // Containers in its network have its addresses and ports.
-    for (const [other, { networkOwnerId }] of containers) if (networkOwnerId === id) refresh(other);
+    for (const [other, { networkOwnerId }] of inventory.containers()) if (networkOwnerId === id) inventory.refresh(other);
   }
 
-  function refresh(id: string): void {
-    waiting.add(id);
-    if (waiting.size > waitingMax) isComparisonDue = true;
-    work();
-  }
-
-  function compare(): void {
-    isComparisonDue = true;
-    work();
-  }
-
-  function work(): void {
-    if (isStopped || connection.signal.aborted) return;
-    const own = connection;
-    working ??= update()
-      .catch((error) => fail(own, error as EngineError))
-      .finally(() => {
-        working = undefined;
-        if (waiting.size > 0 || isComparisonDue) work();
-      });
-  }
-
-  async function update(): Promise<void> {
-    while (waiting.size > 0 || isComparisonDue) {
-      if (isComparisonDue) await compareAll();
-      for (const id of waiting) {
-        waiting.delete(id);
-        const found = await inspect(id);
-        const next = new Map(containers);
-        next.delete(id);
-        if (found !== undefined) next.set(found.id, found);
-        replace(next);
-      }
-    }
-  }
-
-  async function compareAll(): Promise<void> {
-    isComparisonDue = false;
-    invalid = null;
-    waiting.clear();
-    const all = await engine.request({ path: '/containers/json', signal: connection.signal }, listed);
-    const next = new Map<string, Container>();
-    for (const { Id: id, Labels: labels } of all) {
-      const found = isRelevant({ labels: labels ?? {} }) ? await inspect(id) : undefined;
-      if (found !== undefined) next.set(id, found);
-    }
-    replace(next, invalid);
+  function compared(): void {
     cancelTimer();
     cancelTimer = clock.schedule(clock.now() + compareIntervalMs, () => {
       // An engine that accepts connections and soon closes them is not contacted twice a second for ever.
       retries = 0;
-      compare();
+      inventory.compare();
     });
     becameReady();
   }
 
-  /** Undefined: it has stopped, or is not relevant. */
-  async function inspect(id: string): Promise<Container | undefined> {
-    const before = containers.get(id);
-    try {
-      const path = `/containers/${encodeURIComponent(id)}/json`;
-      const inspected = await engine.request({ path, signal: connection.signal }, inspectedContainer);
-      if (!isRelevant(inspected) || !['running', 'paused', 'restarting'].includes(inspected.state)) return undefined;
-      const container = await withNetworkOwner(inspected);
-      // The output of a failing health check may differ each time, and would be a change for every overwatch.
-      const isSameFailure = before?.health === 'unhealthy' && container.health === 'unhealthy' && before.lastCheck !== null;
-      return isSameFailure ? { ...container, lastCheck: before.lastCheck } : container;
-    } catch (error) {
-      const { status = 0, code } = error as EngineError;
-      if (status === 404) return undefined;
-      // A container that the engine cannot describe must not hide the others.
-      if (code === 'engine-answer-invalid') invalid = error as EngineError;
-      if (status >= 500 || code === 'engine-answer-invalid') return before;
-      throw error;
-    }
-  }
-
-  async function withNetworkOwner(container: Container): Promise<Container> {
-    if (container.networkOwnerId === undefined) return container;
-    const path = `/containers/${encodeURIComponent(container.networkOwnerId)}/json`;
-    const { name, ports, udpPorts, isOnHostNetwork, networks } = await engine.request(
-      { path, signal: connection.signal },
-      inspectedContainer,
-    );
-    return { ...container, networkOwner: { name, ports, ...(udpPorts && { udpPorts }), isOnHostNetwork, networks } };
-  }
-
-  function replace(next: ReadonlyMap<string, Container>, nextProblem = problem): void {
-    if (isStopped) return;
-    const isSame =
-      isDeepStrictEqual(next, containers) && nextProblem?.message === problem?.message && (nextProblem === null) === (problem === null);
-    containers = next;
-    problem = nextProblem;
-    if (!isSame) changed();
-  }
-
-  /** Ends the connection, and connects again later. */
-  function fail(own: AbortController, error: EngineError): void {
-    if (isStopped || own.signal.aborted) return;
-    own.abort();
-    replace(containers, error);
+  /** Ends the connection, and connects again later. An earlier connection has an aborted `signal`, and its errors are ignored. */
+  function fail(signal: AbortSignal, error: EngineError): void {
+    if (isStopped || signal.aborted) return;
+    connection.abort();
+    inventory.setProblem(error);
     becameReady();
     cancelTimer();
     cancelTimer = clock.schedule(clock.now() + backoffMs(backoff, retries++), connect);
@@ -205,12 +111,13 @@ export function watchContainers({ engine, clock, isRelevant, changed }: Containe
 
   connect();
   return {
-    list: () => [...containers.values()].sort((one, other) => one.name.localeCompare(other.name, 'en')),
-    problem: () => problem,
-    refresh,
+    list: () => [...inventory.containers().values()].sort((one, other) => one.name.localeCompare(other.name, 'en')),
+    problem: inventory.problem,
+    refresh: inventory.refresh,
     ready,
     async stop() {
       isStopped = true;
+      const working = inventory.stop();
       cancelTimer();
       cancelReadyTimer();
       connection.abort();
