@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Check } from '../../src/inputs/health/check.ts';
 import { createChecks } from '../../src/inputs/health/checks/check-kinds.ts';
-import { createHealthChecker, type ScheduledCheck, type ServerCheckResult } from '../../src/inputs/health/health-checker.ts';
+import { createHealthChecker } from '../../src/inputs/health/health-checker.ts';
+import type { ScheduledCheck, ServerCheckResult } from '../../src/inputs/health/shared-checks.ts';
 import { systemClock } from '../../src/platform/clock.ts';
 import { answerWith, ok, target, tcpServer } from './check-servers.ts';
 

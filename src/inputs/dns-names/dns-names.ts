@@ -13,7 +13,7 @@ import type { Logger } from '../../platform/logger.ts';
 import { dnsNamesIn } from '../../projections/servers/dns-names.ts';
 import type { ActiveSecrets } from '../configuration/reload.ts';
 import { createChecks } from '../health/checks/check-kinds.ts';
-import type { ServerCheckResult } from '../health/health-checker.ts';
+import type { ServerCheckResult } from '../health/shared-checks.ts';
 import { firstChecksOf, runFirstChecks } from './first-checks.ts';
 
 export interface DnsNames extends Pick<NameResolver, 'problems' | 'counts' | 'stop'> {

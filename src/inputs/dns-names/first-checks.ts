@@ -15,8 +15,9 @@ import { serverOf } from '../../projections/servers/registry.ts';
 import { healthyServerOfName } from '../../projections/servers/replaced-servers.ts';
 import type { State } from '../../projections/state.ts';
 import type { Checks } from '../health/checks/check-kinds.ts';
-import { createHealthChecker, type ScheduledCheck, type ServerCheckResult } from '../health/health-checker.ts';
+import { createHealthChecker } from '../health/health-checker.ts';
 import { targetBuilder } from '../health/servers/scheduled-checks.ts';
+import type { ScheduledCheck, ServerCheckResult } from '../health/shared-checks.ts';
 
 const limits = { attemptsMax: 3, retryMs: 1_000, waitMsMax: 30_000, concurrentMax: 64 } as const;
 

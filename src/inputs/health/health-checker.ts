@@ -10,40 +10,21 @@
  * repeated. After `discardedMax` discarded failures in a row the next failure counts, so that a slow host still gets results.
  * A failure because this machine lacks a resource, such as a file descriptor, never counts. The next check follows after the interval.
  */
+
 import assert from 'node:assert/strict';
-import { createHash } from 'node:crypto';
-import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../platform/clock.ts';
-import type { RetrySettings } from '../../projections/health/checks.ts';
-import { endpointText } from '../../projections/servers/endpoint.ts';
 import { type CheckResult, type CheckTarget, resultOf } from './check.ts';
+import { createCheckQueue } from './check-queue.ts';
+import { createCheckRequests } from './check-requests.ts';
 import type { Checks } from './checks/check-kinds.ts';
 import { runCheck } from './checks/combined-check.ts';
 import { isWithoutResources } from './failure-reasons.ts';
-import { createSlots, type Lane, type Outcome, type Ticket, windowMin } from './scheduling/concurrency.ts';
+import { createSlots, type Outcome, type Ticket } from './scheduling/concurrency.ts';
 import type { DiscardCause } from './scheduling/discarded-results.ts';
-import { createControllers, createDispatcher } from './scheduling/dispatcher.ts';
 import { createLateness, type Delay, lateMsMin } from './scheduling/lateness.ts';
-import { nextInPhase, phaseShareOf, tickAt } from './scheduling/phase.ts';
-import { addRegionResult, addResult, type CheckHistory, joinRecheck, newHistory, type RegionFailures } from './scheduling/retries.ts';
-import { createAgenda } from './scheduling/schedule.ts';
-
-export interface ScheduledCheck {
-  readonly service: string;
-  readonly address: string;
-  readonly port: number;
-  /** Time between the starts of two checks. */
-  readonly intervalMs: number;
-  readonly retries?: RetrySettings | undefined;
-  readonly check: CheckTarget;
-}
-
-/** The data of `validation.recorded`. */
-export interface ServerCheckResult extends CheckResult {
-  readonly service: string;
-  readonly address: string;
-  readonly port: number;
-}
+import type { CheckHistory } from './scheduling/retries.ts';
+import { createRunningChecks } from './scheduling/running-checks.ts';
+import { type Backend, createSharedChecks, type ScheduledCheck, type ServerCheckResult, type SharedCheck } from './shared-checks.ts';
 
 export interface HealthCheckerOptions {
   readonly clock: Clock;
@@ -77,88 +58,36 @@ export interface HealthChecker {
   stop(): Promise<void>;
 }
 
-interface Backend {
-  readonly key: string;
-  readonly target: ScheduledCheck;
-  readonly check: SharedCheck;
-}
-
-/** Callers of `checkNow`, by backend key. They receive undefined if the backend is removed. */
-type Callers = Map<string, readonly ((validation: ServerCheckResult | undefined) => void)[]>;
-
-/** One check, with the backends that share it. */
-interface SharedCheck {
-  /** Digest of the check settings. */
-  readonly key: string;
-  readonly target: CheckTarget;
-  readonly endpoint: string;
-  readonly intervalMs: number;
-  /** The backends that share the check. Empty: all were removed while the check was running. */
-  backends: readonly Backend[];
-  /** Scheduled checks start a whole number of intervals from this time. */
-  phaseAt: number;
-  lane: Lane;
-  /** Discarded results since the last result without a stall. */
-  discarded: number;
-  /** Undefined: there is no result yet, or no use for it. */
-  history: CheckHistory | undefined;
-  /** Of the running check. */
-  running: AbortController | undefined;
-}
-
 const discardedMax = 2;
 /** A check is slow if it takes more than a quarter of its timeout. */
 const slowUsPerMs = 250;
-/** Maximum delay between new checks of one endpoint, for any interval. */
-const spreadMsMax = 50;
-/** Each backend has its own event, and the engine must be able to accept all events of one check at once. */
-const backendsOfCheckMax = 1_000;
 
 export function createHealthChecker({ clock, checks, maxConcurrent, record, statusOf, discarded }: HealthCheckerOptions): HealthChecker {
-  const backends = new Map<string, Backend>();
-  /** By check key: the newest check with these settings. */
-  const sharedChecks = new Map<string, SharedCheck>();
-  /** Callers that wait for the next check, and callers that wait for the running one. */
-  const callers: Callers = new Map();
-  const callersOfRunning: Callers = new Map();
-  const agenda = createAgenda<SharedCheck>();
+  const requests = createCheckRequests();
+  const shared = createSharedChecks({ clock, left, removed: requests.cancel });
   const slots = createSlots<SharedCheck>(maxConcurrent, ({ endpoint }) => endpoint);
-  const runQueued = createDispatcher({ clock, agenda, slots, due: queue, start: run });
-  const regions: RegionFailures = new Map();
+  const queue = createCheckQueue({ clock, slots, backends: shared.backends, isUrgent: requests.isRequested, statusOf, start: run });
   const lateness = createLateness(clock, slots, ({ endpoint }) => endpoint);
-  const controllers = createControllers();
-  let running = 0;
+  const running = createRunningChecks();
   let stopping: Promise<void> | undefined;
-  let onIdle = () => {};
-
-  function queue(check: SharedCheck, dueAt: number = clock.now()): void {
-    agenda.drop(check);
-    slots.wait({ item: check, lane: check.lane, dueAt, isUrgent: isUrgent(check) });
-  }
-
-  function isUrgent({ backends: own }: SharedCheck): boolean {
-    return callers.size > 0 && own.some(({ key }) => callers.has(key));
-  }
 
   async function run(ticket: Ticket<SharedCheck>): Promise<void> {
     const check = ticket.item;
     const { target } = check;
     assert(check.backends.length > 0 && check.running === undefined, 'a check has backends and runs once at a time');
-    const abort = controllers.take();
+    const abort = running.add();
     check.running = abort;
-    running += 1;
-    if (callers.size > 0) for (const { key } of check.backends) moveCallers(key, callers, callersOfRunning);
+    requests.started(check);
     const startedAt = clock.now();
     lateness.started(ticket, startedAt);
     const measured = await runCheck(checks, target, abort.signal);
     check.running = undefined;
-    running -= 1;
+    running.remove(abort);
     slots.free(ticket, outcomeOf(measured, target));
     if (abort.signal.aborted) begin(check);
     else finish(check, startedAt, resultOf(measured), measured.isStalled === true);
-    controllers.free(abort);
-    runQueued();
-    if (running === 0) onIdle();
+    queue.dispatch();
+    running.reportIfIdle();
   }
 
   /** Records or discards the result, and schedules the next check. */
@@ -169,7 +98,7 @@ export function createHealthChecker({ clock, checks, maxConcurrent, record, stat
       check.discarded += 1;
       discarded?.('stalled');
       if (now - startedAt > lateMsMin) lateness.lost(check, 'busy', now - startedAt);
-      for (const { key } of own) moveCallers(key, callersOfRunning, callers);
+      for (const backend of own) requests.postpone(backend);
       slots.wait({ item: check, lane: check.lane, dueAt: now, isUrgent: true });
       return;
     }
@@ -179,32 +108,10 @@ export function createHealthChecker({ clock, checks, maxConcurrent, record, stat
     else check.lane = result.ok ? 'passing' : 'other';
     const validations = own.map(({ target: { service, address, port } }) => ({ service, address, port, ...result }));
     // Callers continue in a later microtask, after `record`.
-    if (callersOfRunning.size > 0) for (const [index, { key }] of own.entries()) answerCallers(key, callersOfRunning, validations[index]);
-    const scheduledAt = nextInPhase(startedAt, check.phaseAt, check.intervalMs);
-    const nextAt = isDiscarded ? scheduledAt : moveChecks(check, result.ok, startedAt, scheduledAt);
-    if (isUrgent(check)) queue(check);
-    // A time that passed while the check was running is not late.
-    else agenda.put(check, Math.max(now, nextAt));
+    requests.answer(check, validations);
+    queue.addNext(check, isDiscarded ? undefined : result.ok, startedAt, now);
     if (isDiscarded) discarded?.('withoutResources');
     else record(validations as [ServerCheckResult, ...ServerCheckResult[]], check.target);
-  }
-
-  /** Queues the recheck that follows a result, if any, and returns the time of this check's next run. */
-  function moveChecks(check: SharedCheck, ok: boolean, startedAt: number, scheduledAt: number): number {
-    const { target } = check.backends[0] as Backend;
-    const { retries, address, intervalMs } = target;
-    if (retries === undefined) return scheduledAt;
-    const now = clock.now();
-    check.history ??= newHistory(statusOf?.(target));
-    if (addRegionResult(regions, retries, { ok, address, intervalMs, history: check.history }, now)) recheck(retries.region, now);
-    const isRetried = addResult(check.history, ok, now, retries.thresholds);
-    return Math.min(scheduledAt, startedAt + (isRetried ? (retries.intervalMs ?? Infinity) : Infinity));
-  }
-
-  function recheck(region: string, now: number): void {
-    for (const { target, check } of backends.values()) {
-      if (target.retries?.region === region && agenda.has(check) && joinRecheck(check.history, check.intervalMs, now)) queue(check, now);
-    }
   }
 
   /** Called after a cancelled check has ended: backends that joined it meanwhile are new. */
@@ -212,146 +119,47 @@ export function createHealthChecker({ clock, checks, maxConcurrent, record, stat
     check.lane = 'other';
     check.discarded = 0;
     check.history = undefined;
-    if (check.backends.length > 0) queue(check);
-    else forget(check);
+    if (check.backends.length > 0) queue.add(check);
+    else shared.forget(check);
   }
 
-  /** Moves the callers of a running check to the next check. */
-  function leave({ key, check }: Backend): void {
-    check.backends = check.backends.filter((backend) => backend.key !== key);
-    moveCallers(key, callersOfRunning, callers);
-    if (check.backends.length > 0) return;
-    agenda.drop(check);
-    slots.leave(check);
-    if (check.running !== undefined) check.running.abort();
-    else forget(check);
+  function left(backend: Backend): void {
+    requests.postpone(backend);
+    if (backend.check.backends.length === 0) queue.remove(backend.check);
   }
 
-  function forget(check: SharedCheck): void {
-    if (sharedChecks.get(check.key) === check) sharedChecks.delete(check.key);
-  }
-
-  /** Adds the backend to the existing check with its settings, if that is not full, or to a new one. */
-  function join(backend: string, target: ScheduledCheck): SharedCheck {
-    const { retries } = target;
-    const retrying = retries?.intervalMs === undefined ? null : [retries.intervalMs, retries.thresholds];
-    const key = createHash('sha256')
-      .update(JSON.stringify([target.intervalMs, retrying, target.check]))
-      .digest('base64');
-    let check = sharedChecks.get(key);
-    if (check === undefined || check.backends.length >= backendsOfCheckMax) {
-      const { intervalMs, check: settings } = target;
-      const endpoint = endpointText(settings.address, settings.port);
-      const phaseAt = tickAt(clock.now(), intervalMs);
-      check = {
-        key,
-        target: settings,
-        endpoint,
-        intervalMs,
-        backends: [],
-        phaseAt,
-        lane: 'other',
-        discarded: 0,
-        history: undefined,
-        running: undefined,
-      };
-      sharedChecks.set(key, check);
-    }
-    const joined = { key: backend, target, check };
-    check.backends = check.backends.concat(joined);
-    backends.set(backend, joined);
-    return check;
-  }
-
-  function replace(targets: ReadonlyMap<string, ScheduledCheck>): void {
-    for (const [key, backend] of backends) {
-      if (targets.has(key)) continue;
-      backends.delete(key);
-      leave(backend);
-      answerCallers(key, callers, undefined);
-    }
-    const joined = new Set<SharedCheck>();
-    for (const [key, target] of targets) {
-      const before = backends.get(key);
-      if (isDeepStrictEqual(before?.target, target)) continue;
-      if (before !== undefined) leave(before);
-      joined.add(join(key, target));
-    }
-    spread([...joined].filter((check) => check.running === undefined && check.backends.length > 0));
-    runQueued();
-  }
-
-  /** Starts the first checks: a few per endpoint at once, the others in sequence. The phases spread later checks over the interval. */
-  function spread(newChecks: readonly SharedCheck[]): void {
-    const now = clock.now();
-    const byEndpoint = new Map<string, SharedCheck[]>();
-    for (const check of newChecks) {
-      const { endpoint } = check;
-      const others = byEndpoint.get(endpoint);
-      if (others === undefined) byEndpoint.set(endpoint, [check]);
-      else others.push(check);
-    }
-    let immediate = 0;
-    for (const checksOfOne of byEndpoint.values()) {
-      const share = phaseShareOf(immediate);
-      immediate += Math.min(windowMin, checksOfOne.length);
-      for (const [index, check] of checksOfOne.entries()) {
-        const { intervalMs } = check;
-        const gaps = Math.max(0, index - windowMin + 1);
-        const gapMs = intervalMs / checksOfOne.length;
-        check.phaseAt = tickAt(now + share * intervalMs + gaps * gapMs, intervalMs);
-        if (gaps === 0 || isUrgent(check)) queue(check, now);
-        else {
-          slots.leave(check);
-          agenda.put(check, tickAt(now + gaps * Math.min(gapMs, spreadMsMax), intervalMs));
-        }
-      }
-    }
+  function replace(targets: readonly ScheduledCheck[]): void {
+    queue.addNew(shared.replace(targets).filter((check) => check.running === undefined && check.backends.length > 0));
+    queue.dispatch();
   }
 
   return {
     setChecks(targets) {
-      if (stopping === undefined) replace(new Map(targets.map((target) => [keyOf(target), target])));
+      if (stopping === undefined) replace(targets);
     },
     async checkNow(filter = () => true) {
-      const requested = [...backends].filter(([, { target }]) => filter(target));
-      const answers = requested.map(([key, { check }]) => {
-        const answer = new Promise<ServerCheckResult | undefined>((resolve) => callers.set(key, [...(callers.get(key) ?? []), resolve]));
-        if (check.running === undefined) queue(check);
+      const requested = [...shared.backends.values()].filter(({ target }) => filter(target));
+      const answers = requested.map((backend) => {
+        const answer = requests.add(backend);
+        if (backend.check.running === undefined) queue.add(backend.check);
         return answer;
       });
-      runQueued();
+      queue.dispatch();
       return (await Promise.all(answers)).filter((validation) => validation !== undefined);
     },
     delays: lateness.delays,
     stop() {
       stopping ??= new Promise((resolve) => {
-        replace(new Map());
-        onIdle = resolve;
-        if (running === 0) resolve();
+        replace([]);
+        running.whenIdle(resolve);
       });
       return stopping;
     },
   };
 }
 
-function keyOf({ service, address, port }: ScheduledCheck): string {
-  return `${service} ${endpointText(address, port)}`;
-}
-
 function outcomeOf({ ok, status, totalUs }: CheckResult, { timeoutMs }: CheckTarget): Outcome {
   if (totalUs <= timeoutMs * slowUsPerMs) return 'normal';
   if (ok) return 'slow';
   return status === null ? 'unanswered' : 'normal';
-}
-
-function answerCallers(key: string, from: Callers, validation: ServerCheckResult | undefined): void {
-  for (const answer of from.get(key) ?? []) answer(validation);
-  from.delete(key);
-}
-
-function moveCallers(key: string, from: Callers, to: Callers): void {
-  const moved = from.get(key);
-  if (moved !== undefined) to.set(key, [...moved, ...(to.get(key) ?? [])]);
-  from.delete(key);
 }

@@ -7,7 +7,7 @@ import { intervalMsOf, type Schedule, scheduleOf } from '../../projections/monit
 import { restoreSecrets } from '../configuration/secrets.ts';
 import type { CheckTarget } from '../health/check.ts';
 import { monitorTarget } from '../health/monitor-target.ts';
-import type { ScheduledMonitor } from './runner.ts';
+import type { ScheduledMonitor } from './monitor-scheduler.ts';
 
 /** From digest to plaintext. */
 export type Secrets = Pick<ReadonlyMap<string, string>, 'get'>;

@@ -15,7 +15,7 @@ import { type AnyCheck, inheritedCheck, singleChecksOf } from '../../../projecti
 import { type CheckTimes, checkDefaults, checkTimesOf, type RetrySettings } from '../../../projections/health/checks.ts';
 import { intervalMsOf } from '../../../projections/monitors/schedule.ts';
 import { singleTargetsOf } from '../checks/combined-check.ts';
-import type { ScheduledCheck } from '../health-checker.ts';
+import type { ScheduledCheck } from '../shared-checks.ts';
 import { otherShare } from './concurrency.ts';
 import { checksOfPhase } from './phase.ts';
 

@@ -53,17 +53,3 @@ export function createDispatcher<T>({ clock, agenda, slots, due, start }: Dispat
 
   return dispatch;
 }
-
-/** Unused abort controllers that are kept. */
-const controllersMax = 1_024;
-
-/** Reuses the abort controllers of checks that were not aborted: a new one is expensive. */
-export function createControllers(): { take(): AbortController; free(controller: AbortController): void } {
-  const unused: AbortController[] = [];
-  return {
-    take: () => unused.pop() ?? new AbortController(),
-    free(controller) {
-      if (!controller.signal.aborted && unused.length < controllersMax) unused.push(controller);
-    },
-  };
-}

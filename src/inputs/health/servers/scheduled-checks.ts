@@ -6,7 +6,7 @@ import { type Server, type ServersOfService, serversOf } from '../../../projecti
 import type { State } from '../../../projections/state.ts';
 import { restoreSecrets } from '../../configuration/secrets.ts';
 import { targetOf } from '../checks/combined-check.ts';
-import type { ScheduledCheck } from '../health-checker.ts';
+import type { ScheduledCheck } from '../shared-checks.ts';
 
 /**
  * `secrets` maps the keyed digests of a configuration to their values: checks send headers and paths as the file contains them,

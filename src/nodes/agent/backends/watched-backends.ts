@@ -9,13 +9,9 @@ import type { EventOf } from '../../../events/event.ts';
 import type { Configuration } from '../../../events/settings/configuration.ts';
 import type { Checks } from '../../../inputs/health/checks/check-kinds.ts';
 import { targetOf } from '../../../inputs/health/checks/combined-check.ts';
-import {
-  createHealthChecker,
-  type HealthChecker,
-  type ScheduledCheck,
-  type ServerCheckResult,
-} from '../../../inputs/health/health-checker.ts';
+import { createHealthChecker, type HealthChecker } from '../../../inputs/health/health-checker.ts';
 import type { DiscardCause } from '../../../inputs/health/scheduling/discarded-results.ts';
+import type { ScheduledCheck, ServerCheckResult } from '../../../inputs/health/shared-checks.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import { type ActiveConfiguration, activeConfigurationOf } from '../../../projections/configuration/configuration.ts';
 import { type CheckedServer, checkSettingsOf, retrySettingsOf, thresholdsOf } from '../../../projections/health/checks.ts';

@@ -3,13 +3,9 @@ import { test } from 'node:test';
 import { configuration } from '../../../../src/events/settings/configuration.ts';
 import type { CheckResult, CheckTarget, Measured } from '../../../../src/inputs/health/check.ts';
 import { reasonOf } from '../../../../src/inputs/health/failure-reasons.ts';
-import {
-  createHealthChecker,
-  type HealthChecker,
-  type ScheduledCheck,
-  type ServerCheckResult,
-} from '../../../../src/inputs/health/health-checker.ts';
+import { createHealthChecker, type HealthChecker } from '../../../../src/inputs/health/health-checker.ts';
 import { capacityProblems } from '../../../../src/inputs/health/scheduling/capacity.ts';
+import type { ScheduledCheck, ServerCheckResult } from '../../../../src/inputs/health/shared-checks.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
 import { everyCheck } from '../../../support/every-check.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { configuration } from '../../../../../src/events/settings/configuration.ts';
-import type { ScheduledCheck } from '../../../../../src/inputs/health/health-checker.ts';
 import { capacityProblems, createCapacityWarning, loadOfScheduled } from '../../../../../src/inputs/health/scheduling/capacity.ts';
+import type { ScheduledCheck } from '../../../../../src/inputs/health/shared-checks.ts';
 
 const many = <T>(count: number, make: (index: number) => T) => Array.from({ length: count }, (_, index) => make(index));
 const server = (index: number) => ({ service: 'app.example.com', address: '192.0.2.1', port: index + 1 });

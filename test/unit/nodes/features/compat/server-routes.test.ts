@@ -1,7 +1,7 @@
 /** The routes and field names of the original OpenGSLB: each documented request returns the documented fields with current values. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
-import type { ScheduledCheck, ServerCheckResult } from '../../../../../src/inputs/health/health-checker.ts';
+import type { ScheduledCheck, ServerCheckResult } from '../../../../../src/inputs/health/shared-checks.ts';
 import {
   a,
   a6,
