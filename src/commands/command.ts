@@ -1,7 +1,7 @@
 /** The commands of a node, and the two possible decisions: events, or a rejection with a remedy. */
 
 import type { Heartbeat, LabelledBackend } from '../events/agents/heartbeats.ts';
-import type { Actor, DataOf, NewEvent } from '../events/event.ts';
+import type { Actor, DataOf, EventType, NewEventOf } from '../events/event.ts';
 import type { IntentChange, IntentEntry } from '../events/intent/intent.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import type { HealthCheck } from '../events/settings/health-check.ts';
@@ -386,8 +386,8 @@ export interface Rejection {
   readonly remedy: string;
 }
 
-/** The events of an accepted command; none if it changes nothing. */
-export type Decision = readonly NewEvent[] | Rejection;
+/** The events of an accepted command; none if it changes nothing. A rule whose events are shared names their types. */
+export type Decision<T extends EventType = EventType> = readonly NewEventOf<T>[] | Rejection;
 
 export function isRejection(decision: object): decision is Rejection {
   return 'rejected' in decision;

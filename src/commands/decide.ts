@@ -14,17 +14,15 @@ import { allZones } from '../projections/intent/serials.ts';
 import type { AnswerChange } from '../projections/preview.ts';
 import { isPreviewed } from '../projections/servers/server-order.ts';
 import type { State } from '../projections/state.ts';
-import { agentLeft, forgetAgent, pinAgent, removeAgent, replaceAgentToken, revokeAgent, rotateAgent } from './agents/agents.ts';
+import { agentLeft, forgetAgent, pinAgent, removeAgent, replaceAgentToken, rotateAgent } from './agents/agents.ts';
 import { receiveClaims } from './agents/claims.ts';
-import { cordonAgent, uncordonAgent } from './agents/cordons.ts';
 import { takeCheckpoint } from './checkpoint.ts';
-import { recordGeoDatabase, removeGeoMapping, setGeoMapping } from './clients/geo-mappings.ts';
+import { recordGeoDatabase } from './clients/geo-mappings.ts';
 import { type Command, type CommandEnvelope, type Decision, isRejection, type Rejection } from './command.ts';
 import { applyConfiguration } from './configuration/apply-configuration.ts';
 import { fileEntries } from './configuration/apply-file.ts';
 import { removeUnusedDomains } from './configuration/discovered-domains.ts';
 import { recordEntries } from './configuration/records.ts';
-import { changeAtRunTime } from './configuration/runtime-changes.ts';
 import { guard } from './guard.ts';
 import { challengeEntries } from './intent/challenges.ts';
 import {
@@ -38,9 +36,8 @@ import {
   serialEntry,
   undoEntries,
 } from './intent/intent.ts';
-import { entriesFor } from './intent/intent-entries.ts';
+import { type Local, type SharedRule, sharedRules } from './intent/intent-entries.ts';
 import type { Configured } from './intent/intent-values.ts';
-import { recordGossipKey } from './keys/gossip-keys.ts';
 import {
   abortRotation,
   addFirstKeys,
@@ -53,9 +50,7 @@ import {
 } from './keys/zone-keys.ts';
 import { defineMonitors } from './monitors/monitors.ts';
 import { attestAnswers, recordPrimaries, startNode, stopNode } from './node/node.ts';
-import { clearOverride, setOverride } from './overrides/overrides.ts';
 import { recordDnsNames } from './servers/dns-names.ts';
-import { deregisterServer, registerServer, updateServer } from './servers/servers.ts';
 import { drainEntries, undrainEntries } from './traffic-moves/region-drains.ts';
 import { abortEntries, endShiftEntries, shiftEntries } from './traffic-moves/shifts.ts';
 
@@ -96,11 +91,12 @@ function* effectsAndEntries({ command, origin, onlyThisNode }: CommandEnvelope, 
     const entries = kind.entries(command, state);
     return isRejection(entries) ? entries : yield* commitEntries(entries, isForced(command), state);
   }
-  const events = yield* decisionOn(command, state);
+  const { rule } = 'shared' in kind ? kind.shared : kind;
+  const decision = rule(command, state);
+  const events = 'next' in decision ? yield* decision : decision;
   if (isRejection(events)) return events;
-  const isIntent =
-    origin !== undefined && (kind.from === 'operator' || command.kind === 'revokeAgent' || command.kind === 'recordGossipKey');
-  const entries = isIntent ? entriesFor(command, events, state) : [];
+  if (!('shared' in kind) || origin === undefined) return { events, entries: [] };
+  const entries = events.flatMap((event) => kind.shared.entriesOfEvent(event, state, command));
   if (!onlyThisNode || entries.length === 0) return { events, entries };
   const local = onlyHere(entries, state);
   return isRejection(local) ? local : yield* commitEntries(local, true, state);
@@ -128,34 +124,52 @@ function earlierExecution(request: IdempotencyKey, { executedCommands }: State):
 }
 
 type TokenAction = NonNullable<Configuration['api']['tokens'][number]['actions']>[number];
-type Rule<C> = (command: C, state: Configured) => Decision | Steps<Decision>;
+
+/** The entries are shared, and their effects are the events. */
+interface WithEntries<C> {
+  readonly entries: (command: C, state: Configured) => readonly IntentEntry[] | Rejection;
+}
+
+/** The events stay on this node. */
+interface WithRule<C> {
+  readonly rule: (command: C, state: Configured) => Decision | Steps<Decision>;
+}
+
+/** The command of a person or a tool reaches the peers, or states why it does not. `shared`: see `intent-entries.ts`. */
+type Requested<C> = WithEntries<C> | { readonly shared: SharedRule<C> } | (WithRule<C> & Local);
 
 /**
- * How a command is decided and treated. Its `rule` returns events. Or it has `entries`, whose effects are its events.
+ * How a command is decided and treated:
  *
- *     from                                               guard          peers receive it                  a token with `actions`
- *     operator                                           unless forced  yes: `intent-entries.ts`          needs its `action`
- *     administrator                                      unless forced  if `intent-entries.ts` has them   is rejected
- *     the node itself, as at its start                   never          the same                          is rejected
- *     observer of agents, files, databases or resolvers  never          no                                is rejected
- *     peer                                               never          they have it                      is rejected
+ *     from                                               guard          peers receive it   a token with `actions`
+ *     operator                                           unless forced  unless `local`     needs its `action`
+ *     administrator                                      unless forced  unless `local`     is rejected
+ *     the node itself, as at its start                   never          with `entries`     is rejected
+ *     observer of agents, files, databases or resolvers  never          no                 is rejected
+ *     peer                                               never          they have it       is rejected
  *
  * The report of an observer is no request, so it applies before it is synced.
  */
-type CommandKind<C> = (
-  | { readonly rule: Rule<C> }
-  | { readonly entries: (command: C, state: Configured) => readonly IntentEntry[] | Rejection }
-) &
-  ({ readonly from: 'operator'; readonly action: TokenAction } | { readonly from: 'administrator' | 'node' | 'observer' | 'peer' });
+type CommandKind<C> =
+  | (Requested<C> & { readonly from: 'operator'; readonly action: TokenAction })
+  | (Requested<C> & { readonly from: 'administrator' })
+  | (WithEntries<C> & { readonly from: 'node' })
+  | (WithRule<C> & { readonly from: 'node' | 'observer' | 'peer' });
+
+const ownKeys = 'each overwatch holds its own zone keys, and fetches those of its peers by key sync';
 
 const kinds: { readonly [C in Command as C['kind']]: CommandKind<C> } = {
-  applyConfiguration: { rule: applyConfiguration, from: 'administrator' },
-  setOverride: { rule: setOverride, from: 'operator', action: 'overrides' },
-  clearOverride: { rule: clearOverride, from: 'operator', action: 'overrides' },
-  registerServer: { rule: registerServer, from: 'operator', action: 'servers' },
-  updateServer: { rule: updateServer, from: 'operator', action: 'servers' },
-  deregisterServer: { rule: deregisterServer, from: 'operator', action: 'servers' },
-  changeAtRunTime: { rule: changeAtRunTime, from: 'operator', action: 'domains' },
+  applyConfiguration: {
+    rule: applyConfiguration,
+    from: 'administrator',
+    local: 'each overwatch reads its own file; `applyFile` shares one',
+  },
+  setOverride: { shared: sharedRules.setOverride, from: 'operator', action: 'overrides' },
+  clearOverride: { shared: sharedRules.clearOverride, from: 'operator', action: 'overrides' },
+  registerServer: { shared: sharedRules.registerServer, from: 'operator', action: 'servers' },
+  updateServer: { shared: sharedRules.updateServer, from: 'operator', action: 'servers' },
+  deregisterServer: { shared: sharedRules.deregisterServer, from: 'operator', action: 'servers' },
+  changeAtRunTime: { shared: sharedRules.changeAtRunTime, from: 'operator', action: 'domains' },
   setRecords: { entries: recordEntries, from: 'operator', action: 'records' },
   changeChallenges: { entries: challengeEntries, from: 'operator', action: 'records' },
   drainRegion: { entries: drainEntries, from: 'operator', action: 'overrides' },
@@ -176,35 +190,30 @@ const kinds: { readonly [C in Command as C['kind']]: CommandKind<C> } = {
   takeCheckpoint: { rule: (_command, state) => takeCheckpoint(state), from: 'node' },
   pinAgent: { rule: pinAgent, from: 'node' },
   rotateAgent: { rule: rotateAgent, from: 'node' },
-  revokeAgent: { rule: revokeAgent, from: 'administrator' },
+  revokeAgent: { shared: sharedRules.revokeAgent, from: 'administrator' },
   removeAgent: { entries: removeAgent, from: 'administrator' },
   replaceAgentToken: { entries: replaceAgentToken, from: 'administrator' },
-  cordonAgent: { rule: cordonAgent, from: 'operator', action: 'agents' },
-  uncordonAgent: { rule: uncordonAgent, from: 'operator', action: 'agents' },
+  cordonAgent: { shared: sharedRules.cordonAgent, from: 'operator', action: 'agents' },
+  uncordonAgent: { shared: sharedRules.uncordonAgent, from: 'operator', action: 'agents' },
   receiveClaims: { rule: receiveClaims, from: 'observer' },
   agentLeft: { rule: agentLeft, from: 'observer' },
   forgetAgent: { rule: forgetAgent, from: 'node' },
   removeUnusedDomains: { rule: (_command, state) => removeUnusedDomains(state), from: 'node' },
-  recordGossipKey: { rule: recordGossipKey, from: 'administrator' },
+  recordGossipKey: { shared: sharedRules.recordGossipKey, from: 'administrator' },
   addFirstKeys: { rule: addFirstKeys, from: 'node' },
-  startRotation: { rule: startRotation, from: 'administrator' },
+  startRotation: { rule: startRotation, from: 'administrator', local: ownKeys },
   enterKeyStage: { rule: enterKeyStage, from: 'node' },
-  confirmDs: { rule: confirmDs, from: 'administrator' },
+  confirmDs: { rule: confirmDs, from: 'administrator', local: ownKeys },
   removeRetiredKey: { rule: removeRetiredKey, from: 'node' },
-  abortRotation: { rule: abortRotation, from: 'administrator' },
-  removeZoneKeys: { rule: removeZoneKeys, from: 'administrator' },
-  importKey: { rule: importKey, from: 'administrator' },
-  setGeoMapping: { rule: setGeoMapping, from: 'operator', action: 'mappings' },
-  removeGeoMapping: { rule: removeGeoMapping, from: 'operator', action: 'mappings' },
+  abortRotation: { rule: abortRotation, from: 'administrator', local: ownKeys },
+  removeZoneKeys: { rule: removeZoneKeys, from: 'administrator', local: ownKeys },
+  importKey: { rule: importKey, from: 'administrator', local: ownKeys },
+  setGeoMapping: { shared: sharedRules.setGeoMapping, from: 'operator', action: 'mappings' },
+  removeGeoMapping: { shared: sharedRules.removeGeoMapping, from: 'operator', action: 'mappings' },
   recordGeoDatabase: { rule: recordGeoDatabase, from: 'observer' },
   defineMonitors: { rule: defineMonitors, from: 'observer' },
   recordDnsNames: { rule: recordDnsNames, from: 'observer' },
 };
-
-function* decisionOn(command: Command, state: State): Steps<Decision> {
-  const decision = (kinds[command.kind] as { readonly rule: Rule<Command> }).rule(command, state as Configured);
-  return 'next' in decision ? yield* decision : decision;
-}
 
 export function isObservation({ kind }: Command): boolean {
   return kinds[kind].from === 'observer';

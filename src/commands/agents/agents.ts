@@ -118,7 +118,7 @@ export function rotateAgent({ agent, fingerprint, previous, certificate }: Rotat
   return [{ type: 'agent.rotated', data: { agent, fingerprint, previous, certificate } }];
 }
 
-export function revokeAgent({ agent, reason }: RevokeAgent, state: State): Decision {
+export function revokeAgent({ agent, reason }: RevokeAgent, state: State): Decision<'agent.revoked' | 'server.updated' | 'server.deregistered'> {
   const pin = state.trust.get(agent);
   if (pin === undefined) return unknownAgent(agent);
   if (pin.revokedAt !== null) return [];

@@ -20,7 +20,7 @@
  */
 import type { AgentRejectionReason } from '../../events/agents/agents.ts';
 import type { AgentClaims, ClaimedBackend, Heartbeat } from '../../events/agents/heartbeats.ts';
-import type { DataOf, NewEvent } from '../../events/event.ts';
+import type { DataOf, NewEvent, NewEventOf } from '../../events/event.ts';
 import { agentDrainOn } from '../../projections/agents/agent-drains.ts';
 import { agentTermsOf, listedAgents, termsOfService } from '../../projections/agents/agent-terms.ts';
 import { backendKey, claimedServers } from '../../projections/agents/claims.ts';
@@ -223,11 +223,11 @@ function withoutServers(
  * Merges all rejections of an agent for the same reason into one event, which names the first backend: an agent may
  * claim a thousand with each message.
  */
-export function oncePerReason(events: readonly NewEvent[]): readonly NewEvent[] {
+export function oncePerReason<E extends NewEvent>(events: readonly E[]): readonly E[] {
   const counts = new Map<string, number>();
   const keyOf = ({ agent, reason }: DataOf<'agent.rejected'>) => `${reason} ${agent}`;
   for (const { type, data } of events) if (type === 'agent.rejected') counts.set(keyOf(data), (counts.get(keyOf(data)) ?? 0) + data.count);
-  return events.flatMap((event): readonly NewEvent[] => {
+  return events.flatMap((event): readonly E[] => {
     if (event.type !== 'agent.rejected') return [event];
     const count = counts.get(keyOf(event.data));
     counts.delete(keyOf(event.data));
@@ -243,13 +243,22 @@ function noLongerClaimed(state: State, agent: string, { backends }: AgentClaims)
 }
 
 /** Releases a server from its agent: removes it, unless it was registered by API or configuration. */
-export function withoutAgent({ service, address, port, source, region, weight, host, healthCheck }: Server): NewEvent {
+export function withoutAgent({
+  service,
+  address,
+  port,
+  source,
+  region,
+  weight,
+  host,
+  healthCheck,
+}: Server): NewEventOf<'server.updated' | 'server.deregistered'> {
   if (source === 'agent') return { type: 'server.deregistered', data: { service, address, port } };
   return { type: 'server.updated', data: { service, address, port, ...attributes(region, weight, host, healthCheck) } };
 }
 
 /** The same, caused by a rule of the overwatch: the rule is the actor of the event. */
-export function removedByRule(reason: AgentRejectionReason, server: Server): NewEvent {
+export function removedByRule(reason: AgentRejectionReason, server: Server): NewEventOf<'server.updated' | 'server.deregistered'> {
   return { ...withoutAgent(server), actor: { kind: 'system', name: `rule ${reason}` } };
 }
 
@@ -257,7 +266,7 @@ export function rejected(
   agent: string,
   reason: AgentRejectionReason,
   { service, address, port }: Pick<ClaimedBackend, 'service' | 'address' | 'port'>,
-): NewEvent {
+): NewEventOf<'agent.rejected'> {
   const backend = `${service} ${endpointText(address, port)}`;
   return { type: 'agent.rejected', data: { agent, reason, address: backend.slice(0, 300), count: 1 } };
 }

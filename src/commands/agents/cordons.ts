@@ -12,12 +12,12 @@ import type { State } from '../../projections/state.ts';
 import type { CordonAgent, Decision, UncordonAgent } from '../command.ts';
 import { unknownAgent } from './agents.ts';
 
-export function cordonAgent({ agent, reason }: CordonAgent, state: State): Decision {
+export function cordonAgent({ agent, reason }: CordonAgent, state: State): Decision<'agent.cordoned'> {
   if (trusted(state.trust, agent) === undefined) return unknownAgent(agent);
   return state.cordons.get(agent)?.reason === reason ? [] : [{ type: 'agent.cordoned', data: { agent, reason } }];
 }
 
-export function uncordonAgent({ agent, reason }: UncordonAgent, state: State): Decision {
+export function uncordonAgent({ agent, reason }: UncordonAgent, state: State): Decision<'agent.uncordoned'> {
   // A peer may have cordoned an agent that is unknown here.
   if (state.cordons.has(agent)) return [{ type: 'agent.uncordoned', data: { agent, reason } }];
   return trusted(state.trust, agent) === undefined ? unknownAgent(agent) : [];

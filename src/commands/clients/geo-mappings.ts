@@ -18,7 +18,7 @@ import type { Decision, RecordGeoDatabase, RemoveGeoMapping, SetGeoMapping } fro
 /** Maximum number of mappings set by API; the configuration may contain more (I9). */
 export const geoMappingsMax = 2_000;
 
-export function setGeoMapping({ cidr, region, comment }: SetGeoMapping, state: State): Decision {
+export function setGeoMapping({ cidr, region, comment }: SetGeoMapping, state: State): Decision<'geo_mapping.set'> {
   const regions = state.configuration?.regions;
   if (regions?.has(region) !== true) {
     const known = [...(regions?.keys() ?? [])].join(', ');
@@ -33,7 +33,7 @@ export function setGeoMapping({ cidr, region, comment }: SetGeoMapping, state: S
   return [{ type: 'geo_mapping.set', data: { cidr, region, comment } }];
 }
 
-export function removeGeoMapping({ cidr }: RemoveGeoMapping, state: State): Decision {
+export function removeGeoMapping({ cidr }: RemoveGeoMapping, state: State): Decision<'geo_mapping.removed'> {
   const before = state.geoMappings.find((mapping) => mapping.cidr === cidr);
   if (before !== undefined) return [{ type: 'geo_mapping.removed', data: { cidr }, cause: before.position }];
   if (activeMappings(state).some((mapping) => mapping.cidr === cidr)) {

@@ -59,13 +59,16 @@ export function* applyConfiguration({ configuration, checkedDigest, force }: App
   return [...events, ...monitorDifferences(state, 'configuration', monitorsOf(configuration))];
 }
 
+/** The types of the events that follow from changed domains. */
+export type ConsequenceType = ServerEvent['type'] | 'domain.discovered' | 'domain.removed' | 'agent.rejected';
+
 /** The event of domains that change at run time, with those of their servers. `configured`: with the change. */
-export function* domainConsequences(
+export function* domainConsequences<E extends NewEvent>(
   services: ReadonlySet<string>,
-  event: NewEvent,
+  event: E,
   configured: ActiveConfiguration,
   state: State,
-): Steps<readonly NewEvent[]> {
+): Steps<readonly (E | NewEventOf<ConsequenceType>)[]> {
   const discovered = discoveredUnder(configured, state);
   const next = withDiscovered(configured, discovered.kept);
   const differences = new Map(yield* listedDifferences(services, next, state));
@@ -97,13 +100,13 @@ function* listedDifferences(
 }
 
 /** In an order in which no service loses its servers in between. */
-function eventsWith(
-  changes: readonly NewEvent[],
+function eventsWith<E extends NewEvent>(
+  changes: readonly E[],
   discovered: DiscoveredUnder,
   differences: ReadonlyMap<string, ServerEvent>,
   losses: ReadonlyMap<string, AgentLoss>,
   state: State,
-): readonly NewEvent[] {
+): readonly (E | NewEventOf<ConsequenceType>)[] {
   return [
     ...domainsRemoved(discovered.removed),
     ...changes,
@@ -207,11 +210,11 @@ export function* eventsBetween(old: StaticServers, now: StaticServers): Steps<Re
 }
 
 /** The file does not assign agents: an agent that may claim the server keeps it. */
-export function withAgent(event: ServerEvent, { registry }: State): NewEvent {
+export function withAgent(event: ServerEvent, { registry }: State): ServerEvent {
   if (event.type === 'server.deregistered') return event;
   const { service, address, port } = event.data;
   const agent = serverOf(registry, service, address, port)?.agent;
-  return agent === undefined ? event : ({ ...event, data: { ...event.data, agent } } as NewEvent);
+  return agent === undefined ? event : ({ ...event, data: { ...event.data, agent } } as ServerEvent);
 }
 
 /** The servers that are listed with their addresses. */

@@ -23,7 +23,7 @@
 
 import { durationMs } from '../../base/values/duration.ts';
 import { discoveredDomainsMax } from '../../events/configuration/domains.ts';
-import type { NewEvent } from '../../events/event.ts';
+import type { NewEvent, NewEventOf } from '../../events/event.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import type { DiscoveredDomains } from '../../projections/configuration/discovered-domains.ts';
@@ -84,13 +84,13 @@ export interface DiscoveredUnder {
   readonly kept: DiscoveredDomains;
   readonly removed: readonly string[];
   /** They add those of the kept domains that were in the previous configuration, or behind another wildcard. */
-  readonly added: readonly NewEvent[];
+  readonly added: readonly NewEventOf<'domain.discovered'>[];
 }
 
 export function discoveredUnder(next: ActiveConfiguration, { discovered, registry, position, at }: State): DiscoveredUnder {
   const kept: DiscoveredDomains = new Map();
   const removed: string[] = [];
-  const added: NewEvent[] = [];
+  const added: NewEventOf<'domain.discovered'>[] = [];
   for (const service of new Set([...discovered.keys(), ...registry.keys()])) {
     if (next.domains.has(service)) continue;
     const before = discovered.get(service);
@@ -122,6 +122,6 @@ export function removeUnusedDomains(state: State): Decision {
   return domainsRemoved(unusedDomains(state, state.at));
 }
 
-export function domainsRemoved(services: readonly string[]): readonly NewEvent[] {
+export function domainsRemoved(services: readonly string[]): readonly NewEventOf<'domain.removed'>[] {
   return services.length === 0 ? [] : [{ type: 'domain.removed', data: { services: [...services] } }];
 }

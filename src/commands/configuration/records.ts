@@ -5,8 +5,7 @@ import { recordSetOf } from '../../projections/configuration/record-sets.ts';
 import { entriesOf } from '../../projections/intent/intent.ts';
 import { settingsIn, toJson } from '../../projections/intent/intent-subjects.ts';
 import type { Rejection, SetRecords } from '../command.ts';
-import { wholeSubject } from '../intent/intent-entries.ts';
-import { type Configured, isWanted, liveEntries, settingsWith } from '../intent/intent-values.ts';
+import { type Configured, isWanted, liveEntries, settingsWith, wholeSubject } from '../intent/intent-values.ts';
 import { remedyOutsideZones } from '../settings/changed-records.ts';
 
 export function recordEntries({ owner, type, records }: SetRecords, state: Configured): readonly IntentEntry[] | Rejection {

@@ -16,7 +16,7 @@
 
 import type { Steps } from '../../base/steps.ts';
 import { runtimeChangesMax } from '../../events/configuration/runtime-changes.ts';
-import { affects, type NewEvent } from '../../events/event.ts';
+import { affects, type NewEvent, type NewEventOf } from '../../events/event.ts';
 import { answerOf } from '../../projections/answers/answers.ts';
 import { type ActiveConfiguration, isSame } from '../../projections/configuration/configuration.ts';
 import { changedSections, configurationAfter, type RuntimeChange } from '../../projections/configuration/runtime-changes.ts';
@@ -25,7 +25,7 @@ import { serversIn } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 import { type ChangeAtRunTime, type Decision, isRejection, type Rejection } from '../command.ts';
 import { serversMax, tooManyServers } from '../servers/servers.ts';
-import { domainConsequences } from './apply-configuration.ts';
+import { type ConsequenceType, domainConsequences } from './apply-configuration.ts';
 import { settingsAfter } from './changed-settings.ts';
 import { inconsistenciesOf } from './consistency.ts';
 import { unknownService } from './unknown-service.ts';
@@ -33,7 +33,9 @@ import { hiddenWildcard } from './wildcard-guard.ts';
 
 type Subject = Pick<ChangeAtRunTime, 'subject' | 'name'>;
 
-export function* changeAtRunTime(command: ChangeAtRunTime, state: State): Steps<Decision> {
+export type RuntimeChangeEvent = NewEventOf<`${Subject['subject']}.${'changed' | 'reset'}`>;
+
+export function* changeAtRunTime(command: ChangeAtRunTime, state: State): Steps<Decision<RuntimeChangeEvent['type'] | ConsequenceType>> {
   const { configuration: active } = state;
   if (active === undefined) return { rejected: 'no-configuration', error: 'there is no configuration yet', remedy: 'start the node first' };
   const event = eventOf(command, state, active);
@@ -52,12 +54,12 @@ export function* changeAtRunTime(command: ChangeAtRunTime, state: State): Steps<
 }
 
 /** Undefined: nothing changes. */
-function eventOf(command: ChangeAtRunTime, state: State, active: ActiveConfiguration): NewEvent | Rejection | undefined {
+function eventOf(command: ChangeAtRunTime, state: State, active: ActiveConfiguration): RuntimeChangeEvent | Rejection | undefined {
   const { subject, name, change } = command;
   const changes = subject === 'domain' ? state.runtimeChanges.domains : state.runtimeChanges.regions;
   const known = changes.find((each) => each.name === name);
   const isChanged = known !== undefined;
-  const reset = { type: `${subject}.reset`, data: { name, reason: null } } as NewEvent;
+  const reset: RuntimeChangeEvent = { type: `${subject}.reset`, data: { name, reason: null } };
   if (change.action === 'reset') return isChanged ? reset : unknownChange(command);
   const isDiscovered = subject === 'domain' && state.discovered.has(name);
   const before = settingsIn(active, { section: subject, name });
@@ -70,7 +72,7 @@ function eventOf(command: ChangeAtRunTime, state: State, active: ActiveConfigura
   if (settings !== null && before !== undefined && !isDiscovered && isSame(settings, before)) return undefined;
   if (settings !== null && isSame(settings, settingsIn(active.file, { section: subject, name }))) return reset;
   if (!isChanged && changes.length >= runtimeChangesMax) return tooMany(subject);
-  return { type: `${subject}.changed`, data: { name, settings } } as NewEvent;
+  return { type: `${subject}.changed`, data: { name, settings } } as RuntimeChangeEvent;
 }
 
 /** The same guards for all domains and records that events change. */

@@ -14,8 +14,7 @@ import {
   withoutFileSecrets,
 } from '../../projections/intent/intent-subjects.ts';
 import { changeId } from './intent.ts';
-import { agentServerMs } from './intent-entries.ts';
-import { type Configured, fileOf, serverNamed } from './intent-values.ts';
+import { agentServerMs, type Configured, fileOf, serverNamed } from './intent-values.ts';
 
 /** The key of a command that stands for a change without one. It contains the version, so a repetition keeps the original time. */
 export const keyOfVersion = (version: string): string => `change-${version}`;

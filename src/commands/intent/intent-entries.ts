@@ -1,9 +1,12 @@
 /**
- * The entries that describe the events of an operator's command for other overwatches. A changed setting has an entry of its own, so that
- * concurrent changes of different settings all hold. Events that only follow from another one, such as those of the servers in the file,
- * have none: each overwatch derives them itself.
+ * The commands that are older than the intent. Releases record, stream and return their events, which differ from the effects of the same
+ * entries on a peer, so their rules make the events, and this table gives each type of event its entries. A new command makes entries
+ * instead: see `decide.ts`.
+ *
+ * A changed setting has an entry of its own, so that concurrent changes of different settings all hold.
  */
-import type { NewEvent, NewEventOf } from '../../events/event.ts';
+import type { Steps } from '../../base/steps.ts';
+import type { EventType, NewEvent, NewEventOf } from '../../events/event.ts';
 import type { IntentEntry } from '../../events/intent/intent.ts';
 import { isSame } from '../../projections/configuration/configuration.ts';
 import { entriesOf, nextTime, rivalOf, type Subject } from '../../projections/intent/intent.ts';
@@ -18,8 +21,16 @@ import {
 import { gossipKeyEntries } from '../../projections/keys/shared-keys.ts';
 import { overrideOn } from '../../projections/overrides/overrides.ts';
 import { serverOf } from '../../projections/servers/registry.ts';
-import type { Command } from '../command.ts';
+import { revokeAgent } from '../agents/agents.ts';
+import { cordonAgent, uncordonAgent } from '../agents/cordons.ts';
+import { removeGeoMapping, setGeoMapping } from '../clients/geo-mappings.ts';
+import type { ChangeAtRunTime, Decision, Rejection } from '../command.ts';
+import { changeAtRunTime, type RuntimeChangeEvent } from '../configuration/runtime-changes.ts';
+import { recordGossipKey } from '../keys/gossip-keys.ts';
+import { clearOverride, setOverride } from '../overrides/overrides.ts';
+import { deregisterServer, registerServer, updateServer } from '../servers/servers.ts';
 import {
+  agentServerMs,
   type Configured,
   currentValue,
   fieldsOf,
@@ -28,52 +39,75 @@ import {
   settingsOfServer,
   settingsWith,
   type Valued,
+  wholeSubject,
 } from './intent-values.ts';
 
-/** An agent states its servers itself, so a change of them is for the overwatches that are running now. */
-export const agentServerMs = 5 * 60_000;
+type Entries = readonly IntentEntry[];
 
-export function entriesFor(command: Command, events: readonly NewEvent[], state: Configured): readonly IntentEntry[] {
-  return events.flatMap((event) => entriesOfEvent(command, event, state));
+/** States that something has no entry, and why. */
+export interface Local {
+  readonly local: string;
 }
 
-function entriesOfEvent(command: Command, event: NewEvent, state: Configured): readonly IntentEntry[] {
-  if (event.type === 'override.set' || event.type === 'override.cleared') return [overrideEntry(event, state)];
-  if (event.type === 'agent.cordoned') return [cordonEntry(event.data.agent, { reason: event.data.reason }, state)];
-  if (event.type === 'agent.uncordoned') return [cordonEntry(event.data.agent, null, state)];
-  if (event.type === 'agent.revoked') {
-    const { agent, fingerprint, reason } = event.data;
-    const value = { reason, past: [...(state.trust.get(agent)?.past ?? [])] };
-    return [{ section: 'revocation', name: `${agent} ${fingerprint}`, value }, cordonEntry(agent, null, state)];
-  }
-  if (event.type === 'gossip_key.rotated' && command.kind === 'recordGossipKey') return gossipKeyEntries(event.data, command.secret);
-  if (event.type === 'geo_mapping.set' || event.type === 'geo_mapping.removed') {
-    const { cidr: name, ...mapping } = event.data;
-    const before = state.geoMappings.find(({ cidr }) => cidr === name);
-    const previous = { value: before === undefined ? null : { region: before.region, comment: before.comment } };
-    return [{ section: 'network', name, value: event.type === 'geo_mapping.set' ? mapping : null, previous }];
-  }
-  if (command.kind === 'changeAtRunTime' && event.type.startsWith(`${command.subject}.`) && 'name' in event.data) {
-    const subject = { section: command.subject, name: command.name };
-    const after = 'settings' in event.data ? (event.data.settings as Settings | null) : settingsIn(state.configuration.file, subject);
-    const before = settingsIn(state.configuration, subject);
-    const isUpdate = command.change.action === 'update' && after && before;
-    const value = 'settings' in event.data ? toJson(after ? { settings: withoutFileSecrets(after) } : 'removed') : null;
-    return (isUpdate && updateEntries(subject, before, after, state)) || [wholeSubject(subject, value, state)];
-  }
-  if (event.type === 'server.registered' || event.type === 'server.updated' || event.type === 'server.deregistered') {
-    return serverEntries(command, event, state);
-  }
-  return [];
+/** A rule, and the entries of each event that it returns. `state`: before the command. */
+export interface SharedRule<C> {
+  readonly rule: (command: C, state: Configured) => Decision | Steps<Decision>;
+  readonly entriesOfEvent: (event: NewEvent, state: Configured, command: C) => Entries;
 }
 
-function overrideEntry({ type, data }: NewEventOf<'override.set' | 'override.cleared'>, { overrides }: Configured): IntentEntry {
+type Row<C, E> = ((event: E, state: Configured, command: C) => Entries) | Local;
+
+/** The compiler requires a row for each type of event in the return type of the rule. */
+function withEntries<C, E extends NewEvent>(
+  rule: (command: C, state: Configured) => readonly E[] | Rejection | Steps<readonly E[] | Rejection>,
+  rows: NoInfer<{ readonly [T in E['type']]: Row<C, NewEventOf<T>> }>,
+): SharedRule<C> {
+  return {
+    rule,
+    entriesOfEvent(event, state, command) {
+      const row = (rows as Record<EventType, Row<C, NewEvent>>)[event.type];
+      return 'local' in row ? [] : row(event, state, command);
+    },
+  };
+}
+
+const derived: Local = { local: 'it follows from another event of the command, and each overwatch derives its own' };
+
+export const sharedRules = {
+  setOverride: withEntries(setOverride, { 'override.set': overrideEntries }),
+  clearOverride: withEntries(clearOverride, { 'override.cleared': overrideEntries }),
+  registerServer: withEntries(registerServer, { 'server.registered': registrationEntries }),
+  updateServer: withEntries(updateServer, { 'server.updated': serverUpdateEntries }),
+  deregisterServer: withEntries(deregisterServer, { 'server.deregistered': deregistrationEntries }),
+  changeAtRunTime: withEntries(changeAtRunTime, {
+    'domain.changed': runtimeChangeEntries,
+    'domain.reset': runtimeChangeEntries,
+    'region.changed': runtimeChangeEntries,
+    'region.reset': runtimeChangeEntries,
+    'server.deregistered': tombstoneIfRegistered,
+    'server.registered': derived,
+    'server.updated': derived,
+    'domain.discovered': derived,
+    'domain.removed': derived,
+    'agent.rejected': derived,
+  }),
+  cordonAgent: withEntries(cordonAgent, {
+    'agent.cordoned': ({ data }, state) => [cordonEntry(data.agent, { reason: data.reason }, state)],
+  }),
+  uncordonAgent: withEntries(uncordonAgent, { 'agent.uncordoned': ({ data }, state) => [cordonEntry(data.agent, null, state)] }),
+  revokeAgent: withEntries(revokeAgent, { 'agent.revoked': revocationEntries, 'server.updated': derived, 'server.deregistered': derived }),
+  recordGossipKey: withEntries(recordGossipKey, { 'gossip_key.rotated': ({ data }, _state, { secret }) => gossipKeyEntries(data, secret) }),
+  setGeoMapping: withEntries(setGeoMapping, { 'geo_mapping.set': networkEntries }),
+  removeGeoMapping: withEntries(removeGeoMapping, { 'geo_mapping.removed': networkEntries }),
+};
+
+function overrideEntries({ type, data }: NewEventOf<'override.set' | 'override.cleared'>, { overrides }: Configured): Entries {
   const valued = (override: NewEventOf<'override.set'>['data'] | undefined): Valued => {
     if (override === undefined) return { value: null };
     return { value: { action: override.action, reason: override.reason }, ...(override.until !== null && { until: override.until }) };
   };
   const previous = valued(overrideOn(overrides, data.authority, data.service, data.address, data.port));
-  return { section: 'override', name: overrideName(data), ...valued(type === 'override.set' ? data : undefined), previous };
+  return [{ section: 'override', name: overrideName(data), ...valued(type === 'override.set' ? data : undefined), previous }];
 }
 
 function cordonEntry(agent: string, value: { reason: string } | null, { cordons }: Configured): IntentEntry {
@@ -81,37 +115,67 @@ function cordonEntry(agent: string, value: { reason: string } | null, { cordons 
   return { section: 'cordon', name: agent, value, previous: { value: before === undefined ? null : { reason: before.reason } } };
 }
 
-function serverEntries(
-  { kind }: Command,
-  { type, data }: NewEventOf<'server.registered' | 'server.updated' | 'server.deregistered'>,
+function revocationEntries({ data: { agent, fingerprint, reason } }: NewEventOf<'agent.revoked'>, state: Configured): Entries {
+  const value = { reason, past: [...(state.trust.get(agent)?.past ?? [])] };
+  return [{ section: 'revocation', name: `${agent} ${fingerprint}`, value }, cordonEntry(agent, null, state)];
+}
+
+function networkEntries({ type, data }: NewEventOf<'geo_mapping.set' | 'geo_mapping.removed'>, { geoMappings }: Configured): Entries {
+  const { cidr: name, ...mapping } = data;
+  const before = geoMappings.find(({ cidr }) => cidr === name);
+  const previous = { value: before === undefined ? null : { region: before.region, comment: before.comment } };
+  return [{ section: 'network', name, value: type === 'geo_mapping.set' ? mapping : null, previous }];
+}
+
+function runtimeChangeEntries(
+  { data }: RuntimeChangeEvent,
   state: Configured,
-): readonly IntentEntry[] {
+  { subject: section, name, change }: ChangeAtRunTime,
+): Entries {
+  const subject = { section, name };
+  const after = 'settings' in data ? (data.settings as Settings | null) : settingsIn(state.configuration.file, subject);
+  const before = settingsIn(state.configuration, subject);
+  const ofSettings = change.action === 'update' && after && before ? updateEntries(subject, before, after, state) : undefined;
+  if (ofSettings !== undefined) return ofSettings;
+  if (!('settings' in data)) return [wholeSubject(subject, null, state)];
+  return [wholeSubject(subject, after ? toJson({ settings: withoutFileSecrets(after) }) : 'removed', state)];
+}
+
+function registrationEntries({ data }: NewEventOf<'server.registered'>, state: Configured): Entries {
+  const value = toJson({ settings: settingsOfEvent(data), order: nextTime(state) });
+  return [wholeSubject({ section: 'server', name: serverName(data) }, value, state)];
+}
+
+function serverUpdateEntries({ data }: NewEventOf<'server.updated'>, state: Configured): Entries {
   const subject = { section: 'server', name: serverName(data) };
   const known = serverOf(state.registry, data.service, data.address, data.port);
-  const until = state.at + agentServerMs;
-  if (type === 'server.deregistered') {
-    if (known?.source === 'api') return [wholeSubject(subject, null, state)];
-    return kind === 'deregisterServer' ? [{ ...subject, value: 'removed', until }] : [];
-  }
-  const { region, weight, host, health_check } = data;
-  const settings = { region, weight, host, health_check };
-  if (kind === 'registerServer') return [wholeSubject(subject, toJson({ settings, order: nextTime(state) }), state)];
-  if (kind !== 'updateServer' || known === undefined) return [];
-  const before = settingsOfServer(known);
+  if (known === undefined) throw new Error(`update of the unknown server ${subject.name}`);
+  const [before, after] = [settingsOfServer(known), settingsOfEvent(data)];
   if (known.source === 'api' || settingsIn(state.configuration.file, subject) !== undefined) {
-    const whole = toJson({ order: nextTime(state), ...fieldsOf(currentValue(state, subject)), settings: withoutFileSecrets(settings) });
-    return updateEntries(subject, before, settings, state) ?? [wholeSubject(subject, whole, state)];
+    const whole = toJson({ order: nextTime(state), ...fieldsOf(currentValue(state, subject)), settings: withoutFileSecrets(after) });
+    return updateEntries(subject, before, after, state) ?? [wholeSubject(subject, whole, state)];
   }
-  return changedSettings(subject, before, settings).map((entry) => ({
+  return changedSettings(subject, before, after).map((entry) => ({
     ...entry,
     previous: { value: toJson({ to: withoutFileSecrets(before)[entry.setting] }) },
-    ...(known.source === 'agent' && { until }),
+    ...(known.source === 'agent' && { until: state.at + agentServerMs }),
   }));
 }
 
-/** The entry of a whole domain, region or server, for the file of this node. */
-export function wholeSubject(subject: Subject, value: IntentEntry['value'], state: Configured): IntentEntry {
-  return { ...subject, value, previous: { value: currentValue(state, subject) }, ...(value !== null && fileOf(state, subject)) };
+function settingsOfEvent({ region, weight, host, health_check }: NewEventOf<'server.updated'>['data']): Settings {
+  return { region, weight, host, health_check };
+}
+
+function deregistrationEntries(event: NewEventOf<'server.deregistered'>, state: Configured): Entries {
+  const tombstones = tombstoneIfRegistered(event, state);
+  if (tombstones.length > 0) return tombstones;
+  return [{ section: 'server', name: serverName(event.data), value: 'removed', until: state.at + agentServerMs }];
+}
+
+/** A server that was registered by API does not return with a later domain of the same name. Others follow from the file or an agent. */
+function tombstoneIfRegistered({ data }: NewEventOf<'server.deregistered'>, state: Configured): Entries {
+  const isRegistered = serverOf(state.registry, data.service, data.address, data.port)?.source === 'api';
+  return isRegistered ? [wholeSubject({ section: 'server', name: serverName(data) }, null, state)] : [];
 }
 
 /** Undefined: the intent does not describe the settings before the change, so the entries would lead to others. */

@@ -37,6 +37,9 @@ export type Valued = NonNullable<IntentEntry['previous']>;
 /** A state with a configuration. */
 export type Configured = State & { readonly configuration: ActiveConfiguration };
 
+/** An agent states its servers itself, so a change of them is for the overwatches that are running now. */
+export const agentServerMs = 5 * 60_000;
+
 const wholeValue = z.object({ settings: z.record(z.string(), z.unknown()) });
 
 /** None if the value is no object, as one from a peer may be. */
@@ -111,4 +114,9 @@ export function currentValue(state: Configured, subject: Subject): Json {
   const position = server && appliedPosition(intent, server);
   const order = server && position === undefined ? (serverOrder(intent, server) ?? server.registeredAt) : undefined;
   return toJson({ settings: withoutFileSecrets(settings), order, position });
+}
+
+/** The entry of a whole domain, region or server, for the file of this node. */
+export function wholeSubject(subject: Subject, value: IntentEntry['value'], state: Configured): IntentEntry {
+  return { ...subject, value, previous: { value: currentValue(state, subject) }, ...(value !== null && fileOf(state, subject)) };
 }

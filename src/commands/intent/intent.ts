@@ -34,8 +34,7 @@ import { beyondLimits, lostNames } from '../configuration/runtime-changes.ts';
 import { resumedDrain } from '../traffic-moves/region-drains.ts';
 import { abortedVersion } from '../traffic-moves/shifts.ts';
 import { effectsOf, subjectsOf } from './intent-effects.ts';
-import { wholeSubject } from './intent-entries.ts';
-import { type Configured, currentValue, liveEntries, serverNamed } from './intent-values.ts';
+import { type Configured, currentValue, liveEntries, serverNamed, wholeSubject } from './intent-values.ts';
 
 /** Tombstones count too. At this size the intent takes about half of the largest checkpoint that the log can store (I9). */
 const subjectsMax = 100_000;

@@ -4,6 +4,6 @@
  */
 import type { Decision, RecordGossipKey } from '../command.ts';
 
-export function recordGossipKey({ action, fingerprint, keys }: RecordGossipKey): Decision {
+export function recordGossipKey({ action, fingerprint, keys }: RecordGossipKey): Decision<'gossip_key.rotated'> {
   return [{ type: 'gossip_key.rotated', data: { action, fingerprint, keys: [...keys] } }];
 }

@@ -9,7 +9,7 @@ import { unknownService } from '../configuration/unknown-service.ts';
 
 type Target = Pick<SetOverride, 'service' | 'address' | 'port'>;
 
-export function setOverride(command: SetOverride, state: State): Decision {
+export function setOverride(command: SetOverride, state: State): Decision<'override.set'> {
   const { service, address, port, action, reason, authority, expiresInMs, onlyDrains = false } = command;
   const unknown = unknownTarget(command, state);
   if (unknown !== undefined) return unknown;
@@ -41,7 +41,7 @@ function unknownTarget({ service, address, port }: Target, state: State): Reject
  *     any        none that is a drain         with `onlyDrains` rejected: outranked
  *     any        none                         rejected: unknown-override, or service-alias
  */
-export function clearOverride(command: ClearOverride, state: State): Decision {
+export function clearOverride(command: ClearOverride, state: State): Decision<'override.cleared'> {
   const { service, address, port, authority, reason, onlyDrains = false } = command;
   const found = overridesOn(command, state);
   const drains = onlyDrains ? found.filter(({ action }) => action === 'drain') : found;

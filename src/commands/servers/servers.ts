@@ -48,7 +48,7 @@ export const tooManyServers: Rejection = {
 
 type Target = Pick<RegisterServer, 'service' | 'address' | 'port'>;
 
-export function registerServer(command: RegisterServer, state: State): Decision {
+export function registerServer(command: RegisterServer, state: State): Decision<'server.registered'> {
   const active = configurationWith(command.service, state);
   if (isRejection(active)) return active;
   const { service, address, port, weight, host, healthCheck } = command;
@@ -61,7 +61,7 @@ export function registerServer(command: RegisterServer, state: State): Decision 
   return serverProblem(active, data, undefined) ?? [{ type: 'server.registered', data: { ...data, source: 'api' } }];
 }
 
-export function updateServer(command: UpdateServer, state: State): Decision {
+export function updateServer(command: UpdateServer, state: State): Decision<'server.updated'> {
   const known = knownServer(command, state);
   if (isRejection(known)) return known;
   const { server, active } = known;
@@ -76,7 +76,7 @@ export function updateServer(command: UpdateServer, state: State): Decision {
   return JSON.stringify(before) === JSON.stringify(after) ? [] : [{ type: 'server.updated', data: { service, address, port, ...after } }];
 }
 
-export function deregisterServer(command: DeregisterServer, state: State): Decision {
+export function deregisterServer(command: DeregisterServer, state: State): Decision<'server.deregistered'> {
   const known = knownServer(command, state);
   if (isRejection(known)) return known;
   const { service, address, port, source } = known.server;
