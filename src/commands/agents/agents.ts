@@ -118,7 +118,10 @@ export function rotateAgent({ agent, fingerprint, previous, certificate }: Rotat
   return [{ type: 'agent.rotated', data: { agent, fingerprint, previous, certificate } }];
 }
 
-export function revokeAgent({ agent, reason }: RevokeAgent, state: State): Decision<'agent.revoked' | 'server.updated' | 'server.deregistered'> {
+export function revokeAgent(
+  { agent, reason }: RevokeAgent,
+  state: State,
+): Decision<'agent.revoked' | 'server.updated' | 'server.deregistered'> {
   const pin = state.trust.get(agent);
   if (pin === undefined) return unknownAgent(agent);
   if (pin.revokedAt !== null) return [];
@@ -218,8 +221,7 @@ function othersAnswer(state: State, server: Server, removals: readonly NewEvent[
   const regions = state.configuration?.domains.get(server.service)?.regions;
   const { status } = effectiveStatusOf(state, server);
   if (regions === undefined || status === 'healthy') return false;
-  const sufficient: readonly EffectiveStatus['status'][] =
-    status === 'draining' ? ['healthy'] : status === 'unknown' ? ['unknown'] : ['healthy', 'stale', 'unknown'];
+  const sufficient = sufficientStatuses(status);
   const isRemoved = ({ address }: Server) =>
     address === server.address || removals.some(({ data }) => 'address' in data && data.address === address);
   const ofService = [...serversOf(state.registry, server.service)].filter(({ region }) => regions.includes(region));
@@ -229,6 +231,11 @@ function othersAnswer(state: State, server: Server, removals: readonly NewEvent[
     (other.source !== 'agent' || isAdmitted(state, other));
   const mayAnswer = ({ address }: Server) => ofService.every((other) => other.address !== address || answers(other));
   return ofService.some((other) => familyOf(other.address) === familyOf(server.address) && !isRemoved(other) && mayAnswer(other));
+}
+
+function sufficientStatuses(ofServer: EffectiveStatus['status']): readonly EffectiveStatus['status'][] {
+  if (ofServer === 'draining') return ['healthy'];
+  return ofServer === 'unknown' ? ['unknown'] : ['healthy', 'stale', 'unknown'];
 }
 
 function breaksService(state: State, service: string, events: readonly NewEvent[]): boolean {

@@ -81,7 +81,7 @@ export function planOf(
     const before = current && { ...current, ...(move && { preference: move.before }) };
     const after = { ...withoutFileSecrets(settings), ...(move && { preference: move.after }) };
     const value = toJson({ settings: withoutFileSecrets(settings), position });
-    const action = before === undefined ? 'added' : isSame(before, after) ? 'shared' : 'changed';
+    const action = actionOf(before, after);
     if (action === 'shared' && hasEntry(state, subject, value)) continue;
     differences.push({
       ...subject,
@@ -163,4 +163,9 @@ function movedServers(subjects: readonly FileSubject[], state: Configured): Read
     }
   }
   return moves;
+}
+
+function actionOf(before: Settings | undefined, after: Settings): 'added' | 'shared' | 'changed' {
+  if (before === undefined) return 'added';
+  return isSame(before, after) ? 'shared' : 'changed';
 }

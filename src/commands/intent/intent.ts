@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto';
 import type { Steps } from '../../base/steps.ts';
 import type { IdempotencyKey, NewEvent } from '../../events/event.ts';
 import type { IntentChange, IntentEntry } from '../../events/intent/intent.ts';
-import { namesOf } from '../../projections/configuration/configuration.ts';
+import { type ActiveConfiguration, namesOf } from '../../projections/configuration/configuration.ts';
 import { ownerOfSet } from '../../projections/configuration/record-sets.ts';
 import {
   allEntries,
@@ -84,17 +84,20 @@ export function changeId(version: string, request: IdempotencyKey | undefined): 
 const ofService: ReadonlySet<string> = new Set(['override', 'server', 'shift', 'shift-abort']);
 const ofNoZone: ReadonlySet<string> = new Set(['local-override', 'agent-token', 'gossip-key', 'serial', 'upgrade']);
 
+function zoneOf(name: string, zones: ActiveConfiguration['zones']): string {
+  if (zones.has(name)) return name;
+  return name.includes('.') ? zoneOf(name.slice(name.indexOf('.') + 1), zones) : allZones;
+}
+
+function zonesChangedBy({ section, name }: Subject, { domains, zones }: ActiveConfiguration): readonly string[] {
+  if (ofNoZone.has(section)) return [];
+  if (section === 'record' || section === 'challenge') return [zoneOf(ownerOfSet(name), zones)];
+  const domain = ofService.has(section) ? domains.get(targetIn(name).service) : undefined;
+  return domain === undefined ? [allZones] : namesOf(domain).map((each) => zoneOf(each, zones));
+}
+
 function serialEntries(entries: readonly IntentEntry[], state: Configured): readonly IntentEntry[] {
-  const { domains, zones } = state.configuration;
-  const zoneOf = (name: string): string =>
-    zones.has(name) ? name : name.includes('.') ? zoneOf(name.slice(name.indexOf('.') + 1)) : allZones;
-  const names = new Set(
-    entries.flatMap(({ section, name }) => {
-      const domain = ofService.has(section) ? domains.get(targetIn(name).service) : undefined;
-      if (section === 'record' || section === 'challenge') return [zoneOf(ownerOfSet(name))];
-      return ofNoZone.has(section) ? [] : domain === undefined ? [allZones] : namesOf(domain).map(zoneOf);
-    }),
-  );
+  const names = new Set(entries.flatMap((entry) => zonesChangedBy(entry, state.configuration)));
   return (names.has(allZones) || names.size > zonesMax ? [allZones] : [...names]).map((zone) => serialEntry(zone, state));
 }
 

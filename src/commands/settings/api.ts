@@ -11,8 +11,9 @@ export function* apiTokens({ api }: Configuration): Iterable<ConfigurationProble
   )) {
     yield error(entry.path, 'duplicate token', 'use a unique token for each name', first.path);
   }
-  for (const [index, { name, role, services, actions }] of api.tokens.entries()) {
-    const limit = services !== undefined ? 'services' : actions !== undefined ? 'actions' : undefined;
+  for (const [index, token] of api.tokens.entries()) {
+    const { name, role } = token;
+    const limit = (['services', 'actions'] as const).find((setting) => token[setting] !== undefined);
     if (limit === undefined || role === 'operator') continue;
     yield error(
       ['api', 'tokens', index, limit],

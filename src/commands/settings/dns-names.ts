@@ -57,7 +57,8 @@ export function domainBehind({ domains, dns: { zones } }: Configuration): (name:
     for (const record of zone.records) {
       const owner = ownerOf(record.name, zone.name);
       if (!('name' in owner)) continue;
-      targets.set(owner.name, record.type !== 'CNAME' ? targets.get(owner.name) : record.target === '@' ? zone.name : record.target);
+      if (record.type === 'CNAME') targets.set(owner.name, record.target === '@' ? zone.name : record.target);
+      else if (!targets.has(owner.name)) targets.set(owner.name, undefined);
     }
   }
   const names = new Set(domains.flatMap(namesOf));

@@ -4,7 +4,7 @@ import { dnsProviders } from '../../events/settings/publishers.ts';
 import { type ConfigurationProblem, error, warning } from './problem.ts';
 
 export function* leaseProblems({ mode, monitor, overwatch, postgres, etcd, publishers }: Configuration): Iterable<ConfigurationProblem> {
-  const section = mode === 'monitor' ? monitor : mode === 'overwatch' ? overwatch : undefined;
+  const section = { monitor, overwatch, agent: undefined }[mode];
   const store = section?.lease.store;
   if ((store === 'postgres' && postgres === undefined) || (store === 'etcd' && etcd === undefined)) {
     yield error([mode, 'lease', 'store'], `there is no section ${store}`, `add ${store}:, or use another store`);

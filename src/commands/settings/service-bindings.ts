@@ -15,7 +15,11 @@ export function* serviceBindingProblems(
   zone: string,
   isLoadBalanced: (name: string) => boolean,
 ): Iterable<ConfigurationProblem> {
-  const hinted = (target: string) => [owner, target === '.' ? owner : target === '@' ? zone : target].find(isLoadBalanced);
+  function hinted(target: string): string | undefined {
+    // The target `.` is the owner itself.
+    const names = target === '.' ? [owner] : [owner, target];
+    return names.map((name) => (name === '@' ? zone : name)).find(isLoadBalanced);
+  }
   const hintProblem = (at: ConfigurationPath, name: string) =>
     error(at, `${name} is a load-balanced domain, and address hints would bypass its health checks`, 'remove the hints');
 

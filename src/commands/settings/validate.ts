@@ -126,7 +126,7 @@ function* modeProblems({ mode, agent, monitor, domains, dns }: Configuration): I
   }
   // The domains of a zone may be added at run time.
   if (mode === 'overwatch' && domains.length + dns.zones.length === 0) {
-    const other = agent !== undefined ? 'agent' : monitor !== undefined ? 'monitor' : undefined;
+    const other = Object.entries({ agent, monitor }).find(([, section]) => section !== undefined)?.[0];
     const remedy = other === undefined ? 'add one under domains:' : `the mode is overwatch; write mode: ${other} if the file is for that`;
     yield error(['domains'], 'at least one domain is required', remedy);
   }

@@ -19,7 +19,7 @@ import { isSame } from '../../projections/configuration/configuration.ts';
 import { shiftTargetText } from '../../projections/explain/traffic-moves.ts';
 import { type Entry, entriesOf, nextTime, wholeEntry } from '../../projections/intent/intent.ts';
 import { isSet } from '../../projections/overrides/override-origin.ts';
-import { effectiveStatusOf } from '../../projections/servers/effective-status.ts';
+import { type EffectiveStatus, effectiveStatusOf } from '../../projections/servers/effective-status.ts';
 import { availableTargets } from '../../projections/traffic-moves/shift-targets.ts';
 import { isTarget, percentAt, serversInUse, stepAt, type TrafficShift } from '../../projections/traffic-moves/traffic-moves.ts';
 import type { Rejection } from '../command.ts';
@@ -70,10 +70,14 @@ function targetOf({ service, to: text }: StartShift, state: Configured): Traffic
   }
   if (availableTargets(state, service, to).some((server) => !effectiveStatusOf(state, server).leaving)) return to;
   const statuses = servers.filter((server) => isTarget(to, server)).map((server) => effectiveStatusOf(state, server));
-  const worst = statuses.find(({ status }) => status !== 'healthy') ?? statuses[0];
-  const problem = worst === undefined ? 'it has no server' : worst.leaving ? 'its region is being drained' : worst.reason;
-  const error = `${shiftTargetText(to)} cannot receive clients of ${service}: ${problem}`;
+  const error = `${shiftTargetText(to)} cannot receive clients of ${service}: ${whyUnavailable(statuses)}`;
   return { rejected: 'target-unavailable', error, remedy: 'wait until it is healthy, or end its drain' };
+}
+
+function whyUnavailable(statuses: readonly EffectiveStatus[]): string {
+  const worst = statuses.find(({ status }) => status !== 'healthy') ?? statuses[0];
+  if (worst === undefined) return 'it has no server';
+  return worst.leaving ? 'its region is being drained' : worst.reason;
 }
 
 /** What an undo restores: the steps from the current one. */

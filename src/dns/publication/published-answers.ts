@@ -10,7 +10,8 @@ import { answerOf, type ServiceAnswer } from '../../projections/answers/answers.
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import { changesConfiguration } from '../../projections/configuration/runtime-changes.ts';
 import type { Challenge } from '../../projections/intent/challenges.ts';
-import { changesMembers, zonesWithNameservers } from '../../projections/intent/peers.ts';
+import { changesSection } from '../../projections/intent/intent.ts';
+import { zonesWithNameservers } from '../../projections/intent/peers.ts';
 import { allZones, raisedSerials, serialOf } from '../../projections/intent/serials.ts';
 import type { State } from '../../projections/state.ts';
 import type { ZoneSigningSource } from '../authority/records-at.ts';
@@ -196,7 +197,7 @@ export function answerPublisher(state: State, geography = createGeography(state)
   };
   return {
     listener({ cause, services }) {
-      if ('event' in cause && (changesConfiguration(cause.event) || changesMembers(cause.event))) zonesChanged = true;
+      if ('event' in cause && (changesConfiguration(cause.event) || changesSection(cause.event, 'peer'))) zonesChanged = true;
       for (const service of services) {
         changed.add(service);
         presigned.delete(service);

@@ -112,7 +112,9 @@ export function createUptime(history: UptimeHistory & HistoryView, clock: Pick<C
 
 const shareOf = ({ u, s, d }: Durations): number | null => (u + s + d === 0 ? null : (u + s) / (u + s + d));
 
-const letterOf = ({ u, s, d, m }: Durations): string => (d > 0 ? 'd' : s > 0 ? 's' : m > 0 ? 'm' : u > 0 ? 'u' : '-');
+const statesByPrecedence = ['d', 's', 'm', 'u'] as const;
+
+const letterOf = (durations: Durations): string => statesByPrecedence.find((state) => durations[state] > 0) ?? '-';
 
 function figuresOf([from, to]: Period, durations: Durations, timings: Timings, now: number): z.output<typeof figures> {
   const { u, s, d, m } = durations;

@@ -24,14 +24,16 @@ export function changeFrom(timeline: Timeline, change: Change): void {
   if ((timeline.at(-1)?.[1] ?? '-') !== change[1]) timeline.push(change);
 }
 
+const movedTo = (at: number, [, state, cause]: Change): Change => (cause === undefined ? [at, state] : [at, state, cause]);
+
 /** Replaces everything in `target` from the beginning of the period on by that period of `source`. No data follows it. */
 export function copyPeriod(target: Timeline, source: Timeline, [from, to]: Period): void {
   if (from >= to) return;
   changeFrom(target, [from, '-']);
   for (const change of source) {
-    const [at, state, cause] = change;
+    const [at] = change;
     if (at >= to) break;
-    changeFrom(target, at >= from ? change : cause === undefined ? [from, state] : [from, state, cause]);
+    changeFrom(target, at >= from ? change : movedTo(from, change));
   }
   if (to < Infinity) changeFrom(target, [to, '-']);
 }

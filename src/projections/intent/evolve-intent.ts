@@ -2,12 +2,12 @@
 import type { EventOf } from '../../events/event.ts';
 import { evolveExecutedCommands, rememberedMs } from '../executed-commands.ts';
 import type { State } from '../state.ts';
-import { changesSection, historyAfter, mergeInto } from './intent.ts';
+import { changesIn, changesSection, historyAfter, mergeInto } from './intent.ts';
 import { targetIn } from './intent-subjects.ts';
 
 /** Returns the services whose servers may be in another order, or under other terms. */
 export function evolveIntent(state: State, event: EventOf<'intent.changed' | 'intent.merged'>): readonly string[] {
-  const changes = event.type === 'intent.changed' ? [event.data.change] : event.data.changes;
+  const changes = changesIn(event);
   mergeInto(state.intent, changes);
   state.history = historyAfter(state.history, changes, event.position);
   // A client may send the same command to this node too.

@@ -49,7 +49,8 @@ export function targetIn(name: string): { service: string; address: string; port
 export function settingsIn(tables: LookupTables, { section, name }: Subject): Settings | undefined {
   if (section === 'server') return listedServer(tables, name);
   if (section === 'record') return recordSetsIn(tables.configuration.dns.zones).get(name);
-  const item = section === 'domain' ? tables.domains.get(name) : section === 'region' ? tables.regions.get(name) : undefined;
+  if (section !== 'domain' && section !== 'region') return undefined;
+  const item = (section === 'domain' ? tables.domains : tables.regions).get(name);
   if (item === undefined) return undefined;
   const names = Object.keys(item).filter((setting) => setting !== 'name' && setting !== 'servers');
   return Object.fromEntries(names.map((setting) => [setting, Reflect.get(item, setting)]));

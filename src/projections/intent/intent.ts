@@ -173,8 +173,15 @@ export function historyAfter(history: ChangeHistory, changes: readonly IntentCha
   return { clock, changes: all.sort(byVersion).slice(-listedChangesMax) };
 }
 
+const noChanges: readonly IntentChange[] = [];
+
+/** The changes that the event records. */
+export function changesIn(event: Event): readonly IntentChange[] {
+  if (event.type === 'intent.changed') return [event.data.change];
+  return event.type === 'intent.merged' ? event.data.changes : noChanges;
+}
+
 /** Whether the event records an entry of the section. */
 export function changesSection(event: Event, section: Section): boolean {
-  const changes = event.type === 'intent.merged' ? event.data.changes : event.type === 'intent.changed' ? [event.data.change] : [];
-  return changes.some(({ entries }) => entries.some((entry) => entry.section === section));
+  return changesIn(event).some(({ entries }) => entries.some((entry) => entry.section === section));
 }

@@ -6,7 +6,6 @@
 import { z } from 'zod';
 import { address } from '../../base/values/addresses.ts';
 import { sha256 } from '../../base/values/scalars.ts';
-import type { Event } from '../../events/event.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Zone } from '../../events/settings/zones.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
@@ -95,11 +94,6 @@ export function membersOf({ configuration, intent }: Membership): readonly Membe
   // Those of the file first, in its order.
   const place = ({ url }: Member) => listed.findIndex((each) => each.url === url) + 1 || listed.length + 1;
   return [...members.values()].sort((a, b) => place(a) - place(b));
-}
-
-export function changesMembers(event: Event): boolean {
-  const changes = event.type === 'intent.merged' ? event.data.changes : event.type === 'intent.changed' ? [event.data.change] : [];
-  return changes.some(({ entries }) => entries.some(({ section }) => section === 'peer'));
 }
 
 /** With `overwatch.nameserver_address`, the zones without `nameservers` get one for each member that answers. */

@@ -4,7 +4,7 @@
  */
 import type { Event } from '../../events/event.ts';
 import type { State } from '../state.ts';
-import { entriesOf, type Intent, wholeEntry } from './intent.ts';
+import { changesIn, entriesOf, type Intent, wholeEntry } from './intent.ts';
 
 /** The name of the entry that raises the serials of all zones. */
 export const allZones = '.';
@@ -30,9 +30,8 @@ export function isRaiseDue({ intent, history, configuration }: State): boolean {
 }
 
 /** The names of the serials that the event may have raised. */
-export function raisedSerials({ type, data }: Event): readonly string[] {
-  const changes = type === 'intent.changed' ? [data.change] : type === 'intent.merged' ? data.changes : [];
-  return changes.flatMap(({ entries }) => entries.filter(({ section }) => section === 'serial').map(({ name }) => name));
+export function raisedSerials(event: Event): readonly string[] {
+  return changesIn(event).flatMap(({ entries }) => entries.filter(({ section }) => section === 'serial').map(({ name }) => name));
 }
 
 /** The greater of Unix time and the current serial + 1. */
