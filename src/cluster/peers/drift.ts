@@ -13,8 +13,9 @@ import { digestOf, type SectionDigest, sectionsChangedBy } from '../../projectio
 import { type ListedSection, type SectionName, sectionNames } from '../../projections/drift/sections.ts';
 import { isOnlyHere } from '../../projections/overrides/override-origin.ts';
 import type { State } from '../../projections/state.ts';
-import type { Exchange, PeerView } from './exchange.ts';
+import type { Exchange } from './exchange.ts';
 import { type Peer, PeerError, type Peers } from './operation.ts';
+import type { PeerView } from './peer-links.ts';
 
 const limits = {
   /** Interval between checks for changed digests, and between comparisons without a change. */

@@ -3,14 +3,17 @@
  * of their name. The digest of a bucket is the sum of the hashes of its entries, so a change updates it without reading the others.
  */
 import { createHash } from 'node:crypto';
-import { type Entry, entriesOf, type Intent, isShared, type Subject, subjectKey } from '../../projections/intent/intent.ts';
+import { subjectsOf } from '../../commands/intent/intent-effects.ts';
+import type { Event } from '../../events/event.ts';
+import { changesIn, type Entry, entriesOf, type Intent, isShared, type Subject, subjectKey } from '../../projections/intent/intent.ts';
+import { sectionsOfFile } from '../../projections/intent/intent-subjects.ts';
 
 export const bucketCount = 256;
 const modulus = 2 ** 48;
 
 export interface IntentDigests {
-  /** Called when the entries of a subject may have changed. */
-  changed(subject: Subject): void;
+  /** Called after each event. */
+  evolve(event: Event): void;
   buckets(): readonly number[];
   /** Equal on nodes with the same intent. */
   root(): number;
@@ -45,7 +48,11 @@ export function createIntentDigests(intent: Intent): IntentDigests {
   }
 
   return {
-    changed,
+    evolve(event) {
+      // A file may supersede entries.
+      if (event.type === 'configuration.applied') for (const subject of subjectsOf(intent, sectionsOfFile)) changed(subject);
+      for (const { entries } of changesIn(event)) for (const entry of entries) changed(entry);
+    },
     buckets,
     root: () => sumOf(buckets()),
     entriesIn(wanted) {

@@ -21,6 +21,8 @@ export const exchangeLimits = {
   firstResponseMsMax: 500,
   /** The largest intent fits into one message, so a large change never applies in parts. */
   transferBytesMax: 64 * 1024 * 1024,
+  /** A change or merge with more entries is large. */
+  smallEntriesMax: 100,
   /** A clock that differs by more is reported. */
   clockOffsetMsMax: 60_000,
 } as const;

@@ -1,6 +1,6 @@
 /** An ACME server may ask any nameserver as soon as the client has its response, so the response waits for all of them, but not for long. */
 
-import type { Confirmation } from '../../cluster/peers/exchange.ts';
+import type { Confirmation } from '../../cluster/peers/confirmations.ts';
 import type { Sharing } from '../../cluster/peers/sharing.ts';
 import type { IntentChange } from '../../events/intent/intent.ts';
 import type { Clock } from '../../platform/clock.ts';

@@ -5,8 +5,8 @@
 import { z } from 'zod';
 import { formatTime } from '../../base/format-time.ts';
 import type { Steps } from '../../base/steps.ts';
-import type { PeerView } from '../../cluster/peers/exchange.ts';
 import { isUnsupported, type Operation, type Peer, PeerError, type Peers } from '../../cluster/peers/operation.ts';
+import type { PeerView } from '../../cluster/peers/peer-links.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { parseJson } from '../../platform/parse-json.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';

@@ -7,7 +7,8 @@ import type { RouteContext } from '../../../api/route-context.ts';
 import { formatTime } from '../../../base/format-time.ts';
 import { isoTime } from '../../../base/values/scalars.ts';
 import type { Channel } from '../../../cluster/peers/channel.ts';
-import type { Exchange, PeerView } from '../../../cluster/peers/exchange.ts';
+import type { Exchange } from '../../../cluster/peers/exchange.ts';
+import type { PeerView } from '../../../cluster/peers/peer-links.ts';
 
 export const peerPath = z.strictObject({ peer: z.string().min(1).max(300).describe('Name, URL or fingerprint.') });
 

@@ -1,0 +1,87 @@
+/**
+ * Anti-entropy: a round compares digests with one peer, and then fetches and sends what differs. That repairs lost pushes, carries entries
+ * through third nodes, and needs a connection in one direction only.
+ */
+import type { IntentChange } from '../../events/intent/intent.ts';
+import type { Clock } from '../../platform/clock.ts';
+import { changesOf, entriesOf, mergeInto, rivalOf, wins } from '../../projections/intent/intent.ts';
+import { getOrCreate } from '../../projections/servers/endpoint.ts';
+import { bucketCount, type IntentDigests } from './intent-digests.ts';
+import { compare, exchangeLimits, pull, push, toWire } from './intent-protocol.ts';
+import { isUnsupported, type Peer } from './operation.ts';
+import type { PeerLinks } from './peer-links.ts';
+
+interface ComparisonParts {
+  readonly clock: Clock;
+  readonly node: string;
+  readonly links: PeerLinks;
+  readonly digests: IntentDigests;
+  /** Returns the changes with the times of this node. */
+  readonly merge: (from: string, received: readonly IntentChange[]) => Promise<readonly IntentChange[]>;
+  /** Takes the place of a comparison with an outdated peer. */
+  readonly fetchCommands: (peer: Peer) => Promise<void> | undefined;
+  /** Called when a peer responds, also an outdated one. */
+  readonly onResponse: () => void;
+}
+
+export interface Comparisons {
+  /** Resolves to whether it succeeded. Concurrent calls share one round. */
+  round(peer: Peer): Promise<boolean>;
+  /** A round that begins after this call: a running one may have compared before the caller's change. */
+  nextRound(peer: Peer): Promise<boolean>;
+  /** A round with a peer that has just begun its own. */
+  roundInReturn(peer: Peer): Promise<boolean>;
+}
+
+export function createComparisons({ clock, node, links, digests, merge, fetchCommands, onResponse }: ComparisonParts): Comparisons {
+  const rounds = new Map<Peer, Promise<boolean>>();
+  /** Until then the peer fetches and merges by itself, and a transfer from here would double its work. */
+  const fetchingUntil = new WeakMap<Peer, number>();
+
+  async function synchronize(peer: Peer): Promise<void> {
+    const { node: name, now, buckets } = await peer.request(compare, { node, digest: digests.root() }, exchangeLimits.compareMsMax);
+    links.succeeded(peer, { name, clockOffsetMs: now - clock.systemNow() });
+    onResponse();
+    const differing = digests.buckets().flatMap((digest, bucket) => (buckets === undefined || buckets[bucket] === digest ? [] : [bucket]));
+    if (differing.length > bucketCount / 2 && clock.now() < (fetchingUntil.get(peer) ?? 0)) return;
+    if (differing.length > 0) await transfer(peer, name, differing);
+    links.succeeded(peer, { syncedAt: clock.now() });
+  }
+
+  async function transfer(peer: Peer, name: string, buckets: number[]): Promise<void> {
+    const { changes: received } = await peer.request(pull, { buckets }, exchangeLimits.transferMsMax);
+    const theirs = mergeInto(new Map(), await merge(name, received));
+    const missing = digests.entriesIn(buckets).filter((entry) => wins(entry, rivalOf(entriesOf(theirs, entry), entry)));
+    const changes = toWire(changesOf(missing), clock.now());
+    if (changes.length > 0) await peer.request(push, { node, changes, confirm: false }, exchangeLimits.transferMsMax);
+  }
+
+  async function afterFailure(peer: Peer, error: unknown): Promise<false> {
+    links.failed(peer, error);
+    if (!isUnsupported(error)) return false;
+    onResponse();
+    await fetchCommands(peer)?.catch((error) => isUnsupported(error) || links.failed(peer, error));
+    return false;
+  }
+
+  function round(peer: Peer): Promise<boolean> {
+    if (links.isRemoved()) return Promise.resolve(false);
+    return getOrCreate(rounds, peer, () =>
+      synchronize(peer)
+        .then(
+          () => true,
+          (error) => afterFailure(peer, error),
+        )
+        .finally(() => rounds.delete(peer)),
+    );
+  }
+
+  return {
+    round,
+    nextRound: (peer) => Promise.resolve(rounds.get(peer)).then(() => round(peer)),
+    roundInReturn(peer) {
+      fetchingUntil.set(peer, clock.now() + exchangeLimits.compareMsMax);
+      return round(peer);
+    },
+  };
+}

@@ -1,0 +1,76 @@
+/** Whether a node follows a change, for the response to the request that made it. A change is not applied before DNS answers with it. */
+import type { IntentChange } from '../../events/intent/intent.ts';
+import type { Clock } from '../../platform/clock.ts';
+import { sectionsOfFile } from '../../projections/intent/intent-subjects.ts';
+import { type ChangeStatus, exchangeLimits } from './intent-protocol.ts';
+import type { Peer } from './operation.ts';
+import type { PeerLinks } from './peer-links.ts';
+import type { Receipt, Send } from './push-queues.ts';
+
+/** `missing`: the peer has not confirmed the change. It receives it as soon as it is reachable. */
+export interface Confirmation {
+  readonly node: string;
+  readonly status: ChangeStatus['status'] | 'missing';
+  readonly reason?: string | undefined;
+  /** Why it is missing, unless it still has to arrive. */
+  readonly cause?: 'publishing' | 'sender-removed';
+}
+
+interface ConfirmationParts {
+  readonly clock: Clock;
+  readonly links: PeerLinks;
+  readonly send: Send;
+  /** Whether an outdated peer cannot fetch the change. */
+  readonly isTooLarge: (change: IntentChange) => boolean;
+}
+
+const sectionsOfManyNames: ReadonlySet<string> = new Set([...sectionsOfFile, 'cordon', 'drain', 'challenge']);
+
+/** Other changes affect few answers, and are published before their command ends. */
+const changesNames = ({ entries }: IntentChange): boolean => entries.some(({ section }) => sectionsOfManyNames.has(section));
+
+/** Whether DNS does not answer with the changes yet. Waits briefly until it does. */
+export async function isStillPublishing(changes: readonly IntentChange[], isPublished: () => boolean, clock: Clock): Promise<boolean> {
+  if (!changes.some(changesNames)) return false;
+  for (const until = clock.now() + exchangeLimits.publishMsMax; !isPublished() && clock.now() < until; ) {
+    await new Promise<void>((resolve) => clock.schedule(clock.now() + 10, resolve));
+  }
+  return !isPublished();
+}
+
+export function confirmationOf(node: string, change: IntentChange, { status, isPublishing }: Receipt): Confirmation {
+  if (status.status === 'applied' && isPublishing && changesNames(change))
+    return { node, status: 'missing', reason: 'it is still publishing the names', cause: 'publishing' };
+  return { node, ...status };
+}
+
+/** Pushes the change. Waits briefly, and only for a connected peer. */
+export async function confirmationBy(
+  peer: Peer,
+  change: IntentChange,
+  { clock, links, send, isTooLarge }: ConfirmationParts,
+): Promise<Confirmation> {
+  const sent = send(peer, change);
+  const receipt = links.isConnected(peer) ? await unlessLate(sent, clock) : undefined;
+  if (receipt !== undefined) return confirmationOf(links.viewOf(peer).name, change, receipt);
+  // Further changes do not wait for it.
+  links.timedOut(peer);
+  const { name, connection, error, hasRemovedThisNode } = links.viewOf(peer);
+  const reason = (connection === 'outdated' ? beyondRelease(change, isTooLarge) : undefined) ?? error ?? undefined;
+  return { node: name, status: 'missing', reason, ...(hasRemovedThisNode && { cause: 'sender-removed' }) };
+}
+
+function unlessLate(sent: Promise<Receipt | undefined>, clock: Clock): Promise<Receipt | undefined> {
+  return new Promise((resolve, reject) => {
+    const cancel = clock.schedule(clock.now() + exchangeLimits.confirmMsMax, () => resolve(undefined));
+    sent.then(resolve, reject).finally(cancel);
+  });
+}
+
+/** Why an outdated peer will not follow the change. */
+function beyondRelease(change: IntentChange, isTooLarge: ConfirmationParts['isTooLarge']): string | undefined {
+  if (change.entries.some(({ section }) => /^(?:drain|shift)/.test(section)))
+    return 'its release cannot follow drains of regions and shifts, and answers as before: upgrade it';
+  if (change.entries.some(({ section }) => section === 'challenge')) return 'its release cannot serve ACME challenges: upgrade it';
+  return isTooLarge(change) ? 'the change is too large for its release: upgrade it' : undefined;
+}

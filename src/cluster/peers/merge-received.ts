@@ -1,0 +1,41 @@
+/** Stores the changes that a peer has sent, and logs what an operator should know about them. */
+import { isRejection } from '../../commands/command.ts';
+import type { Engine } from '../../engine/engine.ts';
+import type { IntentChange } from '../../events/intent/intent.ts';
+import type { Clock } from '../../platform/clock.ts';
+import type { Logger } from '../../platform/logger.ts';
+import { timeOf } from '../../projections/intent/intent.ts';
+import { statusesOf } from './change-status.ts';
+import { exchangeLimits, fromWire } from './intent-protocol.ts';
+import { PeerError } from './operation.ts';
+
+interface MergeParts {
+  readonly engine: Engine;
+  readonly clock: Clock;
+  readonly node: string;
+  readonly logger: Pick<Logger, 'info' | 'warn'>;
+  readonly upgrade?: { beforeMerge(changes: readonly IntentChange[]): Promise<readonly IntentChange[]> };
+}
+
+/** Returns the changes with the times of this node. Rejects with a `PeerError` if it cannot store them. */
+export async function mergeReceived(parts: MergeParts, from: string, received: readonly IntentChange[]): Promise<readonly IntentChange[]> {
+  const { engine, clock, node, upgrade } = parts;
+  const changes = fromWire(received, clock.now());
+  if (changes.length === 0) return changes;
+  const command = { kind: 'mergeIntent', from, changes: upgrade === undefined ? changes : await upgrade.beforeMerge(changes) } as const;
+  const outcome = await engine.execute({ actor: { kind: 'system', name: 'peer' }, command });
+  if (isRejection(outcome)) throw new PeerError(`${node} cannot store changes: ${outcome.error}`);
+  const last = outcome.events.at(-1);
+  if (last?.type === 'intent.merged') logMerge(parts, from, last.data.changes);
+  return changes;
+}
+
+function logMerge({ engine, clock, logger }: MergeParts, peer: string, merged: readonly IntentChange[]): void {
+  const entries = merged.reduce((sum, change) => sum + change.entries.length, 0);
+  if (entries > exchangeLimits.smallEntriesMax) logger.info({ peer, entries }, 'many changes of a peer merged');
+  const suspended = statusesOf(engine.state, merged).filter(({ status }) => status === 'suspended');
+  if (suspended.length > 0) logger.warn({ peer, changes: suspended.length, reason: suspended[0]?.reason }, 'change of a peer suspended');
+  const ahead = merged.find(({ version }) => timeOf(version) > clock.systemNow() + exchangeLimits.clockOffsetMsMax);
+  if (ahead !== undefined)
+    logger.warn({ change: ahead.id, origin: ahead.node, remedy: 'synchronize the clocks' }, 'change from the future merged');
+}

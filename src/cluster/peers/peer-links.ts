@@ -1,0 +1,75 @@
+/**
+ * What the requests to each peer have shown about it. A node that learns of its removal from one peer counts all as unreachable, also those
+ * that do not know yet.
+ */
+import type { Logger } from '../../platform/logger.ts';
+import { isUnsupported, type Peer, PeerError, RemovedError, removedMessage } from './operation.ts';
+
+/** A peer, as this node has seen it since its start. */
+export interface PeerView {
+  readonly peer: Peer;
+  /** Its URL until it has responded. */
+  readonly name: string;
+  /** By the last request. `outdated`: it runs a release that exchanges no intent. */
+  readonly connection: 'connected' | 'unreachable' | 'outdated';
+  readonly error: string | null;
+  /** Whether any peer has reported the removal of this node, which holds for all. */
+  readonly hasRemovedThisNode: boolean;
+  /** When both last had the same intent; null: not since the start. */
+  readonly syncedAt: number | null;
+  /** Its clock minus that of this node. */
+  readonly clockOffsetMs: number | null;
+}
+
+type Link = Omit<PeerView, 'peer' | 'hasRemovedThisNode'>;
+
+export interface PeerLinks {
+  viewOf(peer: Peer): PeerView;
+  isConnected(peer: Peer): boolean;
+  isRemoved(): boolean;
+  setName(peer: Peer, name: string): void;
+  succeeded(peer: Peer, seen?: Partial<Pick<Link, 'name' | 'syncedAt' | 'clockOffsetMs'>>): void;
+  /** Throws the error again unless it is a `PeerError`. */
+  failed(peer: Peer, error: unknown): void;
+  /** A connected peer counts as unreachable until it responds. */
+  timedOut(peer: Peer): void;
+}
+
+const notContacted = { connection: 'unreachable', error: 'not contacted yet', syncedAt: null, clockOffsetMs: null } as const;
+
+/** `isRunning`: failures before the start and after the stop are not logged. */
+export function createPeerLinks(logger: Pick<Logger, 'info' | 'warn'>, isRunning: () => boolean): PeerLinks {
+  const links = new WeakMap<Peer, Link>();
+  let isRemoved = false;
+
+  const linkTo = (peer: Peer): Link => links.get(peer) ?? { name: peer.name ?? peer.url, ...notContacted };
+  const update = (peer: Peer, seen: Partial<Link>): void => void links.set(peer, { ...linkTo(peer), ...seen });
+  const isConnected = (peer: Peer): boolean => linkTo(peer).connection === 'connected';
+
+  return {
+    viewOf: (peer) => ({
+      peer,
+      ...linkTo(peer),
+      ...(isRemoved && { connection: 'unreachable', error: removedMessage }),
+      hasRemovedThisNode: isRemoved,
+    }),
+    isConnected,
+    isRemoved: () => isRemoved,
+    setName: (peer, name) => update(peer, { name }),
+    succeeded(peer, seen) {
+      if (!isConnected(peer)) logger.info({ peer: peer.url }, 'peer connected');
+      update(peer, { ...seen, connection: 'connected', error: null });
+    },
+    failed(peer, error) {
+      if (!(error instanceof PeerError)) throw error;
+      isRemoved ||= error instanceof RemovedError;
+      const isOutdated = isUnsupported(error);
+      const reason = isOutdated ? 'it runs an earlier release' : error.message;
+      if (isRunning() && linkTo(peer).error !== reason) logger.warn({ peer: peer.url, reason }, 'peer exchange failed');
+      update(peer, { connection: isOutdated ? 'outdated' : 'unreachable', error: reason });
+    },
+    timedOut(peer) {
+      if (isConnected(peer)) update(peer, { connection: 'unreachable', error: 'it responds too slowly' });
+    },
+  };
+}
