@@ -7,20 +7,41 @@ import { createEngine } from '../../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
 import { confirmationLines } from '../../../../src/history/change-text.ts';
 import { systemClock } from '../../../../src/platform/clock.ts';
+import { silentLogger } from '../../../../src/platform/logger.ts';
 import { a, app, applying, changing, oneDomain, order } from '../../../support/given.ts';
 import { drain } from '../../../support/traffic-moves.ts';
 
-const origin = { node: 'fra', id: 'a'.repeat(12) };
+const originOf = (node: string) => ({ node, id: Buffer.from(node).toString('hex').padEnd(12, '0') });
+const origin = originOf('fra');
 
-async function changedDomain(test: TestContext) {
+async function changedDomain(test: TestContext, settings: object = { ttl: 7 }, node = 'fra') {
   const clock = systemClock();
-  const engine = createEngine({ clock, random: () => 0, log: openMemoryLog({ node: 'fra' }) }, [], assert.fail);
+  const listeners = [];
+  const engine = createEngine({ clock, random: () => 0, log: openMemoryLog({ node }) }, listeners, assert.fail);
   engine.start();
   test.after(() => engine.stop());
   await engine.execute(order(applying(oneDomain([a]), { force: true })));
-  const { events } = await engine.execute({ ...order(changing('domain', app, { ttl: 7 })), origin });
-  return { parts: { engine, clock, node: 'fra', logger: console }, change: events.at(-1).data.change };
+  const { events } = await engine.execute({ ...order(changing('domain', app, settings)), origin: originOf(node) });
+  return { parts: { engine, clock, node, logger: silentLogger }, listeners, change: events.at(-1).data.change };
 }
+
+it('fetches and sends what differs in one comparison, with a peer that cannot connect to this node', async (test) => {
+  const [fra, ams] = [await changedDomain(test, { ttl: 7 }, 'fra'), await changedDomain(test, { answers: 'all' }, 'ams')];
+  const handlers = new Map();
+  const serving = createExchange({ ...ams.parts, channel: { peers: () => [], serve: ({ path }, handle) => handlers.set(path, handle) } });
+  const peer = { url: 'ams', request: test.mock.fn(async ({ path }, message) => handlers.get(path)(message, { url: 'fra' })) };
+  const exchange = createExchange({ ...fra.parts, channel: { peers: () => [peer], serve() {} } });
+  ams.listeners.push(serving.listener);
+  fra.listeners.push(exchange.listener);
+  await exchange.syncNow();
+  for (const { parts } of [fra, ams]) {
+    const { ttl, answers } = parts.engine.state.configuration.domains.get(app);
+    assert.deepEqual([parts.node, ttl, answers], [parts.node, 7, 'all']);
+  }
+  await exchange.syncNow();
+  const operations = peer.request.mock.calls.map((call) => call.arguments[0].path.split('/').at(-1));
+  assert.deepEqual(operations, ['compare', 'pull', 'push', 'compare']);
+});
 
 it('promises a change only to a peer that has not removed this node, whatever the error says', async (test) => {
   const { parts, change } = await changedDomain(test);

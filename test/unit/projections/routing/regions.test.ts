@@ -127,6 +127,7 @@ describe('gradual drain', () => {
     ['moves both families', 'a b@us A', standby({ kept }), 'a:60 b:40 | -:40 A:60'],
     ['keeps clients without another region', 'a b@us!', standby({ kept }), 'a'],
     ['limits each of two regions', 'a b@us c@ap', standby({ kept: { eu: 0.2, us: 0.5 } }), 'a:20 b:30 c:50'],
+    ['leaves the rest in the last healthy region', 'a b@us c@ap!', standby({ kept: { eu: 0.2, us: 0.5 } }), 'a:20 b:80'],
   ]);
 });
 
