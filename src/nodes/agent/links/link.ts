@@ -1,6 +1,6 @@
 /**
  * The link to one overwatch: its state, its events, and their text in the status and the log. `enrollment.ts` decides about trust,
- * `overwatch-links.ts` sends the messages.
+ * `outgoing-messages.ts` sends the messages.
  */
 
 import { assertNever } from '../../../base/assert-never.ts';

@@ -8,26 +8,15 @@
  */
 
 import { assertNever } from '../../../base/assert-never.ts';
-import {
-  type Claims,
-  type Decoded,
-  decode,
-  encodeAuthenticated,
-  fitsDatagram,
-  isAuthentic,
-  type MessageMac,
-  type MessageOf,
-} from '../../../cluster/identity/agent-messages.ts';
-import { portionsOf } from '../../../cluster/identity/connection-fields.ts';
-import { rejectionText } from '../../../cluster/identity/rejections.ts';
-import { onlyDefine } from '../../../inputs/labels/label-middlewares.ts';
+import { type Decoded, decode, isAuthentic, type MessageMac, type MessageOf } from '../../../cluster/identity/agent-messages.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import type { AgentStatus } from '../control/control-messages.ts';
 import { createEnroller, type Enroller } from './enrollment.ts';
 import { createLatencyOutbox } from './latency-outbox.ts';
 import { isEnrolled, type Link, type LinkEvent, type LinkOptions, type NodeAddress, problemAfter } from './link.ts';
-import type { OutgoingHeartbeat } from './outbox.ts';
-import { createUdpChecks, udpProblemText } from './udp-checks.ts';
+import { linkStatuses } from './link-status.ts';
+import { confirmPeers, sendConnections, sendHeartbeat, sendLatencies, sendLeave } from './outgoing-messages.ts';
+import { createUdpChecks } from './udp-checks.ts';
 
 type MemberAddress = NodeAddress & { readonly name: string };
 
@@ -59,22 +48,11 @@ export interface OverwatchLinks {
   stop(): void;
 }
 
-/** An overwatch that acknowledges nothing for so long may have lost the pin of this agent. */
-const acknowledgeTimeoutMs = 15_000;
-/** A connection that waits for an answer stays open about this long, so few heartbeats over TCP do. */
-const listenEveryMs = 10_000;
-
 export function createOverwatchLinks(linkOptions: LinkOptions): OverwatchLinks {
   const { clock, random, outbox, reconnect } = linkOptions;
-  const linkTo = (node: string): Link => ({ node, latencies: createLatencyOutbox() });
   const links: Link[] = reconnect.nodes().map(({ address }) => linkTo(address));
   const report = (event: LinkEvent) => {
-    const link = links.find(({ node }) => node === event.node);
-    if (link !== undefined) {
-      link.problem = problemAfter(event, link.problem, linkOptions.identity().agent);
-      if (event.kind === 'rejected') link.isRejected = true;
-      else if (event.kind === 'enrolled' || event.kind === 'unreachable') link.isRejected = false;
-    }
+    recordEvent(links, event, linkOptions);
     linkOptions.report(event);
   };
   const options: LinkOptions = { ...linkOptions, report };
@@ -101,25 +79,9 @@ export function createOverwatchLinks(linkOptions: LinkOptions): OverwatchLinks {
     cancel();
     udpChecks.stop();
   };
-  const linksOf = ({ address, port, name }: MemberAddress) =>
-    links.filter(
-      (link) =>
-        link.session?.overwatch === name ||
-        link.node === endpointText(address, port) ||
-        (link.address?.address === address && link.address.port === port),
-    );
 
   function replaceNodes(addresses: readonly string[]): void {
-    for (const link of links.filter(({ node }) => !addresses.includes(node))) {
-      links.splice(links.indexOf(link), 1);
-      reconnect.remove(link.node);
-      outbox.remove(link.node);
-    }
-    for (const node of addresses) {
-      if (links.some((link) => link.node === node)) continue;
-      links.push(linkTo(node));
-      reconnect.add(node);
-    }
+    replaceLinks(links, addresses, options);
     sendDue();
   }
 
@@ -129,17 +91,9 @@ export function createOverwatchLinks(linkOptions: LinkOptions): OverwatchLinks {
     if (known === undefined || link === undefined || message.boot !== boot || message.sequence < (link.peers?.sequence ?? 0)) return;
     if (known.receive(message)) {
       link.peers = { digest: message.digest, sequence: message.sequence };
-      confirmPeers(link);
+      confirmPeers(link, gossipKeys, options);
     }
     replaceNodes(known.addresses());
-  }
-
-  /** Only to an overwatch that has sent a list: one of an earlier release would log the message as malformed. */
-  function confirmPeers({ peers, session, address, isUdpSuspect }: Link): void {
-    if (peers === undefined || session === undefined || address === undefined) return;
-    const sender = { agent: options.identity().agent, boot: options.boot, sequence: outbox.nextSequence() };
-    const bytes = encodeAuthenticated({ type: 'peers-ack', ...sender, digest: peers.digest, gossipKeys }, session.key);
-    options.transport.send(address, bytes, fitsDatagram(bytes) && isUdpSuspect !== true ? 'udp' : 'tcp');
   }
 
   return {
@@ -155,23 +109,17 @@ export function createOverwatchLinks(linkOptions: LinkOptions): OverwatchLinks {
     },
     reportKeys(fingerprints) {
       gossipKeys = fingerprints;
-      if (isRunning) links.forEach(confirmPeers);
+      if (isRunning) for (const link of links) confirmPeers(link, gossipKeys, options);
     },
     memberJoined(member) {
-      for (const link of linksOf(member)) {
+      for (const link of linksOf(links, member)) {
         link.address ??= { address: member.address, port: member.port };
         enroller.enrollAgain(link);
       }
       sendDue();
     },
     memberLost(member, reason) {
-      for (const link of linksOf(member).filter((known) => isEnrolled(known, reconnect))) {
-        // Any holder of the gossip key can cause this report, so the session continues: messages to a failed node cost little, and
-        // one that was only disconnected receives them as soon as it returns.
-        link.attempt = undefined;
-        reconnect.lost(link.node, clock.now(), random());
-        report({ kind: 'lost', node: link.node, error: reason });
-      }
+      for (const link of linksOf(links, member).filter((known) => isEnrolled(known, reconnect))) loseLink(link, reason, options);
       sendDue();
     },
     sendDue,
@@ -179,47 +127,74 @@ export function createOverwatchLinks(linkOptions: LinkOptions): OverwatchLinks {
       for (const link of links) if (link.session !== undefined || link.isRejected === true) enroller.sendHello(link);
       sendDue();
     },
-    longestTtlSeconds() {
-      const reported = links.filter(({ session }) => session !== undefined).map(({ ttlSeconds }) => ttlSeconds);
-      const ttls = reported.filter((ttl) => typeof ttl === 'number');
-      return ttls.length === 0 && reported.includes(undefined) ? undefined : Math.max(0, ...ttls);
-    },
+    longestTtlSeconds: () => longestTtlSeconds(links),
     reportLatencies(changed) {
-      for (const { latencies, session, address, isUdpSuspect } of links) {
-        latencies.add(changed);
-        if (!isRunning || session === undefined || address === undefined) continue;
-        const { agent } = options.identity();
-        for (const message of latencies.take(outbox.nextSequence)) {
-          const bytes = encodeAuthenticated({ type: 'latency', agent, boot: options.boot, ...message }, session.key);
-          options.transport.send(address, bytes, fitsDatagram(bytes) && isUdpSuspect !== true ? 'udp' : 'tcp-with-answer');
-        }
+      for (const link of links) {
+        link.latencies.add(changed);
+        if (isRunning) sendLatencies(link, options);
       }
     },
-    reportConnections(all) {
-      const bytesOf = ({ reason, counts }: (typeof all)[number]) =>
-        128 + Buffer.byteLength(reason ?? '') + 32 * (counts?.networks.length ?? 0);
-      for (const { session, address, isUdpSuspect } of links) {
-        if (!isRunning || session?.readsConnections !== true || address === undefined) continue;
-        for (const endpoints of portionsOf(all, isUdpSuspect ? () => 2 : bytesOf)) {
-          const sender = { agent: options.identity().agent, boot: options.boot, sequence: outbox.nextSequence() };
-          const bytes = encodeAuthenticated({ type: 'connections', ...sender, endpoints }, session.key);
-          options.transport.send(address, bytes, fitsDatagram(bytes) && isUdpSuspect !== true ? 'udp' : 'tcp');
-        }
-      }
+    reportConnections(endpoints) {
+      if (isRunning) for (const link of links) sendConnections(link, endpoints, options);
     },
     leave() {
       // A later heartbeat could arrive first, over UDP, and the leave would be rejected as replayed.
       stop();
-      for (const { session, address } of links) {
-        if (session === undefined || address === undefined) continue;
-        const mark = { boot: options.boot, sequence: outbox.nextSequence() };
-        const bytes = encodeAuthenticated({ type: 'leave', agent: options.identity().agent, ...mark }, session.key);
-        options.transport.send(address, bytes, 'tcp');
-      }
+      for (const link of links) sendLeave(link, options);
     },
-    status: () => statusOf(links, options),
+    status: () => linkStatuses(links, options),
     stop,
   };
+}
+
+const linkTo = (node: string): Link => ({ node, latencies: createLatencyOutbox() });
+
+function linksOf(links: readonly Link[], { address, port, name }: MemberAddress): readonly Link[] {
+  return links.filter(
+    (link) =>
+      link.session?.overwatch === name ||
+      link.node === endpointText(address, port) ||
+      (link.address?.address === address && link.address.port === port),
+  );
+}
+
+/** Changes the list in place, because the enroller and the UDP checks read it. */
+function replaceLinks(links: Link[], addresses: readonly string[], { reconnect, outbox }: LinkOptions): void {
+  for (const link of links.filter(({ node }) => !addresses.includes(node))) {
+    links.splice(links.indexOf(link), 1);
+    reconnect.remove(link.node);
+    outbox.remove(link.node);
+  }
+  for (const node of addresses) {
+    if (links.some((link) => link.node === node)) continue;
+    links.push(linkTo(node));
+    reconnect.add(node);
+  }
+}
+
+/** Keeps what the status shows of the event. */
+function recordEvent(links: readonly Link[], event: LinkEvent, { identity }: LinkOptions): void {
+  const link = links.find(({ node }) => node === event.node);
+  if (link === undefined) return;
+  link.problem = problemAfter(event, link.problem, identity().agent);
+  if (event.kind === 'rejected') link.isRejected = true;
+  else if (event.kind === 'enrolled' || event.kind === 'unreachable') link.isRejected = false;
+}
+
+/**
+ * Any holder of the gossip key can report a member as failed, so the session continues: messages to a failed node cost little, and
+ * one that was only disconnected receives them as soon as it returns.
+ */
+function loseLink(link: Link, reason: string, { clock, random, reconnect, report }: LinkOptions): void {
+  link.attempt = undefined;
+  reconnect.lost(link.node, clock.now(), random());
+  report({ kind: 'lost', node: link.node, error: reason });
+}
+
+function longestTtlSeconds(links: readonly Link[]): number | undefined {
+  const reported = links.filter(({ session }) => session !== undefined).map(({ ttlSeconds }) => ttlSeconds);
+  const ttls = reported.filter((ttl) => typeof ttl === 'number');
+  return ttls.length === 0 && reported.includes(undefined) ? undefined : Math.max(0, ...ttls);
 }
 
 function receive(
@@ -229,7 +204,7 @@ function receive(
   options: LinkOptions,
   enroller: Enroller,
   receivePeers: (message: MessageOf<'peers'>, mac: MessageMac | undefined) => void,
-) {
+): void {
   if ('rejected' in decoded) return;
   const { message } = decoded;
   switch (message.type) {
@@ -291,81 +266,4 @@ function receiveAck(
     report({ kind: 'acknowledged', node: link.node, afterMs: clock.now() - (link.behindSince ?? clock.now()) });
     link.behindSince = undefined;
   }
-}
-
-function sendHeartbeat(
-  links: readonly Link[],
-  { overwatch: node, boot, sequence, claims }: OutgoingHeartbeat<Claims>,
-  { clock, transport, identity, intervalMs, signals, known, report }: LinkOptions,
-  enroller: Enroller,
-  checkUdp: (link: Link) => void,
-): void {
-  const link = links.find((known) => known.node === node);
-  if (link?.session === undefined || link.address === undefined) return;
-  const { agent } = identity();
-  const sent = claims === undefined || link.session.readsLabels ? claims : withoutLabelled(claims);
-  const message = { type: 'heartbeat', agent, boot, sequence, intervalMs, signals: signals(), claims: sent ?? null } as const;
-  const bytes = encodeAuthenticated(message, link.session.key);
-  // Claims without an acknowledgement may have been lost because of a firewall, or a path that drops large datagrams.
-  if (claims !== undefined && link.behindSince !== undefined) checkUdp(link);
-  const isUdp = fitsDatagram(bytes) && link.isUdpSuspect !== true;
-  const listens = !isUdp && claims === undefined && known !== undefined && (link.listenedAt ?? 0) + listenEveryMs <= clock.now();
-  if (listens) link.listenedAt = clock.now();
-  transport.send(link.address, bytes, isUdp ? 'udp' : claims === undefined && !listens ? 'tcp' : 'tcp-with-answer');
-  report({ kind: 'sent', node, withClaims: claims !== undefined });
-  if (claims === undefined) return;
-  link.behindSince ??= clock.now();
-  link.unacknowledgedSince ??= clock.now();
-  if (link.unacknowledgedSince + acknowledgeTimeoutMs > clock.now()) return;
-  link.unacknowledgedSince = clock.now();
-  enroller.enrollAgain(link);
-}
-
-/** Without their labels, private containers would be public. */
-function withoutLabelled(claims: Claims): Claims {
-  return {
-    ...claims,
-    backends: claims.backends.flatMap(({ labels = [], derived: _, ...backend }) => (onlyDefine(labels) ? [backend] : [])),
-  };
-}
-
-/** Its other backends may be accepted. */
-function rejectedText(node: string, agent: string, backend: NonNullable<MessageOf<'ack'>['rejected']>): string {
-  const { reason, service } = backend;
-  return `${node} rejects ${service} at ${backend.address} (${reason}): ${rejectionText(reason, agent, backend)} "opengslb agents show ${agent}" there lists all backends`;
-}
-
-function statusOf(links: readonly Link[], { outbox, reconnect, identity, isOfContainer }: LinkOptions): AgentStatus['overwatches'] {
-  return reconnect.nodes().map(({ address, isReached, failures }) => {
-    const {
-      session,
-      isRejected = false,
-      rejectedBackend = null,
-      udpProblem,
-      ttlSeconds = null,
-      problem,
-    } = links.find(({ node }) => node === address) ?? {};
-    // An overwatch names the first rejected backend, and configured ones precede containers. A wrong region is a fault of the agent.
-    const isAboutContainer =
-      problem === undefined &&
-      rejectedBackend !== null &&
-      isOfContainer?.(rejectedBackend) === true &&
-      (rejectedBackend.reason !== 'region-unknown' || ttlSeconds !== null);
-    const name = session?.overwatch ?? null;
-    const delivery = outbox.deliveries().find(({ overwatch }) => overwatch === address);
-    const { sent = 0, acknowledged = 0, isCurrent: current = false } = delivery ?? {};
-    return {
-      address,
-      name,
-      reached: isReached,
-      rejected: isRejected && !isReached,
-      failures,
-      sent,
-      acknowledged,
-      current,
-      problem: problem ?? (rejectedBackend && rejectedText(address, identity().agent, rejectedBackend)),
-      ...(isAboutContainer && { container_rejected: true }),
-      ...(udpProblem !== undefined && { warning: udpProblemText(address, udpProblem) }),
-    };
-  });
 }

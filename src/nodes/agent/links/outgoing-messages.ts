@@ -1,0 +1,93 @@
+/** The authenticated messages of an agent to one overwatch, each over UDP or TCP. A link without a session gets none. */
+
+import { type Claims, encodeAuthenticated, fitsDatagram, type MessageOf } from '../../../cluster/identity/agent-messages.ts';
+import { portionsOf } from '../../../cluster/identity/connection-fields.ts';
+import { onlyDefine } from '../../../inputs/labels/label-middlewares.ts';
+import type { Enroller } from './enrollment.ts';
+import type { Link, LinkOptions } from './link.ts';
+import type { OutgoingHeartbeat } from './outbox.ts';
+
+/** An overwatch that acknowledges nothing for so long may have lost the pin of this agent. */
+const acknowledgeTimeoutMs = 15_000;
+/** A connection that waits for an answer stays open about this long, so few heartbeats over TCP do. */
+const listenEveryMs = 10_000;
+
+export function sendHeartbeat(
+  links: readonly Link[],
+  { overwatch: node, boot, sequence, claims }: OutgoingHeartbeat<Claims>,
+  { clock, transport, identity, intervalMs, signals, known, report }: LinkOptions,
+  enroller: Enroller,
+  checkUdp: (link: Link) => void,
+): void {
+  const link = links.find((known) => known.node === node);
+  if (link?.session === undefined || link.address === undefined) return;
+  const { agent } = identity();
+  const sent = claims === undefined || link.session.readsLabels ? claims : withoutLabelled(claims);
+  const message = { type: 'heartbeat', agent, boot, sequence, intervalMs, signals: signals(), claims: sent ?? null } as const;
+  const bytes = encodeAuthenticated(message, link.session.key);
+  // Claims without an acknowledgement may have been lost because of a firewall, or a path that drops large datagrams.
+  if (claims !== undefined && link.behindSince !== undefined) checkUdp(link);
+  const isUdp = usesUdp(link, bytes);
+  const listens = !isUdp && claims === undefined && known !== undefined && (link.listenedAt ?? 0) + listenEveryMs <= clock.now();
+  if (listens) link.listenedAt = clock.now();
+  const tcp = claims === undefined && !listens ? 'tcp' : 'tcp-with-answer';
+  transport.send(link.address, bytes, isUdp ? 'udp' : tcp);
+  report({ kind: 'sent', node, withClaims: claims !== undefined });
+  if (claims === undefined) return;
+  link.behindSince ??= clock.now();
+  link.unacknowledgedSince ??= clock.now();
+  if (link.unacknowledgedSince + acknowledgeTimeoutMs > clock.now()) return;
+  link.unacknowledgedSince = clock.now();
+  enroller.enrollAgain(link);
+}
+
+/** Without their labels, private containers would be public. */
+function withoutLabelled(claims: Claims): Claims {
+  return {
+    ...claims,
+    backends: claims.backends.flatMap(({ labels = [], derived: _, ...backend }) => (onlyDefine(labels) ? [backend] : [])),
+  };
+}
+
+/** Only to an overwatch that has sent a list: one of an earlier release would log the message as malformed. */
+export function confirmPeers(link: Link, gossipKeys: readonly string[] | null, options: LinkOptions): void {
+  const { peers, session, address } = link;
+  if (peers === undefined || session === undefined || address === undefined) return;
+  const bytes = encodeAuthenticated({ type: 'peers-ack', ...nextHeader(options), digest: peers.digest, gossipKeys }, session.key);
+  options.transport.send(address, bytes, usesUdp(link, bytes) ? 'udp' : 'tcp');
+}
+
+/** Sends the latencies that the overwatch has not acknowledged. */
+export function sendLatencies(link: Link, { identity, boot, outbox, transport }: LinkOptions): void {
+  const { latencies, session, address } = link;
+  if (session === undefined || address === undefined) return;
+  const { agent } = identity();
+  for (const message of latencies.take(outbox.nextSequence)) {
+    const bytes = encodeAuthenticated({ type: 'latency', agent, boot, ...message }, session.key);
+    transport.send(address, bytes, usesUdp(link, bytes) ? 'udp' : 'tcp-with-answer');
+  }
+}
+
+export function sendConnections(link: Link, all: MessageOf<'connections'>['endpoints'], options: LinkOptions): void {
+  const { session, address, isUdpSuspect } = link;
+  if (session?.readsConnections !== true || address === undefined) return;
+  const bytesOf = ({ reason, counts }: (typeof all)[number]) => 128 + Buffer.byteLength(reason ?? '') + 32 * (counts?.networks.length ?? 0);
+  for (const endpoints of portionsOf(all, isUdpSuspect ? () => 2 : bytesOf)) {
+    const bytes = encodeAuthenticated({ type: 'connections', ...nextHeader(options), endpoints }, session.key);
+    options.transport.send(address, bytes, usesUdp(link, bytes) ? 'udp' : 'tcp');
+  }
+}
+
+export function sendLeave({ session, address }: Link, options: LinkOptions): void {
+  if (session === undefined || address === undefined) return;
+  options.transport.send(address, encodeAuthenticated({ type: 'leave', ...nextHeader(options) }, session.key), 'tcp');
+}
+
+/** Takes a sequence number. */
+function nextHeader({ identity, boot, outbox }: LinkOptions): Pick<MessageOf<'leave'>, 'agent' | 'boot' | 'sequence'> {
+  return { agent: identity().agent, boot, sequence: outbox.nextSequence() };
+}
+
+function usesUdp({ isUdpSuspect }: Link, bytes: Uint8Array): boolean {
+  return fitsDatagram(bytes) && isUdpSuspect !== true;
+}
