@@ -19,13 +19,10 @@ import { prepareRecordPublishers } from '../../nodes/features/publishers/record-
 import type { RecoveredEngine } from '../../nodes/recovered-engine.ts';
 import type { Clock, VirtualClock } from '../../platform/clock.ts';
 import { silentLogger } from '../../platform/logger.ts';
-import { answerText } from '../../projections/answers/answer-text.ts';
-import { answerOf, type ServiceAnswer } from '../../projections/answers/answers.ts';
-import { servicesOf } from '../../projections/configuration/configuration.ts';
-import { describeDeadline, describeEvent } from '../../projections/explain/events.ts';
-import { type ShownAnswer, shown } from '../../projections/explain/timeline.ts';
+import type { ServiceAnswer } from '../../projections/answers/answers.ts';
 import type { State } from '../../projections/state.ts';
 import { simulatedChecks } from './checks.ts';
+import { type AnswerChange, type Answers, followAnswers, type KnownAnswer } from './followed-answers.ts';
 import { overwatchAddress, type SimulatedGossip, storedKeysOf } from './gossip.ts';
 import { simulatedIdentity } from './identity.ts';
 import type { Network, Party } from './network.ts';
@@ -33,18 +30,6 @@ import { createNodeClock } from './node-clock.ts';
 import type { PublishedZone } from './published-zone.ts';
 import { seededRandom } from './seeded-random.ts';
 import type { Servers } from './servers.ts';
-
-export interface AnswerChange {
-  /** True time. */
-  readonly at: number;
-  readonly overwatch: string;
-  readonly service: string;
-  readonly from: ShownAnswer | null;
-  readonly to: ShownAnswer | null;
-  readonly cause: string;
-  /** The process started, and did not answer as before. */
-  readonly isRestart: boolean;
-}
 
 export interface SimulatedWorld {
   /** True time. */
@@ -92,15 +77,24 @@ interface Process {
   isKilled: boolean;
 }
 
+/** What identifies an overwatch to the others, in each of its processes. */
+interface Host {
+  readonly index: number;
+  readonly name: string;
+  readonly party: Party;
+  readonly identity: ReturnType<typeof simulatedIdentity>;
+}
+
+type StartedEngine = Pick<RecoveredEngine, 'engine' | 'world'>;
+
 const version = 'simulated';
 /** The default of `overwatch.lease.ttl`. */
 const leaseMs = 15_000;
 
 /** `index`: from 0 on. */
 export function createOverwatch(index: number, name: string, world: SimulatedWorld): SimulatedOverwatch {
-  const { clock: trueClock, seed, network, servers, configuration, gossip, changed } = world;
+  const { clock: trueClock, seed, configuration, gossip, changed } = world;
   const party: Party = [name, 'overwatches'];
-  let fullDisks = 0;
   let clockOffsetMs = 0;
   let startedAt = 0;
   let clockJumpedAt = 0;
@@ -108,9 +102,8 @@ export function createOverwatch(index: number, name: string, world: SimulatedWor
   let eventOffsetMs = 0;
   let starts = 0;
   let current: Process | undefined;
-  const identity = simulatedIdentity('overwatch', name, seed, trueClock.now());
-  const diskError = unavailable(new Error('no space left on device'));
-  const disk = createMemoryDisk({ node: name, failure: () => (fullDisks > 0 ? diskError : undefined) });
+  const host: Host = { index, name, party, identity: simulatedIdentity('overwatch', name, seed, trueClock.now()) };
+  const disk = createFillableDisk(name);
   /** Of the previous process, so that only differences are reported after a restart. Undefined: there is none, or its last events are lost. */
   let known: ReadonlyMap<string, KnownAnswer> | undefined;
 
@@ -137,68 +130,11 @@ export function createOverwatch(index: number, name: string, world: SimulatedWor
     if (starts > 1 && Math.abs(clock.now() - trueClock.now() - eventOffsetMs) > 1_000) clockJumpedAt = startedAt;
     const recovered = { engine, world: { clock, random, log } };
     await configureNode(engine, configuration.configuration, { version, logger: silentLogger });
-    const { max_concurrent: maxConcurrent } = configuration.configuration.overwatch.validation;
-    const { assign, targets } = prepareChecks(recovered, {
-      maxConcurrent: maxConcurrent || Number.POSITIVE_INFINITY,
-      logger: silentLogger,
-      secrets: { current: configuration.secrets },
-      checks: simulatedChecks({ observer: party, clock, servers, network, now: trueClock.now }),
-    });
+    const { assign, targets } = prepareSimulatedChecks(recovered, host, world);
     listeners.push(afterServersChanged(assign));
     assign();
-    if (world.zone !== undefined) await publish(recovered, world.zone, { answers, targets, listeners });
-    if (world.hasAgents) await joinGossip(recovered);
-  }
-
-  async function joinGossip({ engine, world: own }: Pick<RecoveredEngine, 'engine' | 'world'>): Promise<void> {
-    const agents = await openAgents({
-      engine,
-      world: own,
-      configuration: configuration.configuration,
-      secrets: () => configuration.secrets,
-      folder: 'simulated',
-      version,
-      logger: silentLogger,
-      identity,
-      keys: storedKeysOf(''),
-      start: gossip.starterFor(party, overwatchAddress(index)),
-      elapsed: () => 0,
-    });
-    agents.begin();
-  }
-
-  async function publish(
-    recovered: Pick<RecoveredEngine, 'engine' | 'world'>,
-    zone: PublishedZone,
-    { answers, targets, listeners }: { readonly answers: Answers; readonly targets: Checking['targets']; readonly listeners: Listener[] },
-  ): Promise<void> {
-    const { engine, world: own } = recovered;
-    let keeper: LeaseKeeper | undefined;
-    const publishers = prepareRecordPublishers({
-      ...recovered,
-      secrets: { current: configuration.secrets },
-      logger: silentLogger,
-      answerOf: answers.of,
-      isReady: createHealthReadiness({ engine, clock: own.clock, targets }),
-      permission: () => keeper?.permission(),
-      openTarget: () => zone.targetFor(party),
-    });
-    listeners.push(publishers.listener);
-    publishers.configure();
-    // Without waiting: the first answer of the store takes simulated time.
-    const store = joinWriterElection({ store: zone.leasesFor(party), state: engine.state, lastTerm: undefined, clock: own.clock });
-    void startLeaseKeeper({
-      ...own,
-      store,
-      lease: dnsWriterLease,
-      holder: name,
-      ttlMs: leaseMs,
-      logger: silentLogger,
-      onGained: ({ lease, token, beganAt }) => engine.observe({ type: 'lease.gained', data: { lease, token, beganAt } }),
-      onLost: ({ lease, token }, reason) => engine.observe({ type: 'lease.lost', data: { lease, token, reason } }),
-    }).then((started) => {
-      keeper = started;
-    });
+    if (world.zone !== undefined) await publish(recovered, host, world, { zone: world.zone, answers, targets, listeners });
+    if (world.hasAgents) await joinGossip(recovered, host, world);
   }
 
   return {
@@ -227,12 +163,7 @@ export function createOverwatch(index: number, name: string, world: SimulatedWor
       eventOffsetMs = current.clock.now() - trueClock.now();
       current = undefined;
     },
-    fillDisk() {
-      fullDisks += 1;
-      return () => {
-        fullDisks -= 1;
-      };
-    },
+    fillDisk: disk.fill,
     stepClock(byMs) {
       clockOffsetMs += byMs;
     },
@@ -241,7 +172,7 @@ export function createOverwatch(index: number, name: string, world: SimulatedWor
       return current.engine.execute({ command, actor });
     },
     async stop() {
-      fullDisks = 0;
+      disk.clear();
       if (current === undefined) await start();
       const { engine, log } = current as Process;
       await engine.stop();
@@ -250,52 +181,98 @@ export function createOverwatch(index: number, name: string, world: SimulatedWor
   };
 }
 
-interface KnownAnswer {
-  readonly text: string;
-  readonly shown: ShownAnswer | null;
-  readonly answer: ServiceAnswer | undefined;
+interface FillableDisk {
+  open(): EventLog;
+  /** It is full until the returned function is called. Such periods may overlap. */
+  readonly fill: () => () => void;
+  /** Ends all of them. */
+  clear(): void;
 }
 
-interface Answers {
-  readonly listener: Listener;
-  readonly known: ReadonlyMap<string, KnownAnswer>;
-  of(service: string): ServiceAnswer | undefined;
-}
-
-interface AnswersOptions extends Pick<SimulatedWorld, 'changed'> {
-  readonly name: string;
-  readonly state: State;
-  readonly now: () => number;
-  readonly known: ReadonlyMap<string, KnownAnswer> | undefined;
-}
-
-/** Keeps the current answers, as the DNS answer table does: once for all events of a batch. */
-function followAnswers({ name, state, now, changed, known: before }: AnswersOptions): Answers {
-  const known = new Map(before);
-  /** Services whose answers may have changed, with the first cause. */
-  const due = new Map<string, string>();
-  const update = (isRestart: boolean) => {
-    for (const [service, cause] of due) {
-      const answer = answerOf(state, service);
-      const text = answer === undefined ? '' : answerText(answer);
-      const last = known.get(service);
-      const next = { text, answer, shown: answer === undefined ? null : shown(answer) };
-      known.set(service, next);
-      if ((last?.text ?? '') === text) continue;
-      changed({ at: now(), overwatch: name, service, from: last?.shown ?? null, to: next.shown, cause, isRestart });
-    }
-    due.clear();
-  };
-  for (const service of servicesOf(state.configuration)) due.set(service, 'restart');
-  update(before !== undefined);
+function createFillableDisk(node: string): FillableDisk {
+  const error = unavailable(new Error('no space left on device'));
+  let fills = 0;
+  const disk = createMemoryDisk({ node, failure: () => (fills > 0 ? error : undefined) });
   return {
-    known,
-    of: (service) => known.get(service)?.answer,
-    listener({ cause, services }) {
-      if (services.length === 0) return;
-      if (due.size === 0) queueMicrotask(() => update(false));
-      const text = () => ('event' in cause ? describeEvent(cause.event) : describeDeadline(cause.deadline));
-      for (const service of services) if (!due.has(service)) due.set(service, text());
+    open: () => disk.open(),
+    fill() {
+      fills += 1;
+      return () => {
+        fills -= 1;
+      };
+    },
+    clear() {
+      fills = 0;
     },
   };
+}
+
+function prepareSimulatedChecks(recovered: StartedEngine, { party }: Host, world: SimulatedWorld): ReturnType<typeof prepareChecks> {
+  const { clock: trueClock, network, servers, configuration } = world;
+  const { max_concurrent: maxConcurrent } = configuration.configuration.overwatch.validation;
+  return prepareChecks(recovered, {
+    maxConcurrent: maxConcurrent || Number.POSITIVE_INFINITY,
+    logger: silentLogger,
+    secrets: { current: configuration.secrets },
+    checks: simulatedChecks({ observer: party, clock: recovered.world.clock, servers, network, now: trueClock.now }),
+  });
+}
+
+async function joinGossip({ engine, world: own }: StartedEngine, host: Host, { configuration, gossip }: SimulatedWorld): Promise<void> {
+  const agents = await openAgents({
+    engine,
+    world: own,
+    configuration: configuration.configuration,
+    secrets: () => configuration.secrets,
+    folder: 'simulated',
+    version,
+    logger: silentLogger,
+    identity: host.identity,
+    keys: storedKeysOf(''),
+    start: gossip.starterFor(host.party, overwatchAddress(host.index)),
+    elapsed: () => 0,
+  });
+  agents.begin();
+}
+
+interface Publication {
+  readonly zone: PublishedZone;
+  readonly answers: Answers;
+  readonly targets: Checking['targets'];
+  readonly listeners: Listener[];
+}
+
+async function publish(
+  recovered: StartedEngine,
+  { name, party }: Host,
+  { configuration }: SimulatedWorld,
+  { zone, answers, targets, listeners }: Publication,
+): Promise<void> {
+  const { engine, world: own } = recovered;
+  let keeper: LeaseKeeper | undefined;
+  const publishers = prepareRecordPublishers({
+    ...recovered,
+    secrets: { current: configuration.secrets },
+    logger: silentLogger,
+    answerOf: answers.of,
+    isReady: createHealthReadiness({ engine, clock: own.clock, targets }),
+    permission: () => keeper?.permission(),
+    openTarget: () => zone.targetFor(party),
+  });
+  listeners.push(publishers.listener);
+  publishers.configure();
+  // Without waiting: the first answer of the store takes simulated time.
+  const store = joinWriterElection({ store: zone.leasesFor(party), state: engine.state, lastTerm: undefined, clock: own.clock });
+  void startLeaseKeeper({
+    ...own,
+    store,
+    lease: dnsWriterLease,
+    holder: name,
+    ttlMs: leaseMs,
+    logger: silentLogger,
+    onGained: ({ lease, token, beganAt }) => engine.observe({ type: 'lease.gained', data: { lease, token, beganAt } }),
+    onLost: ({ lease, token }, reason) => engine.observe({ type: 'lease.lost', data: { lease, token, reason } }),
+  }).then((started) => {
+    keeper = started;
+  });
 }

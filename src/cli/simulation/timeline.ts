@@ -1,6 +1,6 @@
 /** The timeline of a simulation for people: the same change on several overwatches is one entry. */
 import type { ShownAnswer } from '../../projections/explain/timeline.ts';
-import type { AnswerChange } from './overwatch.ts';
+import type { AnswerChange } from './followed-answers.ts';
 import type { StepEntry } from './simulation.ts';
 
 export interface MergedChange {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { AnswerChange } from '../../../../src/cli/simulation/overwatch.ts';
+import type { AnswerChange } from '../../../../src/cli/simulation/followed-answers.ts';
 import { mergeTimeline } from '../../../../src/cli/simulation/timeline.ts';
 import type { ShownAnswer } from '../../../../src/projections/explain/timeline.ts';
 
