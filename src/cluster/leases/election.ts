@@ -101,7 +101,7 @@ export function joinElection({ store, candidate, lastTerm, announcementMs, onOth
               own === undefined && clock.now() - connectedAt < (announcementMs ?? ttlMs / 2)
                 ? undefined
                 : candidatesIn(held, lease, holder),
-            heldBy: current === undefined ? 'none' : current.holder === holder ? 'self' : 'other',
+            heldBy: heldByOf(current, holder),
             isLastHolder: own !== undefined,
           });
           if (decision === 'release' && own !== undefined) {
@@ -134,4 +134,9 @@ function candidatesIn(held: readonly Term[], lease: string, self: string): reado
     const condition = conditions.find((each) => each === name);
     return condition === undefined ? [] : [{ condition, priority: Number(priority) }];
   });
+}
+
+function heldByOf(term: Term | undefined, self: string): Candidacy['heldBy'] {
+  if (term === undefined) return 'none';
+  return term.holder === self ? 'self' : 'other';
 }

@@ -109,9 +109,11 @@ export async function startLeaseKeeper(options: LeaseKeeperOptions): Promise<Lea
     logger.warn({ lease, storeAheadMs: differenceMs, remedy }, 'clock differs from lease store');
   }
 
+  const continuedOrBegun = (term: Term): Term => (own?.token === term.token ? own : begun(term));
+
   function apply({ isHolder, term }: LeaseAnswer): void {
     const previous = own;
-    const granted = isHolder ? (previous?.token === term.token ? previous : begun(term)) : undefined;
+    const granted = isHolder ? continuedOrBegun(term) : undefined;
     own = granted;
     activeNode = term.holder;
     if (previous !== undefined && !isHolder) {

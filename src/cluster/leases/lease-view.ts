@@ -14,6 +14,10 @@ export interface LeaseView {
 
 export function viewLease(lease: string, keeper: Pick<LeaseKeeper, 'status'> | undefined, problem?: string): LeaseView {
   const status = keeper?.status() ?? { state: 'unknown' };
-  const holder = 'term' in status ? status.term.holder : 'holder' in status ? status.holder : undefined;
-  return { lease, holder, problem, state: status.state, isOwn: 'term' in status };
+  return { lease, holder: holderOf(status), problem, state: status.state, isOwn: 'term' in status };
+}
+
+function holderOf(status: LeaseStatus): string | undefined {
+  if ('term' in status) return status.term.holder;
+  return 'holder' in status ? status.holder : undefined;
 }

@@ -23,7 +23,9 @@ export type LeaseSettings = Configuration['overwatch']['lease'] & Pick<Configura
  *     not set       not set    not set   in memory: this node shares its work with no other
  */
 export function leaseStoreOf({ store, postgres, etcd }: LeaseSettings): 'local' | 'postgres' | 'etcd' {
-  return store ?? (postgres !== undefined ? 'postgres' : etcd !== undefined ? 'etcd' : 'local');
+  if (store !== undefined) return store;
+  if (postgres !== undefined) return 'postgres';
+  return etcd !== undefined ? 'etcd' : 'local';
 }
 
 export interface LocalLeaseOptions {

@@ -121,9 +121,13 @@ function remedyFor(issue: Issue, found: Tree): string | undefined {
       return 'write it without separators of thousands, and with a dot before decimals';
     if (issue.expected === 'array') return 'write it as a list, each element after a dash';
   }
-  const choices = issue.code === 'invalid_value' ? issue.values.map(String) : issue.code === 'invalid_union' ? unionChoices(issue) : [];
-  const intended = text === '' ? undefined : closestMatch(text, choices);
+  const intended = text === '' ? undefined : closestMatch(text, choicesOf(issue));
   return intended === undefined ? undefined : `did you mean ${intended}?`;
+}
+
+function choicesOf(issue: Issue): readonly string[] {
+  if (issue.code === 'invalid_value') return issue.values.map(String);
+  return issue.code === 'invalid_union' ? unionChoices(issue) : [];
 }
 
 function isNumeric(expected: string): boolean {

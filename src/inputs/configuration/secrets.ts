@@ -96,11 +96,13 @@ function valueAt(root: unknown, path: Path): unknown {
 
 const textAt = (root: object, path: Path): string => String(valueAt(root, path));
 
+const shallowCopy = (value: object): object => (Array.isArray(value) ? [...value] : { ...value });
+
 function replaceAt(root: object, path: Path, own: Set<object>, replace: (text: string) => string): void {
   let owner = root;
   for (const step of path.slice(0, -1)) {
     const inner = Reflect.get(owner, step) as object;
-    const copy = own.has(inner) ? inner : Array.isArray(inner) ? [...inner] : { ...inner };
+    const copy = own.has(inner) ? inner : shallowCopy(inner);
     own.add(copy);
     Reflect.set(owner, step, copy);
     owner = copy;
@@ -137,7 +139,8 @@ function fill(pattern: readonly string[], value: unknown, path: Path, type: 'str
   const [step, ...rest] = pattern;
   if (step === undefined) return typeof value === type || typeof value === 'number' ? [path] : [];
   if (typeof value !== 'object' || value === null) return [];
-  const keys = step === '*' ? Object.keys(value) : Object.hasOwn(value, step) ? [step] : [];
+  if (step !== '*' && !Object.hasOwn(value, step)) return [];
+  const keys = step === '*' ? Object.keys(value) : [step];
   return keys.flatMap((key) => {
     const inner = Reflect.get(value, key);
     // Most servers do not configure a health check of their own, so no path is created for them.

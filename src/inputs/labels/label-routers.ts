@@ -109,8 +109,10 @@ const examples = { http: 'Host(`a.example.com`) && PathPrefix(`/api`)', tcp: 'Ho
 function routerOf(protocol: Protocol, name: string, written: WrittenRouter, sections: ReadLabels['sections']): LabelRouter | LabelProblem {
   const label = (option: string) => `traefik.${protocol}.routers.${name || 'NAME'}.${option}`;
   const dialect = protocol === 'tcp' ? protocol : 'http';
-  const rule = written.rule === undefined ? (protocol === 'tcp' ? 'is missing' : undefined) : parseRule(written.rule, dialect);
-  if (typeof rule === 'string') return labelProblem(label('rule'), rule, `write a rule such as ${examples[dialect]}`);
+  const ruleProblem = (message: string): LabelProblem => labelProblem(label('rule'), message, `write a rule such as ${examples[dialect]}`);
+  if (protocol === 'tcp' && written.rule === undefined) return ruleProblem('is missing');
+  const rule = written.rule === undefined ? undefined : parseRule(written.rule, dialect);
+  if (typeof rule === 'string') return ruleProblem(rule);
   const takesEntryPoints = protocol !== 'http' && (rule === undefined || !isBound(rule));
   if (takesEntryPoints && rule !== undefined && hostsOf(rule).length > 0)
     return labelProblem(label('rule'), 'has alternatives with and without a name', 'give each its own router');

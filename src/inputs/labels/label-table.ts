@@ -23,8 +23,10 @@ interface ValueType {
 }
 
 /** As Go reads it. */
-export const booleanOf = (text: string): boolean | undefined =>
-  /^(?:1|t|true)$/i.test(text) ? true : /^(?:0|f|false)$/i.test(text) ? false : undefined;
+export function booleanOf(text: string): boolean | undefined {
+  if (/^(?:1|t|true)$/i.test(text)) return true;
+  return /^(?:0|f|false)$/i.test(text) ? false : undefined;
+}
 
 const matching = (pattern: RegExp, expected: string): ValueType => ({ expected, read: (text) => (pattern.test(text) ? text : undefined) });
 const between = (min: number, max: number): ValueType => ({
@@ -34,8 +36,9 @@ const between = (min: number, max: number): ValueType => ({
 const listOf = (pattern: RegExp, expected: string): ValueType => ({
   expected,
   read(text) {
+    if (text === '') return [];
     const values = text.split(',').map((value) => value.trim());
-    return text === '' ? [] : values.every((value) => pattern.test(value)) ? values : undefined;
+    return values.every((value) => pattern.test(value)) ? values : undefined;
   },
 });
 

@@ -132,8 +132,10 @@ export function conditionFor(rule: Rule, name: string): string | boolean {
 /** Whether only requests for the names in the rule can match it. */
 export const isBound = (rule: Rule): boolean => conditionFor(rule, ' ') === false;
 
-const leavesOf = (rule: Rule): readonly Rule[] =>
-  rule.kind === 'not' ? leavesOf(rule.rule) : 'rules' in rule ? rule.rules.flatMap(leavesOf) : [rule];
+function leavesOf(rule: Rule): readonly Rule[] {
+  if (rule.kind === 'not') return leavesOf(rule.rule);
+  return 'rules' in rule ? rule.rules.flatMap(leavesOf) : [rule];
+}
 
 /** The names in the rule whose requests can match it. */
 export function hostsOf(rule: Rule): readonly string[] {

@@ -64,7 +64,7 @@ function settingsOf(row: MonitorRow): MonitorSettings | string {
   const limit = (ms: number | null) => (ms === null || ms <= 0 ? {} : { total: `${ms}ms` });
   const headers = headersOf(row.headers);
   if (headers === undefined) return 'headers: expected an object of texts';
-  const body = row.body === null || row.body === '' ? undefined : typeof row.body === 'string' ? row.body : JSON.stringify(row.body);
+  const body = bodyOf(row);
   const isJson = typeof row.body === 'object' && row.body !== null && !Object.keys(headers).some((name) => /^content-type$/i.test(name));
   const parsed = monitorSettings.safeParse({
     id: String(row.id),
@@ -103,4 +103,9 @@ function headersOf(value: unknown): Readonly<Record<string, string>> | undefined
   const entries = Object.entries(value).map(([name, text]) => [name, Array.isArray(text) ? text.join(', ') : text] as const);
   if (entries.some(([, text]) => typeof text === 'object')) return undefined;
   return Object.fromEntries(entries.map(([name, text]) => [name, String(text)]));
+}
+
+function bodyOf({ body }: MonitorRow): string | undefined {
+  if (body === null || body === '') return undefined;
+  return typeof body === 'string' ? body : JSON.stringify(body);
 }

@@ -49,10 +49,15 @@ export const newJob = (now: number): Job => ({ dueAfter: now, runningSince: null
 
 export function afterCall(before: Job, settings: MonitorSettings, signal: Signal, now: number): Job {
   if (signal === 'start') return { ...before, runningSince: before.runningSince ?? now, startedAt: now };
-  const error = signal === 0 ? null : signal === 'fail' ? 'the job reported a failure' : `the job ended with exit code ${signal}`;
+  const error = errorOf(signal);
   const earlyMs = settings.cron === undefined ? 0 : Math.min(earlyMsMax, intervalMsOf(settings) / 10);
   const ended = { ...before, dueAfter: now + earlyMs, runningSince: null, startedAt: null };
   return withResult(ended, { at: now, error, durationMs: Math.max(0, now - (before.startedAt ?? now)) });
+}
+
+function errorOf(signal: Exclude<Signal, 'start'>): string | null {
+  if (signal === 0) return null;
+  return signal === 'fail' ? 'the job reported a failure' : `the job ended with exit code ${signal}`;
 }
 
 function withResult(before: Job, added: JobResult): Job {

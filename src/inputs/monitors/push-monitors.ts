@@ -74,9 +74,16 @@ export function sharePushMonitors(shared: SharedValues, { engine, clock, logger,
     return stored?.outages ?? [];
   }
 
-  function record({ settings, last }: MonitorState, { token, beganAt }: Term, results: readonly JobResult[]): void {
+  /** The time of the last result that has an event in the term of `token`; 0: none. */
+  function recordedUntil({ settings, last }: MonitorState, token: number): number {
     const before = recorded.get(settings);
-    const doneUntil = before?.token === token ? before.at : last?.token === token ? last.scheduledAt - offsetMs() : 0;
+    if (before?.token === token) return before.at;
+    return last?.token === token ? last.scheduledAt - offsetMs() : 0;
+  }
+
+  function record(monitor: MonitorState, { token, beganAt }: Term, results: readonly JobResult[]): void {
+    const { settings } = monitor;
+    const doneUntil = recordedUntil(monitor, token);
     const added = results.filter(({ at }) => at > doneUntil);
     for (const [index, { at, error: failure, durationMs }] of added.entries()) {
       // A result counts only within its term, and its time identifies it.

@@ -85,7 +85,10 @@ export function createHeartbeatsTable({ datacenter, lease, node, partitions, log
     // Operators of UptimeOAgent search for this message, and for the one below.
     failureMessage: 'Failed to save heartbeat',
     tables: [termsTable, resultsDefinition],
-    encode: (event) => (event.type === 'monitor.checked' ? rowOf(event) : termsOf(event, node).length > 0 ? '' : undefined),
+    encode(event) {
+      if (event.type === 'monitor.checked') return rowOf(event);
+      return termsOf(event, node).length > 0 ? '' : undefined;
+    },
     async prepare(postgres, items) {
       const results = items.filter(isResult).map(({ event }) => event.data);
       await partitions.results.ensure(

@@ -139,9 +139,12 @@ export async function openPostgresSource(text: string, { skipBad }: { readonly s
       for (const row of rows) {
         [next, at] = [Number(row.position) + 1, Number(row.at)];
         const reading = readLine(lineOf(row));
-        const problem = 'problem' in reading ? reading.problem : 'event' in reading ? misplaced(reading.event, last, skipBad) : undefined;
-        if (problem !== undefined) reject(next - 1, problem);
-        else if ('event' in reading) events.push((last = reading.event));
+        if ('problem' in reading) reject(next - 1, reading.problem);
+        else if ('event' in reading) {
+          const problem = misplaced(reading.event, last, skipBad);
+          if (problem !== undefined) reject(next - 1, problem);
+          else events.push((last = reading.event));
+        }
       }
       if (events.length > 0) yield events;
       if (rows.length < rowsAtOnce) return;

@@ -71,7 +71,8 @@ export function createRecipient({ webhook, datacenter, monitors, clock }: Recipi
     const isAccepted = outcome?.kind === 'accepted';
     const time = webhook.repeatMs() === Infinity ? {} : { sentAt: clock.now() };
     for (const { monitor, status, since } of changes) {
-      const now: SentStatus | undefined = !isAccepted ? previous.get(monitor) : isOver(status) ? undefined : { status, since, ...time };
+      const accepted: SentStatus | undefined = isOver(status) ? undefined : { status, since, ...time };
+      const now = isAccepted ? accepted : previous.get(monitor);
       if (now === undefined) sent.delete(monitor);
       else sent.set(monitor, now);
     }

@@ -110,8 +110,13 @@ function renderMonitor({ name, status, uptime, strip }: PublicMonitor, from: num
 
 export function renderBadge({ name, status, uptime, strip }: PublicMonitor, kind: 'status' | 'uptime'): string {
   if (kind === 'status') return badge(name, status, statuses[status].colour);
-  const rating = uptime === null ? 'unknown' : uptime >= 0.999 ? 'up' : uptime >= 0.99 ? 'degraded' : 'down';
-  return badge(`uptime ${strip.length}d`, uptimeText(uptime), statuses[rating].colour);
+  return badge(`uptime ${strip.length}d`, uptimeText(uptime), statuses[ratingOf(uptime)].colour);
+}
+
+function ratingOf(uptime: number | null): keyof typeof statuses {
+  if (uptime === null) return 'unknown';
+  if (uptime >= 0.999) return 'up';
+  return uptime >= 0.99 ? 'degraded' : 'down';
 }
 
 function badge(label: string, value: string, colour: string): string {

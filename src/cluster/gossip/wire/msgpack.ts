@@ -40,16 +40,24 @@ export function encodeMap(fields: Readonly<Record<string, Outgoing>>): Uint8Arra
 }
 
 function sizeOf(value: Exclude<Outgoing, string>): number {
-  if (value instanceof Uint8Array) return value.length + (value.length < 32 ? 1 : value.length < 0x1_0000 ? 3 : 5);
+  if (value instanceof Uint8Array) return value.length + headerSizeOf(value);
   if (typeof value !== 'number') return 1;
   assert(Number.isInteger(value) && value >= 0 && value <= u32Max, `a number is an unsigned 32-bit integer, not ${value}`);
-  return value < 0x80 ? 1 : value < 0x100 ? 2 : value < 0x1_0000 ? 3 : 5;
+  if (value < 0x80) return 1;
+  if (value < 0x100) return 2;
+  return value < 0x1_0000 ? 3 : 5;
+}
+
+function headerSizeOf({ length }: Uint8Array): number {
+  if (length < 32) return 1;
+  return length < 0x1_0000 ? 3 : 5;
 }
 
 function write(bytes: Buffer, at: number, value: Exclude<Outgoing, string>): number {
   if (value instanceof Uint8Array) return writeBytes(bytes, at, value);
   if (typeof value === 'number') return writeNumber(bytes, at, value);
-  return bytes.writeUInt8(value === true ? 0xc3 : value === false ? 0xc2 : 0xc0, at);
+  if (typeof value === 'boolean') return bytes.writeUInt8(value ? 0xc3 : 0xc2, at);
+  return bytes.writeUInt8(0xc0, at);
 }
 
 function writeBytes(bytes: Buffer, at: number, value: Uint8Array): number {

@@ -1,5 +1,5 @@
 /** Writes values as YAML, as people write configuration files: small maps and lists on one line. */
-import { Document, isMap, isScalar, parseDocument, visit } from 'yaml';
+import { Document, isMap, isScalar, parseDocument, type Scalar, visit } from 'yaml';
 
 const lineCharactersMax = 120;
 
@@ -7,10 +7,7 @@ const lineCharactersMax = 120;
 export function yamlText(value: unknown, comments: Readonly<Record<string, string>> = {}): string {
   const document = new Document(value);
   for (const [path, comment] of Object.entries(comments)) {
-    const steps = path.split('.');
-    const map = document.getIn(steps.slice(0, -1));
-    const key = isMap(map) ? map.items.find((pair) => String(pair.key) === steps.at(-1))?.key : undefined;
-    const commented = path === '' ? document : isScalar(key) ? key : undefined;
+    const commented = path === '' ? document : keyAt(document, path);
     if (commented !== undefined) commented.commentBefore = comment.replace(/^/gm, ' ');
   }
   visit(document, {
@@ -27,4 +24,11 @@ export function withYamlValues(text: string, values: readonly (readonly [path: r
   const document = parseDocument(text);
   for (const [path, value] of values) document.setIn(path, value);
   return document.toString({ lineWidth: 0 });
+}
+
+function keyAt(document: Document, path: string): Scalar | undefined {
+  const steps = path.split('.');
+  const map = document.getIn(steps.slice(0, -1));
+  const key = isMap(map) ? map.items.find((pair) => String(pair.key) === steps.at(-1))?.key : undefined;
+  return isScalar(key) ? key : undefined;
 }

@@ -79,5 +79,8 @@ function errorOf({ checks }: Parts<CheckTarget>, findings: readonly Finding[]): 
 
 /** Without its path, which may contain a secret. */
 function nameOf({ name, parts, type, port }: CheckTarget, index: number): string {
-  return name ?? `#${index + 1} ${parts !== undefined ? 'group' : type === 'command' || type === 'warp' ? type : `${type}/${port}`}`;
+  if (name !== undefined) return name;
+  const number = `#${index + 1}`;
+  if (parts !== undefined) return `${number} group`;
+  return type === 'command' || type === 'warp' ? `${number} ${type}` : `${number} ${type}/${port}`;
 }

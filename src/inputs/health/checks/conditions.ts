@@ -156,7 +156,10 @@ function keptFailure(condition: Condition, body: KeptBody): string | null {
     if (cut !== null && /\$|\\[zbB]/.test(value)) return undecided(condition, cut);
     return guarded(condition, () => {
       const pattern = compilePattern(value);
-      if (!pattern.test(text)) return cut !== null ? undecided(condition, cut) : isNegated ? null : unmet(condition, quoted(text));
+      if (!pattern.test(text)) {
+        if (cut !== null) return undecided(condition, cut);
+        return isNegated ? null : unmet(condition, quoted(text));
+      }
       const matcher = pattern.matcher(text);
       return isNegated && matcher.find() ? unmet(condition, quoted(matcher.group() ?? '')) : null;
     });
@@ -199,7 +202,8 @@ function textOf(found: JSONValue, { comparison, value }: Condition): string {
 
 /** Has the sign of `found - value`; NaN unless both are numbers. Rounding keeps the order, so only a tie needs the digits. Throws if they are lost. */
 function difference(found: JSONValue, value: string): number {
-  const number = typeof found === 'number' ? found : typeof found === 'string' ? numberOf(found) : Number.NaN;
+  if (typeof found !== 'number' && typeof found !== 'string') return Number.NaN;
+  const number = typeof found === 'number' ? found : numberOf(found);
   if (number !== numberOf(value) || !isRounded(number)) return number - numberOf(value);
   if (typeof found !== 'string' || /[.e]/i.test(found + value)) throw new Error(rounded);
   return Number(BigInt(found) - BigInt(value));

@@ -66,5 +66,9 @@ async function requestSocks(attempt: Attempt, socket: Socket, proxy: ProxyServer
 const withLength = (text: string): readonly number[] => [Buffer.byteLength(text), ...Buffer.from(text)];
 
 /** Version, code, a reserved byte, the type of an address, that address, and a port. */
-const socksReplyLength: ReplyLength = ([, , , type, nameLength = 0]) =>
-  6 + (type === socks.ipv4 ? 4 : type === socks.ipv6 ? 16 : 1 + nameLength);
+const socksReplyLength: ReplyLength = ([, , , type, nameLength = 0]) => 6 + socksAddressLength(type, nameLength);
+
+function socksAddressLength(type: number | undefined, nameLength: number): number {
+  if (type === socks.ipv4) return 4;
+  return type === socks.ipv6 ? 16 : 1 + nameLength;
+}

@@ -111,7 +111,8 @@ export function createCheckLoop(
     }
     connection.connectedAt = performance.now();
     const sent = sockets.send(connection.descriptor, buffer, buffer.write(request, 'latin1'));
-    return sent === request.length ? undefined : sent < 0 && sent !== wouldBlock ? sent : 'unusual';
+    if (sent === request.length) return undefined;
+    return sent < 0 && sent !== wouldBlock ? sent : 'unusual';
   }
 
   function read(connection: Connection): Ending | undefined {

@@ -23,6 +23,12 @@ const report = (outcome: Outcome | Connected) => {
 };
 const loop = createCheckLoop(sockets, report, report);
 
+/** How long a poll may block. */
+function waitMs(hasOrders: boolean): number {
+  if (hasOrders) return 0;
+  return outcomes.length > 0 ? 1 : waitMsMax;
+}
+
 function run(first: Orders): void {
   let orders = first;
   let next = 0;
@@ -32,7 +38,7 @@ function run(first: Orders): void {
       if (typeof order === 'number') loop.cancel(order);
       else loop.start(order);
     }
-    if (loop.running() > 0) loop.poll(next < orders.length ? 0 : outcomes.length > 0 ? 1 : waitMsMax);
+    if (loop.running() > 0) loop.poll(waitMs(next < orders.length));
     if (next === orders.length) [orders, next] = [receiveMessageOnPort(port)?.message ?? [], 0];
     if (outcomes.length > 0 && (performance.now() >= sendAt || loop.running() + orders.length === 0)) {
       port.postMessage(outcomes);

@@ -152,7 +152,8 @@ function foundRecords(
     if (type === 'CNAME') aliases.add(name);
     const address = canonicalAddress(content ?? '');
     if ((type === 'A' || type === 'AAAA') && address !== undefined) {
-      const ttlSeconds = (proxied ?? false) !== isProxied ? undefined : isProxied ? proxiedTtlSeconds : ttl;
+      const effectiveTtl = isProxied ? proxiedTtlSeconds : ttl;
+      const ttlSeconds = (proxied ?? false) === isProxied ? effectiveTtl : undefined;
       setOf({ name, type }).records.push({ id, content: address, ttlSeconds });
     }
     const owned = type === 'TXT' ? ownedRecordSet(name, zone) : undefined;

@@ -146,7 +146,8 @@ function withRoute({ tls: _, ...plain }: Router, route: Route, { cert_resolver: 
   const middlewares = [...(plain.middlewares ?? []), ...references];
   const isUsual = route.protocol === 'http' && (entryPoints?.every((name) => plain.entryPoints?.includes(name)) ?? true);
   const domains = certificates.map(([main, ...sans]) => ({ main, ...(sans.length > 0 && { sans }) }));
-  const tls = route.tls === undefined ? (isUsual ? usual : undefined) : { ...usual, ...route.tls, ...(domains.length > 0 && { domains }) };
+  const defaultTls = isUsual ? usual : undefined;
+  const tls = route.tls === undefined ? defaultTls : { ...usual, ...route.tls, ...(domains.length > 0 && { domains }) };
   return {
     ...plain,
     ...(entryPoints !== undefined && { entryPoints }),

@@ -37,11 +37,15 @@ export function traefikStatus({ isStarting, delivered, clients }: StatusSource):
   problems.push(...(delivered?.problems ?? []));
   const shown = readers.slice(0, shownMax).map(({ client, version, at }) => `${client} received version ${version} at ${formatTime(at)}`);
   const size = delivered === undefined ? [] : [`${delivered.routers} routers, ${delivered.services} services`];
-  const hasFailed = clients[0]?.code === 500;
   return {
     name: 'traefik',
-    state: hasFailed ? 'failing' : isStarting || clients.length === 0 ? 'starting' : 'active',
+    state: stateOf(isStarting, clients),
     summary: [...size, ...shown].join('; ') || 'no document delivered',
     problems,
   };
+}
+
+function stateOf(isStarting: boolean, clients: StatusSource['clients']): PublisherStatus['state'] {
+  if (clients[0]?.code === 500) return 'failing';
+  return isStarting || clients.length === 0 ? 'starting' : 'active';
 }
