@@ -9,7 +9,7 @@ import { mkdtemp, readdir, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { BatchStore } from '../engine/log/batch-store.ts';
-import { openChainedLog } from '../engine/log/chained-log.ts';
+import { openChainedLog } from '../engine/log/chained/chained-log.ts';
 import { verifiedLinks } from '../engine/log/hash-chain.ts';
 import { errorFor, inUse } from '../engine/log/level-errors.ts';
 import { inspectFiles, isTable } from '../engine/log/level-files.ts';

@@ -26,7 +26,7 @@ const files = {
   dig: 'test/integration/dns-dig.test.ts',
   rfc8906: 'test/integration/dns-rfc8906.test.ts',
   verifiers: 'test/integration/dnssec-verifiers.test.ts',
-  waiting: 'test/unit/dns/compiled/table-contents.test.ts',
+  waiting: 'test/unit/dns/compiled/contents/table-contents.test.ts',
   rotation: 'test/e2e/rotation-secure.test.ts',
   unbound: 'test/integration/dnssec-unbound.test.ts',
   laws: 'test/property/dns.test.ts',

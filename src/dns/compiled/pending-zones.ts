@@ -5,7 +5,7 @@ import type { ServiceAnswer } from '../../projections/answers/answers.ts';
 import { type AnswerSource, zoneDnssec } from '../authority/records-at.ts';
 import type { Name } from '../protocol/names.ts';
 import { loadBalancedName, type ZoneSet } from '../zones/zone.ts';
-import { createTableContents, type TableContents, type TableContentsOptions } from './table-contents.ts';
+import { createTableContents, type TableContents, type TableContentsOptions } from './contents/table-contents.ts';
 
 export interface PendingZones {
   readonly view: AnswerSource;

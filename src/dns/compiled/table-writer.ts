@@ -15,12 +15,12 @@ import type { Decision } from '../protocol/reply.ts';
 import { loadBalancedName, type ZoneSet } from '../zones/zone.ts';
 import type { AnswerTable } from './answer-table.ts';
 import { isSameAnswer } from './answer-table.ts';
+import { createTableContents, type TableContents, type TableSize } from './contents/table-contents.ts';
 import { createControl, epochOf, isEpochPast, leaveEpoch, nextEpoch, type Publication, setPublication } from './control.ts';
+import { createVariantCounters, type Decisions, type VariantCounters } from './counters/variant-counters.ts';
 import { type PendingZones, preparePendingZones, withFixedKeyState } from './pending-zones.ts';
-import { createTableContents, type TableContents, type TableSize } from './table-contents.ts';
 import { type InitialSizes, initialSizes } from './table-memory.ts';
 import type { TableBuffers } from './table-reader.ts';
-import { createVariantCounters, type Decisions, type VariantCounters } from './variant-counters.ts';
 
 export interface TableWriter extends Omit<AnswerTable, 'publish' | 'replaceZones'> {
   /** `position`: log position of the answers, if known; it must not decrease. */

@@ -1,6 +1,6 @@
 /** Joins the counters of all readers for the history of traffic. */
 import type { Steps } from '../../base/steps.ts';
-import type { RegionReport, RegionsOf, RegionTally } from '../compiled/region-tally.ts';
+import type { RegionReport, RegionsOf, RegionTally } from '../compiled/counters/region-tally.ts';
 import type { TableWriter } from '../compiled/table-writer.ts';
 import { failedQueries, followClientCounts } from './client-counts.ts';
 import { type ReaderCounts, repliesOf } from './reader-counts.ts';

@@ -6,7 +6,7 @@ import { type Udp, udpCounterAt } from '../../native/udp-batch.ts';
 import type { RandomSource } from '../../platform/clock.ts';
 import type { AnswerTable } from '../compiled/answer-table.ts';
 import { controlOf, cookieSecretsIn, rateLimitModes, rateLimitWords } from '../compiled/control.ts';
-import type { RegionsOf } from '../compiled/region-tally.ts';
+import type { RegionsOf } from '../compiled/counters/region-tally.ts';
 import type { TableBuffers } from '../compiled/table-reader.ts';
 import { createTableVariantSelector } from '../compiled/table-variant-selector.ts';
 import { createTableWriter, type TableWriter } from '../compiled/table-writer.ts';

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
 import { type Codec, codec as ownCodec } from './batch-codec.ts';
 import type { BatchStore } from './batch-store.ts';
-import { type Beginning, type ChainedLogOptions, openChainedLog } from './chained-log.ts';
+import { type Beginning, type ChainedLogOptions, openChainedLog } from './chained/chained-log.ts';
 import { type ChainStart, type Link, linkOf, type StoredRecord, sameHash, verifiedLinks, wholeChain } from './hash-chain.ts';
 import { anotherNodes, errorFor, noLog, tailLost } from './level-errors.ts';
 import { inspectFiles } from './level-files.ts';

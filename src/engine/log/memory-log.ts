@@ -2,7 +2,7 @@
 
 import { type Codec, codec as ownCodec } from './batch-codec.ts';
 import type { BatchStore } from './batch-store.ts';
-import { openChainedLog } from './chained-log.ts';
+import { openChainedLog } from './chained/chained-log.ts';
 import type { StoredRecord } from './hash-chain.ts';
 import { type EventLog, type LogEnd, type LogError, noHash } from './log.ts';
 

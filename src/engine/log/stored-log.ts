@@ -1,6 +1,6 @@
 /** Reads a log that another thread has opened, and passes on as bytes. */
 import type { Codec } from './batch-codec.ts';
-import { openChainedLog } from './chained-log.ts';
+import { openChainedLog } from './chained/chained-log.ts';
 import type { EventLog, StoredLog } from './log.ts';
 
 export function openStoredLog({ node, start, end, read }: StoredLog, codec: Codec): EventLog {

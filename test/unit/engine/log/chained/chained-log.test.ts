@@ -1,14 +1,14 @@
 /** The calls of the log to its store, and their order: the test store records them and can fail. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { codec } from '../../../../src/engine/log/batch-codec.ts';
-import type { BatchStore } from '../../../../src/engine/log/batch-store.ts';
-import { openChainedLog } from '../../../../src/engine/log/chained-log.ts';
-import type { StoredRecord } from '../../../../src/engine/log/hash-chain.ts';
-import { noHash } from '../../../../src/engine/log/log.ts';
-import type { NewEvent } from '../../../../src/events/event.ts';
-import { initialState } from '../../../../src/projections/state.ts';
-import { restated } from '../../../support/given.ts';
+import { codec } from '../../../../../src/engine/log/batch-codec.ts';
+import type { BatchStore } from '../../../../../src/engine/log/batch-store.ts';
+import { openChainedLog } from '../../../../../src/engine/log/chained/chained-log.ts';
+import type { StoredRecord } from '../../../../../src/engine/log/hash-chain.ts';
+import { noHash } from '../../../../../src/engine/log/log.ts';
+import type { NewEvent } from '../../../../../src/events/event.ts';
+import { initialState } from '../../../../../src/projections/state.ts';
+import { restated } from '../../../../support/given.ts';
 
 const facts: readonly NewEvent[] = [{ type: 'node.stopped', data: { reason: 'x' } }];
 const end = { position: 0, at: 0, hash: noHash };

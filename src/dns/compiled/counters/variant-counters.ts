@@ -4,10 +4,10 @@
  * There may be hundreds of thousands of variants, so per variant there are only numbers in flat arrays; their meaning is
  * looked up in the service's answer.
  */
-import { type Family, families } from '../../projections/answers/address-family.ts';
-import type { Decision, DecisionTally } from '../protocol/reply.ts';
+import { type Family, families } from '../../../projections/answers/address-family.ts';
+import type { Decision, DecisionTally } from '../../protocol/reply.ts';
+import type { InitialSizes } from '../table-memory.ts';
 import { type CountSink, createRegionTally, type RegionsOf, type RegionTally } from './region-tally.ts';
-import type { InitialSizes } from './table-memory.ts';
 import { createVariantTally } from './variant-tally.ts';
 
 /** By family, in the order of the variants. */

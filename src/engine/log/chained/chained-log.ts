@@ -9,11 +9,10 @@
  * `reopen` writes all of them again after `synced`, and replaces the stored ones.
  */
 import assert from 'node:assert/strict';
-import type { Event, NewEvent } from '../../events/event.ts';
-import { createAppendSignal } from './append-signal.ts';
-import type { Codec } from './batch-codec.ts';
-import type { BatchStore } from './batch-store.ts';
-import { type ChainStart, hashOf, type Link, type StoredRecord, sameHash, verifiedLinks, wholeChain } from './hash-chain.ts';
+import type { Event, NewEvent } from '../../../events/event.ts';
+import type { Codec } from '../batch-codec.ts';
+import type { BatchStore } from '../batch-store.ts';
+import { type ChainStart, hashOf, type Link, type StoredRecord, sameHash, verifiedLinks, wholeChain } from '../hash-chain.ts';
 import {
   type Batch,
   closedLog,
@@ -26,8 +25,9 @@ import {
   notInLog,
   timeGoesBack,
   unavailable,
-} from './log.ts';
-import { groupEvents } from './packed-records.ts';
+} from '../log.ts';
+import { groupEvents } from '../packed-records.ts';
+import { createAppendSignal } from './append-signal.ts';
 
 export interface ChainedLogOptions {
   readonly store: BatchStore;

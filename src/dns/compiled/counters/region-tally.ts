@@ -2,8 +2,8 @@
  * Counts of answer variants by the region of their first address. The region of a variant is looked up once, after it was first sent, so
  * idle names cost nothing and active ones little.
  */
-import type { Steps } from '../../base/steps.ts';
-import type { Decision } from '../protocol/reply.ts';
+import type { Steps } from '../../../base/steps.ts';
+import type { Decision } from '../../protocol/reply.ts';
 
 /** The regions of the servers of a name, by address. */
 export type RegionsOf = (name: string) => ReadonlyMap<string, string>;

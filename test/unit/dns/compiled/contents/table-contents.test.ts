@@ -3,12 +3,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { decode } from 'dns-packet';
-import type { ZoneSigningSource } from '../../../../src/dns/authority/records-at.ts';
-import { types } from '../../../../src/dns/protocol/codes.ts';
-import { anchorsOf, signedZones } from '../../../support/dnssec-keys.ts';
-import { validated } from '../../../support/dnssec-validator.ts';
-import { pairOver } from '../../../support/table-beside-reference.ts';
-import { asker, demoTable, query, serviceAnswer } from '../authority/demo.ts';
+import type { ZoneSigningSource } from '../../../../../src/dns/authority/records-at.ts';
+import { types } from '../../../../../src/dns/protocol/codes.ts';
+import { anchorsOf, signedZones } from '../../../../support/dnssec-keys.ts';
+import { validated } from '../../../../support/dnssec-validator.ts';
+import { pairOver } from '../../../../support/table-beside-reference.ts';
+import { asker, demoTable, query, serviceAnswer } from '../../authority/demo.ts';
 
 const edns = { edns: { flags: 0x8000 } };
 const rcodeOf = (reply: Buffer | null) => (decode(reply ?? assert.fail('no reply')) as unknown as { readonly rcode: string }).rcode;

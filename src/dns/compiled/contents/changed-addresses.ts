@@ -6,13 +6,13 @@
  *     copied              │ built                     │ copied, and moved
  */
 import assert from 'node:assert/strict';
-import { families } from '../../projections/answers/address-family.ts';
-import type { ServiceAnswer } from '../../projections/answers/answers.ts';
-import type { BlockBuilder } from './block-buffer.ts';
-import { buildWholeAnswerSet, type TableNumbers, wordsFor } from './block-builder.ts';
-import type { CompiledAnswerSet, CompiledAnswers } from './compiled-name.ts';
-import { answerSetPart, answersPart, nameBlock, templatePart } from './layout.ts';
-import type { TableMemory } from './table-memory.ts';
+import { families } from '../../../projections/answers/address-family.ts';
+import type { ServiceAnswer } from '../../../projections/answers/answers.ts';
+import type { BlockBuilder } from '../block-buffer.ts';
+import { buildWholeAnswerSet, type TableNumbers, wordsFor } from '../block-builder.ts';
+import type { CompiledAnswerSet, CompiledAnswers } from '../compiled-name.ts';
+import { answerSetPart, answersPart, nameBlock, templatePart } from '../layout.ts';
+import type { TableMemory } from '../table-memory.ts';
 
 /** Whether the name has the same types with both answers, and neither permits a CNAME. */
 export function differInAddressesOnly(before: ServiceAnswer | undefined, after: ServiceAnswer): boolean {

@@ -2,14 +2,14 @@
  * Finds the blocks that a new table can copy from the served one. A new name moves the NSEC records after it, and the index has a fixed
  * size, so it needs a new table. But it changes no plain load-balanced name except the one before it, whose NSEC record points to it.
  */
-import type { AnswerSource } from '../authority/records-at.ts';
-import type { NsecChain } from '../dnssec/nsec.ts';
-import type { Name } from '../protocol/names.ts';
-import type { Zone } from '../zones/zone.ts';
-import type { BlockBuilder } from './block-buffer.ts';
-import { header, zoneEntry } from './layout.ts';
-import { isPlainLoadBalancedName } from './load-balanced-names.ts';
-import { blockWords, pointerTo, type TableMemory } from './table-memory.ts';
+import type { AnswerSource } from '../../authority/records-at.ts';
+import type { NsecChain } from '../../dnssec/nsec.ts';
+import type { Name } from '../../protocol/names.ts';
+import type { Zone } from '../../zones/zone.ts';
+import type { BlockBuilder } from '../block-buffer.ts';
+import { header, zoneEntry } from '../layout.ts';
+import { isPlainLoadBalancedName } from '../load-balanced-names.ts';
+import { blockWords, pointerTo, type TableMemory } from '../table-memory.ts';
 
 /** The zones and their sorted names when the buffer was created. */
 export interface Layout {

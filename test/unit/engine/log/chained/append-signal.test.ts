@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { getEventListeners } from 'node:events';
 import { test } from 'node:test';
-import { createAppendSignal } from '../../../../src/engine/log/append-signal.ts';
+import { createAppendSignal } from '../../../../../src/engine/log/chained/append-signal.ts';
 
 test('one notification wakes all waiting readers', async () => {
   const appendSignal = createAppendSignal();

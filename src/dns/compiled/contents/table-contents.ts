@@ -3,23 +3,23 @@
  * decided by table-writer.ts.
  */
 import assert from 'node:assert/strict';
-import { families } from '../../projections/answers/address-family.ts';
-import type { ServiceAnswer } from '../../projections/answers/answers.ts';
-import type { AnswerSource } from '../authority/records-at.ts';
-import { type ClientMap, restrictedRangesOf } from '../geography/client-map.ts';
-import { type Name, suffixesOf, wildcardBelow } from '../protocol/names.ts';
-import { closestZone, type Zone } from '../zones/zone.ts';
-import { type BlockBuilder, createBlockBuilder } from './block-buffer.ts';
-import { buildClientsBlock, buildDenialBlock, buildNameBlock, buildSoaBlock, type TableNumbers } from './block-builder.ts';
-import { buildWithAddresses, differInAddressesOnly } from './changed-addresses.ts';
-import { createCompiler } from './compile.ts';
-import type { Proof } from './compiled-name.ts';
-import { type Control, epochOf, generationOf, isEpochPast, setGeneration } from './control.ts';
-import { buildLatencyBlock, setLatency } from './latency-block.ts';
-import { clientLayersMax, header, nameBlock, slotsPerService, zoneEntry } from './layout.ts';
-import { addressEntries, isPlainLoadBalancedName, proofAt } from './load-balanced-names.ts';
-import { denialRecords, soaRecords } from './shared-records.ts';
-import type { InitialSizes } from './table-memory.ts';
+import { families } from '../../../projections/answers/address-family.ts';
+import type { ServiceAnswer } from '../../../projections/answers/answers.ts';
+import type { AnswerSource } from '../../authority/records-at.ts';
+import { type ClientMap, restrictedRangesOf } from '../../geography/client-map.ts';
+import { type Name, suffixesOf, wildcardBelow } from '../../protocol/names.ts';
+import { closestZone, type Zone } from '../../zones/zone.ts';
+import { type BlockBuilder, createBlockBuilder } from '../block-buffer.ts';
+import { buildClientsBlock, buildDenialBlock, buildNameBlock, buildSoaBlock, type TableNumbers } from '../block-builder.ts';
+import { createCompiler } from '../compile.ts';
+import type { Proof } from '../compiled-name.ts';
+import { type Control, epochOf, generationOf, isEpochPast, setGeneration } from '../control.ts';
+import type { VariantCounters } from '../counters/variant-counters.ts';
+import { buildLatencyBlock, setLatency } from '../latency-block.ts';
+import { clientLayersMax, header, nameBlock, slotsPerService, zoneEntry } from '../layout.ts';
+import { addressEntries, isPlainLoadBalancedName, proofAt } from '../load-balanced-names.ts';
+import { denialRecords, soaRecords } from '../shared-records.ts';
+import type { InitialSizes } from '../table-memory.ts';
 import {
   addName,
   blockWords,
@@ -31,10 +31,10 @@ import {
   replaceBlock,
   storeBlock,
   type TableMemory,
-} from './table-memory.ts';
-import type { TableBuffers } from './table-reader.ts';
+} from '../table-memory.ts';
+import type { TableBuffers } from '../table-reader.ts';
+import { buildWithAddresses, differInAddressesOnly } from './changed-addresses.ts';
 import { type BuiltTable, buildCopy, type Layout, unchangedBlocks } from './unchanged-blocks.ts';
-import type { VariantCounters } from './variant-counters.ts';
 
 export interface TableSize {
   readonly names: number;

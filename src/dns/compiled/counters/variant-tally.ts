@@ -2,7 +2,7 @@
  * Counts of answer variants for one consumer, by period of time. They are kept by counter number in flat arrays, so that periodic
  * work on hundreds of thousands of variants allocates nothing. Decisions are looked up only when the counts are read.
  */
-import type { Decision, DecisionTally } from '../protocol/reply.ts';
+import type { Decision, DecisionTally } from '../../protocol/reply.ts';
 
 interface VariantTally extends DecisionTally {
   /** Adds to the current period. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { initialSizes } from '../../../../src/dns/compiled/table-memory.ts';
-import { createVariantCounters, type Decisions } from '../../../../src/dns/compiled/variant-counters.ts';
-import type { Decision } from '../../../../src/dns/protocol/reply.ts';
+import { createVariantCounters, type Decisions } from '../../../../../src/dns/compiled/counters/variant-counters.ts';
+import { initialSizes } from '../../../../../src/dns/compiled/table-memory.ts';
+import type { Decision } from '../../../../../src/dns/protocol/reply.ts';
 
 const decision = (service: string, address: string) => ({ service, algorithm: 'round-robin', addresses: [address] }) as Decision;
 /** The state of the writer: the current answer of each service, and its number. */
