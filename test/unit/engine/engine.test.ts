@@ -6,15 +6,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isRejection } from '../../../src/commands/command.ts';
 import { decide } from '../../../src/commands/decide.ts';
-import {
-  type Change,
-  createEngine,
-  type Engine,
-  type EngineOptions,
-  type Listener,
-  type Outcome,
-  syncWithinMs,
-} from '../../../src/engine/engine.ts';
+import { type Change, createEngine, type Engine, type EngineOptions, type Listener, type Outcome } from '../../../src/engine/engine.ts';
+import { syncWithinMs } from '../../../src/engine/group-commit.ts';
 import { type EventLog, LogError } from '../../../src/engine/log/log.ts';
 import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
 import type { Event, NewEvent } from '../../../src/events/event.ts';

@@ -1,0 +1,101 @@
+/**
+ * Adds batches to the end of a log: positions without a gap (I1), timestamps that never decrease (I2). While the disk fails, batches are
+ * buffered; `reopen` then writes all batches after the synced end again, and replaces the stored ones.
+ */
+import assert from 'node:assert/strict';
+import type { NewEvent } from '../../../events/event.ts';
+import type { Codec } from '../batch-codec.ts';
+import type { BatchStore } from '../batch-store.ts';
+import { hashOf, type StoredRecord, sameHash } from '../hash-chain.ts';
+import type { Batch, EventLog, LogEnd } from '../log.ts';
+import type { LogBounds } from './log-bounds.ts';
+import type { WriteQueue } from './write-queue.ts';
+
+export interface Appender extends Pick<EventLog, 'append' | 'buffer' | 'reopen'> {
+  /** Like `sync` of the log, but also while the log closes. */
+  syncAll(): Promise<void>;
+  /** Whether each batch is synced, whatever its caller asks for. */
+  syncEachBatch(isRequired: boolean): void;
+}
+
+export interface AppenderOptions {
+  readonly store: Pick<BatchStore, 'write' | 'sync' | 'recover'>;
+  readonly node: string;
+  readonly codec: Codec;
+  readonly bufferBytesMax: number;
+}
+
+export function createAppender(bounds: LogBounds, writes: WriteQueue, options: AppenderOptions): Appender {
+  const { store, bufferBytesMax } = options;
+  let appending = false;
+  let syncsEachBatch = false;
+  /** The hash of the batch whose write was rejected: not appended, but it may be on the disk. */
+  let rejected: Uint8Array | undefined;
+
+  const isOurs = (hash: Uint8Array): boolean =>
+    (rejected !== undefined && sameHash(hash, rejected)) || bounds.unsynced().some(({ bytes }) => sameHash(hash, hashOf(bytes)));
+
+  return {
+    async append(events, at, { sync }) {
+      writes.assertUsable();
+      assert(!appending, 'the log has one writer: wait for the previous append (I1)');
+      appending = true;
+      try {
+        const { batch, record, next } = batchAfter(bounds.end(), events, at, options);
+        await writes.write(async () => {
+          rejected = next.hash;
+          const isSynced = await store.write(record, next, sync || syncsEachBatch);
+          rejected = undefined;
+          bounds.addWritten(record, next);
+          if (isSynced) bounds.markSynced();
+        });
+        return batch;
+      } finally {
+        appending = false;
+      }
+    },
+    buffer(events, at) {
+      writes.assertUsable();
+      assert(writes.failure() !== undefined && !appending, 'events are buffered only while the disk fails');
+      const { batch, record, next } = batchAfter(bounds.end(), events, at, options);
+      if (bounds.bufferedBytes() + record.bytes.length > bufferBytesMax) return undefined;
+      bounds.addBuffered(record, next);
+      return batch;
+    },
+    async reopen() {
+      writes.assertUsable();
+      assert(writes.failure() !== undefined, 'a log is reopened only after a disk failure');
+      await writes.recover(
+        () => store.recover(bounds.synced(), bounds.unsynced(), bounds.end(), isOurs),
+        () => {
+          rejected = undefined;
+          bounds.markSynced();
+        },
+      );
+    },
+    syncAll: () =>
+      writes.write(async () => {
+        if (bounds.synced().position === bounds.end().position) return;
+        await store.sync(bounds.end());
+        bounds.markSynced();
+      }),
+    syncEachBatch(isRequired) {
+      syncsEachBatch = isRequired;
+    },
+  };
+}
+
+/** Creates the batch and its record from these events, without writing them. */
+function batchAfter(
+  end: LogEnd,
+  events: readonly NewEvent[],
+  at: number,
+  { codec, node }: AppenderOptions,
+): { readonly batch: Batch; readonly record: StoredRecord; readonly next: LogEnd } {
+  assert(events.length > 0, 'a batch without events');
+  assert(at >= end.at, `at ${at} is before ${end.at}, the time of the last event (I2)`);
+  const first = end.position + 1;
+  // The state now and after a replay are identical by construction: both are decoded from these bytes.
+  const { bytes, batch } = codec.encodeNew({ previousHash: end.hash, at, events }, first, node);
+  return { batch, record: { first, bytes }, next: { position: batch.last, at, hash: batch.hash } };
+}

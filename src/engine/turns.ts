@@ -1,0 +1,132 @@
+/**
+ * What the engine does in one turn. It fires the expired deadlines, and then does the first of these that applies:
+ *
+ *     a stall is queued             appends it
+ *     the disk fails                reopens the log if that is due; else buffers a batch of observations, or one command
+ *     events were dropped           appends `log.gap`
+ *     observations are queued       appends a batch, unless a command is next: the two alternate, so that neither starves the other
+ *     a command is queued           decides it, and appends its events
+ *     a sync is due, or awaited     syncs the log
+ */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { isRejection } from '../commands/command.ts';
+import { decide, decideInSteps, isObservation } from '../commands/decide.ts';
+import { runInSlices } from '../platform/run-in-slices.ts';
+import type { State } from '../projections/state.ts';
+import { repeatOf, unavailable } from './command-outcomes.ts';
+import type { CommandQueue, QueuedCommand } from './command-queue.ts';
+import type { DiskFailure } from './disk-failure.ts';
+import type { GroupCommit } from './group-commit.ts';
+import { isLarge } from './large-commands.ts';
+import type { LogError } from './log/log.ts';
+import type { ObservationQueue } from './observation-queue.ts';
+import type { World } from './world.ts';
+
+export interface Turns {
+  /** Takes one turn. Returns whether there was anything to write. */
+  take(): Promise<boolean>;
+  /** Whether another turn is needed before the next deadline. */
+  hasWork(): boolean;
+  /** Call when a turn failed with this error: waiting commands are rejected, and DNS continues. */
+  diskFailed(error: LogError): void;
+}
+
+export interface TurnsOptions {
+  readonly state: State;
+  readonly observations: ObservationQueue;
+  readonly commands: CommandQueue;
+  readonly commit: GroupCommit;
+  readonly disk: DiskFailure;
+  /** Fires the deadlines up to this time. Returns whether there were any. */
+  readonly passTime: (to: number) => boolean;
+  /** May add a stall to the observations. */
+  readonly checkForStall: () => void;
+  readonly onError: (error: LogError) => void;
+}
+
+export function createTurns(world: World, options: TurnsOptions): Turns {
+  const { clock, log } = world;
+  const { observations, commands, commit, disk, passTime, checkForStall, onError } = options;
+  let batchWasLast = false;
+
+  async function take(): Promise<boolean> {
+    checkForStall();
+    const stall = observations.nextStall();
+    // A stall is appended with the time at which it began, so that no deadline fires for messages that could not be received.
+    if (passTime(clock.now() - (stall?.forMs ?? 0))) observations.queueHeldInTurn();
+    if (stall !== undefined) {
+      if (disk.error === undefined) await commit.append(stall.events, commit.syncIsDue());
+      else disk.observe(stall.events);
+      observations.removeStall();
+      return true;
+    }
+    if (disk.error !== undefined) return takeWithoutDisk(options);
+    const gapEvent = disk.gap.event();
+    if (gapEvent !== undefined) {
+      await commit.append([gapEvent], true);
+      disk.gap.recorded(gapEvent);
+      return true;
+    }
+    const next = commands.next();
+    const commandIsNext = next !== undefined && next.after <= observations.appended() && batchWasLast;
+    if (observations.length() > 0 && !commandIsNext) {
+      const batch = observations.nextBatch(commit.writeMs());
+      await commit.append(batch, commit.syncIsDue());
+      observations.remove(batch.length);
+      batchWasLast = true;
+      return true;
+    }
+    if (next !== undefined) {
+      batchWasLast = false;
+      await execute(next, world, options);
+      commands.take();
+      return true;
+    }
+    if (commit.syncIsDue() || commit.hasUnsettled()) {
+      await log.sync();
+      commit.syncDone();
+      return true;
+    }
+    return false;
+  }
+
+  return {
+    take,
+    hasWork: () => observations.length() + commands.length() > 0 || disk.reopenIsDue || (disk.error === undefined && commit.syncIsDue()),
+    diskFailed(error) {
+      commit.rejectUnsettled(unavailable(error));
+      commands.rejectUnbuffered(unavailable(error));
+      disk.begin(error);
+      onError(error);
+    },
+  };
+}
+
+async function takeWithoutDisk({ observations, commands, disk }: TurnsOptions): Promise<boolean> {
+  if (disk.reopenIsDue) {
+    await disk.reopen();
+    return true;
+  }
+  if (observations.length() === 0) {
+    const next = commands.take();
+    next?.settle(disk.execute(next.envelope));
+    return next !== undefined;
+  }
+  disk.observe(observations.takeBatch());
+  return true;
+}
+
+async function execute({ envelope, settle }: QueuedCommand, { log, recentQueries }: World, { state, commit }: TurnsOptions): Promise<void> {
+  const decision = isLarge(envelope.command, state)
+    ? await runInSlices(decideInSteps(envelope, state, recentQueries))
+    : decide(envelope, state, recentQueries);
+  if (isRejection(decision)) return settle(decision);
+  if ('executed' in decision) return settle(await repeatOf(log, decision.executed));
+  if (decision.facts.length === 0) return settle({ events: [], repeated: false });
+  // Large commands are decided in steps. The event loop runs between them, and the state does not change.
+  if (isLarge(envelope.command, state)) await nextTurn();
+  const sync = commit.syncIsDue() || !isObservation(envelope.command);
+  const outcome = { events: await commit.append(decision.facts, sync), repeated: false };
+  if (sync) settle(outcome);
+  else commit.settleAfterSync(outcome, settle);
+}
