@@ -12,7 +12,8 @@ import { createPrefetch } from '../../src/dns/compiled/prefetch.ts';
 import type { InitialSizes } from '../../src/dns/compiled/table-memory.ts';
 import { beginReading, createTableReader, endReading, type TableReader } from '../../src/dns/compiled/table-reader.ts';
 import { createTableVariantSelector, type TableVariantSelector } from '../../src/dns/compiled/table-variant-selector.ts';
-import { createTableWriter, type StepRunner, type TableWriter, type TableWriterOptions } from '../../src/dns/compiled/table-writer.ts';
+import { createTableWriter, type TableWriter, type TableWriterOptions } from '../../src/dns/compiled/table-writer.ts';
+import type { StepRunner } from '../../src/dns/compiled/zone-builds.ts';
 import { createServerCookies } from '../../src/dns/protocol/cookies.ts';
 import { createVariantSelector } from './variant-selector.ts';
 

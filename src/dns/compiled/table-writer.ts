@@ -4,45 +4,33 @@
  * a newer one (I6).
  */
 import assert from 'node:assert/strict';
-import { runSteps, type Steps } from '../../base/steps.ts';
 import { startInSlices } from '../../platform/run-in-slices.ts';
-import { type Family, families } from '../../projections/answers/address-family.ts';
-import type { FamilyAnswer, ServiceAnswer } from '../../projections/answers/answers.ts';
-import { answerSetsOf } from '../../projections/answers/client-answers.ts';
+import type { ServiceAnswer } from '../../projections/answers/answers.ts';
 import type { AnswerSource } from '../authority/records-at.ts';
 import type { Name } from '../protocol/names.ts';
 import type { Decision } from '../protocol/reply.ts';
-import { loadBalancedName, type ZoneSet } from '../zones/zone.ts';
-import type { AnswerTable } from './answer-table.ts';
-import { isSameAnswer } from './answer-table.ts';
-import { createTableContents, type TableContents, type TableSize } from './contents/table-contents.ts';
-import { createControl, epochOf, isEpochPast, leaveEpoch, nextEpoch, type Publication, setPublication } from './control.ts';
-import { createVariantCounters, type Decisions, type VariantCounters } from './counters/variant-counters.ts';
-import { type PendingZones, preparePendingZones, withFixedKeyState } from './pending-zones.ts';
+import { loadBalancedName } from '../zones/zone.ts';
+import { type AnswerTable, isSameAnswer } from './answer-table.ts';
+import type { TableSize } from './contents/table-store.ts';
+import { createControl, epochOf, leaveEpoch, type Publication } from './control.ts';
+import { decisionsIn } from './counters/decisions.ts';
+import { createVariantCounters, type VariantCounters } from './counters/variant-counters.ts';
+import { createPublications, type Publications } from './publications.ts';
 import { type InitialSizes, initialSizes } from './table-memory.ts';
 import type { TableBuffers } from './table-reader.ts';
+import { createZoneBuilds, type StepRunner, type ZoneBuilds, type ZoneReplacement } from './zone-builds.ts';
 
-export interface TableWriter extends Omit<AnswerTable, 'publish' | 'replaceZones'> {
+/** Each of these ends with a publication. */
+interface TableUpdates extends Pick<AnswerTable, 'updateSerials' | 'setClients'> {
   /** `position`: log position of the answers, if known; it must not decrease. */
   publish(answers: Iterable<ServiceAnswer>, at: number, position?: number): void;
-  replaceZones(zones: AnswerTable['zones'], at: number, position?: number): void;
-  /**
-   * The same, in slices of a few milliseconds, while the previous zones are still served. Changes in the meantime are published to
-   * both. Resolves to `answered` when these zones, or newer ones, are served, and to `cancelled` if the writer stops before.
-   * `first` runs before the build, in the same slices: it publishes the answers of new names.
-   */
-  replaceZonesInBackground(
-    zones: AnswerTable['zones'],
-    at: number,
-    position?: number,
-    first?: Steps<void>,
-  ): Promise<'answered' | 'cancelled'>;
-  /** The same for zones that differ from `zones` by some added and removed nodes, and have the same objects for all others. Much faster. */
-  changeNamesInBackground(zones: AnswerTable['zones'], at: number, position?: number): Promise<'answered' | 'cancelled'>;
   /** Updates the latencies of these client networks, which changed in `clients`; undefined: of all. */
   updateLatencies(networks?: Iterable<string>): void;
   /** Recompiles these names and those that depend on them, because their signatures changed. */
   refresh(names: Iterable<Name>): void;
+}
+
+export interface TableWriter extends AnswerSource, TableUpdates, ZoneReplacement {
   /** Every name in the table. */
   names(): Iterable<Name>;
   /** For readers on any thread. */
@@ -62,12 +50,7 @@ export interface TableWriter extends Omit<AnswerTable, 'publish' | 'replaceZones
   /** For periodic work, which must not look up every decision. */
   readonly counters: Pick<VariantCounters, 'gather' | 'openTally' | 'openRegionTally'>;
   size(): TableSize;
-  /** Cancels a pending build. */
-  stop(): void;
 }
-
-/** Runs the steps. Returns a function that cancels the remaining ones. */
-export type StepRunner = (steps: Steps<void>, onDone: () => void) => () => void;
 
 export interface TableWriterOptions {
   /** Number of readers, including the main thread. */
@@ -79,213 +62,148 @@ export interface TableWriterOptions {
   readonly sizes?: InitialSizes;
 }
 
-/** Pending zones, as of a time and log position. */
-interface PendingBuild extends PendingZones {
-  readonly at: number;
-  readonly position: number;
-  /** Cancels the build. */
-  cancel: () => void;
-}
-
 export function createTableWriter(source: AnswerTable, options: TableWriterOptions): TableWriter {
   const { workers, onBuffers = () => {}, runInBackground = startInSlices, sizes = initialSizes } = options;
   const control = createControl(workers);
-  /** Never deleted, so that a number is never reused for another service. */
-  const serviceNumbers = new Map<string, number>();
-  const numberOf = (service: string): number => numberIn(serviceNumbers, service);
-  const [regionNumbers, regionSlots] = [new Map<string, number>(), new Map<string, number>()];
-  let countersGrew = false;
-  const [serviceOf, regionAt] = [inverseOf(serviceNumbers), inverseOf(regionNumbers)];
-  const counters = createVariantCounters({
+  const [services, regions, regionSlots] = [createNumbering(), createNumbering(), createNumbering()];
+  const counters: VariantCounters = createVariantCounters({
     readers: workers,
     expected: expectedVariants(source),
     sizes,
-    numberOf,
-    serviceOf,
-    decisionsOf: (service) => decisionsIn(latest().answerOf(service)),
+    numberOf: services.numberOf,
+    serviceOf: services.textOf,
+    decisionsOf: (service) => decisionsIn(builds.latest().answerOf(service)),
     onGrown() {
-      countersGrew = true;
+      publications.requireActivation();
       return epochOf(control);
     },
   });
-  const parts = {
+  const renewCounters: RenewCounters = (service, before) => counters.reassign(service, decisionsIn(before), epochOf(control));
+  const publications = createPublications(control, counters);
+  const contentsOptions = {
     control,
     counters,
-    numberOf,
     onBuffers,
     sizes,
+    numberOf: services.numberOf,
     // 0 means none.
-    regionNumberOf: (region: string) => 1 + numberIn(regionNumbers, region),
-    regionSlotOf: (text: string) => numberIn(regionSlots, text),
+    regionNumberOf: (region: string) => 1 + regions.numberOf(region),
+    regionSlotOf: regionSlots.numberOf,
   };
-  let contents = createTableContents(withFixedKeyState(source), parts);
-  /** The zones that are being built to replace `contents`. */
-  let pending: PendingBuild | undefined;
-  /** Callers that wait for the new zones to be served. */
-  const waiting: ((end: 'answered' | 'cancelled') => void)[] = [];
-  let publication: Publication = { number: 0, position: 0, at: 0 };
-  /** The newest source: of the pending zones, or the current one. */
-  const latest = (): AnswerSource => pending?.view ?? source;
-  const allContents = (): TableContents[] => (pending === undefined ? [contents] : [contents, pending.contents]);
-
-  const checkOrder = (position: number): void => {
-    assert.ok(position >= publication.position, `I6: a publication of position ${position} came after one of ${publication.position}`);
-  };
-  /** Completes a publication: assigns its number and starts a new epoch. */
-  const finishPublication = (at: number, position: number): void => {
-    if (countersGrew) contents.activate();
-    countersGrew = false;
-    publication = { number: publication.number + 1, position, at };
-    setPublication(control, publication);
-    nextEpoch(control);
-    contents.reclaim();
-    counters.reclaim((epoch) => isEpochPast(control, epoch));
-  };
-  /** `before`: the previous answer of the service. */
-  const renewCounters = (service: string, before: ServiceAnswer | undefined): void => {
-    counters.reassign(service, decisionsIn(before), epochOf(control));
-  };
-  const publishOne = (answer: ServiceAnswer): void => {
-    const { service } = answer;
-    const loadBalanced = loadBalancedName(source.zones, service);
-    const location = loadBalanced ?? (pending && loadBalancedName(pending.view.zones, service));
-    if (location === undefined) return;
-    const before = latest().answerOf(service);
-    if (loadBalanced === undefined) pending?.kept.set(service, answer);
-    else source.publish([answer]);
-    if (before !== undefined && isSameAnswer(before, answer)) return;
-    renewCounters(service, before);
-    for (const each of allContents()) each.rebuildAnswer(location.name, before, answer);
-  };
-
-  /** Starts a build of these zones and cancels a pending one. */
-  const begin = (zones: ZoneSet, at: number, position: number, previous?: TableContents): PendingBuild => {
-    checkOrder(position);
-    pending?.cancel();
-    pending = { ...preparePendingZones(zones, source, pending?.kept ?? new Map(), parts, previous), at, position, cancel: () => {} };
-    return pending;
-  };
-  /** The build is complete: switches readers to it. */
-  const finish = (build: PendingBuild): void => {
-    const at = Math.max(build.at, publication.at);
-    const removed = build.gone.map((service) => ({ service, answer: source.answerOf(service) }));
-    source.replaceZones(build.view.zones);
-    source.publish(build.kept.values());
-    build.kept.clear();
-    pending = undefined;
-    contents = build.contents;
-    for (const { service, answer } of removed) renewCounters(service, answer);
-    contents.activate();
-    countersGrew = false;
-    finishPublication(at, Math.max(build.position, publication.position));
-    for (const settle of waiting.splice(0)) settle('answered');
-  };
-
-  const runBuild = (build: PendingBuild, first = inSequence()): Promise<'answered' | 'cancelled'> =>
-    new Promise((resolve) => {
-      waiting.push(resolve);
-      build.cancel = runInBackground(inSequence(first, build.steps), () => finish(build));
-    });
-  const replaceAtOnce = (zones: ZoneSet, at: number, position: number): void => {
-    const all = begin(zones, at, position);
-    runSteps(all.steps);
-    finish(all);
-  };
+  const builds = createZoneBuilds(source, { contentsOptions, publications, runInBackground, onRemoved: renewCounters });
 
   for (const service of servicesIn(source)) renewCounters(service, undefined);
-  runSteps(contents.build());
-  contents.activate();
-  countersGrew = false;
-  finishPublication(0, 0);
+  builds.buildFirst();
   return {
     get zones() {
-      return latest().zones;
+      return builds.latest().zones;
     },
     get clients() {
       return source.clients;
     },
     get dnssec() {
-      return latest().dnssec;
+      return builds.latest().dnssec;
     },
     get publication() {
-      return publication;
+      return publications.last();
     },
-    answerOf: (service) => latest().answerOf(service),
+    answerOf: (service) => builds.latest().answerOf(service),
     serialOf: (zone) => source.serialOf(zone),
-    publish(answers, at, position = publication.position) {
-      checkOrder(position);
+    replaceZones: builds.replaceZones,
+    replaceZonesInBackground: builds.replaceZonesInBackground,
+    changeNamesInBackground: builds.changeNamesInBackground,
+    stop: builds.stop,
+    names: () => builds.served().names(),
+    control: control.buffer,
+    workers,
+    buffers: () => builds.served().buffers(),
+    releaseReader: (worker) => leaveEpoch(control, worker),
+    serviceNumbers: () => services.numbers,
+    serviceOf: services.textOf,
+    regionOf: (number) => regions.textOf(number - 1),
+    collectDecisions: (report) => counters.collect(report),
+    counters,
+    size: () => builds.served().size(),
+    ...tableUpdates(source, builds, publications, renewCounters),
+  };
+}
+
+/** Gives the current answer of the service new counters. `before`: its previous answer. */
+type RenewCounters = (service: string, before: ServiceAnswer | undefined) => void;
+
+/** Each update changes the source, then the served contents and those of a pending build. */
+function tableUpdates(source: AnswerTable, builds: ZoneBuilds, publications: Publications, renewCounters: RenewCounters): TableUpdates {
+  function publishOne(answer: ServiceAnswer): void {
+    const { service } = answer;
+    const pending = builds.pending();
+    const loadBalanced = loadBalancedName(source.zones, service);
+    const location = loadBalanced ?? (pending && loadBalancedName(pending.view.zones, service));
+    if (location === undefined) return;
+    const before = builds.latest().answerOf(service);
+    if (loadBalanced === undefined) pending?.kept.set(service, answer);
+    else source.publish([answer]);
+    if (before !== undefined && isSameAnswer(before, answer)) return;
+    renewCounters(service, before);
+    for (const each of builds.allContents()) each.rebuildAnswer(location.name, before, answer);
+  }
+
+  return {
+    publish(answers, at, position = publications.last().position) {
+      publications.checkOrder(position);
       for (const answer of answers) publishOne(answer);
-      finishPublication(at, position);
+      publications.finish(builds.served(), at, position);
     },
     updateSerials(zones) {
       for (const apex of zones) {
         source.updateSerials([apex]);
-        for (const each of allContents()) each.rebuildSoa(apex);
+        for (const each of builds.allContents()) each.rebuildSoa(apex);
       }
-      finishPublication(publication.at, publication.position);
+      publications.finish(builds.served());
     },
     setClients(clients) {
       source.setClients(clients);
-      for (const each of allContents()) each.rebuildClients();
-      finishPublication(publication.at, publication.position);
+      for (const each of builds.allContents()) each.rebuildClients();
+      publications.finish(builds.served());
     },
     updateLatencies(networks) {
-      for (const each of allContents()) each.updateLatencies(networks);
-      finishPublication(publication.at, publication.position);
+      for (const each of builds.allContents()) each.updateLatencies(networks);
+      publications.finish(builds.served());
     },
-    replaceZones(zones, at, position = publication.position) {
-      replaceAtOnce(zones, at, position);
-    },
-    replaceZonesInBackground: async (zones, at, position = publication.position, first) => runBuild(begin(zones, at, position), first),
-    // A pending build has changes that the served contents lack, such as new keys.
-    changeNamesInBackground: async (zones, at, position = publication.position) =>
-      runBuild(begin(zones, at, position, pending === undefined ? contents : undefined)),
     refresh(names) {
       const changed = [...names];
-      for (const each of allContents()) {
+      for (const each of builds.allContents()) {
         for (const name of each.rebuild(changed)) {
           each.rebuildDenials(name);
           each.rebuildSoa(name);
         }
       }
-      finishPublication(publication.at, publication.position);
-    },
-    names: () => contents.names(),
-    control: control.buffer,
-    workers,
-    buffers: () => contents.buffers(),
-    releaseReader: (worker) => leaveEpoch(control, worker),
-    serviceNumbers: () => serviceNumbers,
-    serviceOf,
-    regionOf: (number) => regionAt(number - 1),
-    collectDecisions: (report) => counters.collect(report),
-    counters,
-    size: () => contents.size(),
-    stop() {
-      pending?.cancel();
-      pending = undefined;
-      for (const settle of waiting.splice(0)) settle('cancelled');
+      publications.finish(builds.served());
     },
   };
 }
 
-/** The number of a text: 0, 1, 2, ... in the order of first use. */
-function numberIn(numbers: Map<string, number>, text: string): number {
-  const number = numbers.get(text) ?? numbers.size;
-  if (number === numbers.size) numbers.set(text, number);
-  return number;
+/** Numbers texts 0, 1, 2, ... in the order of first use. None is deleted, so that a number is never reused for another text. */
+interface Numbering {
+  readonly numbers: ReadonlyMap<string, number>;
+  numberOf(text: string): number;
+  textOf(number: number): string;
 }
 
-function inverseOf(numbers: ReadonlyMap<string, number>): (number: number) => string {
+function createNumbering(): Numbering {
+  const numbers = new Map<string, number>();
   let texts: string[] = [];
-  return (number) => {
-    if (number >= texts.length) texts = [...numbers.keys()];
-    return texts[number] ?? assert.fail(`nothing has the number ${number}`);
+  return {
+    numbers,
+    numberOf(text) {
+      const number = numbers.get(text) ?? numbers.size;
+      if (number === numbers.size) numbers.set(text, number);
+      return number;
+    },
+    textOf(number) {
+      if (number >= texts.length) texts = [...numbers.keys()];
+      return texts[number] ?? assert.fail(`nothing has the number ${number}`);
+    },
   };
-}
-
-function* inSequence(...all: readonly Steps<void>[]): Steps<void> {
-  for (const steps of all) yield* steps;
 }
 
 /** Services that have an answer. */
@@ -301,26 +219,4 @@ function expectedVariants(source: AnswerTable): number {
   let variants = 0;
   for (const service of servicesIn(source)) for (const [, ofFamily] of decisionsIn(source.answerOf(service))) variants += ofFamily.length;
   return 2 * variants;
-}
-
-function decisionsIn(answer: ServiceAnswer | undefined): Decisions {
-  const byFamily = new Map<Family, Decision[]>();
-  for (const family of families) {
-    const ofFamily = answer?.families[family];
-    if (answer !== undefined && ofFamily !== undefined) byFamily.set(family, decisionsOf(answer, ofFamily));
-  }
-  return byFamily;
-}
-
-/** In the order in which they are compiled. Without a region, the answer ignored that of the client. */
-function decisionsOf({ service, algorithm }: ServiceAnswer, family: FamilyAnswer): Decision[] {
-  const hasRegions = algorithm === 'geolocation' || family.regionAnswerSets !== undefined;
-  const decisions: Decision[] = [];
-  for (const { region = null, answerSet } of answerSetsOf(family)) {
-    for (const { addresses, cname } of answerSet.variants) {
-      const decision = hasRegions ? { service, algorithm, addresses, region } : { service, algorithm, addresses };
-      decisions.push(cname === undefined ? decision : { ...decision, cname });
-    }
-  }
-  return decisions;
 }

@@ -7,17 +7,9 @@ import type { NsecChain } from '../../dnssec/nsec.ts';
 import type { Name } from '../../protocol/names.ts';
 import type { Zone } from '../../zones/zone.ts';
 import type { BlockBuilder } from '../block-buffer.ts';
-import { header, zoneEntry } from '../layout.ts';
 import { isPlainLoadBalancedName } from '../load-balanced-names.ts';
 import { blockWords, pointerTo, type TableMemory } from '../table-memory.ts';
-
-/** The zones and their sorted names when the buffer was created. */
-export interface Layout {
-  readonly zones: readonly Zone[];
-  readonly zoneNumbers: ReadonlyMap<Name, number>;
-  /** The names of each zone in canonical order; undefined: the zone is not signed. */
-  readonly chains: readonly (NsecChain | undefined)[];
-}
+import { denialPointer, type Layout } from './table-layout.ts';
 
 export interface BuiltTable {
   readonly source: AnswerSource;
@@ -41,8 +33,7 @@ export function unchangedBlocks(
   if (pointer === undefined || ownerAfter(layout.chains[number], indexBefore) !== ownerAfter(next.layout.chains[number], index))
     return undefined;
   const { words } = memory;
-  const sortedAt = words[words[header.zonesAt]! + zoneEntry.words * number + zoneEntry.sortedAt]!;
-  return { name: words[pointer]!, denial: indexBefore === undefined ? 0 : words[sortedAt + indexBefore]! };
+  return { name: words[pointer]!, denial: indexBefore === undefined ? 0 : words[denialPointer(memory, number, indexBefore)]! };
 }
 
 const ownerAfter = (chain: NsecChain | undefined, index = 0) => chain?.owners[(index + 1) % chain.owners.length];
