@@ -2,9 +2,8 @@
  * Publishes changed answers and SOA serials to the DNS answer table after each change of state, before any other work.
  */
 
-import type { Steps } from '../../base/steps.ts';
 import { challengeAliases } from '../../commands/settings/hidden-names.ts';
-import type { Listener } from '../../engine/engine.ts';
+import type { Change, Listener } from '../../engine/engine.ts';
 import { reachableListenAddresses } from '../../platform/listen.ts';
 import { answerOf, type ServiceAnswer } from '../../projections/answers/answers.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
@@ -18,11 +17,11 @@ import type { ZoneSigningSource } from '../authority/records-at.ts';
 import { type AnswerTable, createAnswerTable } from '../compiled/answer-table.ts';
 import type { TableWriter } from '../compiled/table-writer.ts';
 import { createGeography } from '../geography/geography.ts';
-import { type Name, nameOf } from '../protocol/names.ts';
-import { type ChallengedZones, withChallenges } from '../zones/challenge-records.ts';
-import type { ZoneSet } from '../zones/zone.ts';
+import { nameOf } from '../protocol/names.ts';
 import { checkedZoneSet } from '../zones/zones.ts';
 import type { Presigner } from './presigner.ts';
+import { createSlicedPublisher } from './sliced-publisher.ts';
+import { createZonePublisher } from './zone-publisher.ts';
 
 /** Builds the answer table from the state. */
 export function answersOf(state: State, signed: ZoneSigningSource, geography = createGeography(state)): AnswerTable {
@@ -55,200 +54,113 @@ export interface AnswerPublisher {
 const atOnceMax = 256;
 /** The same for the serials of zones. */
 const zonesAtOnceMax = 32;
-/** Duration of a slice, after which the event loop runs other work. */
-const sliceMs = 5;
-/** Answers that may wait for their signatures. */
-const unsignedMax = 2_048;
+
+/** What has changed in the state since the last publication. */
+interface Unpublished {
+  readonly services: Set<string>;
+  /** Whether one event or deadline changed more than `atOnceMax` of them. */
+  isLarge: boolean;
+  zones: boolean;
+  /** The names of the serials that were raised. */
+  readonly serials: Set<string>;
+  /** Client networks with another latency; undefined: all. */
+  latencies: string[] | undefined;
+}
 
 /**
  * Publishes changed answers in the microtask after the events that changed them, once per service, before a command is confirmed.
- * If a configuration or a drain changes many answers, they are published in slices, because compiling and signing ten thousand answers
- * would block the event loop. So are the serials of many zones, because each needs a signature. The `presigner` signs the answers
- * of the next slices meanwhile.
+ * If a configuration or a drain changes many answers or serials, they are published in slices.
  */
 export function answerPublisher(state: State, geography = createGeography(state), presigner?: Presigner): AnswerPublisher {
   let table: TableWriter | undefined;
-  const changed = new Set<string>();
-  let zonesChanged = false;
-  let hasLargeChange = false;
   let isDue = false;
-  let zoneBuilds = 0;
-  /** The zones without challenges. */
-  let baseZones: ZoneSet | undefined;
-  let challenges: readonly Challenge[] = [];
-  let challengesChanged = false;
-  let lastBuild: Promise<'answered' | 'cancelled'> = Promise.resolve('answered');
-  /** Called when the next build starts. */
-  const waitingForBuild: (() => void)[] = [];
-  let isStopped = false;
-  let copies: ChallengedZones['copies'] = new Map();
-  function* answersWithCopies(services: Iterable<string>): Generator<ServiceAnswer> {
-    for (const answer of answersFor(services, state)) {
-      yield answer;
-      for (const service of copies.get(answer.service) ?? []) yield { ...answer, service };
-    }
-  }
-  /** Client networks with another latency; undefined: all. */
-  let latencies: string[] | undefined = [];
-  /** Services whose answers are published in slices, each as it is at that time. */
-  const later = new Set<string>();
-  /** The names of the serials that were raised, and the zones whose SOA is not published yet. */
-  const [raised, staleZones] = [new Set<string>(), new Set<Name>()];
-  let nextSlice: NodeJS.Immediate | undefined;
-  /** Answers that were taken from `later` and lacked signatures, until their service changes again; and those that have them now. */
-  const [presigned, signed] = [new Map<string, readonly ServiceAnswer[]>(), new Set<string>()];
-  function* answersOfSlice(served: TableWriter, until: number): Generator<ServiceAnswer> {
-    for (const service of takeUntil(signed, until)) {
-      yield* presigned.get(service) ?? [];
-      presigned.delete(service);
-    }
-    const unsigned: string[] = [];
-    for (const service of presigned.size < unsignedMax ? takeUntil(later, until) : []) {
-      const answers = [...answersWithCopies([service])];
-      if (answers.filter((answer) => presigner?.add(answer, served)).length === 0) yield* answers;
-      else {
-        presigned.set(service, answers);
-        unsigned.push(service);
-      }
-    }
-    if (unsigned.length === 0) return;
-    void presigner?.sign().then(() => {
-      for (const service of unsigned) signed.add(service);
-      nextSlice ??= setImmediate(publishSlice);
-    });
-  }
-  const publishSlice = () => {
-    nextSlice = undefined;
-    if (table === undefined) return;
-    const until = performance.now() + sliceMs;
-    if (later.size + presigned.size + signed.size > 0) table.publish(answersOfSlice(table, until), state.at, state.position);
-    else table.updateSerials(takeUntil(staleZones, until));
-    const isDone = later.size + presigned.size === 0;
-    if (isDone) presigner?.rest();
-    const hasWork = signed.size > 0 || (isDone ? staleZones.size > 0 : later.size > 0 && presigned.size < unsignedMax);
-    if (hasWork) nextSlice = setImmediate(publishSlice);
-  };
-  const publishSerials = (to: TableWriter) => {
-    const zones = raised.has(allZones) ? [...to.zones.zones.keys()] : [...raised].flatMap((name) => nameOf(name) ?? []);
-    raised.clear();
-    if (zones.length <= zonesAtOnceMax) return to.updateSerials(zones);
-    for (const apex of zones) staleZones.add(apex);
-    nextSlice ??= setImmediate(publishSlice);
-  };
-  const postpone = () => {
-    for (const service of changed) later.add(service);
-    changed.clear();
-    nextSlice ??= setImmediate(publishSlice);
-  };
-  /** Publishes the answers of new names before their zones are built, so that their first query is answered. */
-  function* publishNew(): Steps<void> {
-    for (const service of later) {
-      if (table !== undefined && table.answerOf(service) === undefined) {
-        later.delete(service);
-        table.publish(answersWithCopies([service]), state.at, state.position);
-      }
-      yield;
-    }
-  }
-  const updateClients = () => {
+  const changed: Unpublished = { services: new Set(), isLarge: false, zones: false, serials: new Set(), latencies: [] };
+  const zones = createZonePublisher(state, publish);
+  const currentAnswers = (services: Iterable<string>): Iterable<ServiceAnswer> => zones.withCopies(answersFor(services, state));
+  const slices = createSlicedPublisher(state, { currentTable: () => table, currentAnswers, presigner });
+
+  function updateClients(): void {
     const clients = geography.clients();
     if (table !== undefined && table.clients !== clients) table.setClients(clients);
-  };
-  const buildZones = (to: TableWriter) => {
-    const built = withChallenges(baseZones ?? to.zones, challenges);
-    challengesChanged = false;
-    copies = built.copies;
-    zoneBuilds += 1;
-    lastBuild = zonesChanged
-      ? to.replaceZonesInBackground(built.zones, state.at, state.position, publishNew())
-      : to.changeNamesInBackground(built.zones, state.at, state.position);
-    for (const started of waitingForBuild.splice(0)) started();
-    void Promise.resolve(lastBuild).finally(() => {
-      zoneBuilds -= 1;
-      if (challengesChanged) publish();
-    });
-    for (const [wildcard, services] of copies) {
-      const answer = to.answerOf(wildcard);
-      if (answer !== undefined)
-        to.publish(
-          services.map((service) => ({ ...answer, service })),
-          state.at,
-          state.position,
-        );
-    }
-  };
-  const publish = () => {
+  }
+
+  function publishSerials(to: TableWriter): void {
+    const { serials } = changed;
+    const apexes = serials.has(allZones) ? [...to.zones.zones.keys()] : [...serials].flatMap((name) => nameOf(name) ?? []);
+    serials.clear();
+    if (apexes.length <= zonesAtOnceMax) to.updateSerials(apexes);
+    else slices.addSerials(apexes);
+  }
+
+  function publish(): void {
     isDue = false;
     if (table === undefined) return;
-    if (zonesChanged) for (const service of furtherAliases(state).keys()) changed.add(service);
-    if (hasLargeChange || (zonesChanged && changed.size > atOnceMax)) postpone();
-    hasLargeChange = false;
-    // Large zones take long to build; meanwhile the previous zones are served, and changes are published to both.
-    if (zonesChanged) baseZones = zonesOf(state);
-    // Challenges wait for a running build: if each restarted it, a series of orders would keep it from ending.
-    if (zonesChanged || (challengesChanged && zoneBuilds === 0)) buildZones(table);
-    zonesChanged = false;
+    const { services } = changed;
+    if (changed.zones) for (const service of furtherAliases(state).keys()) services.add(service);
+    if (changed.isLarge || (changed.zones && services.size > atOnceMax)) {
+      slices.addAnswers(services);
+      services.clear();
+    }
+    changed.isLarge = false;
+    if (changed.zones) zones.publishZones(table, zonesOf(state), slices.publishNew());
+    else zones.publishChallenges(table);
+    changed.zones = false;
     updateClients();
-    if (latencies === undefined || latencies.length > 0) table.updateLatencies(latencies);
-    latencies = [];
-    if (changed.size > 0) table.publish(answersWithCopies(changed), state.at, state.position);
-    changed.clear();
-    if (raised.size > 0) publishSerials(table);
-  };
+    if (changed.latencies === undefined || changed.latencies.length > 0) table.updateLatencies(changed.latencies);
+    changed.latencies = [];
+    if (services.size > 0) table.publish(currentAnswers(services), state.at, state.position);
+    services.clear();
+    if (changed.serials.size > 0) publishSerials(table);
+  }
+
+  function publishSoon(): void {
+    if (!isDue) queueMicrotask(publish);
+    isDue = true;
+  }
+
   return {
-    listener({ cause, services }) {
-      if ('event' in cause && (changesConfiguration(cause.event) || changesSection(cause.event, 'peer'))) zonesChanged = true;
-      for (const service of services) {
-        changed.add(service);
-        presigned.delete(service);
-      }
-      hasLargeChange ||= services.length > atOnceMax;
-      if ('event' in cause) for (const name of raisedSerials(cause.event)) raised.add(name);
-      if ('event' in cause && cause.event.type === 'latency.reported')
-        latencies?.push(...cause.event.data.networks.map(({ network }) => network));
-      if ('event' in cause && (cause.event.type === 'agent.revoked' || cause.event.type === 'agent.forgotten')) latencies = undefined;
-      if (isDue || (changed.size + raised.size === 0 && !zonesChanged && latencies?.length === 0)) return;
-      isDue = true;
-      queueMicrotask(publish);
+    listener(change) {
+      addChange(changed, change);
+      for (const service of change.services) slices.discardPresigned(service);
+      if (!isEmpty(changed)) publishSoon();
     },
     begin(target) {
       table = target;
-      baseZones = target.zones;
+      zones.begin(target.zones);
       publish();
     },
     updateClients,
     setChallenges(current) {
-      challenges = current;
-      challengesChanged = true;
-      if (!isDue) queueMicrotask(publish);
-      isDue = true;
+      zones.setChallenges(current);
+      publishSoon();
     },
-    async challengesServed() {
-      if (challengesChanged && !isStopped) await new Promise<void>((resolve) => waitingForBuild.push(resolve));
-      return (await lastBuild) === 'answered' && !isStopped;
-    },
-    isCurrent: () => !isDue && !challengesChanged && zoneBuilds + later.size + presigned.size === 0,
+    challengesServed: zones.challengesServed,
+    isCurrent: () => !isDue && zones.isCurrent() && !slices.hasAnswers(),
     replaceZones() {
-      zonesChanged = true;
+      changed.zones = true;
       publish();
     },
     stop() {
       table = undefined;
-      isStopped = true;
-      for (const started of waitingForBuild.splice(0)) started();
-      clearImmediate(nextSlice);
-      presigner?.rest();
+      zones.stop();
+      slices.stop();
     },
   };
 }
 
-/** Removes and yields names until the deadline; at least one. */
-function* takeUntil<T>(names: Set<T>, until: number): Generator<T> {
-  for (const name of names) {
-    names.delete(name);
-    yield name;
-    if (performance.now() >= until) return;
-  }
+function addChange(changed: Unpublished, { cause, services }: Change): void {
+  for (const service of services) changed.services.add(service);
+  changed.isLarge ||= services.length > atOnceMax;
+  if (!('event' in cause)) return;
+  const { event } = cause;
+  if (changesConfiguration(event) || changesSection(event, 'peer')) changed.zones = true;
+  for (const name of raisedSerials(event)) changed.serials.add(name);
+  if (event.type === 'latency.reported') changed.latencies?.push(...event.data.networks.map(({ network }) => network));
+  if (event.type === 'agent.revoked' || event.type === 'agent.forgotten') changed.latencies = undefined;
+}
+
+function isEmpty({ services, serials, zones, latencies }: Unpublished): boolean {
+  return services.size + serials.size === 0 && !zones && latencies?.length === 0;
 }
 
 const noCandidates: ServiceAnswer['candidates'] = [];

@@ -9,7 +9,6 @@
  *     shortly before the start of this node                since the start: the node may have crashed before the publication
  *     earlier                                              since the event
  */
-import type { Clock } from '../../../platform/clock.ts';
 
 /** Upper limit for the time to build and sign a table. */
 const buildMsMax = 600_000;
@@ -42,32 +41,6 @@ export function createServedKeyChanges(startedAt: () => number): ServedKeyChange
       if (change !== undefined) return found?.change === change ? Math.max(found.at, eventAt) : undefined;
       const started = startedAt();
       return started > eventAt && started - eventAt < buildMsMax ? started : eventAt;
-    },
-  };
-}
-
-/* One timer for each zone that has to be checked again at a certain time. */
-
-export interface RecheckTimers {
-  at(zone: string, time: number): void;
-  /** Cancels all timers. */
-  cancel(): void;
-}
-
-export function createRecheckTimers(clock: Clock, recheck: (zone: string) => void): RecheckTimers {
-  const timers = new Map<string, () => void>();
-  return {
-    at(zone, time) {
-      timers.get(zone)?.();
-      const fire = () => {
-        timers.delete(zone);
-        recheck(zone);
-      };
-      timers.set(zone, clock.schedule(time, fire));
-    },
-    cancel() {
-      for (const cancel of timers.values()) cancel();
-      timers.clear();
     },
   };
 }
