@@ -39,8 +39,9 @@ function* contentsAt(zone: Zone, name: Name, source: AnswerSource, answers: 'eve
   }
 
   if (cut === undefined) for (const rrset of selectedCnames(existingName, source, answers)) yield { rrset, isAuthoritative: true };
-  const own = cut === undefined ? typesAt(existingName, source) : cut === name ? [types.DS] : [];
-  for (const type of cut === undefined || cut === name ? [...own, types.NSEC] : []) {
+  if (cut !== undefined && cut !== name) return;
+  const own = cut === undefined ? typesAt(existingName, source) : [types.DS];
+  for (const type of [...own, types.NSEC]) {
     for (const rrset of recordsOf(existingName, type, source, answers)) yield { rrset, isAuthoritative: true };
   }
 }

@@ -56,7 +56,10 @@ function readSubnet(table: TableReader): number {
   return addressWords === 1 ? 1 : unwrap(table, true);
 }
 
-const maskOf = (prefix: number) => (prefix >= 32 ? -1 : prefix <= 0 ? 0 : -1 << (32 - prefix));
+function maskOf(prefix: number): number {
+  if (prefix >= 32) return -1;
+  return prefix <= 0 ? 0 : -1 << (32 - prefix);
+}
 
 function readSender(table: TableReader): number {
   const { client, peer, peerAt, peerBytes } = table;

@@ -92,10 +92,13 @@ function sharedWithBefore(words: Int32Array, range: number, client: Int32Array):
 /** Subtracts one from the range's first address at the word `borrows`, so that all later words become full; -1: subtracts nothing. */
 function sharedBits(words: Int32Array, at: number, client: Int32Array, borrows: number): number {
   for (let word = 0; word < 4; word += 1) {
-    const own = words[at + word]!;
-    const other = borrows < 0 || word < borrows ? own : word === borrows ? own - 1 : -1;
-    const differs = client[word]! ^ other;
+    const differs = client[word]! ^ afterBorrow(words[at + word]!, word, borrows);
     if (differs !== 0) return 32 * word + Math.clz32(differs);
   }
   return 128;
+}
+
+function afterBorrow(value: number, word: number, borrows: number): number {
+  if (borrows < 0 || word < borrows) return value;
+  return word === borrows ? value - 1 : -1;
 }

@@ -163,13 +163,15 @@ function readOptions(packet: Uint8Array, from: number, length: number, query: Pa
   return true;
 }
 
+/** By the number of the address family: none, IPv4, IPv6. */
+const bitsOfFamily = [0, 32, 128] as const;
+
 /** The rules of protocol/edns.ts. */
 function readSubnet(packet: Uint8Array, at: number, bytes: number, query: ParsedQuery): boolean {
   if (query.subnetBytes !== 0 || bytes < 4) return false;
   const family = (packet[at]! << 8) | packet[at + 1]!;
   const prefix = packet[at + 2]!;
-  const bits = family === 1 ? 32 : family === 2 ? 128 : 0;
-  if (family > 2 || prefix > bits || packet[at + 3] !== 0 || bytes !== 4 + ((prefix + 7) >> 3)) return false;
+  if (family > 2 || prefix > bitsOfFamily[family]! || packet[at + 3] !== 0 || bytes !== 4 + ((prefix + 7) >> 3)) return false;
   const hostBits = 0xff >> (prefix & 7);
   if ((prefix & 7) !== 0 && (packet[at + bytes - 1]! & hostBits) !== 0) return false;
   for (let index = 0; index < bytes; index += 1) query.subnet.bytes[index] = packet[at + index]!;

@@ -178,10 +178,15 @@ const labelOfType = Uint8Array.from({ length: knownTypes }, (_, type) => {
   return name === undefined ? otherLabel : typeLabels.indexOf(name);
 });
 
+function labelOf(type: number): number {
+  if (type < 0) return noLabel;
+  return type < knownTypes ? labelOfType[type]! : otherLabel;
+}
+
 /** `type`: -1: no question was parsed. */
 export function countResponse(table: TableReader, overTcp: boolean, type: number, rcode: number): void {
   table.lastRcode = rcode;
-  const label = type < 0 ? noLabel : type < knownTypes ? labelOfType[type]! : otherLabel;
+  const label = labelOf(type);
   // BADVERS (16) is counted in the last column.
   const column = rcode < rcodeStride ? rcode : rcodeStride - 2;
   table.counts[table.countsAt + (overTcp ? answeredWords : 0) + rcodeStride * label + column]! += 1;

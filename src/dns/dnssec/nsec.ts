@@ -156,7 +156,8 @@ export function canonicalOrderOf(name: Name): CanonicalOrder {
 
 /** Negative if `one` comes first. Compares code units, independent of the locale. */
 export function compareCanonical(one: CanonicalOrder, other: CanonicalOrder): number {
-  return one < other ? -1 : one > other ? 1 : 0;
+  if (one < other) return -1;
+  return one > other ? 1 : 0;
 }
 
 /** The records of an RRset in canonical order: by bytes, a prefix first. */

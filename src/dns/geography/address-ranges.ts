@@ -65,8 +65,7 @@ export function combined(
   const builder = createRangeBuilder(length);
   // The next range of each.
   for (let up = 0, low = 0, last = -1; up < upper.numbers.length || low < lower.numbers.length; ) {
-    const order =
-      up === upper.numbers.length ? 1 : low === lower.numbers.length ? -1 : compareFirsts(words, upper.firsts, up, lower.firsts, low);
+    const order = compareNext(words, upper, up, lower, low);
     if (order <= 0) up += 1;
     if (order >= 0) low += 1;
     const number = combine(upper.numbers[up - 1]!, lower.numbers[low - 1]!);
@@ -78,6 +77,12 @@ export function combined(
   return builder.build();
 }
 
+/** Negative if the range `up` of `upper` begins first. A list that has ended comes last. */
+function compareNext(words: number, upper: AddressRanges, up: number, lower: AddressRanges, low: number): number {
+  if (up === upper.numbers.length) return 1;
+  return low === lower.numbers.length ? -1 : compareFirsts(words, upper.firsts, up, lower.firsts, low);
+}
+
 /** The ranges of networks that may contain each other: the longest prefix that contains an address decides, then the later one. */
 export function rangesOfNetworks(networks: readonly (NetworkBits & { readonly number: number })[]): RangesByLength {
   return { 32: rangesOf(32, networks), 128: rangesOf(128, networks) };
@@ -86,7 +91,10 @@ export function rangesOfNetworks(networks: readonly (NetworkBits & { readonly nu
 function rangesOf(length: AddressLength, all: readonly (NetworkBits & { readonly number: number })[]): AddressRanges {
   const networks = all.filter(({ bits }) => bits === length);
   // A wider network comes before those within it.
-  networks.sort((a, b) => (a.first === b.first ? a.prefix - b.prefix : a.first < b.first ? -1 : 1));
+  networks.sort((a, b) => {
+    if (a.first === b.first) return a.prefix - b.prefix;
+    return a.first < b.first ? -1 : 1;
+  });
   const builder = createRangeBuilder(length);
   const end = 1n << BigInt(length);
   const begin = (first: bigint, number: number) => {

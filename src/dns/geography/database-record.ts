@@ -66,5 +66,6 @@ function asnOf(value: unknown): number | undefined {
 }
 
 function numberOf(value: unknown): number {
-  return typeof value === 'number' ? value : typeof value === 'string' ? Number.parseFloat(value) : Number.NaN;
+  if (typeof value === 'number') return value;
+  return typeof value === 'string' ? Number.parseFloat(value) : Number.NaN;
 }

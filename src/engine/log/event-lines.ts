@@ -223,11 +223,16 @@ async function* inUtf8(first: Uint8Array, all: AsyncIterable<Uint8Array>): Async
   }
   if (start.slice(0, 4).includes('\0\0') && /^(\xff\xfe|\0\0\xfe\xff)/.test(start))
     throw new LogError('log-closed', 'The file is encoded as UTF-32.', 'Convert it with `iconv -f UTF-32 -t UTF-8`.');
-  const encoding = /^(\xff\xfe|[{\s]\0)/.test(start) ? 'utf-16le' : /^(\xfe\xff|\0[{\s])/.test(start) ? 'utf-16be' : undefined;
+  const encoding = utf16EncodingOf(start);
   if (encoding === undefined) return yield* all;
   const [wide, encoder] = [new TextDecoder(encoding), new TextEncoder()];
   for await (const chunk of all) yield encoder.encode(wide.decode(chunk, { stream: true }));
   yield encoder.encode(wide.decode());
+}
+
+function utf16EncodingOf(start: string): 'utf-16le' | 'utf-16be' | undefined {
+  if (/^(\xff\xfe|[{\s]\0)/.test(start)) return 'utf-16le';
+  return /^(\xfe\xff|\0[{\s])/.test(start) ? 'utf-16be' : undefined;
 }
 
 /** Calls `convert` with at least `count` bytes from the beginning, if there are so many, and with all chunks. */

@@ -99,13 +99,21 @@ function sizeOfWhole(head: number): number {
   return head < 0x80 ? 1 : 1 + (1 << (head - 0xcc));
 }
 
+/** MessagePack: the size of an array's head that begins with this byte; undefined: it is no array. */
+function sizeOfArrayHead(head: number): number | undefined {
+  if (head >> 4 === 0x9) return 1;
+  if (head === 0xdc) return 3;
+  return head === 0xdd ? 5 : undefined;
+}
+
 /** MessagePack: an array's head, the format, a binary of 32 bytes. `count` is the number of events. */
 function readStart(bytes: Uint8Array): { readonly count: number; readonly hashAt: number } | undefined {
   // The shortest batch: head, format, hash, a timestamp and an empty event of one byte each.
   if (bytes.length < 1 + 1 + 2 + noHash.length + 2) return undefined;
   const head = bytes[0] as number;
-  const [length, next] =
-    head >> 4 === 0x9 ? [head & 0xf, 1] : head === 0xdc ? [wholeAt(bytes, 1, 2), 3] : head === 0xdd ? [wholeAt(bytes, 1, 4), 5] : [0, 0];
+  const next = sizeOfArrayHead(head);
+  if (next === undefined) return undefined;
+  const length = next === 1 ? head & 0xf : wholeAt(bytes, 1, next - 1);
   const hashAt = next + 3;
   if (length < 4 || hashAt + noHash.length > bytes.length) return undefined;
   if (bytes[next + 1] !== 0xc4 || bytes[next + 2] !== noHash.length) return undefined;

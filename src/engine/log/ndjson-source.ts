@@ -70,7 +70,8 @@ const isStandardInput = (path: string): boolean => path === '-' || path === '/de
 export async function kindOfInput(path: string): Promise<'file' | 'pipe' | 'other'> {
   if (isStandardInput(path)) return 'pipe';
   const found = await stat(path).catch(() => undefined);
-  return found?.isFile() ? 'file' : found?.isFIFO() ? 'pipe' : 'other';
+  if (found?.isFile()) return 'file';
+  return found?.isFIFO() ? 'pipe' : 'other';
 }
 
 /** The content of a file or a pipe; `-` is standard input. */
