@@ -1,0 +1,48 @@
+/** Applies events that change domains, regions or other settings to all affected projections. */
+import { cachedUntilAfter } from '../answers/record-ttls.ts';
+import { applyConfigurationToLatencies } from '../clients/latencies.ts';
+import { supersedeEntries } from '../intent/intent-subjects.ts';
+import { setKeyDeadlines } from '../keys/key-rotation.ts';
+import { removeUnusedNames } from '../servers/dns-names.ts';
+import type { State } from '../state.ts';
+import { removeDrainsOfRemoved } from '../traffic-moves/drain-decay.ts';
+import { type ActiveConfiguration, servicesChanged } from './configuration.ts';
+import { removeConfigured, withDiscovered } from './discovered-domains.ts';
+import { type ConfigurationChange, configurationAfter } from './runtime-changes.ts';
+
+const none: readonly string[] = [];
+
+/** Returns the services whose answers may have changed. */
+export function evolveActive(state: State, event: ConfigurationChange): readonly string[] {
+  const { configuration: before, discovered } = state;
+  const { configuration: configured, runtimeChanges } = configurationAfter(state, event);
+  if (configured === undefined) return none;
+  const changed = servicesBetween(before, configured, event, discovered);
+  state.runtimeChanges = runtimeChanges;
+  if (before !== undefined && before.file !== configured.file) supersedeEntries(state.intent, before.file, configured.file);
+  removeConfigured(discovered, configured);
+  state.configuration = withDiscovered(configured, discovered);
+  applyConfigurationToLatencies(state, before);
+  removeUnusedNames(state.dnsNames, state.configuration);
+  removeDrainsOfRemoved(state.measuredDrains, state.configuration);
+  state.keptUntil = cachedUntilAfter(state.keptUntil, before, state.configuration);
+  setKeyDeadlines(state, state.keys.keys());
+  return changed;
+}
+
+/** The services whose answers may change with such an event. */
+export function servicesChangedBy(state: State, event: ConfigurationChange): readonly string[] {
+  const { configuration: after } = configurationAfter(state, event);
+  return after === undefined ? none : servicesBetween(state.configuration, after, event, state.discovered);
+}
+
+/** A domain affects itself, and the services that agents added behind it. */
+function servicesBetween(
+  before: State['configuration'],
+  after: ActiveConfiguration,
+  { type, data }: ConfigurationChange,
+  discovered: State['discovered'],
+): readonly string[] {
+  if (type !== 'domain.changed' && type !== 'domain.reset' && type !== 'domain.suspended') return servicesChanged(before, after);
+  return [data.name, ...[...discovered].flatMap(([service, { behind }]) => (behind === data.name ? [service] : []))];
+}

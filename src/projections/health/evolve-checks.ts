@@ -1,0 +1,53 @@
+/** Applies check results and votes to all affected projections. Each function returns the services whose answers may have changed. */
+import type { EventOf } from '../../events/event.ts';
+import { isUnconfirmed } from '../agents/container-servers.ts';
+import { awaitsCheck, updateFailoverState } from '../answers/failover-state.ts';
+import { updateLatencySelection } from '../answers/latency-selection.ts';
+import { isUpWithoutAgent } from '../servers/effective-status.ts';
+import { type Server, serverOf } from '../servers/registry.ts';
+import { evolveFirstCheck } from '../servers/replaced-servers.ts';
+import type { State } from '../state.ts';
+import { thresholdsOf } from './checks.ts';
+import { evolveFamilyChecks } from './family-failures.ts';
+import { evolveHealth, healthOf } from './health.ts';
+import { evolveServerLatencies, latencySettingsOf } from './server-latencies.ts';
+import { evolveVotes, hasVantagePoints } from './votes.ts';
+
+const none: readonly string[] = [];
+
+export function evolveCheckResult(state: State, event: EventOf<'validation.recorded'>): readonly string[] {
+  const { service, address, port } = event.data;
+  const server = serverOf(state.registry, service, address, port);
+  if (server === undefined) {
+    evolveFirstCheck(state, event);
+    return none;
+  }
+  const before = standingWithoutAgent(state, server);
+  const flips = evolveHealth(state.health, event, thresholdsOf(state.configuration, server), hasVantagePoints(state.configuration));
+  const confirms = evolveFamilyChecks(state, event);
+  const selectsAgain = evolveServerLatencies(state.serverLatencies, event, latencySettingsOf(state.configuration, service));
+  if (flips || confirms || standingWithoutAgent(state, server) !== before) return [service];
+  if (event.data.ok && awaitsCheck(state, service)) updateFailoverState(state, service);
+  return selectsAgain && updateLatencySelection(state, service) ? [service] : none;
+}
+
+export function evolveCheckVotes(state: State, event: EventOf<'vote.recorded'>): readonly string[] {
+  const { service, address, port } = event.data;
+  const server = serverOf(state.registry, service, address, port);
+  if (server === undefined) return none;
+  const before = standingWithoutAgent(state, server);
+  const flips = evolveVotes(state.health, event, state.configuration, thresholdsOf(state.configuration, server));
+  return flips || standingWithoutAgent(state, server) !== before ? [service] : none;
+}
+
+/**
+ * What checks make of a server whose agent is silent; see `effective-status.ts`. One result can change that without changing the
+ * health status.
+ */
+function standingWithoutAgent(state: State, server: Server): 'unconfirmed' | 'up' | undefined {
+  const liveness = server.agent === undefined ? undefined : state.liveness.get(server.agent);
+  if (liveness === undefined) return undefined;
+  if (isUnconfirmed(state, server)) return 'unconfirmed';
+  const health = liveness.staleSince === null ? undefined : healthOf(state.health, server.service, server.address, server.port);
+  return health !== undefined && isUpWithoutAgent(health, liveness) ? 'up' : undefined;
+}

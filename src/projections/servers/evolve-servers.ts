@@ -1,0 +1,46 @@
+/** Applies events about servers to all affected projections. Each function returns the services whose answers may have changed. */
+import type { EventOf } from '../../events/event.ts';
+import { forgetAgentDrain } from '../agents/agent-drains.ts';
+import { familyOf } from '../answers/address-family.ts';
+import { updateUse } from '../configuration/discovered-domains.ts';
+import { evolveFamilyServices, hasFamily } from '../health/family-failures.ts';
+import { forgetHealth } from '../health/health.ts';
+import { forgetServerLatency } from '../health/server-latencies.ts';
+import { endOverridesOfOthers } from '../overrides/overrides.ts';
+import type { State } from '../state.ts';
+import { evolveRegistry, serverOf } from './registry.ts';
+import { replaceInFailoverState } from './replaced-servers.ts';
+
+const none: readonly string[] = [];
+
+/**
+ * A drain belongs to its agent, and a manual override to the host of that time: both end when another agent takes the
+ * server over.
+ */
+export function evolveServer(state: State, event: EventOf<'server.registered' | 'server.updated'>): readonly string[] {
+  const { service, address, port, agent } = event.data;
+  const before = serverOf(state.registry, service, address, port)?.agent;
+  const family = familyOf(address);
+  const hadFamily = hasFamily(state.registry, service, family);
+  // Shares one string for a name that is the key of many maps.
+  if (!evolveRegistry(state.registry, event, state.configuration?.domains.get(service)?.name)) return none;
+  if (!hadFamily) evolveFamilyServices(state, family, 1);
+  updateUse(state.discovered, state.registry, service, event.at);
+  if (before !== agent) forgetAgentDrain(state.agentDrains, service, address, port);
+  if (agent !== undefined) endOverridesOfOthers(state.overrides, state.deadlines, { service, address, port, agent });
+  return [service];
+}
+
+export function evolveDeregistered(state: State, event: EventOf<'server.deregistered'>): readonly string[] {
+  const { service, address, port } = event.data;
+  const removed = serverOf(state.registry, service, address, port);
+  if (removed === undefined || !evolveRegistry(state.registry, event)) return none;
+  const family = familyOf(address);
+  if (!hasFamily(state.registry, service, family)) evolveFamilyServices(state, family, -1);
+  updateUse(state.discovered, state.registry, service, event.at);
+  forgetHealth(state.health, service, address, port);
+  forgetServerLatency(state.serverLatencies, service, address, port);
+  forgetAgentDrain(state.agentDrains, service, address, port);
+  replaceInFailoverState(state, removed);
+  return [service];
+}
