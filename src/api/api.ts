@@ -70,6 +70,7 @@ export function createApi(options: ApiOptions): Api {
   api.setSerializerCompiler(serializerCompiler);
   acceptJsonOnly(api);
   api.addHook('onRequest', async (_request, reply) => void reply.headers(securityHeaders));
+  api.decorateRequest('change', undefined);
   api.addHook('onSend', addChangeHeaders);
   closeAfterIgnoredUpgrades(api);
   authenticateRequests(api, access, clock, logger);

@@ -4,50 +4,28 @@
  */
 
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { z } from 'zod';
+import type { z } from 'zod';
 import { type Command, type CommandEnvelope, isRejection, type Sender } from '../commands/command.ts';
 import type { Engine } from '../engine/engine.ts';
-import type { Event, NewEvent } from '../events/event.ts';
-import { encodeFamilies, familiesSchema } from '../history/answer-shapes.ts';
+import type { Event } from '../events/event.ts';
+import type { IntentChange } from '../events/intent/intent.ts';
+import { encodeFamilies } from '../history/encode-answers.ts';
 import { type AnswerChange, isSeen } from '../projections/preview.ts';
 import type { Identity } from './http/authentication.ts';
 import { staysOnNode } from './http/compatibility.ts';
 import { rejectionError } from './http/errors.ts';
-import { flag, textLine } from './http/shapes.ts';
 import { permitted } from './http/token-limits.ts';
+import { type answerChangeSchema, type dryRunSchema, reasonText, type SharedChange } from './operations/command-fields.ts';
 import type { RouteContext } from './route-context.ts';
 
-/** The reason for a change. */
-export const reasonText = textLine(1000);
-
-/** Validates only the API's own header. */
-export const commandHeaders = z.looseObject({
-  'idempotency-key': z
-    .string()
-    .regex(/^[\x20-\x7e]{1,200}$/, 'expected 1 to 200 printable ASCII characters')
-    .optional()
-    .describe('A repeated request with the same key has one effect, for 24 hours.'),
-});
-
-/** For queries with `force` and `reason`: a forced command requires a reason. */
-export function requireReasonWithForce<S extends z.ZodType<{ readonly force: boolean; readonly reason?: string | undefined }>>(
-  query: S,
-): S {
-  const message = 'expected a reason: force requires one';
-  return query.refine(({ force, reason }) => !force || reason !== undefined, { path: ['reason'], message });
+declare module 'fastify' {
+  interface FastifyRequest {
+    /** The shared change that the request has made, for the headers of its response. */
+    change: SharedChange | undefined;
+  }
 }
 
-/** Query of a command with a guard. */
-export const commandQuery = requireReasonWithForce(
-  z.strictObject({
-    force: flag.describe('Skips the protection of the last healthy server.'),
-    reason: reasonText.optional().describe('Required with `force`; listed with the change.'),
-    dry_run: flag.describe('Returns the effect without applying it.'),
-  }),
-);
-
-/** For the schema of a route whose command has a guard. */
-export const guardedCommand = { querystring: commandQuery, headers: commandHeaders };
+type DryRunContext = Pick<RouteContext, 'engine' | 'previewReadiness'>;
 
 /** Throws if the token of the client does not permit the command. */
 export function commandEnvelope(identity: Identity, key: string | undefined, command: Command): CommandEnvelope {
@@ -68,32 +46,6 @@ export async function executeCommand(
   return outcome;
 }
 
-export const confirmationsSchema = z
-  .array(
-    z.strictObject({
-      node: z.string(),
-      status: z
-        .enum(['applied', 'replaced', 'suspended', 'missing'])
-        .describe(
-          '`replaced`: by a later change. `suspended`: it cannot apply there. `missing`: not confirmed; it follows when reachable.',
-        ),
-      reason: z.string().optional(),
-      cause: z
-        .enum(['publishing', 'sender-removed'])
-        .optional()
-        .describe('Of `missing`: it has the change already, or has removed this node.'),
-    }),
-  )
-  .describe('This node, then each of its peers.');
-
-const sharedChange = z.strictObject({ id: z.string(), overwatches: confirmationsSchema });
-type SharedChange = z.output<typeof sharedChange>;
-
-/** For the response of a route that uses `executeChange`. */
-export const changeFields = { change: sharedChange.optional().describe('Omitted: the request changed nothing.') };
-
-const changeOfRequest = new WeakMap<FastifyRequest, SharedChange>();
-
 /** Executes a command that all overwatches share, and waits briefly for connected peers. Throws a rejection as its error response. */
 export async function executeChange(
   { engine, sharing, compatibility }: Pick<RouteContext, 'engine' | 'sharing' | 'compatibility'>,
@@ -105,17 +57,19 @@ export async function executeChange(
   await sharing.caughtUp;
   const reason = reasonText.safeParse(Object(request.body).reason ?? Object(request.query).reason).data;
   const outcome = await executeCommand(engine, { ...envelope, origin: sharing.origin, ...(reason !== undefined && { reason }) });
-  const last = outcome.events.at(-1);
-  const changes = last?.type === 'intent.changed' ? [last.data.change] : last?.type === 'intent.merged' ? last.data.changes : [];
-  const recorded = changes.find((each) => each.request?.key === envelope.idempotencyKey);
+  const recorded = changesIn(outcome.events.at(-1)).find((each) => each.request?.key === envelope.idempotencyKey);
   const change = recorded && { id: recorded.id, overwatches: [...(await sharing.confirm(recorded))] };
-  if (change !== undefined) changeOfRequest.set(request, change);
+  request.change = change;
   return { ...outcome, change };
 }
 
+function changesIn(event: Event | undefined): readonly IntentChange[] {
+  if (event?.type === 'intent.changed') return [event.data.change];
+  return event?.type === 'intent.merged' ? event.data.changes : [];
+}
+
 /** Also responses without a body, and those in the form of the original, name the overwatches that follow the change and the others. */
-export async function addChangeHeaders(request: FastifyRequest, reply: FastifyReply): Promise<void> {
-  const change = changeOfRequest.get(request);
+export async function addChangeHeaders({ change }: FastifyRequest, reply: FastifyReply): Promise<void> {
   if (change === undefined) return;
   const nodesWith = (...statuses: readonly string[]) =>
     change.overwatches.flatMap(({ node, status }) => (statuses.includes(status) ? [encodeURI(node)] : [])).join(', ');
@@ -126,52 +80,20 @@ export async function addChangeHeaders(request: FastifyRequest, reply: FastifyRe
   });
 }
 
-const change = z.strictObject({
-  service: z.string(),
-  before: familiesSchema.nullable().describe('null: the service does not exist.'),
-  after: familiesSchema.nullable(),
-});
-
-export const dryRunSchema = z.strictObject({
-  events: z.array(z.strictObject({ type: z.string(), data: z.record(z.string(), z.unknown()), cause: z.int().optional() })),
-  changes: z.array(change).describe('Changed DNS answers.'),
-  shift: z
-    .strictObject({
-      moved: z.number().describe('Largest share of the queries whose first address would be another one, from 0 to 1.'),
-      moved_at_least: z.number().describe('Lower than `moved` if the regions of some clients are unknown.'),
-      queries: z.int().describe('DNS queries that this node answered with addresses of services in the period.'),
-      seconds: z.int().describe('Length of the period: at most five minutes.'),
-    })
-    .optional()
-    .describe('Recent queries that the change would move to other servers. Omitted: unknown, as for client networks.'),
-  readiness: z
-    .array(z.string())
-    .optional()
-    .describe('What would be worse about the loss of a region, or that this was not compared. Omitted: nothing would be worse.'),
-});
-
-type ReadinessPreview = (events: readonly NewEvent[]) => Promise<readonly string[]>;
-const readinessPreviews = new WeakMap<Engine, ReadinessPreview>();
-
-/** Adds `readiness` to all dry runs of the engine. It is computed after their turn, so that no command waits for it. */
-export function setReadinessPreview(engine: Engine, preview: ReadinessPreview): void {
-  readinessPreviews.set(engine, preview);
-}
-
-export async function executeDryRun(engine: Engine, envelope: CommandEnvelope): Promise<z.output<typeof dryRunSchema>> {
-  return (await executeBoundedDryRun(engine, envelope, Number.POSITIVE_INFINITY)).dryRun;
+export async function executeDryRun(context: DryRunContext, envelope: CommandEnvelope): Promise<z.output<typeof dryRunSchema>> {
+  return (await executeBoundedDryRun(context, envelope, Number.POSITIVE_INFINITY)).dryRun;
 }
 
 /** Lists at most `changesMax` changed answers, and counts all. */
 export async function executeBoundedDryRun(
-  engine: Engine,
+  { engine, previewReadiness }: DryRunContext,
   envelope: CommandEnvelope,
   changesMax: number,
 ): Promise<{ readonly dryRun: z.output<typeof dryRunSchema>; readonly changed: number }> {
   const outcome = await engine.dryRun(envelope, changesMax);
   if (isRejection(outcome)) throw rejectionError(outcome);
   const { shift, changes, changed } = outcome;
-  const readiness = (await readinessPreviews.get(engine)?.(outcome.newEvents)) ?? [];
+  const readiness = (await previewReadiness?.(outcome.newEvents)) ?? [];
   const dryRun = {
     events: outcome.newEvents.map(({ type, data, cause }) => ({ type, data, ...(cause !== undefined && { cause }) })),
     changes: changes.map(encodeChange),
@@ -184,11 +106,11 @@ export async function executeBoundedDryRun(
 }
 
 /** Those that clients see. */
-export function encodeChanges(changes: readonly AnswerChange[]): z.output<typeof change>[] {
+export function encodeChanges(changes: readonly AnswerChange[]): z.output<typeof answerChangeSchema>[] {
   return changes.filter(isSeen).map(encodeChange);
 }
 
-function encodeChange({ service, before, after }: AnswerChange): z.output<typeof change> {
+function encodeChange({ service, before, after }: AnswerChange): z.output<typeof answerChangeSchema> {
   return {
     service,
     before: before === undefined ? null : encodeFamilies(before),

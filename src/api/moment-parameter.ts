@@ -1,19 +1,10 @@
 /** A moment as a query parameter: a time, a duration before now, or a position. */
-import { z } from 'zod';
 import { formatTime } from '../base/format-time.ts';
 import { timeOf } from '../history/moments/find-position.ts';
 import { isReversed, type Moment, reversedPeriod } from '../history/moments/moment.ts';
-import { type Edge, fixedMoment, parseMoment, parseTime, restorePlus } from '../history/moments/parse-moment.ts';
+import { type Edge, parseMoment, parseTime } from '../history/moments/parse-moment.ts';
 import { ApiError } from './http/errors.ts';
 import type { RouteContext } from './route-context.ts';
-
-export const momentText = z
-  .string()
-  .overwrite(restorePlus)
-  .superRefine((text, context) => {
-    const moment = fixedMoment(text);
-    if (moment !== undefined && 'problem' in moment) context.addIssue({ code: 'custom', message: moment.problem });
-  });
 
 export interface PeriodOptions {
   readonly from?: string | undefined;

@@ -2,8 +2,9 @@
 import { z } from 'zod';
 import { errorBody } from './http/errors.ts';
 import type { Api } from './http/server.ts';
-import { noQuery, routeSchema, viewerAccess } from './http/shapes.ts';
+import { operation } from './operations/operation.ts';
 import type { Route, RouteContext, RouteSchemas } from './route-context.ts';
+import { serve } from './serve.ts';
 
 type JsonSchema = z.core.JSONSchema.BaseSchema;
 
@@ -19,10 +20,17 @@ export function collectRoutes(api: Api): readonly Route[] {
   return routes;
 }
 
+const getOpenapi = operation({
+  method: 'GET',
+  path: '/openapi.json',
+  summary: 'Get the OpenAPI document',
+  access: 'viewer',
+  responses: { 200: z.looseObject({ openapi: z.string() }) },
+});
+
 export function openapiRoutes(api: Api, { routes, version }: RouteContext): void {
   let document: Record<string, unknown> | undefined;
-  const schema = routeSchema('Get the OpenAPI document', noQuery, z.looseObject({ openapi: z.string() }));
-  api.get('/openapi.json', { config: viewerAccess, schema }, () => (document ??= openapiDocument(routes, version)) as { openapi: string });
+  serve(api, getOpenapi, () => (document ??= openapiDocument(routes, version)) as { openapi: string });
 }
 
 function openapiDocument(routes: readonly Route[], version: string): Record<string, unknown> {

@@ -8,6 +8,7 @@ import type { Geography } from '../dns/geography/geography.ts';
 import type { NameResolver } from '../dns/resolution/name-resolver.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { EventLog } from '../engine/log/log.ts';
+import type { NewEvent } from '../events/event.ts';
 import type { LiveAvailability } from '../history/availability/live-availability.ts';
 import type { HistoryQueries } from '../history/history-queries.ts';
 import type { PastStateOptions } from '../history/past-state.ts';
@@ -53,6 +54,8 @@ export interface RouteContext {
   /** Undefined: the compatibility mode is off. */
   readonly compatibility: OldRelease | undefined;
   readonly readiness: () => Readiness;
+  /** What the events of a dry run would make worse about the loss of a region. Called after its turn, so that no command waits for it. */
+  readonly previewReadiness?: ((events: readonly NewEvent[]) => Promise<readonly string[]>) | undefined;
   /** The changes of the most recent events; undefined if the node does not derive them. */
   readonly recentChanges: RecentChanges | undefined;
   /** The timestamp of a response, RFC 3339. */

@@ -1,4 +1,5 @@
 /** Serves an operation: its description validates each request and response, and gives the handler its types. */
+import type { Readable } from 'node:stream';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { ApiError, errorBody } from './http/errors.ts';
@@ -14,8 +15,8 @@ export type ServedRequest<O extends Operation> = FastifyRequest & {
 
 type Result<O extends Operation> = ResponseOf<O> | (O extends { preview: infer S } ? z.output<S> : never);
 
-/** Returns the body. `reply` is for another status than 200, and for headers. */
-type Handler<O extends Operation> = (request: ServedRequest<O>, reply: FastifyReply) => Result<O> | Promise<Result<O>>;
+/** Returns the body, or a stream for a file. `reply` is for another status than 200, and for headers. */
+type Handler<O extends Operation> = (request: ServedRequest<O>, reply: FastifyReply) => Result<O> | Promise<Result<O> | Readable>;
 
 const noQuery = z.strictObject({});
 

@@ -11,6 +11,7 @@
 import { z } from 'zod';
 import { address, network } from '../base/values/addresses.ts';
 import { agentName, serviceName, sha256, timestamp } from '../base/values/scalars.ts';
+import { keyStages } from '../base/values/vocabulary.ts';
 import { agentPinned, mark } from './agents/agents.ts';
 import { claimedBackend, claims, labelsChanged } from './agents/heartbeats.ts';
 import { geoDatabaseFields, mappingFields } from './clients/geo.ts';
@@ -20,7 +21,7 @@ import { actor } from './envelope-parts.ts';
 import { firstCheckpoint } from './first-release.ts';
 import { validationRecorded, voteRecorded } from './health/health.ts';
 import { intentChange } from './intent/intent.ts';
-import { keyParts, keyStages } from './keys/keys.ts';
+import { keyParts } from './keys/keys.ts';
 import { leaseGained, monitorChecked, monitorDefined, monitorPaused } from './monitors/monitors.ts';
 import { overrideSet } from './overrides/overrides.ts';
 import { dnsNameFields } from './servers/dns-names.ts';

@@ -1,16 +1,9 @@
-/**
- * Answers and statuses as JSON: the schemas, and the functions that encode them. Schemas have no transforms, so that responses can be
- * validated.
- */
+/** The schemas of answers and statuses as JSON. They have no transforms, so that responses can be validated. */
 
 import { z } from 'zod';
-import { formatTime } from '../base/format-time.ts';
 import { isoTime } from '../base/values/scalars.ts';
+import { answerAddressesMax, healthStatuses, statusSources, tiers } from '../base/values/vocabulary.ts';
 import { families } from '../projections/answers/address-family.ts';
-import { answeringBeyondLimit, type FamilyAnswer, type ServiceAnswer, tiers } from '../projections/answers/answers.ts';
-import { regionAnswersOf, shownFamilies } from '../projections/answers/client-answers.ts';
-import { type AnswerSet, answerAddressesMax } from '../projections/routing/answer-variants.ts';
-import { type EffectiveStatus, healthStatuses, statusSources } from '../projections/servers/effective-status.ts';
 
 export const family = z.enum(families);
 export const tier = z.enum(tiers);
@@ -29,25 +22,13 @@ export const statusSchema = z.strictObject({
   failing: z.literal(true).optional().describe('Health checks fail, and only an `up` override keeps the server healthy.'),
 });
 
-export function encodeStatus({ status, decidedBy, since, reason, causes, votes, failing }: EffectiveStatus): z.output<typeof statusSchema> {
-  return {
-    status,
-    decided_by: decidedBy,
-    since: formatTime(since),
-    reason,
-    causes: [...causes],
-    ...(votes !== undefined && { votes: [...votes] }),
-    ...(failing && { failing }),
-  };
-}
-
 export const nodata = z
   .literal(true)
   .describe(
     'Clients receive NODATA: their region has no address of this family, or no server is available and `when_all_unhealthy` is `nodata`.',
   );
 
-const variantsSchema = z.array(
+export const variantsSchema = z.array(
   z.strictObject({
     addresses: z
       .array(z.string())
@@ -111,33 +92,30 @@ const shownFamily = z.strictObject({
 /** An answer without its variants: `ShownAnswer` of `projections/explain/timeline.ts`. */
 export const shownAnswerSchema = z.strictObject({ A: shownFamily.optional(), AAAA: shownFamily.optional() });
 
-export function encodeFamilies(answer: ServiceAnswer): z.output<typeof familiesSchema> {
-  const shown = shownFamilies(answer).map(([family, ofFamily]) => {
-    const subsetOf = answeringBeyondLimit(answer, family);
-    return [family, { ...encodeFamily(ofFamily), ...(subsetOf !== undefined && { subset_of: subsetOf }) }];
-  });
-  return Object.fromEntries(shown);
-}
-
-function encodeFamily(family: FamilyAnswer): z.output<typeof familySchema> {
-  const { tier: answering, answerSet } = family;
-  const regions = regionAnswersOf(family).map(({ client, view, tier = null, answerSet }) => {
-    const isNodata = answerSet.isNodata && { nodata: true as const };
-    return { region: client, ...(view !== undefined && { tier }), ...isNodata, variants: encodeVariants(answerSet) };
-  });
-  return {
-    tier: answering ?? null,
-    ...(answerSet.isNodata && { nodata: true }),
-    variants: encodeVariants(answerSet),
-    ...(regions.length > 0 && { regions }),
-  };
-}
-
-export function encodeVariants({ variants }: AnswerSet): z.output<typeof variantsSchema> {
-  const total = variants.reduce((sum, variant) => sum + variant.weight, 0);
-  return variants.map(({ addresses, cname, weight }) => ({
-    addresses: [...addresses],
-    ...(cname !== undefined && { cname }),
-    share: weight / total,
-  }));
-}
+export const serviceDescription = {
+  name: z.string(),
+  behind: z
+    .string()
+    .optional()
+    .describe('Wildcard whose reverse proxies clients receive. `algorithm`, `ttl` and `families` are of the wildcard. Omitted: none.'),
+  algorithm: z.string(),
+  ttl: z.int().describe('TTL of the answers in seconds.'),
+  regions: z.array(z.string()),
+  inactive_regions: z
+    .array(z.string())
+    .describe('Regions without an active server, whose clients receive the answer of other regions (`geolocation`, `learned_latency`).'),
+  unavailable_regions: z
+    .array(z.string())
+    .describe('Regions whose clients receive no address, because none of their `allowed_regions` has an available server.'),
+  dns_names: z
+    .array(
+      z.strictObject({
+        name: z.string(),
+        addresses: z.array(z.string()).describe('Last known addresses.'),
+        problem: z.string().optional().describe('Why the addresses may be outdated or incomplete, such as `SERVFAIL`.'),
+        problem_since: isoTime.optional(),
+      }),
+    )
+    .optional()
+    .describe('DNS names of its servers. Omitted: its servers have none.'),
+};

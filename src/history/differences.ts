@@ -2,58 +2,18 @@
  * What differs between two states: answers, servers, overrides, agents and settings. Positions and times of events are not compared, so
  * a check that was repeated with the same result is no difference.
  */
-import { z } from 'zod';
+import type { z } from 'zod';
 import { formatTime } from '../base/format-time.ts';
-import { isoTime } from '../base/values/scalars.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
-import { agentStatuses, agentStatusOf } from '../projections/agents/agent-status.ts';
+import { agentStatusOf } from '../projections/agents/agent-status.ts';
 import { answerOf } from '../projections/answers/answers.ts';
 import { servicesOf } from '../projections/configuration/configuration.ts';
 import { shown } from '../projections/explain/timeline.ts';
-import { effectiveStatusOf, healthStatuses, statusSources } from '../projections/servers/effective-status.ts';
+import { effectiveStatusOf } from '../projections/servers/effective-status.ts';
 import { endpointText, targetText } from '../projections/servers/endpoint.ts';
 import { allServers } from '../projections/servers/registry.ts';
 import type { State } from '../projections/state.ts';
-import { shownAnswerSchema } from './answer-shapes.ts';
-import { notRunningField } from './not-running.ts';
-import { recomputedField } from './recomputed.ts';
-
-const count = z.int().nonnegative();
-
-const serverValue = z.strictObject({
-  status: z.enum(healthStatuses),
-  decided_by: z.enum(statusSources),
-  region: z.string(),
-  weight: z.int(),
-});
-const overrideValue = z.strictObject({
-  action: z.enum(['up', 'down', 'drain']),
-  reason: z.string(),
-  by: z.string(),
-  until: isoTime.nullable(),
-});
-const agentValue = z.strictObject({
-  status: z.enum(agentStatuses),
-  region: z.string(),
-  cordon: z.string().nullable().describe('Reason of the cordon; null: none.'),
-});
-
-const changed = <S extends z.ZodType>(value: S) => ({ before: value.nullable(), after: value.nullable() });
-const moment = z.strictObject({ position: count, at: isoTime, ...notRunningField, ...recomputedField });
-
-/** `before` and `after` are null where the subject did not exist. */
-export const differencesSchema = z.strictObject({
-  from: moment,
-  to: moment,
-  services: z
-    .array(z.strictObject({ service: z.string(), behind: z.string().optional(), ...changed(shownAnswerSchema) }))
-    .describe('Services with another answer. `behind` a wildcard, the answer is for its reverse proxies, and not in DNS.'),
-  servers: z.array(z.strictObject({ service: z.string(), server: z.string(), ...changed(serverValue) })),
-  overrides: z.array(z.strictObject({ service: z.string(), target: z.string(), ...changed(overrideValue) })),
-  agents: z.array(z.strictObject({ agent: z.string(), ...changed(agentValue) })),
-  settings: z.array(z.strictObject({ path: z.string(), ...changed(z.json()) })).describe('Settings of the configuration; null: not set.'),
-  omitted: count.describe('Number of further differences. Each list has a limit.'),
-});
+import type { differencesSchema } from './difference-shapes.ts';
 export type Differences = z.output<typeof differencesSchema>;
 
 /** A subject with its value as JSON. */

@@ -2,10 +2,9 @@
  * Explains the answers of a service in any state, of now or of an earlier time: what clients receive, and why each address is included
  * or excluded. The API, the command line and the dashboard show this explanation.
  */
-import { z } from 'zod';
+import type { z } from 'zod';
 import { formatTime } from '../base/format-time.ts';
 import { canonicalNetwork } from '../base/values/addresses.ts';
-import { isoTime } from '../base/values/scalars.ts';
 import { answerSetFor } from '../dns/authority/client-answer-set.ts';
 import { identityOfAll } from '../dns/geography/databases.ts';
 import type { Geography } from '../dns/geography/geography.ts';
@@ -21,26 +20,15 @@ import type { ActiveConfiguration } from '../projections/configuration/configura
 import { explainCandidate, isSelected, isStandby } from '../projections/explain/candidates.ts';
 import { explainClientAnswer } from '../projections/explain/client-answer.ts';
 import { clientLatencyOf } from '../projections/explain/client-latency.ts';
-import { explainStages, routingStages } from '../projections/explain/routing-stages.ts';
-import { claimedStatuses, overruledClaimOf } from '../projections/explain/statuses.ts';
+import { explainStages } from '../projections/explain/routing-stages.ts';
+import { overruledClaimOf } from '../projections/explain/statuses.ts';
 import { type AnswerSet, type AnswerVariant, contentsOf, variantAt } from '../projections/routing/answer-variants.ts';
 import { variantForClient } from '../projections/routing/sticky.ts';
 import type { State } from '../projections/state.ts';
-import {
-  encodeFamilies,
-  encodeStatus,
-  encodeVariants,
-  familiesSchema,
-  family,
-  familySchema,
-  nodata,
-  statusSchema,
-  tier,
-} from './answer-shapes.ts';
-import { clientLocationSchema, locateClient, queryFrom } from './client-location.ts';
+import { locateClient, queryFrom } from './client-location.ts';
 import { decidingEvents } from './deciding-events.ts';
-import { notRunningField } from './not-running.ts';
-import { recomputedField } from './recomputed.ts';
+import { encodeFamilies, encodeStatus, encodeVariants } from './encode-answers.ts';
+import type { candidateSchema, clientFamily, clientSchema, explanationSchema } from './explanation-shapes.ts';
 
 /** Why the addresses of a DNS name may be outdated. Only the running node knows it. */
 export interface DnsNameProblem {
@@ -54,109 +42,7 @@ export interface Explained {
   readonly geography: Pick<Geography, 'clients' | 'databases'>;
   readonly dnsNameProblems?: ReadonlyMap<string, DnsNameProblem> | undefined;
 }
-
-const clientFamily = z.strictObject({
-  region: z.string().nullable().describe('Region whose answer the client receives; null: the default answer.'),
-  nodata: nodata.optional(),
-  variants: familySchema.shape.variants,
-  scope: z.int().describe('Scope of the response (RFC 7871): the prefix in which all clients receive this answer. 0: all clients.'),
-  scope_network: z.string().describe('The scope as a network.'),
-  records: z
-    .array(z.string())
-    .describe('One response in zone file format. If each query selects another variant, that of the first one. Empty: SERVFAIL or NODATA.'),
-  selected: z
-    .array(z.string())
-    .optional()
-    .describe('Answer that `selection` or, with the algorithm `sticky`, the network of the client selects.'),
-  selected_cname: z.string().optional().describe('The selected answer is a CNAME to this name, which has the addresses in `selected`.'),
-});
-
-const clientSchema = clientLocationSchema.extend({
-  network: z.string().describe('Client subnet of the query.'),
-  explanation: z.string().describe('Why the client receives this answer.'),
-  country_database: z
-    .string()
-    .optional()
-    .describe('Set if the country database of that moment is not the current one, so that the country may have been another one.'),
-  families: z.strictObject({ A: clientFamily.optional(), AAAA: clientFamily.optional() }),
-});
 export type ClientExplanation = z.output<typeof clientSchema>;
-
-export const serviceDescription = {
-  name: z.string(),
-  behind: z
-    .string()
-    .optional()
-    .describe('Wildcard whose reverse proxies clients receive. `algorithm`, `ttl` and `families` are of the wildcard. Omitted: none.'),
-  algorithm: z.string(),
-  ttl: z.int().describe('TTL of the answers in seconds.'),
-  regions: z.array(z.string()),
-  inactive_regions: z
-    .array(z.string())
-    .describe('Regions without an active server, whose clients receive the answer of other regions (`geolocation`, `learned_latency`).'),
-  unavailable_regions: z
-    .array(z.string())
-    .describe('Regions whose clients receive no address, because none of their `allowed_regions` has an available server.'),
-  dns_names: z
-    .array(
-      z.strictObject({
-        name: z.string(),
-        addresses: z.array(z.string()).describe('Last known addresses.'),
-        problem: z.string().optional().describe('Why the addresses may be outdated or incomplete, such as `SERVFAIL`.'),
-        problem_since: isoTime.optional(),
-      }),
-    )
-    .optional()
-    .describe('DNS names of its servers. Omitted: its servers have none.'),
-};
-
-const candidateSchema = z.strictObject({
-  address: z.string(),
-  family,
-  tier: tier.nullable().describe('null: excluded.'),
-  answers: z.boolean().describe('Whether clients receive the address; `behind` a wildcard, whether its proxies may use it.'),
-  standby: z.boolean().describe('Whether it is in the active tier, but the algorithm selects others.'),
-  weight: z.int(),
-  explanation: z.string().describe('Why the address is returned or not.'),
-  servers: z
-    .array(
-      z.strictObject({
-        address: z.string(),
-        port: z.int(),
-        dns_name: z.string().optional().describe('DNS name in the configuration that has this address.'),
-        region: z.string(),
-        source: z.enum(['static', 'agent', 'api']),
-        weight: z.int(),
-        agent: z.string().optional().describe('Agent that reports it.'),
-        health: statusSchema,
-        overruled: z
-          .strictObject({ claim: z.enum(claimedStatuses), since: isoTime, position: z.int(), text: z.string() })
-          .optional()
-          .describe('What its agent reports, if health checks or an override give the server another status.'),
-      }),
-    )
-    .describe('All ports of the address, worst first. The first one decides the status of the address.'),
-});
-
-export const explanationSchema = z.strictObject({
-  ...serviceDescription,
-  families: familiesSchema,
-  records: z.array(z.string()).describe('The records of one response of each type in zone file format. Empty: SERVFAIL or NODATA.'),
-  cached_seconds: z.int().describe('How long resolvers may still cache an answer: `ttl`, or longer after the TTL was lowered.'),
-  candidates: z.array(candidateSchema).describe('In the order of `failover`.'),
-  stages: z
-    .array(z.strictObject({ stage: z.enum(routingStages), family: family.optional(), explanation: z.string() }))
-    .optional()
-    .describe('How regions are selected for the client, or for clients of an unknown place. Omitted: there is nothing to select.'),
-  events: z
-    .array(z.int())
-    .describe('Positions of the events that decide the answer, besides those that define services, servers and agents.'),
-  client: clientSchema.optional().describe('Answer for the client in the parameter `client`.'),
-  position: z.int().describe('Position of the last event that is applied.'),
-  at: isoTime.describe('Time at which this is the answer.'),
-  ...notRunningField,
-  ...recomputedField,
-});
 export type Explanation = z.output<typeof explanationSchema>;
 
 /** The client whose answer is explained. */

@@ -6,7 +6,8 @@ import { z } from 'zod';
 import { formatTime } from '../base/format-time.ts';
 import { runSteps } from '../base/steps.ts';
 import { isoTime } from '../base/values/scalars.ts';
-import { agentStatuses, agentStatusOf } from '../projections/agents/agent-status.ts';
+import { agentStatuses } from '../base/values/vocabulary.ts';
+import { agentStatusOf } from '../projections/agents/agent-status.ts';
 import { answerOf, type ServiceAnswer } from '../projections/answers/answers.ts';
 import { dnsAnswerOf } from '../projections/answers/dns-answer.ts';
 import { type Cause, type Causes, causesOf, namesMax } from '../projections/causes/causes.ts';
@@ -19,10 +20,10 @@ import { allProblemsOf, createRankings, type Ranking, type Rankings } from '../p
 import { severities } from '../projections/problems/severities.ts';
 import { serversOf } from '../projections/servers/registry.ts';
 import type { State } from '../projections/state.ts';
-import { encodeFamilies, encodeStatus, familiesSchema, statusSchema } from './answer-shapes.ts';
+import { familiesSchema, statusSchema } from './answer-shapes.ts';
 import { causeSchema, encodeCause } from './cause-shapes.ts';
-import { notRunningField } from './not-running.ts';
-import { recomputedField } from './recomputed.ts';
+import { encodeFamilies, encodeStatus } from './encode-answers.ts';
+import { notRunningField, recomputedField } from './moment-shapes.ts';
 
 const count = z.int().nonnegative();
 

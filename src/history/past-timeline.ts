@@ -2,10 +2,9 @@
  * What happened between two moments of a log: each changed answer with its cause, each request of a person or a tool, and each restart
  * of the node. The state at the beginning is that of the log, so the first change is compared with the answer that clients received before.
  */
-import { z } from 'zod';
+import type { z } from 'zod';
 import { formatTime } from '../base/format-time.ts';
 import { durationText } from '../base/values/duration.ts';
-import { isoTime } from '../base/values/scalars.ts';
 import { type Event, serviceOf } from '../events/event.ts';
 import { advanceOnce, evolve } from '../projections/evolve.ts';
 import { describeEvent } from '../projections/explain/events.ts';
@@ -17,89 +16,12 @@ import {
   summarize,
   type TimelineEntry,
 } from '../projections/explain/timeline.ts';
-import { shownAnswerSchema } from './answer-shapes.ts';
 import { type ChangeGroups, changeGroups, groupOf } from './change-groups.ts';
 import { isAfter, type Moment } from './moments/moment.ts';
-import { notRunningAt, notRunningField } from './not-running.ts';
+import { notRunningAt } from './not-running.ts';
 import { type StateSource, stateAt } from './past-state.ts';
-import { encodePeriods, periodStartOf, type RecomputedOptions, recomputedBetween, recomputedPeriodsSchema } from './recomputed.ts';
-
-const count = z.int().nonnegative();
-
-const check = z
-  .strictObject({ ok: z.boolean(), region: z.string() })
-  .optional()
-  .describe('Set for a health check: what it counted as, and the region of its server.');
-
-/** A changed answer. */
-export const answerEntry = z.strictObject({
-  kind: z.literal('answer').describe('The answer of a service changed.'),
-  at: isoTime,
-  service: z.string(),
-  before: shownAnswerSchema.nullable().describe('null: the service did not exist.'),
-  after: shownAnswerSchema.nullable(),
-  ttl: z.strictObject({ before: count, after: count }).optional().describe('In seconds, if it changed.'),
-  behind: z
-    .string()
-    .optional()
-    .describe('Wildcard whose reverse proxies clients receive. `before` and `after` are the servers of these proxies; DNS did not change.'),
-  unchecked: z.literal(true).optional().describe('The service awaits its first health checks afterwards, which is no outage.'),
-  cause: z.strictObject({
-    kind: z.string().describe('Type of the event or deadline.'),
-    position: z.int().nullable().describe('Position of the event; null: a deadline passed.'),
-    text: z.string(),
-    check,
-  }),
-});
-
-const requestEntry = z.strictObject({
-  kind: z.literal('request').describe('A person or a tool changed something.'),
-  at: isoTime,
-  position: z.int(),
-  type: z.string(),
-  service: z.string().nullable(),
-  by: z.string(),
-  text: z.string(),
-});
-
-const restartEntry = z.strictObject({
-  kind: z.literal('restart').describe('The node started again.'),
-  at: isoTime,
-  position: z.int(),
-  not_running_since: isoTime.describe('Time of the last event before the start. After a crash, the node may have run a little longer.'),
-  text: z.string(),
-});
-
-export const changeGroup = z.strictObject({
-  key: z.string().describe('The kind of cause, such as `failed eu` for failed checks in a region.'),
-  from: isoTime,
-  to: isoTime,
-  changes: count,
-  outages: count.describe('Changes in which a service lost its last healthy server.'),
-  text: z.string().describe('The first cause.'),
-  mixed: z.boolean().describe('Whether later causes have other texts.'),
-  check,
-});
-
-export const timelineSchema = z.strictObject({
-  from: isoTime,
-  to: isoTime,
-  entries: z
-    .array(z.discriminatedUnion('kind', [answerEntry, requestEntry, restartEntry]))
-    .describe('In chronological order; the newest if there are too many.'),
-  omitted: count.describe('Number of earlier entries that are not in the list.'),
-  groups: z
-    .array(changeGroup)
-    .optional()
-    .describe('Changed answers that follow each other within 30 s for the same kind of cause, also the omitted ones. Omitted: none.'),
-  services: z
-    .array(z.strictObject({ service: z.string(), changes: count, outages: count, without_healthy_ms: count }))
-    .describe(
-      'Services whose answer changed or that had no healthy server, by name. `without_healthy_ms`: total time without one, apart from the wait for the first checks.',
-    ),
-  not_running: notRunningField.not_running.describe('Set if the node was not running at the end of the period.'),
-  recomputed: recomputedPeriodsSchema,
-});
+import { encodePeriods, periodStartOf, type RecomputedOptions, recomputedBetween } from './recomputed.ts';
+import type { answerEntry, timelineSchema } from './timeline-shapes.ts';
 export type PastTimeline = z.output<typeof timelineSchema>;
 type Entry = PastTimeline['entries'][number];
 

@@ -3,9 +3,8 @@
  * rules are in `projections/node/recorded-answers.ts`. The comparison reads the period again, so it is skipped if this version gave the answers
  * and the last digest does not contradict that.
  */
-import { z } from 'zod';
+import type { z } from 'zod';
 import { formatTime } from '../base/format-time.ts';
-import { isoTime } from '../base/values/scalars.ts';
 import { evolve } from '../projections/evolve.ts';
 import {
   beginComparison,
@@ -15,18 +14,8 @@ import {
   type RecomputedPeriod,
 } from '../projections/node/recorded-answers.ts';
 import { initialState, type State } from '../projections/state.ts';
+import type { recomputedField, recomputedPeriodsSchema } from './moment-shapes.ts';
 import { type PastStateOptions, type StateSource, stateAt } from './past-state.ts';
-
-const version = z.string().nullable().describe('The version that answered. null: an earlier one than 0.2.0.');
-const meaning = 'the node recorded other answers than this version derives from its events, so clients may have received others.';
-
-/** A field of everything that shows one moment. */
-export const recomputedField = { recomputed: z.strictObject({ version }).optional().describe(`Set if at that moment ${meaning}`) };
-
-export const recomputedPeriodsSchema = z
-  .array(z.strictObject({ since: isoTime, until: isoTime, version }))
-  .optional()
-  .describe(`Set if there are periods in which ${meaning}`);
 
 export interface RecomputedOptions extends PastStateOptions {
   /** The version of this program. Default: unknown, so that the answers of every version are compared. */

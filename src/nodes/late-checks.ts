@@ -1,22 +1,15 @@
 /** Reports late checks of an overwatch or a monitor node in the API and the metrics. */
-import { z } from 'zod';
-import { noQuery, routeSchema, viewerAccess } from '../api/http/shapes.ts';
+import type { z } from 'zod';
+import { type delaySchema, listCheckDelays } from '../api/operations/delays.ts';
 import type { Routes } from '../api/route-context.ts';
+import { serve } from '../api/serve.ts';
 import { durationText } from '../base/values/duration.ts';
-import { isoTime } from '../base/values/scalars.ts';
 import type { Listener } from '../engine/engine.ts';
 import { fileLimitRemedy } from '../inputs/health/scheduling/capacity.ts';
 import { type Delay, lateMsMin, reportedMs } from '../inputs/health/scheduling/lateness.ts';
-import { delayCauses, delayMetric } from '../outputs/metrics/check-delays.ts';
+import { delayMetric } from '../outputs/metrics/check-delays.ts';
 import type { Clock } from '../platform/clock.ts';
 import type { Node } from './node.ts';
-
-const delaySchema = z.strictObject({
-  cause: z.enum(delayCauses),
-  delay_seconds: z.number().describe('Delay of the latest late check, or of a waiting one if that is longer.'),
-  message: z.string(),
-  remedy: z.string(),
-});
 
 export interface LateChecksOptions {
   readonly delays: () => readonly Delay[];
@@ -37,9 +30,7 @@ export function reportLateChecks(node: Node, options: LateChecksOptions): void {
 
 export function delayRoutes(delays: () => z.output<typeof delaySchema>[]): Routes {
   return (api, { generatedAt }) => {
-    const answer = z.strictObject({ delays: z.array(delaySchema), generated_at: isoTime });
-    const schema = routeSchema('List why checks were late in the last minute', noQuery, answer);
-    api.get('/health/delays', { config: viewerAccess, schema }, () => ({ delays: delays(), generated_at: generatedAt() }));
+    serve(api, listCheckDelays, () => ({ delays: delays(), generated_at: generatedAt() }));
   };
 }
 

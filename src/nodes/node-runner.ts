@@ -11,24 +11,20 @@
 import assert from 'node:assert/strict';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import type { Readiness, Routes } from '../api/route-context.ts';
+import type { Readiness, RouteContext, Routes } from '../api/route-context.ts';
 import { hasOldWords } from '../base/compatibility/mode.ts';
-import type { Sharing } from '../cluster/peers/sharing.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
-import type { Reload, ReloadOutcome } from '../inputs/configuration/reload.ts';
-import { createReload } from '../inputs/configuration/reload.ts';
+import { createReload, type Reload, type ReloadOutcome } from '../inputs/configuration/reload.ts';
 import { redactSecrets } from '../inputs/configuration/secrets.ts';
 import { limitRetainedMemory } from '../native/free-memory.ts';
 import { listenMetrics } from '../outputs/metrics/listen.ts';
 import { createMetrics } from '../outputs/metrics/metrics.ts';
 import { systemClock } from '../platform/clock.ts';
-import type { Closer } from '../platform/close-all.ts';
-import { closeAll } from '../platform/close-all.ts';
+import { type Closer, closeAll } from '../platform/close-all.ts';
 import type { Logger } from '../platform/logger.ts';
 import { openSecretsFolder } from '../platform/secrets-folder.ts';
-import type { SupervisorOptions } from '../platform/supervisor.ts';
-import { openSupervisor } from '../platform/supervisor.ts';
+import { openSupervisor, type SupervisorOptions } from '../platform/supervisor.ts';
 import { configureNode } from './configure-node.ts';
 import type { Node } from './node.ts';
 import { checkAfterCrash, closeToOtherUsers, openOwnLog } from './own-log.ts';
@@ -72,8 +68,8 @@ export interface RunningNode {
 interface OpenNode {
   readonly node: Node;
   configure(): Promise<void>;
-  /** `sharing`: omitted if the node has no intent. */
-  serve(sharing?: Sharing): Promise<RunningNode>;
+  /** `ofOverwatch`: what its changes and dry runs need. */
+  serve(ofOverwatch?: Pick<RouteContext, 'sharing' | 'previewReadiness'>): Promise<RunningNode>;
   /** Notifies the service supervisor. */
   reportReady(status: string): void;
 }
@@ -179,14 +175,14 @@ async function openNode(options: NodeOptions, { folder, nodeId, firstNeeded }: D
       first = undefined;
       if (metrics !== undefined) node.onChange(metrics.listener);
     },
-    async serve(sharing) {
+    async serve(ofOverwatch) {
       const metricsListener = metrics && (await listenMetrics(metrics, configuration.metrics.address));
       node.onStop(() => metricsListener?.close());
       let apiPort: number | null = null;
       if (configuration.api.enabled) {
         // Loaded only now, so that DNS does not wait for the HTTP framework.
         const { serveApi } = await import('./serve-api.ts');
-        apiPort = await serveApi(node, { routes, reload, readiness, compatibility, sharing });
+        apiPort = await serveApi(node, { routes, reload, readiness, compatibility, ...ofOverwatch });
       }
       for (const [start, stop] of starters) {
         if (stop !== undefined) node.onStop(stop);

@@ -1,9 +1,10 @@
 /** The webhooks of an overwatch or a monitor node: their settings, routes and metrics. */
-import { z } from 'zod';
+import type { z } from 'zod';
 import { ApiError, shortened } from '../api/http/errors.ts';
 import type { Api } from '../api/http/server.ts';
-import { noQuery, operatorAccess, responses, routeSchema, viewerAccess } from '../api/http/shapes.ts';
-import { type Configuration, configuration } from '../events/settings/configuration.ts';
+import { listWebhooks, testWebhook, type webhookSchema } from '../api/operations/webhooks.ts';
+import { serve } from '../api/serve.ts';
+import type { Configuration } from '../events/settings/configuration.ts';
 import { restoreSecrets, withSecrets } from '../inputs/configuration/secrets.ts';
 import type { Exposition, Sample } from '../outputs/metrics/exposition.ts';
 import type { NotifiedWebhook, Notifier } from '../outputs/notifications/notifier.ts';
@@ -28,34 +29,14 @@ export function webhooksOf({ engine: { state }, secrets }: Node): () => readonly
   };
 }
 
-export const webhookSchema = z.strictObject({
-  name: z.string(),
-  template: configuration.shape.webhooks.unwrap().element.shape.template.unwrap(),
-  waiting: z.int().describe('Changes that were not sent yet.'),
-  error: z.string().nullable().describe('Why the last attempt failed; null: it succeeded.'),
-});
-
-const namePath = z.strictObject({ name: z.string().min(1) });
-const testSchema = z.strictObject({
-  accepted: z.boolean().describe('Whether the receiver accepted the message.'),
-  error: z.string().nullable().describe('Why it did not, or which recipients of an email it rejected.'),
-});
-
 export function encodeWebhook({ name, template, waiting, error }: NotifiedWebhook): z.output<typeof webhookSchema> {
   return { name, template, waiting, error: error ?? null };
 }
 
 export function webhookRoutes(api: Api, notifier: Pick<Notifier, 'webhooks' | 'test'>): void {
-  const listRoute = routeSchema('List webhooks with their errors', noQuery, z.strictObject({ webhooks: z.array(webhookSchema) }));
-  api.get('/webhooks', { config: viewerAccess, schema: listRoute }, () => ({ webhooks: notifier.webhooks().map(encodeWebhook) }));
+  serve(api, listWebhooks, () => ({ webhooks: notifier.webhooks().map(encodeWebhook) }));
 
-  const testRoute = {
-    summary: 'Send a test message to a webhook',
-    params: namePath,
-    querystring: noQuery,
-    response: responses(testSchema),
-  };
-  api.post('/webhooks/:name/test', { config: operatorAccess, schema: testRoute }, async ({ params: { name } }) => {
+  serve(api, testWebhook, async ({ params: { name } }) => {
     const outcome = await notifier.test(name);
     if (outcome === undefined) {
       throw new ApiError('unknown-webhook', `there is no webhook ${shortened(name)}`, 'GET /api/v1/webhooks lists the webhooks');

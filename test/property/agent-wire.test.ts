@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { canonicalAddress } from '../../src/base/values/addresses.ts';
+import { agentRejectionReasons } from '../../src/base/values/vocabulary.ts';
 import {
   type AgentMessage,
   decode,
@@ -16,7 +17,6 @@ import {
 import { readCertificate } from '../../src/cluster/identity/certificate.ts';
 import { decodeLegacy } from '../../src/cluster/identity/legacy-messages.ts';
 import { readMetadata } from '../../src/cluster/identity/member-metadata.ts';
-import { agentRejectionReasons } from '../../src/events/agents/agents.ts';
 import { tries, triesAtLeast } from '../support/tries.ts';
 
 const text = (leastBytes: number, mostBytes: number) =>

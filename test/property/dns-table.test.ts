@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
+import { answerAddressesMax } from '../../src/base/values/vocabulary.ts';
 import type { ZoneSigningSource } from '../../src/dns/authority/records-at.ts';
 import { createAnswerTable } from '../../src/dns/compiled/answer-table.ts';
 import { types } from '../../src/dns/protocol/codes.ts';
@@ -11,7 +12,7 @@ import type { ZoneSet } from '../../src/dns/zones/zone.ts';
 import { zoneSet } from '../../src/dns/zones/zones.ts';
 import type { Family } from '../../src/projections/answers/address-family.ts';
 import type { ServiceAnswer } from '../../src/projections/answers/answers.ts';
-import { type AnswerSet, answerAddressesMax, rotatedAnswerSet } from '../../src/projections/routing/answer-variants.ts';
+import { type AnswerSet, rotatedAnswerSet } from '../../src/projections/routing/answer-variants.ts';
 import { compareDirectNames } from '../support/direct-beside-reference.ts';
 import { anyPacket, askedName, sometimesCname, sometimesNodata } from '../support/dns-arbitraries.ts';
 import { signedZones } from '../support/dnssec-keys.ts';

@@ -5,9 +5,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
+import { tiers } from '../../src/base/values/vocabulary.ts';
 import type { DataOf, Event } from '../../src/events/event.ts';
 import { families, otherFamily } from '../../src/projections/answers/address-family.ts';
-import { answerOf, hasHealthyServer, type ServiceAnswer, tiers } from '../../src/projections/answers/answers.ts';
+import { answerOf, hasHealthyServer, type ServiceAnswer } from '../../src/projections/answers/answers.ts';
 import { answerForRegion, variantsOf, viewFor } from '../../src/projections/answers/client-answers.ts';
 import { clientViewFor } from '../../src/projections/clients/client-views.ts';
 import { advanceOnce, evolve } from '../../src/projections/evolve.ts';

@@ -3,12 +3,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { tiers } from '../../src/base/values/vocabulary.ts';
 import { traefikProblems } from '../../src/commands/settings/traefik.ts';
 import type { Event } from '../../src/events/event.ts';
 import { type Configuration, configuration as configurationSchema } from '../../src/events/settings/configuration.ts';
 import type { TraefikSettings } from '../../src/events/settings/traefik.ts';
 import { createDocumentBuilder } from '../../src/outputs/publishers/traefik/document-builder.ts';
-import { answerOf, tiers } from '../../src/projections/answers/answers.ts';
+import { answerOf } from '../../src/projections/answers/answers.ts';
 import { advanceOnce, evolve } from '../../src/projections/evolve.ts';
 import { serversOf } from '../../src/projections/servers/registry.ts';
 import { initialState, type State } from '../../src/projections/state.ts';

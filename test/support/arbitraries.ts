@@ -1,6 +1,6 @@
 /** Facts and events of every type in the catalogue, made up: the arbitraries that property tests draw from. */
 import fc from 'fast-check';
-import { agentRejectionReasons } from '../../src/events/agents/agents.ts';
+import { agentRejectionReasons, keyStages } from '../../src/base/values/vocabulary.ts';
 import { domainSettings, regionSettings } from '../../src/events/configuration/runtime-changes.ts';
 import {
   type Actor,
@@ -11,7 +11,6 @@ import {
   type NewEvent,
   type NewEventOf,
 } from '../../src/events/event.ts';
-import { keyStages } from '../../src/events/keys/keys.ts';
 import { configuration } from '../../src/events/settings/configuration.ts';
 import { monitorSettings } from '../../src/events/settings/monitor.ts';
 

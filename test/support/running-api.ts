@@ -110,6 +110,7 @@ export interface RunOptions {
   /** Whether changes are recorded as intent, as on an overwatch. */
   readonly intent?: boolean;
   readonly readiness?: () => Readiness;
+  readonly previewReadiness?: ApiOptions['previewReadiness'];
   readonly tokens?: readonly Token[];
   readonly tls?: TlsPaths;
   readonly checkNow?: HealthChecker['checkNow'];
@@ -220,6 +221,7 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
       ? { origin: { node: log.node, id: '0'.repeat(12) }, caughtUp: Promise.resolve(), confirm: exchange.confirm }
       : undefined,
     version: '1.2.3',
+    previewReadiness: options.previewReadiness,
     compatibility: options.configuration.compatibility,
     readiness: options.readiness ?? (() => ({ dns: true, health: true })),
     clock,

@@ -159,7 +159,6 @@ function notAllowed(address: string | undefined): ApiError {
 }
 
 export type Role = Configuration['api']['tokens'][number]['role'];
-export const roles = ['viewer', 'operator', 'admin', 'probe'] as const satisfies readonly Role[];
 
 /** The roles that each role includes: read; set overrides, drains and servers; reload the configuration; check servers for other nodes. */
 const included: Readonly<Record<Role, readonly Role[]>> = {

@@ -1,9 +1,10 @@
-/** The query and the response of `GET /connections`. */
+/** The connections of servers, as their agents count them. */
 
 import { z } from 'zod';
 import { address } from '../../base/values/addresses.ts';
 import { isoTime, serviceName } from '../../base/values/scalars.ts';
 import { type ServerConnections, serverConnections } from '../../inputs/connections/server-connections.ts';
+import { operation } from './operation.ts';
 
 export const connectionsQuery = z.strictObject({
   service: serviceName.optional(),
@@ -20,3 +21,13 @@ export type ConnectionsFilter = z.output<typeof connectionsQuery>;
 export const connectionsAnswer = z.strictObject({ at: isoTime, servers: z.array(serverConnections) });
 export type ConnectionsAnswer = z.output<typeof connectionsAnswer>;
 export type { ServerConnections };
+
+export const listConnections = operation({
+  method: 'GET',
+  path: '/connections',
+  summary: 'List new and open connections of servers',
+  access: 'viewer',
+  takesTurns: true,
+  query: connectionsQuery,
+  responses: { 200: connectionsAnswer },
+});

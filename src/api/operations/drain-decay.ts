@@ -1,6 +1,7 @@
-/** The response of `GET /drain-decay`. */
+/** How long clients took to leave in past drains, by service. */
 import { z } from 'zod';
-import { isoTime } from '../../base/values/scalars.ts';
+import { isoTime, serviceName } from '../../base/values/scalars.ts';
+import { operation } from './operation.ts';
 
 const leftAfter = (percent: number) =>
   z.int().nullable().describe(`Until ${percent} % of the clients had left; null: never reached, or too few connections to tell.`);
@@ -25,3 +26,16 @@ export const drainDecayAnswer = z.strictObject({
 
 export type DrainDecayAnswer = z.output<typeof drainDecayAnswer>;
 export type ShownDecay = DrainDecayAnswer['services'][number];
+
+export const getDrainDecay = operation({
+  method: 'GET',
+  path: '/drain-decay',
+  summary: 'Get how long clients took to leave in past drains',
+  access: 'viewer',
+  takesTurns: true,
+  query: z.strictObject({
+    service: serviceName.optional(),
+    region: z.string().optional().describe('Only services that use this region.'),
+  }),
+  responses: { 200: drainDecayAnswer },
+});

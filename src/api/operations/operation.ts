@@ -4,9 +4,10 @@
  * they import little; a schema that needs all settings or events is described by its form, and narrowed by its route.
  */
 import type { z } from 'zod';
+import type { roles } from '../../base/values/vocabulary.ts';
 
 /** The role that an operation requires. `open`: none, not even the allow-list. `network`: none, but an allowed address. */
-export type Access = 'open' | 'network' | 'viewer' | 'operator' | 'admin' | 'probe';
+export type Access = 'open' | 'network' | (typeof roles)[number];
 
 export interface Operation {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';

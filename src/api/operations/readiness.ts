@@ -1,6 +1,8 @@
-/** The response of `GET /api/v1/readiness`. The probe of the node itself is `/api/v1/ready`. */
+/** Whether the loss of any one region would be survived. The probe of the node itself is `/api/v1/ready`. */
 import { z } from 'zod';
-import { isoTime } from '../../base/values/scalars.ts';
+import { isoTime, serviceName } from '../../base/values/scalars.ts';
+import { flag, momentText } from './fields.ts';
+import { operation } from './operation.ts';
 
 const result = z.enum(['ready', 'not_ready', 'unknown']).describe('unknown: no problem was found, but not everything could be judged.');
 const names = z.strictObject({ count: z.int(), names: z.array(z.string()).describe('The first 100, the busiest first.') });
@@ -68,3 +70,24 @@ export const readinessAnswer = z.strictObject({
 
 export type ReadinessAnswer = z.output<typeof readinessAnswer>;
 export type RegionLossAnswer = ReadinessAnswer['losses'][number];
+
+export const getReadiness = operation({
+  method: 'GET',
+  path: '/readiness',
+  summary: 'Judge the loss of each region',
+  access: 'viewer',
+  takesTurns: true,
+  query: z.strictObject({
+    from: momentText.optional().describe('Beginning of the period whose busiest demand is used. Default: 7 days before its end.'),
+    to: momentText.optional().describe('Default: now.'),
+    region: z.string().optional().describe('Only the loss of this region.'),
+    ignore: z
+      .string()
+      .transform((text) => text.split(','))
+      .pipe(z.array(serviceName))
+      .optional()
+      .describe('Services that may lose their addresses, separated by commas. Their load still counts.'),
+    ignore_single_region: flag.describe('The same for all services whose domain has one region.'),
+  }),
+  responses: { 200: readinessAnswer },
+});

@@ -1,22 +1,13 @@
-/**
- * Requests and responses of the routes for drains of regions and shifts of names.
- *
- *     GET     /drains                 drainList
- *     GET     /regions/:name/drain    progressQuery         ->  drainProgress
- *     POST    /regions/:name/drain    moveQuery, drainBody  ->  drainResult, or drainPreview for a dry run
- *     DELETE  /regions/:name/drain    undrainQuery          ->  the same
- *     GET     /shifts                 shiftList
- *     PUT     /domains/:name/shift    moveQuery, shiftBody  ->  shiftResult, or dryRunSchema
- *     DELETE  /domains/:name/shift    commandQuery          ->  the same
- */
+/** Drains of regions, and shifts of names. */
 import { z } from 'zod';
 import { durationMs } from '../../base/values/duration.ts';
 import { duration, isoTime, serviceName } from '../../base/values/scalars.ts';
-import { actor } from '../../events/event.ts';
-import { shiftStepsMax, shiftTargetKinds } from '../../events/traffic-moves/traffic-moves.ts';
-import { changeFields, dryRunSchema, reasonText, requireReasonWithForce } from '../execute-command.ts';
+import { shiftStepsMax, shiftTargetKinds } from '../../base/values/vocabulary.ts';
+import { actor } from '../../events/envelope-parts.ts';
 import { apiLimits } from '../http/limits.ts';
-import { flag, textLine } from '../http/shapes.ts';
+import { changeFields, commandHeaders, commandQuery, dryRunSchema, reasonText, requireReasonWithForce } from './command-fields.ts';
+import { flag, textLine } from './fields.ts';
+import { operation } from './operation.ts';
 
 /** How many names a response lists. */
 export const listedNamesMax = 100;
@@ -165,3 +156,83 @@ export const drainPreview = dryRunSchema.extend({
 });
 
 export const shiftResult = z.strictObject({ shift: shiftSchema.nullable().describe('null: it has ended.'), ...progress, ...executed });
+
+const regionPath = z.strictObject({ name: z.string().min(1).max(100) });
+
+export const listDrains = operation({
+  method: 'GET',
+  path: '/drains',
+  summary: 'List drains of regions',
+  access: 'viewer',
+  responses: { 200: drainList },
+});
+
+export const getDrainProgress = operation({
+  method: 'GET',
+  path: '/regions/:name/drain',
+  summary: 'Show the progress of the drain of a region',
+  access: 'viewer',
+  params: regionPath,
+  query: progressQuery,
+  responses: { 200: drainProgress },
+});
+
+export const drainRegion = operation({
+  method: 'POST',
+  path: '/regions/:name/drain',
+  summary: 'Drain a region',
+  access: 'operator',
+  params: regionPath,
+  query: moveQuery,
+  headers: commandHeaders,
+  body: drainBody,
+  responses: { 200: drainResult },
+  preview: drainPreview,
+});
+
+export const undrainRegion = operation({
+  method: 'DELETE',
+  path: '/regions/:name/drain',
+  summary: 'End the drain of a region',
+  access: 'operator',
+  rejectsBody: true,
+  params: regionPath,
+  query: undrainQuery,
+  headers: commandHeaders,
+  responses: { 200: drainResult },
+  preview: drainPreview,
+});
+
+export const listShifts = operation({
+  method: 'GET',
+  path: '/shifts',
+  summary: 'List shifts of names',
+  access: 'viewer',
+  responses: { 200: shiftList },
+});
+
+export const startShift = operation({
+  method: 'PUT',
+  path: '/domains/:name/shift',
+  summary: 'Shift a share of clients to a region or server',
+  access: 'operator',
+  params: z.strictObject({ name: serviceName }),
+  query: moveQuery,
+  headers: commandHeaders,
+  body: shiftBody,
+  responses: { 200: shiftResult },
+  preview: dryRunSchema,
+});
+
+export const endShift = operation({
+  method: 'DELETE',
+  path: '/domains/:name/shift',
+  summary: 'End the shift of a domain',
+  access: 'operator',
+  rejectsBody: true,
+  params: z.strictObject({ name: serviceName }),
+  query: commandQuery,
+  headers: commandHeaders,
+  responses: { 200: shiftResult },
+  preview: dryRunSchema,
+});

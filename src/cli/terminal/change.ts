@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { type Command, InvalidArgumentError } from 'commander';
-import { parseTarget } from '../../api/http/shapes.ts';
+import { parseTarget } from '../../api/operations/targets.ts';
 import { serviceName as serviceNameSchema } from '../../base/values/scalars.ts';
 import { getOrCreate, targetText } from '../../projections/servers/endpoint.ts';
 import { answerText } from '../client/answer-text.ts';

@@ -21,7 +21,7 @@
  *     0x4f 'O'   version 1   type   MessagePack array: the fields by position   [MAC, 16 bytes, over all before it]
  */
 import { Decoder, Encoder } from '@msgpack/msgpack';
-import { agentRejectionReasons } from '../../events/agents/agents.ts';
+import { agentRejectionReasons } from '../../base/values/vocabulary.ts';
 import { containerLabelsMax, hostDescriptionMax } from '../../events/agents/heartbeats.ts';
 import { reportedNetworksMax } from '../../events/clients/latency.ts';
 import { checkedEndpoint, measuredEndpoint } from './connection-fields.ts';

@@ -4,13 +4,14 @@
  */
 import { z } from 'zod';
 import type { Steps } from '../../base/steps.ts';
+import { sectionNames } from '../../base/values/vocabulary.ts';
 import { effectsOf, subjectsOf } from '../../commands/intent/intent-effects.ts';
 import type { Configured } from '../../commands/intent/intent-values.ts';
 import type { Listener } from '../../engine/engine.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
 import { digestOf, type SectionDigest, sectionsChangedBy } from '../../projections/drift/digests.ts';
-import { type ListedSection, type SectionName, sectionNames } from '../../projections/drift/sections.ts';
+import type { ListedSection, SectionName } from '../../projections/drift/sections.ts';
 import { isOnlyHere } from '../../projections/overrides/override-origin.ts';
 import type { State } from '../../projections/state.ts';
 import type { Exchange } from './exchange.ts';

@@ -1,5 +1,6 @@
 /** The messages by which peers exchange intent. Times are milliseconds from the moment of sending, because the clocks of peers differ. */
 import { z } from 'zod';
+import { changeStatuses } from '../../base/values/vocabulary.ts';
 import { changeSchema, type IntentChange, type IntentEntry } from '../../events/intent/intent.ts';
 import { bucketCount } from './intent-digests.ts';
 import type { Operation } from './operation.ts';
@@ -36,7 +37,7 @@ const changes = z.array(changeSchema(z.int()));
  * What became of a change on one node. `replaced`: by later changes, or by its configuration file. `suspended`: it cannot apply there, for
  * the `reason`.
  */
-export const changeStatus = z.object({ status: z.enum(['applied', 'replaced', 'suspended']), reason: z.string().optional() });
+export const changeStatus = z.object({ status: z.enum(changeStatuses), reason: z.string().optional() });
 export type ChangeStatus = z.output<typeof changeStatus>;
 
 function operation<Request, Response>(path: string, request: z.ZodType<Request>, response: z.ZodType<Response>, bytesMax: number) {

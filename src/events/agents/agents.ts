@@ -4,6 +4,7 @@
  */
 import { z } from 'zod';
 import { agentName, serviceName, sha256 } from '../../base/values/scalars.ts';
+import { agentRejectionReasons } from '../../base/values/vocabulary.ts';
 import { defineEvent } from '../define-event.ts';
 
 /** Number of starts of an agent, and of its messages since the last start. The pair only increases. */
@@ -53,33 +54,6 @@ export const agentForgotten = defineEvent({
   data: z.strictObject({ agent: agentName, reason: z.string().min(1).max(1_000) }),
 });
 
-/** Reasons for rejecting an agent or a part of its claims. The list is closed: programs match on it. */
-export const agentRejectionReasons = [
-  'address-held',
-  'address-not-allowed',
-  'agent-unknown',
-  'certificate-invalid',
-  'false-overwatch',
-  'fingerprint-mismatch',
-  'in-use-elsewhere',
-  'legacy-refused',
-  'malformed',
-  'over-budget',
-  'region-unknown',
-  'replayed',
-  'revoked',
-  'service-not-proven',
-  'superseded-certificate',
-  'too-large',
-  'too-many-agents',
-  'too-many-servers',
-  'too-many-services',
-  'too-old-boot',
-  'unknown-service',
-  'unknown-version',
-  'wrong-mac',
-  'wrong-token',
-] as const;
 export type AgentRejectionReason = (typeof agentRejectionReasons)[number];
 
 export const agentRejected = defineEvent({

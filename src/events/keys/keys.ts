@@ -5,6 +5,7 @@
  */
 import { z } from 'zod';
 import { domainName, timestamp } from '../../base/values/scalars.ts';
+import type { keyStages } from '../../base/values/vocabulary.ts';
 import { defineEvent } from '../define-event.ts';
 
 /** Algorithm numbers of RFC 6605: ECDSA P-256 with SHA-256, and P-384 with SHA-384. */
@@ -28,8 +29,6 @@ export const keyParts = {
   successorOf: predecessor,
 };
 
-/** The stages of a successor, in order; the first key of a zone is `active` immediately. */
-export const keyStages = ['published', 'announced', 'trusted', 'active', 'retiring'] as const;
 export type KeyStage = (typeof keyStages)[number];
 
 export const keyGenerated = defineEvent({

@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { duration, httpHeaders } from '../../base/values/scalars.ts';
+import { webhookTemplates } from '../../base/values/vocabulary.ts';
 import { namedConnectionFields } from './connection.ts';
 import { concurrentChecks, httpUrl, listenAddress, path } from './fields.ts';
 import { monitorLabels, monitorSettings, monitorsMax } from './monitor.ts';
@@ -48,7 +49,7 @@ export const webhook = z.strictObject({
    */
   url: z.url({ protocol: /^(?:http|smtp)s?$/, error: 'expected a URL such as https://example.com/path' }),
   /** Format of the messages: `json` for programs, `slack` also for Mattermost, `alertmanager` for its API v2, `teams` for Workflows. */
-  template: z.enum(['json', 'slack', 'alertmanager', 'teams', 'discord', 'pagerduty', 'ntfy', 'email']).default('json'),
+  template: z.enum(webhookTemplates).default('json'),
   /** Further request headers, such as `Authorization`. Every value is treated as a secret. Default: none. */
   headers: httpHeaders
     .refine(

@@ -4,6 +4,7 @@
  */
 import { z } from 'zod';
 import { serviceName, timestamp } from '../../base/values/scalars.ts';
+import { shiftStepsMax, shiftTargetKinds } from '../../base/values/vocabulary.ts';
 import { defineEvent } from '../define-event.ts';
 
 /** Ten years: sums of times stay within the range of a timestamp. */
@@ -36,9 +37,6 @@ export const regionUndrained = defineEvent({
   meaning: 'Clients return to this region, at once or in steps.',
   data: z.strictObject(drainFields),
 });
-
-export const shiftStepsMax = 20;
-export const shiftTargetKinds = ['region', 'address', 'dns_name', 'agent'] as const;
 
 const shiftId = { service: serviceName, id: z.string().regex(/^[0-9a-f]{12}$/) };
 

@@ -26,7 +26,7 @@ import {
   seriesOf,
   sumOf,
 } from './series.ts';
-import type { TrafficHistory, TrafficStep } from './shapes.ts';
+import { stepsMax, type TrafficHistory, type TrafficStep } from './shapes.ts';
 
 export interface HistoryQuery {
   readonly period: Period;
@@ -48,8 +48,6 @@ export interface TrafficParts {
   readonly channel: Pick<Peers, 'serve'>;
   readonly peers: () => readonly Pick<PeerView, 'peer' | 'name' | 'connection'>[];
 }
-
-export const stepsMax = 1_000;
 
 const time = z.int().nonnegative();
 const count = z.number().nonnegative();

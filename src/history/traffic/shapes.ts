@@ -29,3 +29,5 @@ export const trafficHistorySchema = z.object({
 
 export type TrafficHistory = z.output<typeof trafficHistorySchema>;
 export type TrafficStep = z.output<typeof stepSchema>;
+
+export const stepsMax = 1_000;

@@ -12,11 +12,12 @@
  *     names any other, or its `forwardauth` has no usable address       problem, and routes without servers: no other router gets the requests
  */
 import { isDeepStrictEqual } from 'node:util';
+import { tiers } from '../../base/values/vocabulary.ts';
 import { defaultTraefikService, type TraefikService, type TraefikSettings } from '../../events/settings/traefik.ts';
 import { labelsOn } from '../../projections/agents/container-labels.ts';
 import { isUnreadyContainer } from '../../projections/agents/container-servers.ts';
 import { trusted } from '../../projections/agents/trust.ts';
-import { answerOf, tiers } from '../../projections/answers/answers.ts';
+import { answerOf } from '../../projections/answers/answers.ts';
 import { hasProven } from '../../projections/configuration/wildcards.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import { type Server, serverOf } from '../../projections/servers/registry.ts';

@@ -72,7 +72,7 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
     const causes = setupNotifications(node, peers.channel, checks.isReady);
     const updates = setupAcme(node, peers, answers.publisher);
     const traffic = setupTraffic(node, answers.readers, peers, connections);
-    setupReadiness(node, traffic.busiestDemand);
+    const previewReadiness = setupReadiness(node, traffic.busiestDemand);
     await peers.open(answers.publisher.isCurrent);
     const dnsPort = await setupDns(node, answers, dnsThreads, updates);
     setupPublishers(node, { answerOf: answers.readers.writer.answerOf, isReady: checks.isReady, permission: leases.permission, traefik });
@@ -98,7 +98,7 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
       );
     }
 
-    const running = await serve(peers);
+    const running = await serve({ sharing: peers, previewReadiness });
     const gossipPort = gossip?.port ?? null;
     const ports = Object.entries({ dns: dnsPort, api: running.apiPort, metrics: running.metricsPort, gossip: gossipPort });
     const listeners = ports.map(([name, port]) => [name, port === null ? 'off' : `port ${port}`] as const);

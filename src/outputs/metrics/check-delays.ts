@@ -1,8 +1,8 @@
 /** The metric of late checks, which overwatches, monitor nodes and agents have. */
+
+import { delayCauses } from '../../base/values/vocabulary.ts';
 import type { Delay } from '../../inputs/health/scheduling/lateness.ts';
 import type { Exposition } from './exposition.ts';
-
-export const delayCauses = ['slots', 'endpoint', 'busy', 'resources', 'log'] as const satisfies readonly Delay['cause'][];
 
 export function delayMetric(exposition: Exposition, delays: () => readonly Delay[]): undefined {
   const help = 'Delay of late checks in the last minute, by cause; 0: none was late.';

@@ -1,13 +1,5 @@
 /** The status of a publisher, in one form for all of them: for the API, `opengslb publishers` and `opengslb status`. */
-
-/**
- *     state      meaning
- *     starting   waits for the first results of health checks
- *     active     keeps its receiver current
- *     standby    another node writes
- *     failing    its last attempt failed, and is repeated
- */
-export const publisherStates = ['starting', 'active', 'standby', 'failing'] as const;
+import type { publisherStates } from '../../base/values/vocabulary.ts';
 
 export interface PublisherProblem {
   readonly message: string;

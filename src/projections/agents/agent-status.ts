@@ -25,6 +25,7 @@
  *     trusted  some        is not stale  healthy
  */
 import { durationMs } from '../../base/values/duration.ts';
+import type { agentStatuses } from '../../base/values/vocabulary.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { type Deadlines, setDeadline } from '../deadlines.ts';
 import type { Pin } from './trust.ts';
@@ -161,7 +162,6 @@ export function staleSinceOf(livenesses: Livenesses, agent: string): number | nu
   return livenesses.get(agent)?.staleSince ?? null;
 }
 
-export const agentStatuses = ['healthy', 'stale', 'left', 'unknown', 'revoked'] as const;
 export type AgentStatus = (typeof agentStatuses)[number];
 
 export function agentStatusOf(

@@ -47,6 +47,7 @@
  */
 
 import { assertNever } from '../../base/assert-never.ts';
+import { answerAddressesMax, tiers } from '../../base/values/vocabulary.ts';
 import type { Domain, RoutingAlgorithm } from '../../events/settings/domains.ts';
 import { type AddedServers, addedServersOf, isAdmitted } from '../agents/added-servers.ts';
 import { isUnconfirmed } from '../agents/container-servers.ts';
@@ -56,7 +57,7 @@ import { type ClientRegions, clientRegionsOf } from '../clients/geo-mappings.ts'
 import { type ActiveConfiguration, cnameTargetsOf, fallbackPolicyOf, ttlSecondsOf } from '../configuration/configuration.ts';
 import { healthOf } from '../health/health.ts';
 import { latencyOfServer, type ServerLatency } from '../health/server-latencies.ts';
-import { answerAddressesMax, nodataSet, type Route } from '../routing/answer-variants.ts';
+import { nodataSet, type Route } from '../routing/answer-variants.ts';
 import { type EffectiveStatus, effectiveStatusOf, observedStatusOf } from '../servers/effective-status.ts';
 import { type Server, serversOf } from '../servers/registry.ts';
 import { inAnswerOrder } from '../servers/server-order.ts';
@@ -66,8 +67,6 @@ import { type Family, families, familyOf, otherFamily } from './address-family.t
 import { type FamilyGroup, familyGroupsOf, type GroupedCandidate, routeGroups } from './family-groups.ts';
 import { cnameUseOf, mayBeCname, withFallback } from './service-cnames.ts';
 
-/** In order of preference: only the first tier that is not empty is answered (I5). */
-export const tiers = ['healthy', 'draining', 'unknown', 'unhealthy'] as const;
 export type Tier = (typeof tiers)[number];
 
 /** One server of a service with its effective status. */

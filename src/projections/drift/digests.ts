@@ -4,13 +4,12 @@
  */
 import { createHash } from 'node:crypto';
 import type { Steps } from '../../base/steps.ts';
+import { bucketCount, sectionNames } from '../../base/values/vocabulary.ts';
 import { affects, type Event } from '../../events/event.ts';
 import type { Deadline } from '../deadlines.ts';
 import { putServer, type Registry, serverOf } from '../servers/registry.ts';
 import type { State } from '../state.ts';
-import { itemsOf, type ListedSection, type SectionName, sectionNames, serverOfFile, type Value } from './sections.ts';
-
-export const bucketCount = 256;
+import { itemsOf, type ListedSection, type SectionName, serverOfFile, type Value } from './sections.ts';
 
 export interface SectionDigest {
   readonly digest: number;

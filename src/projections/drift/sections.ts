@@ -5,6 +5,7 @@
  */
 
 import { canonicalAddress } from '../../base/values/addresses.ts';
+import type { sectionNames } from '../../base/values/vocabulary.ts';
 import type { Region } from '../../events/settings/regions.ts';
 import type { StaticRecord } from '../../events/settings/zones.ts';
 import { answerOf } from '../answers/answers.ts';
@@ -48,10 +49,9 @@ export const sections = {
   shift: ({ shifts }) => Array.from(shifts, ([service, shift]): Item => [service, shift.aborted ? 'aborted' : shiftText(shift)]),
   revocation: revocations,
   key: keys,
-} satisfies Record<string, (state: State, active: ActiveConfiguration) => Items>;
+} satisfies Record<SectionName, (state: State, active: ActiveConfiguration) => Items>;
 
-export type SectionName = keyof typeof sections;
-export const sectionNames = Object.keys(sections) as [SectionName, ...SectionName[]];
+export type SectionName = (typeof sectionNames)[number];
 
 /** `answer` follows from observations, so peers do not compare it; only clients do. */
 export type ListedSection = SectionName | 'answer';

@@ -19,9 +19,6 @@ import { type Deadlines, setDeadline } from '../deadlines.ts';
 import type { Intent } from '../intent/intent.ts';
 import { membersOf } from '../intent/peers.ts';
 
-/** Zone key and secure entry point: every key is a combined one (RFC 4034 section 2.1.1). */
-export const keyFlags = 257;
-
 export interface ZoneKey {
   readonly zone: string;
   readonly keyTag: number;

@@ -38,6 +38,7 @@
  */
 
 import { durationMs, durationText } from '../../base/values/duration.ts';
+import type { monitorStatuses } from '../../base/values/vocabulary.ts';
 import type { DataOf, EventOf } from '../../events/event.ts';
 import { type MonitorSettings, type Phase, type PhaseLimits, phases } from '../../events/settings/monitor.ts';
 import { applyThresholds, type SteadyStatus } from '../health/hysteresis.ts';
@@ -240,8 +241,6 @@ function exceeded(limits: PhaseLimits, result: MonitorResult): string | null {
   }
   return null;
 }
-
-export const monitorStatuses = ['up', 'degraded', 'down', 'unknown'] as const;
 
 export interface MonitorStatus {
   readonly status: (typeof monitorStatuses)[number];

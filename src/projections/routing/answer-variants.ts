@@ -6,6 +6,7 @@
  *     answer set  [a]:3 [b]:1        value 0, 1, 2 -> a, 3 -> b, 4 -> a, ...
  */
 
+import { answerAddressesMax } from '../../base/values/vocabulary.ts';
 import { weightedPlaces } from './weighted-places.ts';
 
 export interface AnswerVariant {
@@ -92,13 +93,6 @@ export interface RegionAnswerSet {
   readonly region: string;
   readonly answerSet: AnswerSet;
 }
-
-/**
- * The maximum number of addresses in one answer, whatever is configured. A name with n servers has n answer variants,
- * so this limit keeps memory and update time proportional to n. Also, 64 IPv4 addresses with their signature still fit
- * into one datagram.
- */
-export const answerAddressesMax = 64;
 
 /** `size` addresses of the ring from `start` on, each at most once and never more than `answerAddressesMax`. */
 export function rotatedAddresses(ring: readonly WeightedAddress[], start: number, size: number): readonly string[] {

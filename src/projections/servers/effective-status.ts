@@ -26,6 +26,7 @@
 
 import { formatTime } from '../../base/format-time.ts';
 import { durationText } from '../../base/values/duration.ts';
+import type { healthStatuses, statusSources } from '../../base/values/vocabulary.ts';
 import { commandCheckFails } from '../../events/agents/heartbeats.ts';
 import type { Vote } from '../../events/event.ts';
 import { agentDrainOn } from '../agents/agent-drains.ts';
@@ -47,21 +48,6 @@ import type { State } from '../state.ts';
 import { completesAt, drainName, drainOn, drainText, keptShare, type RegionDrain } from '../traffic-moves/traffic-moves.ts';
 import { getOrCreate } from './endpoint.ts';
 import type { Server } from './registry.ts';
-
-/** All statuses, and all sources in the order of the table. */
-export const healthStatuses = ['healthy', 'unhealthy', 'draining', 'stale', 'unknown'] as const;
-export const statusSources = [
-  'human-override',
-  'tool-override',
-  'region-drain',
-  'cordon',
-  'agent-drain',
-  'validation',
-  'liveness',
-  'agent-claim',
-  'registration',
-  'nothing',
-] as const;
 
 export interface EffectiveStatus {
   readonly status: (typeof healthStatuses)[number];

@@ -4,6 +4,7 @@
  * except for the bytes of signatures, which are always different.
  */
 
+import { answerAddressesMax } from '../../../src/base/values/vocabulary.ts';
 import type { ZoneSigningSource } from '../../../src/dns/authority/records-at.ts';
 import { type AnswerTable, createAnswerTable } from '../../../src/dns/compiled/answer-table.ts';
 import { initialSizes } from '../../../src/dns/compiled/table-memory.ts';
@@ -14,7 +15,6 @@ import type { Event, NewEvent } from '../../../src/events/event.ts';
 import type { Configuration } from '../../../src/events/settings/configuration.ts';
 import { answerOf, type ServiceAnswer } from '../../../src/projections/answers/answers.ts';
 import { evolve } from '../../../src/projections/evolve.ts';
-import { answerAddressesMax } from '../../../src/projections/routing/answer-variants.ts';
 import { initialState } from '../../../src/projections/state.ts';
 import { named, newKey, signedZones, signingWith, type TestZones } from '../../support/dnssec-keys.ts';
 import {

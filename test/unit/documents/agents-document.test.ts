@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
+import { agentRejectionReasons } from '../../../src/base/values/vocabulary.ts';
 import { configurationProblems } from '../../../src/commands/settings/validate.ts';
-import { agentRejectionReasons } from '../../../src/events/agents/agents.ts';
 import { read } from '../../house/source.ts';
 import { configurationOf } from '../../support/given.ts';
 

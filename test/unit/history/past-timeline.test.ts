@@ -5,7 +5,8 @@ import { changedAnswerText } from '../../../src/cli/terminal/answer-text.ts';
 import { markOfEffect } from '../../../src/dashboard/parts/causes.ts';
 import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
 import type { NewEvent, Vote } from '../../../src/events/event.ts';
-import { timelineBetween, timelineSchema } from '../../../src/history/past-timeline.ts';
+import { timelineBetween } from '../../../src/history/past-timeline.ts';
+import { timelineSchema } from '../../../src/history/timeline-shapes.ts';
 import { a, app, at, b, checked, configurationOf, configured, failing, type Moment, oneDomain } from '../../support/given.ts';
 
 async function timelineOf(moments: readonly Moment[], entriesMax = 100) {

@@ -1,6 +1,6 @@
 /** `opengslb overrides`: lists active overrides, and sets or clears them. */
 import { Argument, type Command } from 'commander';
-import { parseTarget } from '../../../api/http/shapes.ts';
+import { parseTarget } from '../../../api/operations/targets.ts';
 import { overridesOf } from '../../client/node-api.ts';
 import { clearOverride, setOverride, tryClearOverride, trySetOverride } from '../../client/overrides.ts';
 import {

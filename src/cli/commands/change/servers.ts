@@ -3,7 +3,7 @@
  * node.
  */
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { parseTarget, type Target } from '../../../api/http/shapes.ts';
+import { parseTarget, type Target } from '../../../api/operations/targets.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import type { NodeClient } from '../../client/client.ts';
 import {

@@ -1,7 +1,8 @@
 /** Messages and limits of key sync. Peers list the keys of zones (public parts and rotation stage), and fetch private keys. */
 import { z } from 'zod';
 import { domainName, timestamp } from '../../../base/values/scalars.ts';
-import { keyAlgorithms, keyStages } from '../../../events/keys/keys.ts';
+import { keyStages } from '../../../base/values/vocabulary.ts';
+import { keyAlgorithms } from '../../../events/keys/keys.ts';
 
 /* Limits and intervals of key sync (I9). */
 

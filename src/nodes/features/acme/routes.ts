@@ -1,24 +1,16 @@
 /** ACME challenges for clients without dynamic updates. The values of each token are separate, as those of each key are. */
-import { z } from 'zod';
-import { changeFields, commandEnvelope, commandHeaders, executeChange } from '../../../api/execute-command.ts';
+import type { z } from 'zod';
+import { commandEnvelope, executeChange } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { noQuery, operatorAccess, rejectBody, responses, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
+import { addChallenge, type changed, listChallenges, removeChallenges } from '../../../api/operations/configuration/acme.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
+import { serve } from '../../../api/serve.ts';
 import { formatTime } from '../../../base/format-time.ts';
-import { isoTime, serviceName } from '../../../base/values/scalars.ts';
 import type { Sharing } from '../../../cluster/peers/sharing.ts';
 import type { ChallengeChange } from '../../../commands/intent/challenge-commands.ts';
 import { awaitPropagation } from '../../../dns/update/propagation.ts';
 import { challengesIn } from '../../../projections/intent/challenges.ts';
-
-const value = z.string().max(1_000).describe('Text of the TXT record: 1 to 100 printable ASCII characters.');
-const holder = z.string().describe('`key NAME`, `token NAME`, or `api` for requests without a token.');
-const list = z.strictObject({
-  challenges: z.array(z.strictObject({ name: z.string(), holder, value, expires_at: isoTime })),
-  generated_at: isoTime,
-});
-const changed = z.strictObject({ repeated: z.boolean().describe('Whether the request was executed before.'), ...changeFields });
 
 /** With the longest owner, it fits the name of a subject. */
 const holderLengthMax = 140;
@@ -26,7 +18,7 @@ const holderLengthMax = 140;
 /** `served`: resolves when this node answers with the current challenges. */
 export function challengeRoutes(api: Api, context: RouteContext, served?: () => Promise<unknown>): void {
   const { engine, clock, sharing, generatedAt } = context;
-  api.get('/acme/challenges', { config: viewerAccess, schema: routeSchema('List ACME challenges', noQuery, list) }, () => ({
+  serve(api, listChallenges, () => ({
     challenges: challengesIn(engine.state.intent, clock.now()).map(({ until, ...others }) => ({
       ...others,
       expires_at: formatTime(until),
@@ -49,14 +41,10 @@ export function challengeRoutes(api: Api, context: RouteContext, served?: () => 
     return { repeated, change };
   }
 
-  const schema = { params: z.strictObject({ name: serviceName }), headers: commandHeaders, response: responses(changed) };
-  const addRoute = { ...schema, summary: 'Add a value of an ACME challenge', querystring: noQuery, body: z.strictObject({ value }) };
-  api.post('/acme/challenges/:name', { config: operatorAccess, schema: addRoute }, (request) =>
+  serve(api, addChallenge, (request) =>
     send(request, request.headers['idempotency-key'], { action: 'add', name: request.params.name, value: request.body.value }),
   );
-  const querystring = z.strictObject({ value: value.optional().describe('Default: all values of this token.') });
-  const removeRoute = { ...schema, summary: 'Remove values of an ACME challenge', querystring };
-  api.delete('/acme/challenges/:name', { config: operatorAccess, schema: removeRoute, preValidation: rejectBody }, (request) =>
+  serve(api, removeChallenges, (request) =>
     send(request, request.headers['idempotency-key'], { action: 'remove', name: request.params.name, value: request.query.value }),
   );
 }

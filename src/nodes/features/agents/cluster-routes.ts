@@ -2,45 +2,15 @@
  * Status of this overwatch and its known agents, in the format of the original, for scripts that wait until all nodes
  * are up.
  */
-import { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
-import { effectiveStatusText, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
+import { getClusterStatus } from '../../../api/operations/agents/cluster.ts';
+import { serve } from '../../../api/serve.ts';
+import { effectiveStatusText } from '../../../api/shown-values.ts';
 import { formatTime } from '../../../base/format-time.ts';
-import { isoTime } from '../../../base/values/scalars.ts';
 import { agentStatusOf } from '../../../projections/agents/agent-status.ts';
 import { backendCount } from '../../../projections/agents/claims.ts';
 import { allServers } from '../../../projections/servers/registry.ts';
 import type { AgentContext } from './routes.ts';
-
-const count = z.int().nonnegative();
-const clusterSchema = z.strictObject({
-  cluster_healthy: z.boolean().describe('The node is ready, no agent is stale, and at least `expected_agents` are healthy.'),
-  overwatch: z.strictObject({ node_id: z.string(), status: z.enum(['healthy', 'unhealthy']), uptime_seconds: count }),
-  agents: z.array(
-    z.strictObject({
-      agent_id: z.string(),
-      region: z.string(),
-      status: z.enum(['healthy', 'stale', 'left', 'unknown']),
-      last_seen: isoTime.nullable(),
-      backend_count: count,
-      heartbeat_age_seconds: z.number().nullable(),
-      unauthenticated: z.boolean().describe('Whether it is an agent of the original OpenGSLB, which has no identity.'),
-    }),
-  ),
-  expected_agents: count.optional(),
-  healthy_agents: count,
-  gossip_members: count.describe('Number of live members including this node; 0: gossip is disabled.'),
-  backend_summary: z.strictObject({ total: count, healthy: count, unhealthy: count, stale: count, draining: count }),
-  generated_at: isoTime,
-});
-
-const query = z.strictObject({
-  expected_agents: z
-    .string()
-    .regex(/^\d{1,5}$/, 'expected a number of agents')
-    .transform(Number)
-    .optional(),
-});
 
 export function clusterRoutes(api: Api, context: AgentContext): void {
   const { engine, log, clock, readiness, generatedAt } = context;
@@ -71,8 +41,7 @@ export function clusterRoutes(api: Api, context: AgentContext): void {
     return { total: statuses.length, healthy, unhealthy, stale, draining };
   };
 
-  const schema = routeSchema('Get the status of this overwatch and its agents', query, clusterSchema);
-  api.get('/cluster/status', { config: viewerAccess, schema }, ({ query: { expected_agents: expected } }) => {
+  serve(api, getClusterStatus, ({ query: { expected_agents: expected } }) => {
     const agents = shownAgents();
     const healthy = agents.filter(({ status }) => status === 'healthy').length;
     const { dns, health } = readiness();

@@ -3,14 +3,13 @@
  * fingerprint, and peers follow (`shared-keys.ts`). Only the response that generates a key contains it, and that key is not stored.
  */
 
-import { z } from 'zod';
-import { changeFields, commandEnvelope, commandHeaders, executeChange } from '../../../api/execute-command.ts';
+import { commandEnvelope, executeChange } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { skipsLaterGuards } from '../../../api/http/compatibility.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { adminAccess, flag, noQuery, responses, routeSchema } from '../../../api/http/shapes.ts';
-import { isoTime } from '../../../base/values/scalars.ts';
+import { changeGossipKeys, createGossipKey, listGossipKeys } from '../../../api/operations/agents/gossip-keys.ts';
+import { serve } from '../../../api/serve.ts';
 import type { GossipKeys, GossipKeyView } from '../../../cluster/gossip/host/gossip.ts';
 import type { KeyAction } from '../../../cluster/gossip/host/gossip-commands.ts';
 import { fingerprintOf, generateGossipKey } from '../../../cluster/gossip/host/gossip-keys.ts';
@@ -20,55 +19,22 @@ import { membersOf } from '../../../projections/intent/peers.ts';
 import { keyChangesFor } from '../../../projections/keys/shared-keys.ts';
 import type { AgentContext } from './routes.ts';
 
-const generatedAnswer = z.strictObject({
-  key: z.string().describe('32 bytes in base64.'),
-  algorithm: z.literal('AES-256-GCM'),
-  bits: z.literal(256),
-});
-
-const fingerprint = z.string().describe('Fingerprint of the key, 16 hex digits.');
-const keysSchema = z.array(z.strictObject({ fingerprint, primary: z.boolean().describe('Whether it encrypts. All keys decrypt.') }));
-const listAnswer = z.strictObject({ keys: keysSchema, generated_at: isoTime });
-const changeBody = z.strictObject({
-  action: z
-    .enum(['install', 'use', 'remove'])
-    .describe(
-      '`install` adds a key for decryption, `use` makes it the encryption key, `remove` deletes it. Complete each step on all agents before the next one.',
-    ),
-  key: z.string().max(100).describe('32 bytes in base64.'),
-});
-const changeAnswer = z.strictObject({
-  ...listAnswer.shape,
-  fingerprint,
-  changed: z.boolean().describe('Whether the keyring changed.'),
-  ...changeFields,
-});
-
 const done = { install: 'installed', use: 'used', remove: 'removed' } as const;
 
 export function gossipKeyRoutes(api: Api, context: AgentContext): void {
   const { engine, agents, keySharing, generatedAt } = context;
-  const generateSchema = routeSchema('Generate a gossip key without storing it', noQuery, generatedAnswer);
-  api.post('/gossip/generate-key', { config: adminAccess, schema: generateSchema }, () => ({
+  serve(api, createGossipKey, () => ({
     key: generateGossipKey(),
     algorithm: 'AES-256-GCM' as const,
     bits: 256 as const,
   }));
 
-  const keysRoute = routeSchema('List fingerprints of the gossip keys', noQuery, listAnswer);
-  api.get('/gossip/keys', { config: adminAccess, schema: keysRoute }, async () => ({
+  serve(api, listGossipKeys, async () => ({
     keys: [...(await keysOf(agents).list())],
     generated_at: generatedAt(),
   }));
 
-  const changeSchema = {
-    summary: 'Install, use or remove a gossip key on all overwatches',
-    querystring: z.strictObject({ force: flag.describe('Also if agents would be locked out.') }),
-    headers: commandHeaders,
-    body: changeBody,
-    response: responses(changeAnswer),
-  };
-  api.post('/gossip/keys', { config: adminAccess, schema: changeSchema }, async (request) => {
+  serve(api, changeGossipKeys, async (request) => {
     const { action, key } = request.body;
     const before = await keysOf(agents).list();
     if (!request.query.force && !skipsLaterGuards(request, context.compatibility))

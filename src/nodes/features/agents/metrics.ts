@@ -3,7 +3,7 @@
  * the components that receive the messages. Labels with an agent's name exist only while the agent is trusted.
  */
 
-import { agentRejectionReasons } from '../../../events/agents/agents.ts';
+import { agentRejectionReasons } from '../../../base/values/vocabulary.ts';
 import type { Agents } from '../../../inputs/agents/agents.ts';
 import { createLabelledCounter, type Exposition, type Sample } from '../../../outputs/metrics/exposition.ts';
 import type { MetricHooks } from '../../../outputs/metrics/metrics.ts';

@@ -1,42 +1,19 @@
 /** Outages, and when services were available, as this overwatch saw them. */
 import type { FastifyRequest } from 'fastify';
-import { z } from 'zod';
+import type { z } from 'zod';
 import { identityOf } from '../../../api/http/authentication.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
-import { inOrder, momentText, readPeriod } from '../../../api/moment-parameter.ts';
+import { inOrder, readPeriod } from '../../../api/moment-parameter.ts';
+import { getAvailability, getOutages, type periodQuery } from '../../../api/operations/history/availability.ts';
 import type { OverwatchContext } from '../../../api/route-context.ts';
-import { isoTime, serviceName } from '../../../base/values/scalars.ts';
+import { serve } from '../../../api/serve.ts';
 import { availabilityIn, outagesIn } from '../../../history/availability/availability.ts';
-import { availabilitySchema, outagesSchema } from '../../../history/availability/availability-shapes.ts';
 import { timeOf } from '../../../history/moments/find-position.ts';
-import { wholeNumber } from '../events/routes.ts';
 
 const hourMs = 3_600_000;
-const servicesMax = 100;
-const stepsMax = 500;
-const stepsExpected = `expected a number from 1 to ${stepsMax}`;
-
-const periodQuery = z.strictObject({
-  from: momentText.optional().describe('First moment. Default: an hour before the last, or the beginning of the log.'),
-  to: momentText.optional().describe('Last moment. Default: now.'),
-});
-const availabilityQuery = periodQuery.extend({
-  services: z
-    .string()
-    .transform((names) => names.split(','))
-    .pipe(z.array(serviceName).max(servicesMax, `expected at most ${servicesMax} services`))
-    .describe(`Up to ${servicesMax} names, separated by commas. One that did not exist has no data.`),
-  steps: wholeNumber(stepsExpected)
-    .refine((steps) => steps >= 1 && steps <= stepsMax, stepsExpected)
-    .default(60)
-    .describe('Number of letters of each strip.'),
-});
-const withTime = { generated_at: isoTime };
 
 export function availabilityRoutes(api: Api, context: OverwatchContext): void {
   const { availability, history, log, clock, generatedAt } = context;
-  const config = { ...viewerAccess, takesTurns: true };
 
   async function read(request: FastifyRequest, query: z.output<typeof periodQuery>) {
     const moments = await readPeriod({ ...query, length: hourMs }, context);
@@ -48,14 +25,12 @@ export function availabilityRoutes(api: Api, context: OverwatchContext): void {
     return { records, range: { from, to } };
   }
 
-  const outagesRoute = routeSchema('Get outages, one for each cause', periodQuery, outagesSchema.extend(withTime));
-  api.get('/outages', { config, schema: outagesRoute }, async (request) => {
+  serve(api, getOutages, async (request) => {
     const { records, range } = await read(request, request.query);
     return { ...outagesIn(records, range), generated_at: generatedAt() };
   });
 
-  const availabilityRoute = routeSchema('Get when services had healthy servers', availabilityQuery, availabilitySchema.extend(withTime));
-  api.get('/availability', { config, schema: availabilityRoute }, async (request) => {
+  serve(api, getAvailability, async (request) => {
     const { services, steps } = request.query;
     const { records, range } = await read(request, request.query);
     return { ...availabilityIn(records, services, range, steps), generated_at: generatedAt() };

@@ -3,28 +3,27 @@
  * summary and an immediate check. All values come from the effective status that DNS uses. Values that only an agent
  * can report are null without an agent.
  */
-import { z } from 'zod';
-import { commandEnvelope, commandHeaders, executeChange, reasonText, requireReasonWithForce } from '../../../api/execute-command.ts';
+import type { z } from 'zod';
+import { commandEnvelope, executeChange } from '../../../api/execute-command.ts';
 import { identityOf, namedBy } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import { apiLimits } from '../../../api/http/limits.ts';
 import type { Api } from '../../../api/http/server.ts';
-import {
-  effectiveStatus,
-  effectiveStatusText,
-  flag,
-  noQuery,
-  operatorAccess,
-  responses,
-  routeSchema,
-  textLine,
-  viewerAccess,
-} from '../../../api/http/shapes.ts';
 import { rejectLimited } from '../../../api/http/token-limits.ts';
+import {
+  type backendPath,
+  type backendSchema,
+  clearBackendOverride,
+  getBackendStats,
+  listBackends,
+  setBackendOverride,
+  type statsSchema,
+  validateBackends,
+} from '../../../api/operations/compat/backends.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
+import { serve } from '../../../api/serve.ts';
+import { effectiveStatusText } from '../../../api/shown-values.ts';
 import { formatTime } from '../../../base/format-time.ts';
-import { address } from '../../../base/values/addresses.ts';
-import { isoTime, port, serviceName } from '../../../base/values/scalars.ts';
 import type { HealthChecker } from '../../../inputs/health/health-checker.ts';
 import type { ScheduledCheck, ServerCheckResult } from '../../../inputs/health/shared-checks.ts';
 import { agentStatusOf } from '../../../projections/agents/agent-status.ts';
@@ -36,29 +35,6 @@ import { isUnauthenticated } from '../../../projections/servers/effective-status
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import { allServers, type Server, serverOf } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
-
-const backendSchema = z.strictObject({
-  service: z.string(),
-  address: z.string(),
-  port: z.int(),
-  weight: z.int(),
-  agent_id: z.string().nullable().describe('Agent that reports about the server; null: none.'),
-  agent_unauthenticated: z
-    .literal(true)
-    .optional()
-    .describe('The agent is one of the original OpenGSLB, which has no identity. Omitted otherwise.'),
-  region: z.string(),
-  effective_status: effectiveStatus,
-  agent_healthy: z.boolean().nullable().describe('Health as reported by the agent; null: no report.'),
-  agent_last_seen: isoTime.nullable(),
-  validation_healthy: z.boolean().optional().describe('Result of the health checks. Omitted if never checked.'),
-  validation_last_check: isoTime.optional(),
-  validation_error: z.string().optional().describe('Error of the latest failed check.'),
-  override_status: z.boolean().optional().describe('Whether the active override enables the server. Omitted without an override.'),
-  override_reason: z.string().optional(),
-  override_by: z.string().optional(),
-  override_at: isoTime.optional(),
-});
 
 function encodeBackend(state: State, server: Server): z.output<typeof backendSchema> {
   const { service, address, port, weight, region, agent } = server;
@@ -86,32 +62,6 @@ function encodeBackend(state: State, server: Server): z.output<typeof backendSch
     }),
   };
 }
-
-const count = z.int().nonnegative();
-const statsSchema = z.strictObject({
-  total_backends: count,
-  healthy_backends: count,
-  unhealthy_backends: count.describe('By health checks or override; excludes draining and unknown servers.'),
-  stale_backends: count,
-  active_overrides: count,
-  validation_enabled: z.boolean(),
-  validated_backends: count.describe('Servers that were checked at least once.'),
-  disagreement_count: count.describe('Servers whose health check result differs from the report of the agent.'),
-  active_agents: count.describe('Agents that send heartbeats.'),
-  unique_services: count,
-  backends_by_service: z.record(z.string(), count),
-  backends_by_region: z.record(z.string(), count),
-  mode: z.literal('overwatch'),
-  started_at: isoTime,
-  agent_count: count,
-  backend_count: count,
-  healthy_count: count,
-  unhealthy_count: count,
-  stale_count: count,
-  domain_count: count.describe('This field and those above, from `mode` on, are for the command-line tool of the original.'),
-  dnssec_enabled: z.boolean(),
-  generated_at: isoTime,
-});
 
 function encodeStats(state: State): Omit<z.output<typeof statsSchema>, 'generated_at' | 'started_at'> {
   const servers = allServers(state.registry);
@@ -154,36 +104,6 @@ function countByName(names: readonly string[]): Record<string, number> {
   return Object.fromEntries(counts);
 }
 
-const listQuery = z.strictObject({
-  service: serviceName.optional(),
-  region: textLine(100).optional(),
-  status: effectiveStatus.optional(),
-});
-
-const portText = z
-  .string()
-  .regex(/^\d{1,5}$/, 'expected a port')
-  .transform(Number)
-  .pipe(port);
-
-const validateQuery = z.strictObject({ service: serviceName.optional(), address: address.optional(), port: portText.optional() });
-
-const unbracketed = z
-  .string()
-  .transform((text) => text.replace(/^\[(.*)\]$/, '$1'))
-  .pipe(address);
-const backendPath = z.strictObject({ service: serviceName, address: unbracketed, port: portText });
-
-const overrideHeaders = commandHeaders.extend({
-  'x-user': textLine(200).optional().describe('Client name for the log. Ignored if the request has a token.'),
-});
-const force = flag.describe('Skips the protection of the last healthy server.');
-const setQuery = z.strictObject({ force });
-const clearQuery = requireReasonWithForce(z.strictObject({ force, reason: reasonText.optional().describe('Required with `force`.') }));
-const overrideBody = z.strictObject({ healthy: z.boolean().describe('true: `up`, false: `down`.'), reason: reasonText });
-
-const done = z.strictObject({ success: z.literal(true), message: z.string() });
-
 interface BackendContext extends RouteContext {
   readonly checkNow: HealthChecker['checkNow'];
 }
@@ -191,9 +111,7 @@ interface BackendContext extends RouteContext {
 export function backendRoutes(api: Api, context: BackendContext): void {
   const { engine, clock, generatedAt } = context;
   const startedAt = formatTime(clock.now());
-  const listAnswer = z.strictObject({ backends: z.array(backendSchema), generated_at: isoTime });
-  const listSchema = routeSchema('List servers (route of the original)', listQuery, listAnswer);
-  api.get('/overwatch/backends', { config: viewerAccess, schema: listSchema }, ({ query: { service, region, status } }) => {
+  serve(api, listBackends, ({ query: { service, region, status } }) => {
     const backends = allServers(engine.state.registry)
       .filter((server) => (service ?? server.service) === server.service && (region ?? server.region) === server.region)
       .map((server) => encodeBackend(engine.state, server))
@@ -201,29 +119,18 @@ export function backendRoutes(api: Api, context: BackendContext): void {
     return { backends, generated_at: generatedAt() };
   });
 
-  const statsRoute = routeSchema('Get statistics of servers, health checks and overrides', noQuery, statsSchema);
-  api.get('/overwatch/stats', { config: viewerAccess, schema: statsRoute }, () => {
+  serve(api, getBackendStats, () => {
     return { ...encodeStats(engine.state), started_at: startedAt, generated_at: generatedAt() };
   });
 
-  const validateSchema = routeSchema('Run health checks now and wait for the results', validateQuery, done);
-  api.post('/overwatch/validate', { config: operatorAccess, schema: validateSchema }, async (request) => {
+  serve(api, validateBackends, async (request) => {
     rejectLimited(identityOf(request));
     const checked = await runHealthChecks(context, request.query);
     const failed = checked.filter(({ ok }) => !ok).length;
     return { success: true as const, message: `${checked.length} checked, ${failed} failed` };
   });
 
-  const path = '/overwatch/backends/:service/:address/:port/override';
-  const setSchema = {
-    summary: 'Set an override (route of the original)',
-    params: backendPath,
-    querystring: setQuery,
-    headers: overrideHeaders,
-    body: overrideBody,
-    response: responses(done),
-  };
-  api.post(path, { config: operatorAccess, schema: setSchema }, async (request) => {
+  serve(api, setBackendOverride, async (request) => {
     const { params, query, headers, body } = request;
     const identity = identityOf(request);
     const action = body.healthy ? 'up' : 'down';
@@ -240,14 +147,7 @@ export function backendRoutes(api: Api, context: BackendContext): void {
     return { success: true as const, message: `override ${action} set on ${nameOf(params)}` };
   });
 
-  const clearSchema = {
-    summary: 'Clear an override if there is one (route of the original)',
-    params: backendPath,
-    querystring: clearQuery,
-    headers: overrideHeaders,
-    response: responses(done),
-  };
-  api.delete(path, { config: operatorAccess, schema: clearSchema }, async (request) => {
+  serve(api, clearBackendOverride, async (request) => {
     const { params, query, headers } = request;
     const identity = identityOf(request);
     const envelope = commandEnvelope(namedBy(identity, headers['x-user']), headers['idempotency-key'], {

@@ -3,30 +3,23 @@
  * a stolen token does not open the networks of this node.
  */
 import { setMaxListeners } from 'node:events';
-import { z } from 'zod';
+import type { z } from 'zod';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { noQuery, probeAccess, responses } from '../../../api/http/shapes.ts';
 import { rejectLimited } from '../../../api/http/token-limits.ts';
+import { runProbes } from '../../../api/operations/probes.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
+import { serve } from '../../../api/serve.ts';
 import { serverNetworkProblem } from '../../../commands/servers/server-networks.ts';
 import { createChecks } from '../../../inputs/health/checks/check-kinds.ts';
 import { subscribeToCheckConnections } from '../../../inputs/health/connection/check-connections.ts';
-import { createProbeRunner, probe, probeConnection, probeLimits, probeResult, probeTarget } from '../../../inputs/health/probe.ts';
+import { createProbeRunner, type probeConnection, probeLimits, probeTarget } from '../../../inputs/health/probe.ts';
 import type { ActiveConfiguration } from '../../../projections/configuration/configuration.ts';
-
-const body = z.strictObject({ probes: z.array(probe).max(probeLimits.probesMax).describe('Empty: tests the connection and the token.') });
-const results = z.strictObject({
-  results: z.array(probeResult).describe('In the order of the request.'),
-  connections: z.array(probeConnection).describe('Those of the probes, which agents do not count as clients.'),
-});
 
 export function probeRoutes(api: Api, { engine: { state } }: RouteContext): void {
   const run = createProbeRunner(createChecks());
-  const schema = { summary: 'Run health checks for another overwatch', querystring: noQuery, body, response: responses(results) };
-  const options = { config: probeAccess, bodyLimit: probeLimits.bytesMax, schema };
-  api.post('/probes', options, async (request, reply) => {
+  serve(api, runProbes, async (request, reply) => {
     rejectLimited(identityOf(request));
     const { probes } = request.body;
     const active = state.configuration as ActiveConfiguration;

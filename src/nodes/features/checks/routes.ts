@@ -2,13 +2,19 @@
  * Health by server and by region, with the field names of the original OpenGSLB. Both use the effective status that
  * DNS uses.
  */
-import { z } from 'zod';
+import type { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
-import { noQuery, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
+import {
+  listRegionHealth,
+  listServerHealth,
+  listVantagePoints,
+  type regionSchema,
+  type serverSchema,
+} from '../../../api/operations/health.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
+import { serve } from '../../../api/serve.ts';
 import { formatTime } from '../../../base/format-time.ts';
-import { isoTime } from '../../../base/values/scalars.ts';
-import { encodeStatus, statusSchema } from '../../../history/answer-shapes.ts';
+import { encodeStatus } from '../../../history/encode-answers.ts';
 import type { VantagePoints } from '../../../inputs/health/servers/vantage-points.ts';
 import { type BackendHealth, healthOf } from '../../../projections/health/health.ts';
 import { type EffectiveStatus, effectiveStatusOf } from '../../../projections/servers/effective-status.ts';
@@ -24,59 +30,16 @@ const compatStatuses = {
   unknown: 'unknown',
 } as const satisfies Record<EffectiveStatus['status'], string>;
 
-const phaseMs = z.number().nonnegative().nullable();
-
-const serverSchema = z.strictObject({
-  service: z.string(),
-  address: z.string(),
-  port: z.int(),
-  region: z.string(),
-  healthy: z.boolean(),
-  status: z.enum(['healthy', 'unhealthy', 'unknown']),
-  decided_by: statusSchema.shape.decided_by,
-  health: statusSchema,
-  last_check: isoTime.optional(),
-  last_healthy: isoTime.optional(),
-  consecutive_failures: z.int(),
-  consecutive_successes: z.int(),
-  last_error: z.string().optional(),
-  latency_ms: z.number().optional().describe('Duration of the latest check.'),
-  timings: z
-    .strictObject({ dns: phaseMs, connect: phaseMs, tls: phaseMs, first_byte: phaseMs, total: z.number().nonnegative() })
-    .nullable()
-    .describe('Duration of each phase of the latest check, in milliseconds; null: never checked.'),
-});
-
-const regionSchema = z.strictObject({
-  name: z.string(),
-  total_servers: z.int(),
-  healthy_count: z.int(),
-  unhealthy_count: z.int(),
-  health_percent: z.number().min(0).max(100).describe('Percentage of healthy servers; 0 without servers.'),
-});
-
-const vantagePointSchema = z.strictObject({
-  name: z.string(),
-  url: z.string(),
-  error: z.string().nullable().describe('Why it is unreachable; null: it is reachable, or was not used yet.'),
-});
-
 export function healthRoutes(api: Api, { engine, generatedAt }: RouteContext, vantagePoints: VantagePoints['status']): void {
-  const serversAnswer = z.strictObject({ servers: z.array(serverSchema), generated_at: isoTime });
-  const serversRoute = routeSchema('List health check results by server', noQuery, serversAnswer);
-  api.get('/health/servers', { config: viewerAccess, schema: serversRoute }, () => {
+  serve(api, listServerHealth, () => {
     return { servers: allServers(engine.state.registry).map((server) => encodeServer(engine.state, server)), generated_at: generatedAt() };
   });
 
-  const regionsAnswer = z.strictObject({ regions: z.array(regionSchema), generated_at: isoTime });
-  const regionsRoute = routeSchema('List server health by region', noQuery, regionsAnswer);
-  api.get('/health/regions', { config: viewerAccess, schema: regionsRoute }, () => {
+  serve(api, listRegionHealth, () => {
     return { regions: encodeRegions(engine.state), generated_at: generatedAt() };
   });
 
-  const pointsAnswer = z.strictObject({ vantage_points: z.array(vantagePointSchema), generated_at: isoTime });
-  const vantagePointsRoute = routeSchema('List vantage points and whether they are reachable', noQuery, pointsAnswer);
-  api.get('/health/vantage-points', { config: viewerAccess, schema: vantagePointsRoute }, () => {
+  serve(api, listVantagePoints, () => {
     return { vantage_points: [...vantagePoints()], generated_at: generatedAt() };
   });
 }

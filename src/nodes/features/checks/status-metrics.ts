@@ -4,16 +4,15 @@
  */
 
 import type { Steps } from '../../../base/steps.ts';
+import { statusSources, tiers } from '../../../base/values/vocabulary.ts';
 import type { Exposition, Sample } from '../../../outputs/metrics/exposition.ts';
 import type { MetricHooks } from '../../../outputs/metrics/metrics.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
-import type { Tier } from '../../../projections/answers/answers.ts';
-import { answerOf, tiers } from '../../../projections/answers/answers.ts';
+import { answerOf, type Tier } from '../../../projections/answers/answers.ts';
 import { servicesOf } from '../../../projections/configuration/configuration.ts';
 import { changesConfiguration } from '../../../projections/configuration/runtime-changes.ts';
 import type { StoredLatency } from '../../../projections/health/server-latencies.ts';
-import type { EffectiveStatus } from '../../../projections/servers/effective-status.ts';
-import { effectiveStatusOf, statusSources } from '../../../projections/servers/effective-status.ts';
+import { type EffectiveStatus, effectiveStatusOf } from '../../../projections/servers/effective-status.ts';
 import { getOrCreate } from '../../../projections/servers/endpoint.ts';
 import { serversIn, serversOf } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';

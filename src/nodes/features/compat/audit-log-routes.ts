@@ -2,102 +2,37 @@
  * The audit log of the original, read from the event log: events that a person or a tool caused. They are listed in pages, counted, or
  * exported.
  */
-import { z } from 'zod';
+import type { z } from 'zod';
 import { identityOf } from '../../../api/http/authentication.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { errorResponses, noQuery, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
-import { momentText, readPeriod } from '../../../api/moment-parameter.ts';
+import { readPeriod } from '../../../api/moment-parameter.ts';
+import {
+  countAuditLogs,
+  entrySchema,
+  exportAuditLogs,
+  type exportQuery,
+  listAuditLogs,
+} from '../../../api/operations/compat/audit-logs.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
+import { serve } from '../../../api/serve.ts';
 import { formatTime } from '../../../base/format-time.ts';
 import { durationMs } from '../../../base/values/duration.ts';
-import { isoTime } from '../../../base/values/scalars.ts';
 import type { Event } from '../../../events/event.ts';
 import { firstPositionAt, lastPositionAt } from '../../../history/moments/find-position.ts';
 import type { Moment } from '../../../history/moments/moment.ts';
 import { describeEvent } from '../../../projections/explain/events.ts';
 
 const actorTypes = { human: 'user', tool: 'api', agent: 'system', system: 'system' } as const;
-
-const entrySchema = z.strictObject({
-  id: z.string().describe('Position of the event.'),
-  timestamp: isoTime,
-  action: z.string().describe('Second part of the event type, such as `set`.'),
-  resource: z.string().describe('First part of the event type, such as `override`.'),
-  resource_id: z.string().optional(),
-  actor: z.string(),
-  actor_type: z.enum(['user', 'api', 'system']),
-  actor_ip: z.string().optional(),
-  status: z.literal('success').describe('Rejected commands are not recorded.'),
-  details: z.string(),
-  request_id: z.string().optional().describe('Idempotency key.'),
-});
 type Entry = z.output<typeof entrySchema>;
-
-const list = z
-  .string()
-  .max(1_000)
-  .transform((text) => new Set(text.split(',')))
-  .optional();
-const number = (most: number, byDefault: number) =>
-  z
-    .string()
-    .regex(/^\d{1,6}$/, 'expected a number')
-    .transform(Number)
-    .refine((value) => value <= most, `expected at most ${most}`)
-    .default(byDefault);
-
-const selection = {
-  start_time: momentText.optional().describe('Default: a day before the end, or the beginning of the log.'),
-  end_time: momentText.optional().describe('Default: now.'),
-  actions: list.describe('Several are separated by commas, as in the next three parameters.'),
-  resources: list,
-  actors: list,
-  actor_types: list.describe('Default: `user,api`.'),
-  search: z.string().max(200).optional().describe('Text in the details.'),
-};
-const listQuery = z.strictObject({
-  ...selection,
-  limit: number(1_000, 100),
-  offset: number(100_000, 0),
-  sort_order: z.enum(['asc', 'desc']).default('desc'),
-});
-const exportQuery = z.strictObject({ ...selection, format: z.enum(['json', 'csv']).default('json') });
 type Selection = Omit<z.output<typeof exportQuery>, 'format'>;
-
-const answer = z.strictObject({
-  entries: z.array(entrySchema),
-  total: z.int().describe('Matching entries in this period.'),
-  generated_at: isoTime,
-});
-
-const count = z.int().nonnegative();
-const counts = z.record(z.string(), count);
-const statsSchema = z.strictObject({
-  total_entries: count.describe('Changes by people and tools in the whole log, as in all other fields.'),
-  entries_last_24h: count,
-  entries_last_7d: count,
-  by_action: counts,
-  by_resource: counts,
-  by_status: counts,
-  by_actor_type: counts,
-  top_actors: z.array(z.strictObject({ actor: z.string(), count })).describe('The ten with the most entries.'),
-  retention_days: z.number().nullable().describe('`log.retention`. If the log reaches `log.max_bytes`, entries are deleted earlier.'),
-  oldest_entry: isoTime.optional(),
-  newest_entry: isoTime.optional(),
-});
-const statsAnswer = z.strictObject({ stats: statsSchema, generated_at: isoTime });
-
-const file = z.undefined().describe('All matching entries, oldest first: a JSON array, or lines of comma-separated values.');
 
 const dayMs = 86_400_000;
 
 export function auditLogRoutes(api: Api, context: RouteContext): void {
   const { engine, log, scans, clock, generatedAt } = context;
-  const config = { ...viewerAccess, takesTurns: true };
   const periodOf = ({ start_time: from, end_time: to }: Selection) => readPeriod({ from, to, length: dayMs }, context);
 
-  const listSchema = routeSchema('List changes by people and tools (route of the original)', listQuery, answer);
-  api.get('/audit-logs', { config, schema: listSchema }, async (request) => {
+  serve(api, listAuditLogs, async (request) => {
     const { query } = request;
     const { limit, offset, sort_order: order } = query;
     const period = await periodOf(query);
@@ -116,8 +51,7 @@ export function auditLogRoutes(api: Api, context: RouteContext): void {
     });
   });
 
-  const statsRoute = routeSchema('Count changes by people and tools (route of the original)', noQuery, statsAnswer);
-  api.get('/audit-logs/stats', { config, schema: statsRoute }, async (request) => {
+  serve(api, countAuditLogs, async (request) => {
     const retention = engine.state.configuration?.configuration.log.retention;
     return scans.run(identityOf(request), request.socket, async (pause) => {
       const all = [{ position: log.oldest.position }, { position: log.synced.position }] as const;
@@ -127,18 +61,13 @@ export function auditLogRoutes(api: Api, context: RouteContext): void {
     });
   });
 
-  const exportSchema = {
-    summary: 'Download changes by people and tools (route of the original)',
-    querystring: exportQuery,
-    response: { 200: file, ...errorResponses },
-  };
-  api.get('/audit-logs/export', { config, schema: exportSchema }, async (request, reply) => {
+  serve(api, exportAuditLogs, async (request, reply) => {
     const { query } = request;
     const { type, encode } = formats[query.format];
     const period = await periodOf(query);
     const content = await scans.stream(identityOf(request), request.socket, (pause) => encode(selectedEvents(log, period, query, pause)));
     void reply.type(type).header('content-disposition', `attachment; filename="audit-log.${query.format}"`);
-    return reply.send(content as never);
+    return content;
   });
 }
 

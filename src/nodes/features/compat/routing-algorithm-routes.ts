@@ -1,9 +1,8 @@
 /** The routing algorithms, in the format of the original, and how many domains use each. */
-import { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
-import { noQuery, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
+import { listRoutingAlgorithms } from '../../../api/operations/compat/routing-algorithms.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
-import { isoTime } from '../../../base/values/scalars.ts';
+import { serve } from '../../../api/serve.ts';
 import type { RoutingAlgorithm } from '../../../events/settings/domains.ts';
 
 const descriptions: Readonly<Record<RoutingAlgorithm, string>> = {
@@ -16,17 +15,8 @@ const descriptions: Readonly<Record<RoutingAlgorithm, string>> = {
   learned_latency: 'Servers of the region that is nearest to the client by measured round-trip time',
 };
 
-const algorithmSchema = z.strictObject({
-  id: z.string().describe('Value of `routing_algorithm`.'),
-  description: z.string(),
-  default: z.boolean(),
-  domain_count: z.int().nonnegative().describe('Number of domains that use it.'),
-});
-
 export function routingAlgorithmRoutes(api: Api, { engine: { state }, generatedAt }: RouteContext): void {
-  const answer = z.strictObject({ algorithms: z.array(algorithmSchema), total: z.int(), generated_at: isoTime });
-  const algorithmsRoute = routeSchema('List routing algorithms (route of the original)', noQuery, answer);
-  api.get('/routing/algorithms', { config: viewerAccess, schema: algorithmsRoute }, () => {
+  serve(api, listRoutingAlgorithms, () => {
     const used = Array.from(state.configuration?.domains.values() ?? [], ({ routing_algorithm: algorithm }) => algorithm);
     const algorithms = Object.entries(descriptions).map(([id, description]) => ({
       id,

@@ -1,24 +1,18 @@
 /** The active settings by subject, in the format of the original. The configuration file changes them. */
-import { z } from 'zod';
+import type { z } from 'zod';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { noQuery, responses, viewerAccess } from '../../../api/http/shapes.ts';
+import { getSettings, getSubjectSettings } from '../../../api/operations/compat/settings.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
+import { serve } from '../../../api/serve.ts';
 import type { Configuration } from '../../../events/settings/configuration.ts';
 import type { ActiveConfiguration } from '../../../projections/configuration/configuration.ts';
 import { thresholdsOf } from '../../../projections/health/checks.ts';
 
-const summaries = {
-  system: 'Get settings of this node',
-  dns: 'Get settings of DNS',
-  'health-check': 'Get default settings of health checks',
-  logging: 'Get settings of the log output',
-} as const;
-const subjects = Object.keys(summaries) as (keyof typeof summaries)[];
-const answer = z.strictObject({ config: z.record(z.string(), z.json()).describe('Without secrets.') });
+type Subject = keyof typeof getSubjectSettings;
 
 export function settingsRoutes(api: Api, { engine, log, version }: RouteContext): void {
-  const settingsOf = (active: ActiveConfiguration): Readonly<Record<(typeof subjects)[number], Record<string, z.core.util.JSONType>>> => {
+  const settingsOf = (active: ActiveConfiguration): Readonly<Record<Subject, Record<string, z.core.util.JSONType>>> => {
     const { configuration } = active;
     return {
       system: { version, mode: configuration.mode, node_id: log.node, region: configuration.overwatch.identity.region },
@@ -33,13 +27,9 @@ export function settingsRoutes(api: Api, { engine, log, version }: RouteContext)
     return configuration;
   };
 
-  const schema = { querystring: noQuery, response: responses(answer) };
-  api.get('/config', { config: viewerAccess, schema: { ...schema, summary: 'Get settings (route of the original)' } }, () => ({
-    config: settingsOf(active()),
-  }));
-  for (const subject of subjects) {
-    const summary = `${summaries[subject]} (route of the original)`;
-    api.get(`/config/${subject}`, { config: viewerAccess, schema: { ...schema, summary } }, () => ({
+  serve(api, getSettings, () => ({ config: settingsOf(active()) }));
+  for (const subject of Object.keys(getSubjectSettings) as Subject[]) {
+    serve(api, getSubjectSettings[subject], () => ({
       config: settingsOf(active())[subject],
     }));
   }

@@ -1,51 +1,24 @@
 /** Static records, in the configuration file and set at run time. All records of one name and type change together. */
 import type { FastifyRequest } from 'fastify';
-import { z } from 'zod';
-import {
-  changeFields,
-  commandEnvelope,
-  type commandHeaders,
-  type commandQuery,
-  dryRunSchema,
-  executeChange,
-  executeDryRun,
-  guardedCommand,
-} from '../../../api/execute-command.ts';
+import type { z } from 'zod';
+import { commandEnvelope, executeChange, executeDryRun } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { noQuery, operatorAccess, rejectBody, responses, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
+import type { commandHeaders, commandQuery } from '../../../api/operations/command-fields.ts';
+import { listRecords, type params, removeRecordSet, setRecordSet } from '../../../api/operations/configuration/records.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
+import { serve } from '../../../api/serve.ts';
 import { formatTime } from '../../../base/format-time.ts';
-import { isoTime, serviceName } from '../../../base/values/scalars.ts';
 import type { SetRecords } from '../../../commands/command.ts';
-import { recordSettings, recordType } from '../../../events/configuration/runtime-changes.ts';
+import { recordSettings } from '../../../events/configuration/runtime-changes.ts';
 import { closestZoneName, ownerOfSet, recordSetsIn } from '../../../projections/configuration/record-sets.ts';
-
-const records = z.array(z.looseObject({})).min(1).describe('As in `dns.zones[].records`, without `name` and `type`.');
-const key = { name: z.string(), type: z.string() };
-const list = z.strictObject({
-  record_sets: z.array(
-    z.strictObject({
-      ...key,
-      zone: z.string(),
-      records,
-      source: z.string().describe('`file`: as in the configuration file. `api`: set at run time.'),
-      changed_at: isoTime.optional().describe('Time of the last change at run time.'),
-    }),
-  ),
-  removed: z.array(z.strictObject(key)).describe('In the configuration file, but removed at run time.'),
-  suspended: z.array(z.strictObject({ ...key, reason: z.string() })).describe('Changes that do not fit the configuration file.'),
-  generated_at: isoTime,
-});
-const params = z.strictObject({ name: serviceName, type: recordType });
-const changed = z.strictObject({ repeated: z.boolean().describe('Whether the request was executed before.'), ...changeFields });
 
 const keyOf = (set: string) => ({ name: ownerOfSet(set), type: set.slice(set.indexOf(' ') + 1) });
 
 export function recordRoutes(api: Api, context: RouteContext): void {
   const { engine, generatedAt } = context;
-  api.get('/records', { config: viewerAccess, schema: routeSchema('List static records with their source', noQuery, list) }, () => {
+  serve(api, listRecords, () => {
     const { configuration: active, runtimeChanges } = engine.state;
     const all = runtimeChanges.records ?? [];
     const changes = new Map(all.flatMap((change) => (change.suspended === undefined ? [[change.name, change]] : [])));
@@ -69,14 +42,12 @@ export function recordRoutes(api: Api, context: RouteContext): void {
     const { params, query, headers } = request;
     const command = { kind: 'setRecords', owner: params.name, type: params.type, records, force: query.force } as const;
     const envelope = commandEnvelope(identityOf(request), headers['idempotency-key'], command);
-    if (query.dry_run) return executeDryRun(engine, envelope);
+    if (query.dry_run) return executeDryRun(context, envelope);
     const { repeated, change } = await executeChange(context, request, envelope);
     return { repeated, change };
   }
 
-  const schema = { ...guardedCommand, params, response: responses(z.union([changed, dryRunSchema])) };
-  const setRoute = { ...schema, summary: 'Set the static records of a name and type', body: z.strictObject({ records }) };
-  api.put('/records/:name/:type', { config: operatorAccess, schema: setRoute }, (request) => {
+  serve(api, setRecordSet, (request) => {
     const { name, type } = request.params;
     const parsed = recordSettings.safeParse({ records: request.body.records.map((fields) => ({ name: `${name}.`, type, ...fields })) });
     const remedy = `write the fields of ${type} records as in dns.zones[].records, without name and type`;
@@ -85,10 +56,7 @@ export function recordRoutes(api: Api, context: RouteContext): void {
       throw new ApiError('configuration-inconsistent', 'records: name and type are those of the path', remedy);
     return send(request, parsed.data.records);
   });
-  const removeRoute = { ...schema, summary: 'Remove the static records of a name and type' };
-  api.delete('/records/:name/:type', { config: operatorAccess, schema: removeRoute, preValidation: rejectBody }, (request) =>
-    send(request, null),
-  );
+  serve(api, removeRecordSet, (request) => send(request, null));
 }
 
 interface RecordRequest {

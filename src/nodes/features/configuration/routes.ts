@@ -5,38 +5,53 @@
 
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
-import {
-  changeFields,
-  commandEnvelope,
-  type commandHeaders,
-  type commandQuery,
-  dryRunSchema,
-  executeChange,
-  executeDryRun,
-  guardedCommand,
-} from '../../../api/execute-command.ts';
+import { commandEnvelope, executeChange, executeDryRun } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
-import { skipsLaterGuards } from '../../../api/http/compatibility.ts';
 import { ApiError, rejectionError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { flag, noQuery, operatorAccess, responses, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
+import type { dryRunSchema } from '../../../api/operations/command-fields.ts';
+import {
+  addDomain,
+  addRegion,
+  type changedDomain,
+  type changedRegion,
+  domainPath,
+  type domainSchema,
+  exportConfiguration,
+  getDomain,
+  getRegion,
+  listDomains,
+  listRegions,
+  regionPath,
+  type regionSchema,
+  removeDomain,
+  removeRegion,
+  replaceDomain,
+  replaceRegion,
+  resetDomain,
+  resetRegion,
+  updateDomain,
+  updateRegion,
+} from '../../../api/operations/configuration/domains-and-regions.ts';
+import type { ResponseOf } from '../../../api/operations/operation.ts';
 import type { OverwatchContext } from '../../../api/route-context.ts';
+import { type ServedRequest, serve, withStatus } from '../../../api/serve.ts';
 import { formatTime } from '../../../base/format-time.ts';
-import { isoTime, serviceName } from '../../../base/values/scalars.ts';
 import type { ChangeAtRunTime } from '../../../commands/command.ts';
 import { unknownService } from '../../../commands/configuration/unknown-service.ts';
 import { clientRegionProblems } from '../../../commands/settings/client-regions.ts';
 import { unservedSettings } from '../../../dns/geography/databases.ts';
 import { domainSettings, regionSettings } from '../../../events/configuration/runtime-changes.ts';
-import { type Domain, routingAlgorithm } from '../../../events/settings/domains.ts';
-import type { Region } from '../../../events/settings/regions.ts';
+import { routingAlgorithm } from '../../../events/settings/domains.ts';
 import { exportedConfiguration } from '../../../inputs/configuration/exported-configuration.ts';
 import { withoutServers } from '../../../projections/configuration/compact-configuration.ts';
-import { activeChanges, type RuntimeChange, suspendedChanges } from '../../../projections/configuration/runtime-changes.ts';
+import { activeChanges, suspendedChanges } from '../../../projections/configuration/runtime-changes.ts';
 import type { State } from '../../../projections/state.ts';
-import { checkWithoutSecrets, regionName, validConditions } from '../servers/routes.ts';
+import { checkWithoutSecrets, validConditions } from '../servers/check-schemas.ts';
 
 type Subject = ChangeAtRunTime['subject'];
+type Section = `${Subject}s`;
+type ChangeRequest = Omit<ServedRequest<typeof removeDomain>, 'params'> & FastifyRequest;
 
 /** Every setting can be left out, and null restores its default. Defaults are not filled in, because an update keeps other settings. */
 function changesOf(shape: Readonly<Record<string, z.ZodType>>): Record<string, z.ZodType> {
@@ -56,140 +71,141 @@ const bodies = {
   }),
   region: z.strictObject({ ...changesOf(regionSettings.shape), health_check: checkChanges.nullable().optional(), enabled }),
 } as const;
-const names = { domain: serviceName, region: regionName } as const;
-
-const common = {
-  name: z.string(),
-  source: z
-    .string()
-    .describe(
-      '`file`: from the configuration file. `api`: added or changed at run time. `agent`: a domain that an agent added below a wildcard.',
-    ),
-  changed_at: isoTime.optional().describe('Time of the last change at run time.'),
-};
-const items = {
-  domain: z.looseObject({ ...common, regions: z.array(z.string()), routing_algorithm: z.string() }),
-  region: z.looseObject(common),
-} as const;
-
-function changesIn({ runtimeChanges }: State, subject: Subject, selected: typeof activeChanges): readonly RuntimeChange<object>[] {
-  const { domains, regions } = selected(runtimeChanges);
-  return subject === 'domain' ? domains : regions;
-}
 
 /** All, or the one with this name. */
-function itemsOf(state: State, subject: Subject, name?: string): readonly z.output<typeof items.region>[] {
-  const { configuration: active, discovered } = state;
-  const byName: ReadonlyMap<string, Domain | Region> = (subject === 'domain' ? active?.domains : active?.regions) ?? new Map();
-  const changes = new Map(changesIn(state, subject, activeChanges).map((change) => [change.name, change]));
-  return (name === undefined ? [...byName.values()] : [byName.get(name) ?? []].flat()).map((item) => {
-    const change = changes.get(item.name);
-    const source = subject === 'domain' && discovered.has(item.name) ? 'agent' : 'file';
-    return {
-      ...('servers' in item ? withoutServers(item) : item),
-      ...(change === undefined ? { source } : { source: 'api', changed_at: formatTime(change.at) }),
-    };
-  });
+function selected<T>(byName: ReadonlyMap<string, T> | undefined, name: string | undefined): T[] {
+  if (name === undefined) return [...(byName?.values() ?? [])];
+  const found = byName?.get(name);
+  return found === undefined ? [] : [found];
 }
 
-const inFile = z.array(z.looseObject({}));
-const exported = z.strictObject({
-  regions: inFile,
-  domains: inFile,
-  dns: z.strictObject({ zones: inFile }).optional().describe('Omitted: no record was changed at run time.'),
-  omitted: z.array(z.string()).describe('Settings with secrets.'),
-});
+/** By name, the source of those that were changed at run time. */
+function changedSources(state: State, section: Section): ReadonlyMap<string, Pick<z.output<typeof regionSchema>, 'source' | 'changed_at'>> {
+  return new Map(activeChanges(state.runtimeChanges)[section].map(({ name, at }) => [name, { source: 'api', changed_at: formatTime(at) }]));
+}
+
+function domainsOf(state: State, name?: string): z.output<typeof domainSchema>[] {
+  const changed = changedSources(state, 'domains');
+  return selected(state.configuration?.domains, name).map((domain) => ({
+    ...domain,
+    source: state.discovered.has(domain.name) ? 'agent' : 'file',
+    ...changed.get(domain.name),
+  }));
+}
+
+function regionsOf(state: State, name?: string): z.output<typeof regionSchema>[] {
+  const changed = changedSources(state, 'regions');
+  return selected(state.configuration?.regions, name).map((region) => ({
+    ...withoutServers(region),
+    source: 'file',
+    ...changed.get(region.name),
+  }));
+}
+
+function unlistedChanges({ runtimeChanges }: State, section: Section): Pick<ResponseOf<typeof listRegions>, 'removed' | 'suspended'> {
+  return {
+    removed: activeChanges(runtimeChanges)[section].flatMap(({ name, settings }) => (settings === null ? [name] : [])),
+    suspended: suspendedChanges(runtimeChanges)[section].map(({ name, suspended: reason = '' }) => ({ name, reason })),
+  };
+}
 
 export function domainAndRegionRoutes(api: Api, context: OverwatchContext): void {
-  subjectRoutes(api, context, 'domain');
-  subjectRoutes(api, context, 'region');
-  const querystring = z.strictObject({ changed: flag.describe('Only what the configuration file does not contain.') });
-  const exportRoute = routeSchema('Get the active domains and regions as in a configuration file', querystring, exported);
-  api.get('/config/export', { config: viewerAccess, schema: exportRoute }, ({ query: { changed } }) => {
+  domainRoutes(api, context);
+  regionRoutes(api, context);
+  serve(api, exportConfiguration, ({ query: { changed } }) => {
     const { regions, domains, dns, omitted } = exportedConfiguration(context.engine.state, changed);
     return { regions: [...regions], domains: [...domains], dns, omitted: [...omitted] };
   });
 }
 
-function subjectRoutes(api: Api, context: OverwatchContext, subject: Subject): void {
-  const { engine, generatedAt, logger } = context;
-  const [all, one] = [`/${subject}s`, `/${subject}s/:name`];
-  const params = z.strictObject({ name: names[subject] });
-  const list = z.strictObject({
-    [`${subject}s`]: z.array(items[subject]),
-    removed: z.array(z.string()).describe('Names in the configuration file that were removed at run time.'),
-    suspended: z
-      .array(z.strictObject({ name: z.string(), reason: z.string() }))
-      .describe('Changes at run time that do not apply, because they do not fit the configuration file.'),
-    total: z.int(),
-    generated_at: isoTime,
+function domainRoutes(api: Api, context: OverwatchContext): void {
+  const { state } = context.engine;
+  serve(api, listDomains, () => {
+    const domains = domainsOf(state);
+    return { domains, ...unlistedChanges(state, 'domains'), total: domains.length, generated_at: context.generatedAt() };
   });
-  const answer = z.strictObject({ [subject]: items[subject] });
-
-  const listRoute = routeSchema(`List ${subject}s with their settings and source`, noQuery, list);
-  api.get(all, { config: viewerAccess, schema: listRoute }, () => {
-    const found = itemsOf(engine.state, subject);
-    const removed = changesIn(engine.state, subject, activeChanges).flatMap(({ name, settings }) => (settings === null ? [name] : []));
-    const suspended = changesIn(engine.state, subject, suspendedChanges).map(({ name, suspended: reason = '' }) => ({ name, reason }));
-    return { [`${subject}s`]: found, removed, suspended, total: found.length, generated_at: generatedAt() } as z.output<typeof list>;
+  serve(api, getDomain, ({ params: { name } }) => {
+    const [domain] = domainsOf(state, name);
+    if (domain !== undefined) return { domain };
+    throw rejectionError(unknownService(state, name));
   });
 
-  const getRoute = { summary: `Get a ${subject}`, params, querystring: noQuery, response: responses(answer) };
-  api.get(one, { config: viewerAccess, schema: getRoute }, ({ params: { name } }) => {
-    const found = itemsOf(engine.state, subject, name)[0];
-    if (found !== undefined) return { [subject]: found };
-    if (subject === 'domain') throw rejectionError(unknownService(engine.state, name));
-    throw new ApiError('unknown-region', `there is no region named ${name}`, 'GET /api/v1/regions lists the regions');
+  const send = changeSender(context, 'domain', (name): Omit<z.output<typeof changedDomain>, 'repeated'> | undefined => {
+    const [domain] = domainsOf(state, name);
+    return domain && { domain };
   });
-
-  const changed = z.strictObject({
-    [subject]: items[subject],
-    repeated: z.boolean().describe('Whether the request was executed before.'),
-    warnings: z.array(z.string()).optional().describe('Places of the region that match no client. Omitted: none.'),
-    ...changeFields,
-  });
-  const gone = z.undefined().describe(`The ${subject} does not exist any more.`);
-  const schema = {
-    ...guardedCommand,
-    response: { ...responses(z.union([changed, dryRunSchema])), 201: changed, 204: gone },
-  };
-
-  /** Returns the changed domain or region, or the effect of a dry run. */
-  async function send(request: FastifyRequest & ChangeRequest, reply: FastifyReply, name: string, change: ChangeAtRunTime['change']) {
-    const { query, headers } = request;
-    const identity = identityOf(request);
-    const mayHideWildcard = skipsLaterGuards(request, context.compatibility);
-    const command = { kind: 'changeAtRunTime', subject, name, change, force: query.force, mayHideWildcard } as const;
-    const envelope = commandEnvelope(identity, headers['idempotency-key'], command);
-    if (query.dry_run) return reply.code(200).send(await executeDryRun(engine, envelope));
-    const { repeated, change: shared } = await executeChange(context, request, envelope);
-    if (query.force) logger.warn({ actor: identity.actor, command, reason: query.reason }, 'command executed with force');
-    const [found] = itemsOf(engine.state, subject, name);
-    if (found === undefined || change.action === 'remove') return reply.code(204).send();
-    const warnings = subject === 'region' ? warningsOf(context, name) : [];
-    const body = { [subject]: found, repeated, change: shared, ...(warnings.length > 0 && { warnings }) };
-    return reply.code(change.action === 'add' ? 201 : 200).send(body);
-  }
-
-  const added = bodies[subject].extend({ name: names[subject] });
-  api.post(all, { config: operatorAccess, schema: { ...schema, summary: `Add a ${subject}`, body: added } }, (request, reply) => {
+  const body = bodies.domain;
+  serve(api, { ...addDomain, body: body.extend(domainPath.shape) }, (request, reply) => {
     const { name, ...settings } = request.body;
     return send(request, reply, name, { action: 'add', settings: settingsIn(settings) });
   });
-  const withBody = { ...schema, params, body: bodies[subject] };
-  api.put(one, { config: operatorAccess, schema: { ...withBody, summary: `Add or replace a ${subject}` } }, (request, reply) => {
-    return send(request, reply, request.params.name, { action: 'replace', settings: settingsIn(request.body) });
+  serve(api, { ...replaceDomain, body }, (request, reply) =>
+    send(request, reply, request.params.name, { action: 'replace', settings: settingsIn(request.body) }),
+  );
+  serve(api, { ...updateDomain, body }, (request, reply) =>
+    send(request, reply, request.params.name, { action: 'update', settings: settingsIn(request.body) }),
+  );
+  serve(api, removeDomain, (request, reply) => send(request, reply, request.params.name, { action: 'remove' }));
+  serve(api, resetDomain, (request, reply) => send(request, reply, request.params.name, { action: 'reset' }));
+}
+
+function regionRoutes(api: Api, context: OverwatchContext): void {
+  const { state } = context.engine;
+  serve(api, listRegions, () => {
+    const regions = regionsOf(state);
+    return { regions, ...unlistedChanges(state, 'regions'), total: regions.length, generated_at: context.generatedAt() };
   });
-  api.patch(one, { config: operatorAccess, schema: { ...withBody, summary: `Change settings of a ${subject}` } }, (request, reply) => {
-    return send(request, reply, request.params.name, { action: 'update', settings: settingsIn(request.body) });
+  serve(api, getRegion, ({ params: { name } }) => {
+    const [region] = regionsOf(state, name);
+    if (region !== undefined) return { region };
+    throw new ApiError('unknown-region', `there is no region named ${name}`, 'GET /api/v1/regions lists the regions');
   });
-  api.delete(one, { config: operatorAccess, schema: { ...schema, summary: `Remove a ${subject}`, params } }, (request, reply) => {
-    return send(request, reply, request.params.name, { action: 'remove' });
+
+  const send = changeSender(context, 'region', (name): Omit<z.output<typeof changedRegion>, 'repeated'> | undefined => {
+    const [region] = regionsOf(state, name);
+    const warnings = warningsOf(context, name);
+    return region && { region, ...(warnings.length > 0 && { warnings: [...warnings] }) };
   });
-  const resetRoute = { ...schema, summary: `Reset a ${subject} to the configuration file`, params };
-  api.post(`${one}/reset`, { config: operatorAccess, schema: resetRoute }, (request, reply) => {
-    return send(request, reply, request.params.name, { action: 'reset' });
+  const body = bodies.region;
+  serve(api, { ...addRegion, body: body.extend(regionPath.shape) }, (request, reply) => {
+    const { name, ...settings } = request.body;
+    return send(request, reply, name, { action: 'add', settings: settingsIn(settings) });
   });
+  serve(api, { ...replaceRegion, body }, (request, reply) =>
+    send(request, reply, request.params.name, { action: 'replace', settings: settingsIn(request.body) }),
+  );
+  serve(api, { ...updateRegion, body }, (request, reply) =>
+    send(request, reply, request.params.name, { action: 'update', settings: settingsIn(request.body) }),
+  );
+  serve(api, removeRegion, (request, reply) => send(request, reply, request.params.name, { action: 'remove' }));
+  serve(api, resetRegion, (request, reply) => send(request, reply, request.params.name, { action: 'reset' }));
+}
+
+type SendChange<T> = (
+  request: ChangeRequest,
+  reply: FastifyReply,
+  name: string,
+  change: ChangeAtRunTime['change'],
+) => Promise<T | z.output<typeof dryRunSchema> | undefined>;
+
+/** Its result is the changed domain or region, or the effect of a dry run. `shown`: undefined if it does not exist. */
+function changeSender<T extends object>(
+  context: OverwatchContext,
+  subject: Subject,
+  shown: (name: string) => T | undefined,
+): SendChange<T & { repeated: boolean }> {
+  return async (request, reply, name, change) => {
+    const { query, headers } = request;
+    const identity = identityOf(request);
+    const command = { kind: 'changeAtRunTime', subject, name, change, force: query.force } as const;
+    const envelope = commandEnvelope(identity, headers['idempotency-key'], command);
+    if (query.dry_run) return executeDryRun(context, envelope);
+    const { repeated, change: shared } = await executeChange(context, request, envelope);
+    if (query.force) context.logger.warn({ actor: identity.actor, command, reason: query.reason }, 'command executed with force');
+    const found = change.action === 'remove' ? undefined : shown(name);
+    if (found === undefined) return withStatus(reply, 204, undefined);
+    return withStatus(reply, change.action === 'add' ? 201 : 200, { ...found, repeated, change: shared });
+  };
 }
 
 function warningsOf({ engine, geography }: OverwatchContext, region: string): readonly string[] {
@@ -203,11 +219,6 @@ function warningsOf({ engine, geography }: OverwatchContext, region: string): re
   return [...clientRegionProblems(reordered), ...unservedSettings(reordered, geography.databases ?? {})]
     .filter(({ path: [section, index] }) => section === 'regions' && index === 0)
     .map(({ path, message, remedy }) => `${path[2]}: ${message}; ${remedy}`);
-}
-
-interface ChangeRequest {
-  readonly query: z.output<typeof commandQuery>;
-  readonly headers: z.output<typeof commandHeaders>;
 }
 
 /** Without the fields of the original, which have another name or no effect. */

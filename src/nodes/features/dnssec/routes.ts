@@ -4,46 +4,39 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { z } from 'zod';
-import { commandEnvelope, commandHeaders, executeCommand, reasonText, senderOf } from '../../../api/execute-command.ts';
+import type { z } from 'zod';
+import { commandEnvelope, executeCommand, senderOf } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError, rejectionError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { adminAccess, flag, formatDeadline, noQuery, responses, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
+import {
+  abortRotation,
+  confirmDs,
+  type dsSchema,
+  getDnssecStatus,
+  type keySchema,
+  listDsRecords,
+  listZoneKeys,
+  removeZoneKeys,
+  rotateZoneKey,
+  type syncSchema,
+  syncZoneKeys,
+  type zoneSchema,
+} from '../../../api/operations/dnssec.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
+import { serve } from '../../../api/serve.ts';
+import { formatDeadline } from '../../../api/shown-values.ts';
 import { formatTime } from '../../../base/format-time.ts';
-import { domainName, isoTime } from '../../../base/values/scalars.ts';
+import { keyFlags } from '../../../base/values/vocabulary.ts';
 import { isRejection } from '../../../commands/command.ts';
 import type { KeySync, SyncResult } from '../../../dns/dnssec/key-sync/key-sync.ts';
 import { keySyncLimits } from '../../../dns/dnssec/key-sync/protocol.ts';
 import { dsRecordOf, dsText } from '../../../dns/dnssec/keys/key-records.ts';
 import type { Keys } from '../../../dns/dnssec/keys/keys.ts';
-import { keyLimits } from '../../../dns/dnssec/keys/limits.ts';
-import { keyStages } from '../../../events/keys/keys.ts';
 import { truncateText } from '../../../platform/truncate-text.ts';
 import { dnskeyTtlSecondsOf } from '../../../projections/answers/record-ttls.ts';
-import { keyFlags, keysOf, stepOfZone, successorOf, type ZoneKey } from '../../../projections/keys/key-rotation.ts';
+import { keysOf, stepOfZone, successorOf, type ZoneKey } from '../../../projections/keys/key-rotation.ts';
 import type { State } from '../../../projections/state.ts';
-
-const keyTag = z.int().describe('Key tag in signatures and DS records.');
-const algorithm = z.int().describe('13: ECDSA P-256 with SHA-256. 14: ECDSA P-384 with SHA-384.');
-const stage = z.enum(keyStages);
-
-const keySchema = z.strictObject({
-  zone: z.string(),
-  key_tag: keyTag,
-  algorithm,
-  flags: z.literal(keyFlags),
-  public_key: z.string().describe('Base64, as in the DNSKEY record.'),
-  created_at: isoTime,
-  age_seconds: z.number(),
-  node_id: z.string().describe('Node that generated the key, or the peer that sent it.'),
-  can_sign: z.boolean().describe('Whether this node has the private key.'),
-  stage: stage.describe('Stage in the rotation; the `active` key signs.'),
-  since: isoTime,
-  until: isoTime.nullable().describe('Earliest end of the stage; null: not limited by time.'),
-  successor_of: z.int().nullable(),
-});
 
 interface DnssecContext extends RouteContext {
   readonly keys: Keys;
@@ -69,17 +62,6 @@ function encodeKey({ log, keys, clock }: DnssecContext, key: ZoneKey): z.output<
   };
 }
 
-const dsSchema = z.strictObject({
-  zone: z.string(),
-  key_tag: keyTag,
-  algorithm,
-  digest_type: z.literal(2),
-  digest: z.string(),
-  ds_record: z.string().describe('Record in the format for the parent zone.'),
-  created_at: isoTime.describe('Time when the key was generated.'),
-  stage: stage.describe('Stage of the key.'),
-});
-
 /**
  * The DS records that the parent should publish: of the active key, and of its successor once all resolvers can know
  * it.
@@ -100,25 +82,6 @@ function encodeDs(keys: readonly ZoneKey[]): z.output<typeof dsSchema>[] {
     };
   });
 }
-
-const zoneSchema = z.strictObject({
-  zone: z.string(),
-  signed: z.boolean(),
-  signing_key_tag: z.int().nullable().describe('Tag of the key that signs the records; null: none yet.'),
-  successor: z.int().nullable().describe('Tag of the next key; null: no rotation, or the next key is already active.'),
-  dnskey_ttl_seconds: z.int().describe('TTL of the DNSKEY record in the active configuration.'),
-  next_step: z
-    .enum(['key', 'rotate', 'announced', 'ask-parent', 'active', 'remove'])
-    .nullable()
-    .describe('Next step of the rotation; null: none.'),
-  until: isoTime.nullable().describe('Earliest time of the next step; null: not limited by time.'),
-  parent: z
-    .strictObject({ result: z.enum(['published', 'waiting', 'failed']), message: z.string(), at: isoTime })
-    .nullable()
-    .describe('Latest DS query to the parent zone while the new key is announced.'),
-  blocked_by: z.string().nullable().describe('Peer that delays the next step, because it does not have the key yet; null: none.'),
-  key_error: z.string().nullable().describe('Why this node cannot use the keys of the zone, with the remedy; null: no error.'),
-});
 
 function encodeZone({ engine, keys, clock }: DnssecContext, zone: string): z.output<typeof zoneSchema> {
   const zoneKeys = keysOf(engine.state, zone);
@@ -149,57 +112,6 @@ function signedZonesOf({ configuration }: State): readonly string[] {
   return configuration?.configuration.overwatch.dnssec.enabled ? [...configuration.zones] : [];
 }
 
-const enabled = z.boolean().describe('Whether DNS answers are signed.');
-const message = z.string().optional().describe('Why answers are not signed, or which zones have no key yet.');
-const zone = domainName.describe('Signed zone.');
-const ofOneZone = z.strictObject({ zone: zone.optional().describe('Default: all zones.') });
-
-const dsAnswer = z.strictObject({ enabled, message, ds_records: z.array(dsSchema), generated_at: isoTime });
-const keysAnswer = z.strictObject({ enabled, message, keys: z.array(keySchema), generated_at: isoTime });
-const syncSchema = z.strictObject({
-  running: z.boolean().describe('Whether peers are configured.'),
-  poll_interval: z.string(),
-  fingerprint: z
-    .string()
-    .nullable()
-    .describe('Fingerprint of the certificate of this node, for the configuration of its peers; null: key sync is disabled.'),
-  port: z.int().nullable().describe('Port for requests of peers; null: none.'),
-  peers: z.array(
-    z.strictObject({
-      peer: z.string().describe('URL of the peer.'),
-      fingerprint: z.string().nullable(),
-      last_sync: isoTime.nullable().describe('Time of the last request.'),
-      last_success: isoTime.nullable().describe('Time of the last complete sync.'),
-      last_error: z.string().nullable().describe('Error of the latest attempt; null: it succeeded.'),
-      rejected_keys: z.int().describe('Number of unrelated keys that were rejected since the start.'),
-    }),
-  ),
-});
-const statusAnswer = z.strictObject({
-  enabled,
-  message,
-  zones: z.array(zoneSchema),
-  keys: z.array(keySchema),
-  sync: syncSchema.optional(),
-  generated_at: isoTime,
-});
-const done = z.strictObject({ success: z.literal(true), message: z.string(), repeated: z.boolean() });
-const changeAnswer = z.strictObject({ ...zoneSchema.shape, keys: z.array(keySchema), repeated: z.boolean() });
-
-const zoneBody = z.strictObject({ zone });
-const dsSeenBody = z.strictObject({
-  zone,
-  key_tag: z.int().min(0).max(65_535).optional().describe('Tag of the key of the DS record. Default: the announced key.'),
-  ds_ttl_seconds: z
-    .int()
-    .min(0)
-    .max(604_800)
-    .default(keyLimits.dsTtlSecondsDefault)
-    .describe('TTL of the DS records in the parent zone. Resolvers may cache the old ones for this long.'),
-});
-const reasonBody = z.strictObject({ zone, reason: reasonText });
-const forceQuery = z.strictObject({ force: flag.describe('Aborts although the parent may already publish the new DS record.') });
-
 export function dnssecRoutes(api: Api, context: DnssecContext): void {
   readRoutes(api, context);
   changeRoutes(api, context);
@@ -211,22 +123,19 @@ function readRoutes(api: Api, context: DnssecContext): void {
   const wanted = (name: string | undefined) => (name === undefined ? [...state.keys.keys()] : [findZone(context, name)]);
   const shown = (zones: readonly string[]) => zones.flatMap((name) => keysOf(state, name).map((key) => encodeKey(context, key)));
 
-  const dsSchema = routeSchema('List DS records for parent zones', ofOneZone, dsAnswer);
-  api.get('/dnssec/ds', { config: viewerAccess, schema: dsSchema }, ({ query }) => ({
+  serve(api, listDsRecords, ({ query }) => ({
     ...enabledOf(context),
     ds_records: wanted(query.zone).flatMap((name) => encodeDs(keysOf(state, name))),
     generated_at: generatedAt(),
   }));
 
-  const keysSchema = routeSchema('List public zone keys', ofOneZone, keysAnswer);
-  api.get('/dnssec/keys', { config: viewerAccess, schema: keysSchema }, ({ query }) => ({
+  serve(api, listZoneKeys, ({ query }) => ({
     ...enabledOf(context),
     keys: shown(wanted(query.zone)),
     generated_at: generatedAt(),
   }));
 
-  const statusSchema = routeSchema('Get DNSSEC status, keys and rotations', noQuery, statusAnswer);
-  api.get('/dnssec/status', { config: viewerAccess, schema: statusSchema }, () => {
+  serve(api, getDnssecStatus, () => {
     const sync = state.configuration?.configuration.overwatch.dnssec.key_sync;
     return {
       ...enabledOf(context),
@@ -246,27 +155,13 @@ function changeRoutes(api: Api, context: DnssecContext): void {
     repeated,
   });
 
-  const rotateSchema = {
-    summary: 'Start a key rotation',
-    querystring: noQuery,
-    headers: commandHeaders,
-    body: zoneBody,
-    response: responses(changeAnswer),
-  };
-  api.post('/dnssec/rotate', { config: adminAccess, schema: rotateSchema }, async (request) => {
+  serve(api, rotateZoneKey, async (request) => {
     const outcome = await context.keys.rotate(request.body.zone, senderOf(identityOf(request), request.headers['idempotency-key']));
     if (isRejection(outcome)) throw rejectionError(outcome);
     return after(request.body.zone, outcome.repeated);
   });
 
-  const dsSeenSchema = {
-    summary: 'Confirm that the parent publishes the new DS record',
-    querystring: noQuery,
-    headers: commandHeaders,
-    body: dsSeenBody,
-    response: responses(changeAnswer),
-  };
-  api.post('/dnssec/ds-seen', { config: adminAccess, schema: dsSeenSchema }, async (request) => {
+  serve(api, confirmDs, async (request) => {
     const { zone: name, key_tag: keyTag = null, ds_ttl_seconds: dsTtlSeconds } = request.body;
     const identity = identityOf(request);
     const evidence = truncateText(`DS confirmed by ${identity.actor.name}`, 2_000);
@@ -275,34 +170,19 @@ function changeRoutes(api: Api, context: DnssecContext): void {
     return after(name, repeated);
   });
 
-  const abortSchema = {
-    summary: 'Abort a key rotation',
-    querystring: forceQuery,
-    headers: commandHeaders,
-    body: reasonBody,
-    response: responses(changeAnswer),
-  };
-  api.post('/dnssec/abort', { config: adminAccess, schema: abortSchema }, async (request) => {
+  serve(api, abortRotation, async (request) => {
     const command = { kind: 'abortRotation', ...request.body, force: request.query.force } as const;
     const { repeated } = await executeCommand(engine, commandEnvelope(identityOf(request), request.headers['idempotency-key'], command));
     return after(request.body.zone, repeated);
   });
 
-  const removeSchema = {
-    summary: 'Remove the keys of a zone that is no longer served',
-    querystring: noQuery,
-    headers: commandHeaders,
-    body: reasonBody,
-    response: responses(done),
-  };
-  api.post('/dnssec/remove', { config: adminAccess, schema: removeSchema }, async (request) => {
+  serve(api, removeZoneKeys, async (request) => {
     const command = { kind: 'removeZoneKeys', ...request.body } as const;
     const { repeated } = await executeCommand(engine, commandEnvelope(identityOf(request), request.headers['idempotency-key'], command));
     return { success: true as const, message: `removed all keys of ${request.body.zone}`, repeated };
   });
 
-  const syncRoute = routeSchema('Fetch keys from peers now', noQuery, done);
-  api.post('/dnssec/sync', { config: adminAccess, schema: syncRoute }, async () => {
+  serve(api, syncZoneKeys, async () => {
     const { keySync } = context;
     if (keySync.peers().length === 0) throw new ApiError('no-peers', 'key sync has no peers', 'configure overwatch.peers');
     const limit = new AbortController();

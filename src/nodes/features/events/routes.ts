@@ -1,80 +1,29 @@
 /** The events of this node, in pages, in log order. */
+
 import { z } from 'zod';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { apiLimits } from '../../../api/http/limits.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { noQuery, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
-import { inOrder, momentText, readMoment } from '../../../api/moment-parameter.ts';
+import { inOrder, readMoment } from '../../../api/moment-parameter.ts';
+import { eventSchema, getLogStart, listEvents } from '../../../api/operations/events.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
-import { serviceName } from '../../../base/values/scalars.ts';
+import { serve } from '../../../api/serve.ts';
 import type { EventLog } from '../../../engine/log/log.ts';
-import { actor, catalogue, type Event, type EventType, idempotencyKey, isAbout } from '../../../events/event.ts';
+import { catalogue, type Event, type EventType, isAbout } from '../../../events/event.ts';
 import { firstPositionAt, lastPositionAt } from '../../../history/moments/find-position.ts';
 
-const eventTypes = catalogue.map(({ type }) => type) as [EventType, ...EventType[]];
-
-/** The event envelope; the `data` of each type is defined in the event catalogue. */
-const envelope = z.strictObject({
-  position: z.int(),
-  at: z.int().describe('Milliseconds since 1970.'),
-  node: z.string(),
-  type: z.enum(eventTypes),
-  v: z.int(),
-  actor: actor.optional(),
-  request: idempotencyKey.optional(),
-  cause: z.int().optional(),
-  data: z.record(z.string(), z.unknown()),
-});
-
-export const wholeNumber = (expected: string) =>
-  z
-    .string(expected)
-    .regex(/^-?\d{1,15}$/, expected)
-    .transform(Number);
-
-const fromExpected = 'expected a position from 1 on, or a negative number, which counts from the end';
-const limitExpected = `expected a number from 1 to ${apiLimits.eventsMax}`;
-
-/** Number of events in a page. */
-export const pageLimit = wholeNumber(limitExpected)
-  .refine((limit) => limit >= 1 && limit <= apiLimits.eventsMax, limitExpected)
-  .default(apiLimits.eventsDefault);
-
-const query = z
-  .strictObject({
-    from: wholeNumber(fromExpected)
-      .refine((from) => from !== 0, fromExpected)
-      .optional()
-      .describe('First position; -20: the last twenty. Default: the oldest position in the log.'),
-    since: momentText.optional().describe('First moment, instead of `from`: a time, `-10m` or a position.'),
-    until: momentText.optional().describe('Last moment. Default: the end of the log.'),
-    limit: pageLimit,
-    type: z.enum(eventTypes).optional(),
-    service: serviceName.optional().describe('Only events of this service.'),
-  })
-  .refine(({ from, since }) => from === undefined || since === undefined, 'expected either from or since');
-
-const page = z.strictObject({
-  events: z.array(envelope),
-  next: z.int().describe('Position for the next request. An empty page does not mean the end of the log.'),
-  oldest: z.int().nullable().describe('First position in the log; null: the log is empty.'),
-  last: z.int().describe('Last position that is synced to disk, or the last one until `until`; 0: none.'),
-});
-
-/** Without the first event, which may contain the whole configuration. */
-const start = z.strictObject({
-  node: z.string(),
-  position: z.int(),
-  at: z.int().describe('Time of that event, in milliseconds since 1970. 0: the log is empty.'),
-});
+const eventType = z.enum(catalogue.map((each) => each.type) as [EventType, ...EventType[]]);
+const listKnownEvents = {
+  ...listEvents,
+  query: listEvents.query.safeExtend({ type: eventType.optional() }),
+  responses: { 200: listEvents.responses[200].extend({ events: z.array(eventSchema.extend({ type: eventType })) }) },
+};
 
 export function eventRoutes(api: Api, context: RouteContext): void {
   const { log, scans } = context;
-  const startRoute = routeSchema('Get where the log begins', noQuery, start);
-  api.get('/events/start', { config: viewerAccess, schema: startRoute }, () => ({ node: log.node, ...log.oldest }));
+  serve(api, getLogStart, () => ({ node: log.node, ...log.oldest }));
 
-  const eventsRoute = routeSchema('List events in pages', query, page);
-  api.get('/events', { config: { ...viewerAccess, takesTurns: true }, schema: eventsRoute }, async (request) => {
+  serve(api, listKnownEvents, async (request) => {
     const { from, since, until, limit, type, service } = request.query;
     const matches = (event: Event) => (type === undefined || event.type === type) && (service === undefined || isAbout(event, service));
     return scans.run(identityOf(request), request.socket, async (pause) => {

@@ -14,7 +14,6 @@ import { crossSiteError } from '../../../api/http/cross-site.ts';
 import { ApiError, shortened } from '../../../api/http/errors.ts';
 import { apiLimits } from '../../../api/http/limits.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { viewerAccess } from '../../../api/http/shapes.ts';
 import { streamPath } from '../../../api/http/upgrades.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { clientOf } from '../../../api/stream/log-scans.ts';
@@ -98,7 +97,7 @@ export function streamRoutes(api: Api, { log, scans, logger, access, clock, rece
       method: 'GET',
       url: streamPath,
       schema: { summary: 'Stream events over a WebSocket' },
-      config: viewerAccess,
+      config: { access: 'viewer' },
       preHandler: async (request) => admit(request),
       handler: () => {
         throw new ApiError('upgrade-required', 'this route requires a WebSocket', 'open a WebSocket, or use GET /api/v1/events');

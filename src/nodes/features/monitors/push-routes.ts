@@ -4,14 +4,15 @@
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
-import { z } from 'zod';
+import type { z } from 'zod';
 import { allowList, clientAddress } from '../../../api/http/allowed-networks.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import { apiLimits } from '../../../api/http/limits.ts';
 import { createRateLimiter } from '../../../api/http/rate-limit.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { responses } from '../../../api/http/shapes.ts';
+import { type pushPath, reportSignal, reportSuccess } from '../../../api/operations/monitors/push.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
+import { serve } from '../../../api/serve.ts';
 import type { MonitorSettings } from '../../../events/settings/monitor.ts';
 import type { PushMonitors } from '../../../inputs/monitors/push-monitors.ts';
 
@@ -21,22 +22,13 @@ export interface PushAccess {
   readonly secretOf: (digest: string) => string | undefined;
 }
 
-const path = z.strictObject({ id: z.string(), token: z.string().describe('`token` of the monitor.') });
-/** A slash at the end is rejected: it is what `$URL/$code` gives if the variable is not set. */
-const signalPath = path.extend({
-  signal: z.string().regex(/^(?:start|fail|1?\d?\d|2[0-4]\d|25[0-5])$/, 'expected start, fail, or an exit code from 0 to 255'),
-});
-/** `?status=down`, as other products take it, must not count as a success. */
-const querystring = z.strictObject({}, 'expected none: end the path with /start, /fail or an exit code');
-const response = responses(z.strictObject({ stored: z.literal(true) }));
-
 const digestOf = (text: string) => createHash('sha256').update(text).digest();
 
 export function pushRoutes(api: Api, { engine, access, clock }: RouteContext, { takeCall, secretOf }: PushAccess): void {
   const rates = createRateLimiter(clock);
 
   /** The response does not show whether the id or the token is wrong. Only rejected calls have a rate limit: jobs share addresses. */
-  function authorize({ socket, headers }: IncomingMessage, { id, token }: z.output<typeof path>): MonitorSettings {
+  function authorize({ socket, headers }: IncomingMessage, { id, token }: z.output<typeof pushPath>): MonitorSettings {
     const settings = engine.state.monitors.get(id)?.settings;
     const { allowed_networks: networks, trust_proxy_headers: trustsProxy } = access();
     const client = clientAddress(socket.remoteAddress ?? '', headers['x-forwarded-for']?.toString(), trustsProxy, allowList(networks));
@@ -52,6 +44,11 @@ export function pushRoutes(api: Api, { engine, access, clock }: RouteContext, { 
     throw new ApiError('address-not-allowed', error, 'add its network to allowed_networks of the monitor');
   }
 
+  async function take(request: IncomingMessage, names: z.output<typeof pushPath>, signal: string): Promise<{ stored: true }> {
+    await takeCall(authorize(request, names), signal === 'start' || signal === 'fail' ? signal : Number(signal));
+    return { stored: true };
+  }
+
   void api.register(async (scope) => {
     // Jobs send their output, which is not stored, and must not fail the call.
     scope.addHook('onRequest', async ({ headers }) => void delete headers['content-type']);
@@ -59,22 +56,9 @@ export function pushRoutes(api: Api, { engine, access, clock }: RouteContext, { 
       body.resume();
       done(null);
     });
-    const routes = [
-      ['/push/:id/:token', path, 'Report the success of a job'],
-      ['/push/:id/:token/:signal', signalPath, 'Report the start, failure or exit code of a job'],
-    ] as const;
-    for (const [url, params, summary] of routes) {
-      scope.route({
-        method: ['GET', 'HEAD', 'POST'],
-        url,
-        config: { access: 'open' },
-        schema: { summary, params, querystring, response },
-        async handler(request) {
-          const { signal = '0', ...names } = request.params as z.output<typeof path> & { readonly signal?: string };
-          await takeCall(authorize(request.raw, names), signal === 'start' || signal === 'fail' ? signal : Number(signal));
-          return { stored: true };
-        },
-      });
+    for (const method of ['GET', 'POST'] as const) {
+      serve(scope, { ...reportSuccess, method }, ({ raw, params }) => take(raw, params, '0'));
+      serve(scope, { ...reportSignal, method }, ({ raw, params }) => take(raw, params, params.signal));
     }
   });
 }

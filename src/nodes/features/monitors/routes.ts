@@ -1,13 +1,22 @@
 /** The monitors of a monitor node: their statuses, their results, and a check on request. */
-import { z } from 'zod';
+import type { z } from 'zod';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError, shortened } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { noQuery, operatorAccess, responses, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
-import { momentText, readTime } from '../../../api/moment-parameter.ts';
+import { readTime } from '../../../api/moment-parameter.ts';
+import {
+  getMonitor,
+  getMonitorReadyState,
+  type leaseSchema,
+  listMonitorResults,
+  listMonitors,
+  type monitorSchema,
+  type recordedResult,
+  runMonitor,
+} from '../../../api/operations/monitors/monitors.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
+import { serve } from '../../../api/serve.ts';
 import { formatTime } from '../../../base/format-time.ts';
-import { isoTime } from '../../../base/values/scalars.ts';
 import type { LeaseStatus } from '../../../cluster/leases/lease-keeper.ts';
 import type { Event, EventOf } from '../../../events/event.ts';
 import { monitorSettings } from '../../../events/settings/monitor.ts';
@@ -16,86 +25,11 @@ import { firstPositionSince } from '../../../history/moments/find-position.ts';
 import type { FullResult } from '../../../inputs/health/check.ts';
 import type { NotifiedWebhook } from '../../../outputs/notifications/notifier.ts';
 import type { Outcome } from '../../../outputs/notifications/send-message.ts';
-import { evaluate, type MonitorState, monitorStatuses, monitorStatusOf } from '../../../projections/monitors/monitors.ts';
-import { encodeWebhook, webhookRoutes, webhookSchema } from '../../webhooks.ts';
-import { pageLimit, readEventPage } from '../events/routes.ts';
-import { encodePause, type PauseAccess, pauseRoutes, pauseSchema } from './pause-routes.ts';
+import { evaluate, type MonitorState, monitorStatusOf } from '../../../projections/monitors/monitors.ts';
+import { encodeWebhook, webhookRoutes } from '../../webhooks.ts';
+import { readEventPage } from '../events/routes.ts';
+import { encodePause, type PauseAccess, pauseRoutes } from './pause-routes.ts';
 import { type PushAccess, pushRoutes } from './push-routes.ts';
-
-const ms = z.number().nonnegative();
-const phaseMs = ms.nullable().describe('Milliseconds; null: the phase did not run.');
-
-const result = {
-  ok: z.boolean().describe('Whether the check succeeded and no critical limit was exceeded.'),
-  error: z.string().nullable().describe('Reason of a failure.'),
-  warning: z.string().nullable().describe('Why a successful check counts as slow.'),
-  http_status: z.int().nullable(),
-  address: z.string().nullable().describe('Address that the name resolved to.'),
-  timings: z.strictObject({ dns: phaseMs, connect: phaseMs, tls: phaseMs, first_byte: phaseMs, transfer: phaseMs, total: ms }),
-  certificate_expires_at: isoTime.nullable(),
-};
-const recordedResult = z.strictObject({ scheduled_at: isoTime, started_at: isoTime, ...result });
-
-const monitorSchema = z.strictObject({
-  id: z.string(),
-  name: z.string(),
-  group: z.string().nullable(),
-  url: z.string().describe('With digests in place of secrets.'),
-  labels: z.record(z.string(), z.string()),
-  source: z.enum(['configuration', 'database']),
-  status: z.enum(monitorStatuses),
-  since: isoTime,
-  reason: z.string().describe('Reason of the status, as a sentence.'),
-  failing: z.boolean().describe('Whether the newest check failed, although too few did for the status down.'),
-  causes: z.array(z.int()).describe('Positions of the results that caused it.'),
-  maintenance: z.boolean().describe('Whether a maintenance window or a pause suppresses notifications now.'),
-  pause: pauseSchema,
-  last: recordedResult.nullable().describe('The newest result; null: none.'),
-  missed_checks: z.int().describe('Scheduled checks that did not run.'),
-});
-
-const leaseSchema = z.strictObject({
-  state: z
-    .enum(['holder', 'unconfirmed', 'standby', 'unknown'])
-    .describe(
-      '`holder`: this node runs the monitors. `unconfirmed`: it does, but the store is unreachable. `standby`: another node does. `unknown`: the store is unreachable.',
-    ),
-  holder: z.string().optional().describe('The active node.'),
-});
-
-const listQuery = z.strictObject({ status: z.enum(monitorStatuses).optional() });
-const listSchema = z.strictObject({
-  monitors: z.array(monitorSchema),
-  lease: leaseSchema,
-  webhooks: z.array(webhookSchema),
-  generated_at: isoTime,
-});
-const oneSchema = monitorSchema.extend({ settings: monitorSettings, lease: leaseSchema, generated_at: isoTime });
-const idPath = z.strictObject({ id: z.string().min(1) });
-
-const resultsQuery = z.strictObject({
-  from: momentText.optional().describe('Default: an hour ago.'),
-  to: momentText.optional().describe('Default: now.'),
-  after: z
-    .string()
-    .regex(/^\d{1,15}$/, 'expected `next` of the previous page')
-    .transform(Number)
-    .optional()
-    .describe('`next` of the previous page.'),
-  limit: pageLimit,
-});
-const resultsSchema = z.strictObject({
-  results: z.array(recordedResult),
-  missed: z.array(z.strictObject({ from: isoTime, to: isoTime, checks: z.int(), reason: z.string() })),
-  next: z.int().nullable().describe('For the next page. An empty page does not mean the end. null: the period is complete.'),
-});
-
-const readySchema = z.strictObject({
-  ready: z.boolean(),
-  message: z.string().optional().describe('What is not ready.'),
-  lease: leaseSchema.shape.state,
-  log_ready: z.boolean().describe('Whether the log can be written. Checks go on without it.'),
-});
 
 /** The parts of a monitor node that its routes use, besides the state. */
 export interface MonitorAccess extends PauseAccess, PushAccess {
@@ -121,20 +55,15 @@ export function monitorRoutes(api: Api, context: RouteContext, access: MonitorAc
     throw new ApiError('unknown-monitor', `there is no monitor ${shortened(id)}`, 'GET /api/v1/monitors lists the monitors');
   };
 
-  api.get(
-    '/ready',
-    { config: { access: 'open' }, schema: { summary: 'Get readiness', response: { 200: readySchema, 503: readySchema } } },
-    (_request, reply) => {
-      const lease = access.lease().state;
-      const ready = lease !== 'unknown';
-      void reply.code(ready ? 200 : 503);
-      const message = ready ? undefined : 'the store of the lease is unreachable';
-      return { ready, ...(message !== undefined && { message }), lease, log_ready: engine.logError === undefined };
-    },
-  );
+  serve(api, getMonitorReadyState, (_request, reply) => {
+    const lease = access.lease().state;
+    const ready = lease !== 'unknown';
+    void reply.code(ready ? 200 : 503);
+    const message = ready ? undefined : 'the store of the lease is unreachable';
+    return { ready, ...(message !== undefined && { message }), lease, log_ready: engine.logError === undefined };
+  });
 
-  const monitorsRoute = routeSchema('List monitors with their statuses', listQuery, listSchema);
-  api.get('/monitors', { config: viewerAccess, schema: monitorsRoute }, ({ query }) => {
+  serve(api, listMonitors, ({ query }) => {
     const all = Array.from(state.monitors, ([id, monitor]) => encode(id, monitor));
     return {
       monitors: all.filter(({ status }) => query.status === undefined || status === query.status),
@@ -144,19 +73,13 @@ export function monitorRoutes(api: Api, context: RouteContext, access: MonitorAc
     };
   });
 
-  const oneRoute = { summary: 'Get a monitor with its settings', params: idPath, querystring: noQuery, response: responses(oneSchema) };
-  api.get('/monitors/:id', { config: viewerAccess, schema: oneRoute }, ({ params: { id } }) => {
+  const withSettings = getMonitor.responses[200].extend({ settings: monitorSettings });
+  serve(api, { ...getMonitor, responses: { 200: withSettings } }, ({ params: { id } }) => {
     const monitor = monitorOf(id);
     return { ...encode(id, monitor), settings: monitor.settings, lease: encodeLease(access.lease()), generated_at: generatedAt() };
   });
 
-  const runRoute = {
-    summary: 'Run the check of a monitor now, without recording the result',
-    params: idPath,
-    querystring: noQuery,
-    response: responses(z.strictObject(result)),
-  };
-  api.post('/monitors/:id/run', { config: operatorAccess, schema: runRoute }, async ({ params: { id } }) => {
+  serve(api, runMonitor, async ({ params: { id } }) => {
     const monitor = monitorOf(id);
     if (isPush(monitor.settings)) throw new ApiError('request-invalid', `${id} is a push monitor, and has no check`, 'run its job');
     const found = await access.runNow(monitor);
@@ -171,13 +94,7 @@ export function monitorRoutes(api: Api, context: RouteContext, access: MonitorAc
 }
 
 function resultRoutes(api: Api, { log, scans, clock }: RouteContext, monitorOf: (id: string) => MonitorState): void {
-  const schema = {
-    summary: 'List results of a monitor in pages',
-    params: idPath,
-    querystring: resultsQuery,
-    response: responses(resultsSchema),
-  };
-  api.get('/monitors/:id/results', { config: { ...viewerAccess, takesTurns: true }, schema }, async (request) => {
+  serve(api, listMonitorResults, async (request) => {
     const { params, query, socket } = request;
     const monitor = monitorOf(params.id);
     return scans.run(identityOf(request), socket, async (pause) => {

@@ -1,43 +1,14 @@
 /** Liveness, readiness and version of the node, which are open to every client, and what a client may do. */
-import { z } from 'zod';
-import { identityOf, roles } from '../../../api/http/authentication.ts';
+import { identityOf } from '../../../api/http/authentication.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { noQuery, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
+import { getIdentity, getLiveness, getReadyState, getVersion } from '../../../api/operations/node.ts';
 import type { OverwatchContext, Readiness, RouteContext } from '../../../api/route-context.ts';
-import { isoTime } from '../../../base/values/scalars.ts';
+import { serve } from '../../../api/serve.ts';
 import { clockOffsetSeconds } from '../../../platform/clock.ts';
-
-const readySchema = z.strictObject({
-  ready: z.boolean(),
-  message: z.string().optional().describe('What is not ready, or degraded.'),
-  dns_ready: z.boolean(),
-  health_ready: z.boolean(),
-  log_ready: z.boolean().describe('Whether the log can be written. A node that cannot store anything still answers DNS, so it is ready.'),
-});
-
-const versionSchema = z.strictObject({
-  version: z.string(),
-  mode: z.enum(['overwatch', 'monitor']),
-  node_version: z.string(),
-  platform: z.string(),
-  event_time_offset_seconds: z
-    .int()
-    .describe('How far event timestamps are ahead of the system clock, after it was set back; they approach it by 10 ms a second.'),
-  generated_at: isoTime,
-});
-
-const identitySchema = z.strictObject({
-  name: z.string().describe('Name that the log records for changes.'),
-  role: z.enum(roles),
-  by_token: z.boolean().describe('Whether a token identifies the client.'),
-});
-
-const config = { access: 'open' } as const;
 
 /** Of an overwatch. */
 export function readyRoute(api: Api, { engine, readiness, geography }: OverwatchContext): void {
-  const readyRoute = { summary: 'Get readiness', response: { 200: readySchema, 503: readySchema } };
-  api.get('/ready', { config, schema: readyRoute }, (_request, reply) => {
+  serve(api, getReadyState, (_request, reply) => {
     const { dns, health } = readiness();
     const log = engine.logError === undefined;
     const ready = dns && health;
@@ -48,11 +19,9 @@ export function readyRoute(api: Api, { engine, readiness, geography }: Overwatch
 }
 
 export function nodeRoutes(api: Api, { clock, version, mode, generatedAt }: RouteContext): void {
-  const liveRoute = { summary: 'Get liveness', response: { 200: z.strictObject({ alive: z.literal(true) }) } };
-  api.get('/live', { config, schema: liveRoute }, () => ({ alive: true as const }));
+  serve(api, getLiveness, () => ({ alive: true as const }));
 
-  const versionRoute = { summary: 'Get the version', response: { 200: versionSchema } };
-  api.get('/version', { config, schema: versionRoute }, () => ({
+  serve(api, getVersion, () => ({
     version,
     mode,
     node_version: process.version,
@@ -61,8 +30,7 @@ export function nodeRoutes(api: Api, { clock, version, mode, generatedAt }: Rout
     generated_at: generatedAt(),
   }));
 
-  const identityRoute = routeSchema('Get the name and role of the client', noQuery, identitySchema);
-  api.get('/identity', { config: { ...viewerAccess, tellsRole: true }, schema: identityRoute }, (request) => {
+  serve(api, getIdentity, (request) => {
     const { actor, role, byToken } = identityOf(request);
     return { name: actor.name, role, by_token: byToken };
   });

@@ -1,47 +1,26 @@
 /** Changes of the membership: join tokens, and the removal of a peer. */
-import { z } from 'zod';
-import { changeFields, commandEnvelope, executeChange, reasonText } from '../../../api/execute-command.ts';
+import { commandEnvelope, executeChange } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { adminAccess, noQuery, rejectBody, responses, routeSchema } from '../../../api/http/shapes.ts';
+import { cancelInvitations, createInvitations } from '../../../api/operations/peers/invitations.ts';
+import { removePeer } from '../../../api/operations/peers/peers.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
+import { serve } from '../../../api/serve.ts';
 import { formatTime } from '../../../base/format-time.ts';
 import { ProgramError } from '../../../base/program-error.ts';
 import { durationMs } from '../../../base/values/duration.ts';
-import { duration, isoTime, port, serviceName } from '../../../base/values/scalars.ts';
 import type { Exchange } from '../../../cluster/peers/exchange.ts';
 import { formatJoinToken } from '../../../cluster/peers/join-protocol.ts';
 import type { Configured } from '../../../commands/intent/intent-values.ts';
 import { inviterUrl, regionsFor } from '../../../commands/intent/join-rules.ts';
 import { removalEntries } from '../../../commands/intent/member-entries.ts';
-import { backendCheck } from '../../../events/settings/health-check.ts';
 import { type Member, membersOf } from '../../../projections/intent/peers.ts';
 import { isSigned } from '../../../projections/keys/key-rotation.ts';
 import type { AdmissionParts } from './admission.ts';
-import { findPeer, peerPath } from './routes.ts';
+import { findPeer } from './routes.ts';
 
 const pendingMax = 1_000;
-
-const terms = {
-  count: z.int().min(1).max(100).default(1).describe('Number of tokens. Each admits one node.'),
-  ttl: duration(1_000)
-    .refine((text) => durationMs(text) <= 7 * 86_400_000, 'expected at most 7d')
-    .default('1h'),
-};
-const invitationBody = z.discriminatedUnion('role', [
-  z.strictObject({ role: z.literal('overwatch'), ...terms }),
-  z.strictObject({
-    role: z.literal('agent'),
-    ...terms,
-    backends: z
-      .array(z.strictObject({ service: serviceName, port: port.default(80) }))
-      .min(1)
-      .max(50),
-    region: z.string().min(1).max(100).optional().describe('Omitted: `join` selects it.'),
-    health_path: backendCheck.shape.path,
-  }),
-]);
 
 export type MembershipParts = Pick<AdmissionParts, 'invitations' | 'self'> & { readonly exchange: Exchange };
 
@@ -49,9 +28,7 @@ export function membershipRoutes(api: Api, context: RouteContext, { invitations,
   const { clock, logger } = context;
   const state = context.engine.state as Configured;
 
-  const issued = z.strictObject({ tokens: z.array(z.string()).describe('For `opengslb join`; shown only once.'), expires_at: isoTime });
-  const inviteSchema = { summary: 'Create join tokens', querystring: noQuery, body: invitationBody, response: responses(issued) };
-  api.post('/invitations', { config: adminAccess, schema: inviteSchema }, (request) =>
+  serve(api, createInvitations, (request) =>
     orRejected(() => {
       const { role, count, ttl } = request.body;
       const {
@@ -80,20 +57,9 @@ export function membershipRoutes(api: Api, context: RouteContext, { invitations,
     }),
   );
 
-  const cancelSchema = routeSchema('Cancel the unused join tokens of this overwatch', noQuery, z.strictObject({ cancelled: z.int() }));
-  api.delete('/invitations', { config: adminAccess, schema: cancelSchema, preValidation: rejectBody }, () =>
-    orRejected(() => ({ cancelled: invitations.cancelAll() })),
-  );
+  serve(api, cancelInvitations, () => orRejected(() => ({ cancelled: invitations.cancelAll() })));
 
-  const removed = z.strictObject({
-    name: z.string(),
-    fingerprint: z.string(),
-    next_steps: z.array(z.string()).describe('The delegation to change, and the keys that the peer still has.'),
-    ...changeFields,
-  });
-  const querystring = z.strictObject({ reason: reasonText.optional() });
-  const removeSchema = { summary: 'Remove a peer for good', params: peerPath, querystring, response: responses(removed) };
-  api.delete('/peers/:peer', { config: adminAccess, schema: removeSchema, preValidation: rejectBody }, async (request) => {
+  serve(api, removePeer, async (request) => {
     const { name: ownName, fingerprints } = self();
     const wanted = request.params.peer;
     if (wanted === ownName || fingerprints.includes(wanted))

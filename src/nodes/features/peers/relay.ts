@@ -6,22 +6,13 @@ import { z } from 'zod';
 import { readAsPeer } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { responses, viewerAccess } from '../../../api/http/shapes.ts';
+import { path, readPeer } from '../../../api/operations/peers/relay.ts';
 import type { Routes } from '../../../api/route-context.ts';
+import { serve } from '../../../api/serve.ts';
 import type { Exchange } from '../../../cluster/peers/exchange.ts';
 import { PeerError, type Peers } from '../../../cluster/peers/operation.ts';
 import { parseJson } from '../../../platform/parse-json.ts';
-import { findPeer, peerPath } from './routes.ts';
-
-/** Not what streams, leaves the API, or is relayed again. */
-function isReadable(text: string): boolean {
-  const { pathname } = new URL(`http://peer/api/v1${text}`);
-  return (
-    pathname.startsWith('/api/v1/') && /^\/[a-z-]+(?:[/?]|$)/.test(text) && !/^\/api\/v1\/(?:peers\/|bundle|events\/stream)/.test(pathname)
-  );
-}
-
-const path = z.string().max(4_000).refine(isReadable, 'expected the path of a route after /api/v1, such as /overrides');
+import { findPeer } from './routes.ts';
 
 const read = {
   path: '/v1/read',
@@ -43,13 +34,7 @@ export function openRelay(channel: Peers, exchange: Exchange, hasApi: boolean): 
   });
   return (api) => {
     api.addHook('onListen', () => void (served = api));
-    const schema = {
-      summary: 'Read a route of a peer through this node',
-      params: peerPath,
-      querystring: z.strictObject({ path: path.describe('The route after /api/v1, with its query.') }),
-      response: responses(z.unknown().describe('The response of the peer.')),
-    };
-    api.get('/peers/:peer/read', { config: { ...viewerAccess, takesTurns: true }, schema }, async ({ params, query }, reply) => {
+    serve(api, readPeer, async ({ params, query }, reply) => {
       const { peer, name, connection, error: lastError } = findPeer(exchange, params.peer);
       try {
         if (connection === 'outdated') throw new PeerError(lastError ?? '');

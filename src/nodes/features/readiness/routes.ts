@@ -1,35 +1,19 @@
 /** Whether the loss of any one region would be survived. */
-import { z } from 'zod';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { flag, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
-import { inOrder, momentText, readMoment } from '../../../api/moment-parameter.ts';
-import { type ReadinessAnswer, type RegionLossAnswer, readinessAnswer } from '../../../api/operations/readiness.ts';
+import { inOrder, readMoment } from '../../../api/moment-parameter.ts';
+import { getReadiness, type ReadinessAnswer, type RegionLossAnswer } from '../../../api/operations/readiness.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
-import { serviceName } from '../../../base/values/scalars.ts';
+import { serve } from '../../../api/serve.ts';
 import { type Assessor, defaultPeriodMs } from '../../../engine/readiness-assessor.ts';
 import { timeOf } from '../../../history/moments/find-position.ts';
 import type { RegionLoss } from '../../../projections/readiness/readiness.ts';
 
 const listedMax = 100;
 
-const readinessQuery = z.strictObject({
-  from: momentText.optional().describe('Beginning of the period whose busiest demand is used. Default: 7 days before its end.'),
-  to: momentText.optional().describe('Default: now.'),
-  region: z.string().optional().describe('Only the loss of this region.'),
-  ignore: z
-    .string()
-    .transform((text) => text.split(','))
-    .pipe(z.array(serviceName))
-    .optional()
-    .describe('Services that may lose their addresses, separated by commas. Their load still counts.'),
-  ignore_single_region: flag.describe('The same for all services whose domain has one region.'),
-});
-
 export function readinessRoute(api: Api, context: RouteContext, assessor: Assessor): void {
   const { engine, log, generatedAt } = context;
-  const schema = routeSchema('Judge the loss of each region', readinessQuery, readinessAnswer);
-  api.get('/readiness', { config: { ...viewerAccess, takesTurns: true }, schema }, async ({ query }, reply): Promise<ReadinessAnswer> => {
+  serve(api, getReadiness, async ({ query }, reply): Promise<ReadinessAnswer> => {
     const { region, ignore = [], ignore_single_region: ignoreSingleRegion } = query;
     const { regions, domains } = engine.state.configuration ?? {};
     if (region !== undefined && !regions?.has(region))

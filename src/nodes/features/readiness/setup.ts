@@ -1,6 +1,5 @@
 /** Judges the loss of each region: on request, in previews, and every minute for the metrics. */
-import { setReadinessPreview } from '../../../api/execute-command.ts';
-import { type BusiestDemand, createAssessor } from '../../../engine/readiness-assessor.ts';
+import { type Assessor, type BusiestDemand, createAssessor } from '../../../engine/readiness-assessor.ts';
 import type { RegionLoss } from '../../../projections/readiness/readiness.ts';
 import type { Node } from '../../node.ts';
 import { readinessMetrics } from './metrics.ts';
@@ -9,12 +8,12 @@ import { readinessRoute } from './routes.ts';
 /** Between the end of one computation and the next, and before the first. */
 const pauseMs = 60_000;
 
-export function setupReadiness(node: Node, busiestDemand: BusiestDemand): void {
+/** Returns the preview for dry runs. */
+export function setupReadiness(node: Node, busiestDemand: BusiestDemand): Assessor['preview'] {
   const { engine, logger } = node;
   const { clock } = node.world;
   const assessor = createAssessor(engine.state, clock, busiestDemand);
   node.routes((api, context) => readinessRoute(api, context, assessor));
-  setReadinessPreview(engine, assessor.preview);
 
   const stopped = new AbortController();
   let losses: readonly RegionLoss[] = [];
@@ -31,9 +30,10 @@ export function setupReadiness(node: Node, busiestDemand: BusiestDemand): void {
     }
   }
   node.metrics((exposition) => readinessMetrics(exposition, () => losses));
-  if (!node.configuration.metrics.enabled) return;
+  if (!node.configuration.metrics.enabled) return assessor.preview;
   node.onStart(schedule, () => {
     stopped.abort();
     cancel?.();
   });
+  return assessor.preview;
 }

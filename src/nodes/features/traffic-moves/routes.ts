@@ -1,42 +1,30 @@
-/** Routes that drain regions and shift names. `traffic-move-shapes.ts` lists them. */
+/** Routes that drain regions and shift names. */
 import type { FastifyRequest } from 'fastify';
-import { z } from 'zod';
-import {
-  commandEnvelope,
-  commandHeaders,
-  commandQuery,
-  dryRunSchema,
-  executeBoundedDryRun,
-  executeChange,
-  executeDryRun,
-} from '../../../api/execute-command.ts';
+import type { z } from 'zod';
+import { commandEnvelope, executeBoundedDryRun, executeChange, executeDryRun } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { formatDeadline, noQuery, operatorAccess, rejectBody, responses, routeSchema, viewerAccess } from '../../../api/http/shapes.ts';
+import { commandHeaders } from '../../../api/operations/command-fields.ts';
 import {
-  drainBody,
-  drainList,
-  drainPreview,
-  drainProgress,
-  drainResult,
+  drainRegion,
   type drainSchema,
+  endShift,
+  getDrainProgress,
+  listDrains,
   listedNamesMax,
-  moveQuery,
-  progressQuery,
-  shiftBody,
-  shiftList,
-  shiftResult,
+  listShifts,
   type shiftSchema,
-  undrainQuery,
+  startShift,
+  undrainRegion,
 } from '../../../api/operations/traffic-moves.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
+import { serve } from '../../../api/serve.ts';
+import { formatDeadline } from '../../../api/shown-values.ts';
 import { formatTime } from '../../../base/format-time.ts';
 import { durationText } from '../../../base/values/duration.ts';
-import { serviceName } from '../../../base/values/scalars.ts';
 import type { CommandEnvelope } from '../../../commands/command.ts';
 import type { DrainRegion, EndShift, StartShift, UndrainRegion } from '../../../commands/traffic-moves/move-commands.ts';
-import { drainFields } from '../../../events/traffic-moves/traffic-moves.ts';
 import { answerKeptSeconds } from '../../../projections/answers/record-ttls.ts';
 import { ttlSecondsOf } from '../../../projections/configuration/configuration.ts';
 import { entriesOf, type Subject, wholeEntry } from '../../../projections/intent/intent.ts';
@@ -81,7 +69,7 @@ export function trafficMoveRoutes(api: Api, context: RouteContext): void {
     const envelope = envelopeOf(request, command);
     try {
       if (isDryRun) {
-        const { dryRun, changed } = await executeBoundedDryRun(engine, envelope, listedNamesMax);
+        const { dryRun, changed } = await executeBoundedDryRun(context, envelope, listedNamesMax);
         return { ...dryRun, changed_names: changed, ...effectOf(state, command), completes_in_seconds: command.overMs / 1_000 };
       }
       await context.sharing?.caughtUp;
@@ -95,7 +83,7 @@ export function trafficMoveRoutes(api: Api, context: RouteContext): void {
 
   async function moveName(request: FastifyRequest, command: StartShift | EndShift, isDryRun: boolean) {
     const envelope = envelopeOf(request, command);
-    if (isDryRun) return executeDryRun(engine, envelope);
+    if (isDryRun) return executeDryRun(context, envelope);
     const { repeated, change } = await executeChange(context, request, envelope);
     const shift = state.shifts.get(command.service);
     return {
@@ -107,21 +95,12 @@ export function trafficMoveRoutes(api: Api, context: RouteContext): void {
     };
   }
 
-  api.get('/drains', { config: viewerAccess, schema: routeSchema('List drains of regions', noQuery, drainList) }, () => ({
+  serve(api, listDrains, () => ({
     drains: listedDrains(state).map((drain) => encodeDrain(context, drain)),
     generated_at: generatedAt(),
   }));
 
-  const ofRegion = {
-    params: z.strictObject({ name: drainFields.region }),
-    headers: commandHeaders,
-    response: responses(z.union([drainResult, drainPreview])),
-  };
-  const progressRoute = {
-    ...routeSchema('Show the progress of the drain of a region', progressQuery, drainProgress),
-    params: ofRegion.params,
-  };
-  api.get('/regions/:name/drain', { config: viewerAccess, schema: progressRoute }, ({ params: { name: region }, query }) => {
+  serve(api, getDrainProgress, ({ params: { name: region }, query }) => {
     if (!state.regionDrains.has(region) && !state.configuration?.regions.has(region))
       throw new ApiError('unknown-region', `there is no region named ${region}`, 'GET /api/v1/regions lists the regions');
     const scope = { kind: 'drainRegion', region, services: query.services ?? null } as const;
@@ -137,32 +116,24 @@ export function trafficMoveRoutes(api: Api, context: RouteContext): void {
     };
   });
 
-  const drainRoute = { ...ofRegion, summary: 'Drain a region', querystring: moveQuery, body: drainBody };
-  api.post('/regions/:name/drain', { config: operatorAccess, schema: drainRoute }, (request) => {
+  serve(api, drainRegion, (request) => {
     const { params, query, body } = request;
     const move = { region: params.name, services: body.services ?? null, overMs: body.over ?? 0, force: query.force };
     return moveRegion(request, { kind: 'drainRegion', ...move, reason: body.reason, expiresInMs: body.expires_in ?? null }, query.dry_run);
   });
 
-  const undrainRoute = { ...ofRegion, summary: 'End the drain of a region', querystring: undrainQuery };
-  api.delete('/regions/:name/drain', { config: operatorAccess, schema: undrainRoute, preValidation: rejectBody }, (request) => {
+  serve(api, undrainRegion, (request) => {
     const { params, query } = request;
     const move = { region: params.name, services: query.services ?? null, overMs: query.over ?? 0, force: query.force };
     return moveRegion(request, { kind: 'undrainRegion', ...move, reason: query.reason ?? null }, query.dry_run);
   });
 
-  api.get('/shifts', { config: viewerAccess, schema: routeSchema('List shifts of names', noQuery, shiftList) }, () => ({
+  serve(api, listShifts, () => ({
     shifts: [...state.shifts.values()].sort((a, b) => a.position - b.position).map((shift) => encodeShift(context, shift)),
     generated_at: generatedAt(),
   }));
 
-  const ofDomain = {
-    params: z.strictObject({ name: serviceName }),
-    headers: commandHeaders,
-    response: responses(z.union([shiftResult, dryRunSchema])),
-  };
-  const shiftRoute = { ...ofDomain, summary: 'Shift a share of clients to a region or server', querystring: moveQuery, body: shiftBody };
-  api.put('/domains/:name/shift', { config: operatorAccess, schema: shiftRoute }, (request) => {
+  serve(api, startShift, (request) => {
     const { params, query, body } = request;
     const steps = body.steps ?? [body.percent as number];
     const timing = { steps, everyMs: steps.length === 1 ? 0 : (body.every ?? 0), expiresInMs: body.expires_in ?? null };
@@ -170,8 +141,7 @@ export function trafficMoveRoutes(api: Api, context: RouteContext): void {
     return moveName(request, command, query.dry_run);
   });
 
-  const endRoute = { ...ofDomain, summary: 'End the shift of a domain', querystring: commandQuery };
-  api.delete('/domains/:name/shift', { config: operatorAccess, schema: endRoute, preValidation: rejectBody }, (request) =>
+  serve(api, endShift, (request) =>
     moveName(request, { kind: 'endShift', service: request.params.name, force: request.query.force }, request.query.dry_run),
   );
 }
@@ -252,6 +222,11 @@ function encodeDrain(context: RouteContext, drain: RegionDrain): z.output<typeof
 
 const lastStepAt = ({ startedAt, steps, everyMs, aborted }: TrafficShift) => aborted?.at ?? startedAt + (steps.length - 1) * everyMs;
 
+function shiftStateOf(state: State, { service, to, aborted }: TrafficShift): z.output<typeof shiftSchema>['state'] {
+  if (aborted !== undefined) return 'aborted';
+  return availableTargets(state, service, to).length > 0 ? 'active' : 'idle';
+}
+
 function encodeShift(context: RouteContext, shift: TrafficShift): z.output<typeof shiftSchema> {
   const { engine, clock } = context;
   const { state } = engine;
@@ -261,7 +236,7 @@ function encodeShift(context: RouteContext, shift: TrafficShift): z.output<typeo
     service,
     id,
     to,
-    state: aborted !== undefined ? 'aborted' : availableTargets(state, service, to).length > 0 ? 'active' : 'idle',
+    state: shiftStateOf(state, shift),
     percent: percentAt(shift, state.at),
     steps,
     every: steps.length === 1 ? null : durationText(everyMs),

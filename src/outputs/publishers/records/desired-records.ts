@@ -10,12 +10,12 @@
  */
 
 import { isServiceName } from '../../../base/values/dns-name.ts';
+import { answerAddressesMax } from '../../../base/values/vocabulary.ts';
 import type { RecordSettings } from '../../../events/settings/publishers.ts';
 import { type Family, families, familyOf } from '../../../projections/answers/address-family.ts';
 import type { FamilyAnswer, ServiceAnswer } from '../../../projections/answers/answers.ts';
 import { isInZone, namesOf, ttlSecondsOf } from '../../../projections/configuration/configuration.ts';
 import { wildcardsAbove } from '../../../projections/configuration/wildcards.ts';
-import { answerAddressesMax } from '../../../projections/routing/answer-variants.ts';
 import type { State } from '../../../projections/state.ts';
 import type { RecordSet } from './record-target.ts';
 

@@ -10,9 +10,10 @@
  *     any other          all                                               theirs
  */
 
+import { tiers } from '../../../base/values/vocabulary.ts';
 import { isUnreadyContainer } from '../../../projections/agents/container-servers.ts';
 import { familyOf } from '../../../projections/answers/address-family.ts';
-import { type Candidate, type EvaluatedServer, type ServiceAnswer, tiers } from '../../../projections/answers/answers.ts';
+import type { Candidate, EvaluatedServer, ServiceAnswer } from '../../../projections/answers/answers.ts';
 import type { Server } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
 

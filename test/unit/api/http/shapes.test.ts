@@ -1,8 +1,8 @@
 /** Override targets in paths, and answers as JSON. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parseTarget } from '../../../../src/api/http/shapes.ts';
-import { encodeFamilies } from '../../../../src/history/answer-shapes.ts';
+import { parseTarget } from '../../../../src/api/operations/targets.ts';
+import { encodeFamilies } from '../../../../src/history/encode-answers.ts';
 import { answerOf } from '../../../../src/projections/answers/answers.ts';
 import { app, at, configured, oneDomain, stateOf, unchecked } from '../../../support/given.ts';
 

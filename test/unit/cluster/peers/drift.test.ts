@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { runSteps } from '../../../../src/base/steps.ts';
+import { sectionNames } from '../../../../src/base/values/vocabulary.ts';
 import type { NodeClient } from '../../../../src/cli/client/client.ts';
 import { sectionDifferences } from '../../../../src/cli/client/drift.ts';
 import { createDrift } from '../../../../src/cluster/peers/drift.ts';
@@ -18,7 +19,7 @@ import { createExposition } from '../../../../src/outputs/metrics/exposition.ts'
 import { virtualClock } from '../../../../src/platform/clock.ts';
 import { itemsIn } from '../../../../src/projections/drift/digests.ts';
 import { emptiedNames } from '../../../../src/projections/drift/emptied-names.ts';
-import { type SectionName, sectionNames } from '../../../../src/projections/drift/sections.ts';
+import type { SectionName } from '../../../../src/projections/drift/sections.ts';
 import { advanceOnce, evolve } from '../../../../src/projections/evolve.ts';
 import { allEntries, changesOf, isShared } from '../../../../src/projections/intent/intent.ts';
 import * as given from '../../../support/given.ts';

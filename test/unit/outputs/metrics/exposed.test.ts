@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { agentRejectionReasons } from '../../../../src/base/values/vocabulary.ts';
 import type { DnsStatistics } from '../../../../src/dns/protocol/statistics.ts';
 import { createEngine, type Listener } from '../../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
-import { agentRejectionReasons } from '../../../../src/events/agents/agents.ts';
 import type { NewEvent } from '../../../../src/events/event.ts';
 import type { Agents } from '../../../../src/inputs/agents/agents.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';

@@ -1,6 +1,7 @@
 /** DNS answers: one row for each row of the truth table of `answers.ts`, the order of tiers (I5) and of candidates. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { tiers } from '../../../../src/base/values/vocabulary.ts';
 import type { NewEvent } from '../../../../src/events/event.ts';
 import { answersDigest, answerText } from '../../../../src/projections/answers/answer-text.ts';
 import {
@@ -11,7 +12,6 @@ import {
   hasServersOf,
   type ServiceAnswer,
   type Tier,
-  tiers,
 } from '../../../../src/projections/answers/answers.ts';
 import { evolve } from '../../../../src/projections/evolve.ts';
 import type { State } from '../../../../src/projections/state.ts';

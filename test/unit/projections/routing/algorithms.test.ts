@@ -1,7 +1,8 @@
 /** Routing algorithms: one row for each row of their truth tables. A variant is written as its addresses and weight. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type AnswerSet, answerAddressesMax } from '../../../../src/projections/routing/answer-variants.ts';
+import { answerAddressesMax } from '../../../../src/base/values/vocabulary.ts';
+import type { AnswerSet } from '../../../../src/projections/routing/answer-variants.ts';
 import { routed } from '../../../support/routing.ts';
 
 interface Row {

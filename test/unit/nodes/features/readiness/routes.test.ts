@@ -15,7 +15,7 @@ import { until } from '../../../../support/until.ts';
 /** The route of `runApi` has no demand; previews and metrics have the usual one. */
 async function running(test: TestContext) {
   const configuration = fleet({ hasLocal: true, us: { capacity: 950 } });
-  const api = await runApi(test, { configuration });
+  const api = await runApi(test, { configuration, previewReadiness: (events) => preview(events) });
   const { engine, clock } = api;
   for (const event of passingChecks(configuration)) engine.observe(event as never);
   await until('checks are applied', () => engine.state.health.size === 2);
@@ -29,7 +29,7 @@ async function running(test: TestContext) {
     metrics: (register) => register(exposition),
     onStart: (start, stop) => [start(), test.after(stop)],
   };
-  setupReadiness(node as never, async () => usualDemand);
+  const preview = setupReadiness(node as never, async () => usualDemand);
   return { ...api, exposition };
 }
 

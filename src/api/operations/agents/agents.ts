@@ -1,0 +1,181 @@
+/** Agents with their certificates, status and claims, at the paths of the original; their revocation and cordon. */
+import { z } from 'zod';
+import { agentName, isoTime } from '../../../base/values/scalars.ts';
+import { agentRejectionReasons, agentStatuses } from '../../../base/values/vocabulary.ts';
+import { changeFields, commandHeaders, dryRunSchema, reasonText, requireReasonWithForce } from '../command-fields.ts';
+import { effectiveStatus, flag } from '../fields.ts';
+import { operation } from '../operation.ts';
+
+const hostSchema = z.strictObject({
+  public_addresses: z.array(z.string()),
+  private_address: z.string().nullable().describe('Address at which other hosts reach its containers; null: unknown.'),
+  priority: z.int().describe('The host with the highest priority becomes the leader.'),
+  capabilities: z.array(z.string()),
+  restarts: z.array(z.strictObject({ container: z.string(), reason: z.string(), at: isoTime })).describe('Newest restarts of containers.'),
+});
+
+export const agentSchema = z.strictObject({
+  agent_id: z.string(),
+  fingerprint: z.string().nullable().describe('SHA-256 of the certificate; null: none.'),
+  region: z.string(),
+  first_seen: isoTime.describe('Time when the current certificate was pinned.'),
+  last_seen: isoTime.nullable().describe('Time of the last heartbeat; null: none.'),
+  not_after: isoTime.nullable().describe('Expiry of the certificate; null: none.'),
+  expires_in_hours: z.int().nullable(),
+  revoked: z.boolean(),
+  revoked_at: isoTime.optional(),
+  revoked_reason: z.string().optional(),
+  status: z.enum(agentStatuses),
+  unauthenticated: z.boolean().describe('Whether it is an agent of the original OpenGSLB, which has no identity.'),
+  connected: z.boolean().nullable().describe('Whether it is currently a gossip member; null: gossip is disabled.'),
+  udp_blocked: z.boolean().nullable().describe('Whether its heartbeats use TCP, because UDP is blocked; null: gossip is disabled.'),
+  heartbeat_age_seconds: z.number().nullable(),
+  interval_seconds: z.number().nullable().describe('Heartbeat interval.'),
+  stale_after_seconds: z.number().nullable().describe('Time without a heartbeat after which it is stale.'),
+  stale_since: isoTime.nullable(),
+  cordon: z
+    .strictObject({ reason: z.string(), by: z.string().nullable(), since: isoTime })
+    .nullable()
+    .describe('An operator cordoned it: all of its backends drain. null: not cordoned.'),
+  host: hostSchema.nullable().describe('Description of its host; null: none.'),
+  services: z.array(z.string()).describe('Services that it may report about.'),
+  backend_count: z.int().describe('Number of backends that it reports.'),
+  rejected_backends: z
+    .array(z.strictObject({ reason: z.enum(agentRejectionReasons), count: z.int(), remedy: z.string() }))
+    .describe('Reported backends that this overwatch rejects, by reason. The remedy is that of the first one.'),
+  address: z.string().describe('Gossip address.'),
+  boot: z.int().describe('Number of its start; `sequence` numbers its messages since then.'),
+  sequence: z.int(),
+  position: z.int().describe('Position of the event that pinned it.'),
+});
+
+const claimSchema = z.strictObject({
+  service: z.string(),
+  address: z.string(),
+  port: z.int(),
+  weight: z.int(),
+  healthy: z.boolean().describe('Health as reported by the agent.'),
+  draining: z.string().nullable().describe('Reason of the drain; null: not draining.'),
+  since: isoTime,
+  accepted: z.boolean().describe('Whether the server is assigned to this agent.'),
+  effective_status: effectiveStatus.nullable().describe('Effective status; null: the server does not exist.'),
+  rejected: z.enum(agentRejectionReasons).nullable().describe('Why the claim is rejected; null: accepted.'),
+  remedy: z.string().nullable().describe('Explanation and remedy of the rejection.'),
+});
+
+export const agentDetailsSchema = agentSchema.extend({
+  backends: z.array(claimSchema),
+  weight_tenths: z.int().min(0).max(10).describe('Remaining share of the weights after the weight reduction, in tenths.'),
+  signals: z.string().nullable().describe('Signals that reduce the weights; null: none.'),
+});
+export const thresholdDefault = 30;
+
+const count = z.int().nonnegative();
+const rejectedAgentSchema = z.strictObject({
+  agent_id: z.string().describe('Name in the message.'),
+  pinned: z.boolean().describe('Whether an agent of this name has enrolled; otherwise the sender may have invented the name.'),
+  reason: z.enum(agentRejectionReasons),
+  remedy: z.string(),
+  address: z.string().nullable(),
+  last_rejected: isoTime,
+});
+
+const listAnswer = z.strictObject({
+  agents: z.array(agentSchema),
+  rejected: z.array(rejectedAgentSchema).describe('Agents whose enrollment or messages were rejected in the last minutes.'),
+  total: count,
+  revoked: count,
+  expiring: count.describe('Trusted agents whose certificate expires within the threshold.'),
+  generated_at: isoTime,
+});
+
+const days = z
+  .string()
+  .regex(/^\d{1,5}$/, 'expected a number of days')
+  .default(String(thresholdDefault))
+  .transform(Number);
+
+const agentPath = z.strictObject({ id: agentName });
+const force = flag.describe('Skips the protection of the last healthy server.');
+const dryRun = flag.describe('Returns the effect without applying it.');
+const changeQuery = z.strictObject({ force, dry_run: dryRun });
+const changeBody = z.strictObject({ reason: reasonText });
+const done = z.strictObject({ success: z.literal(true), message: z.string(), ...changeFields });
+
+const agentChange = {
+  method: 'POST',
+  params: agentPath,
+  query: changeQuery,
+  headers: commandHeaders,
+  body: changeBody,
+  responses: { 200: done },
+  preview: dryRunSchema,
+} as const;
+
+export const revokeAgent = operation({
+  ...agentChange,
+  path: '/overwatch/agents/:id/revoke',
+  summary: 'Revoke an agent and its certificate',
+  access: 'admin',
+});
+
+export const forgetAgent = operation({
+  ...agentChange,
+  path: '/overwatch/agents/:id/forget',
+  summary: 'Remove an agent that is gone, with its servers',
+  access: 'admin',
+});
+
+export const cordonAgent = operation({
+  ...agentChange,
+  path: '/overwatch/agents/:id/cordon',
+  summary: 'Drain all backends of an agent',
+  access: 'operator',
+});
+
+export const uncordonAgent = operation({
+  ...agentChange,
+  path: '/overwatch/agents/:id/uncordon',
+  summary: 'End the cordon of an agent',
+  access: 'operator',
+});
+
+export const listAgents = operation({
+  method: 'GET',
+  path: '/overwatch/agents',
+  summary: 'List agents, including revoked ones',
+  access: 'viewer',
+  responses: { 200: listAnswer },
+});
+
+export const listExpiringAgents = operation({
+  method: 'GET',
+  path: '/overwatch/agents/expiring',
+  summary: 'List agents whose certificate expires soon',
+  access: 'viewer',
+  query: z.strictObject({ threshold_days: days }),
+  responses: { 200: listAnswer },
+});
+
+export const getAgent = operation({
+  method: 'GET',
+  path: '/overwatch/agents/:id',
+  summary: 'Get an agent with its claims',
+  access: 'viewer',
+  params: agentPath,
+  responses: { 200: agentDetailsSchema },
+});
+
+export const deleteAgent = operation({
+  method: 'DELETE',
+  path: '/overwatch/agents/:id',
+  summary: 'Revoke an agent',
+  access: 'admin',
+  params: agentPath,
+  query: requireReasonWithForce(
+    z.strictObject({ force, dry_run: dryRun, reason: reasonText.optional().describe('Required with `force`.') }),
+  ),
+  headers: commandHeaders,
+  responses: { 204: z.undefined().describe('The agent is revoked.') },
+  preview: dryRunSchema,
+});

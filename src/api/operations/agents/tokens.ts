@@ -1,0 +1,25 @@
+/** Replaces the agent tokens that overwatches created for a service. No response contains a token. */
+
+import { z } from 'zod';
+import { serviceName } from '../../../base/values/scalars.ts';
+import { changeFields, commandHeaders, dryRunSchema, reasonText } from '../command-fields.ts';
+import { flag } from '../fields.ts';
+import { operation } from '../operation.ts';
+
+export const replaceAgentToken = operation({
+  method: 'POST',
+  path: '/overwatch/agent-tokens/:service/replace',
+  summary: 'Replace the shared agent token of a service',
+  access: 'admin',
+  params: z.strictObject({ service: serviceName }),
+  query: z.strictObject({ dry_run: flag.describe('Returns the effect without applying it.') }),
+  headers: commandHeaders,
+  body: z.strictObject({ reason: reasonText }),
+  responses: {
+    200: z.strictObject({
+      agents: z.array(z.string()).describe('Enrolled here with an earlier token. They keep working, but cannot enroll at a new overwatch.'),
+      ...changeFields,
+    }),
+  },
+  preview: dryRunSchema,
+});

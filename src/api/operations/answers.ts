@@ -1,0 +1,28 @@
+/** The DNS answers of a service with their explanation, at any moment. */
+
+import { z } from 'zod';
+import { isoTime, serviceName } from '../../base/values/scalars.ts';
+import { explanationSchema } from '../../history/explanation-shapes.ts';
+import { momentText } from './fields.ts';
+import { operation } from './operation.ts';
+
+export const getAnswers = operation({
+  method: 'GET',
+  path: '/services/:service/answers',
+  summary: 'Get the DNS answers of a service with an explanation',
+  access: 'viewer',
+  takesTurns: true,
+  params: z.strictObject({ service: serviceName }),
+  query: z
+    .strictObject({
+      at: momentText.optional().describe('Moment: a time, `-10m` or a position. Default: now.'),
+      client: z.string().optional(),
+      selection: z
+        .string()
+        .regex(/^\d{1,15}$/, 'expected a whole number')
+        .optional()
+        .describe('`selection` of an entry of `dns.query_log`: returns the answer that it selected.'),
+    })
+    .refine(({ client, selection: value }) => value === undefined || client !== undefined, 'selection requires client'),
+  responses: { 200: explanationSchema.extend({ generated_at: isoTime }) },
+});

@@ -1,0 +1,86 @@
+/** What the operations that execute a command have in common: their query and header, their change, and the response to a dry run. */
+
+import { z } from 'zod';
+import { familiesSchema } from '../../history/answer-shapes.ts';
+import { flag, textLine } from './fields.ts';
+
+/** The reason for a change. */
+export const reasonText = textLine(1000);
+
+/** Validates only the API's own header. */
+export const commandHeaders = z.looseObject({
+  'idempotency-key': z
+    .string()
+    .regex(/^[\x20-\x7e]{1,200}$/, 'expected 1 to 200 printable ASCII characters')
+    .optional()
+    .describe('A repeated request with the same key has one effect, for 24 hours.'),
+});
+
+/** For queries with `force` and `reason`: a forced command requires a reason. */
+export function requireReasonWithForce<S extends z.ZodType<{ readonly force: boolean; readonly reason?: string | undefined }>>(
+  query: S,
+): S {
+  const message = 'expected a reason: force requires one';
+  return query.refine(({ force, reason }) => !force || reason !== undefined, { path: ['reason'], message });
+}
+
+/** Query of a command with a guard. */
+export const commandQuery = requireReasonWithForce(
+  z.strictObject({
+    force: flag.describe('Skips the protection of the last healthy server.'),
+    reason: reasonText.optional().describe('Required with `force`; listed with the change.'),
+    dry_run: flag.describe('Returns the effect without applying it.'),
+  }),
+);
+
+/** For an operation whose command has a guard. */
+export const guardedCommand = { query: commandQuery, headers: commandHeaders };
+
+export const confirmationsSchema = z
+  .array(
+    z.strictObject({
+      node: z.string(),
+      status: z
+        .enum(['applied', 'replaced', 'suspended', 'missing'])
+        .describe(
+          '`replaced`: by a later change. `suspended`: it cannot apply there. `missing`: not confirmed; it follows when reachable.',
+        ),
+      reason: z.string().optional(),
+      cause: z
+        .enum(['publishing', 'sender-removed'])
+        .optional()
+        .describe('Of `missing`: it has the change already, or has removed this node.'),
+    }),
+  )
+  .describe('This node, then each of its peers.');
+
+const sharedChange = z.strictObject({ id: z.string(), overwatches: confirmationsSchema });
+
+export type SharedChange = z.output<typeof sharedChange>;
+
+/** For the response of a route that uses `executeChange`. */
+export const changeFields = { change: sharedChange.optional().describe('Omitted: the request changed nothing.') };
+
+export const answerChangeSchema = z.strictObject({
+  service: z.string(),
+  before: familiesSchema.nullable().describe('null: the service does not exist.'),
+  after: familiesSchema.nullable(),
+});
+
+export const dryRunSchema = z.strictObject({
+  events: z.array(z.strictObject({ type: z.string(), data: z.record(z.string(), z.unknown()), cause: z.int().optional() })),
+  changes: z.array(answerChangeSchema).describe('Changed DNS answers.'),
+  shift: z
+    .strictObject({
+      moved: z.number().describe('Largest share of the queries whose first address would be another one, from 0 to 1.'),
+      moved_at_least: z.number().describe('Lower than `moved` if the regions of some clients are unknown.'),
+      queries: z.int().describe('DNS queries that this node answered with addresses of services in the period.'),
+      seconds: z.int().describe('Length of the period: at most five minutes.'),
+    })
+    .optional()
+    .describe('Recent queries that the change would move to other servers. Omitted: unknown, as for client networks.'),
+  readiness: z
+    .array(z.string())
+    .optional()
+    .describe('What would be worse about the loss of a region, or that this was not compared. Omitted: nothing would be worse.'),
+});

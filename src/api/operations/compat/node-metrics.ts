@@ -1,0 +1,50 @@
+/** Figures of this node, now and at earlier moments, in the format of the original. */
+
+import { z } from 'zod';
+import { isoTime } from '../../../base/values/scalars.ts';
+import { figuresSchema, pastFiguresSchema } from '../../../history/figures.ts';
+import { momentText } from '../fields.ts';
+import { operation } from '../operation.ts';
+
+const overviewSchema = figuresSchema.extend({
+  timestamp: isoTime,
+  uptime_seconds: z.int(),
+  queries_per_sec: z.number().describe('Mean of the last minutes.'),
+  dnssec_enabled: z.boolean(),
+  gossip_enabled: z.boolean(),
+});
+
+const pointsExpected = 'expected a number from 2 to 500';
+
+export const getMetricsOverview = operation({
+  method: 'GET',
+  path: '/metrics/overview',
+  summary: 'Get figures of this node (route of the original)',
+  access: 'viewer',
+  responses: { 200: z.strictObject({ overview: overviewSchema }) },
+});
+
+export const getMetricsHistory = operation({
+  method: 'GET',
+  path: '/metrics/history',
+  summary: 'Get figures of this node at earlier moments (route of the original)',
+  access: 'viewer',
+  takesTurns: true,
+  query: z.strictObject({
+    start_time: momentText.optional().describe('Default: an hour before the end, or the beginning of the log.'),
+    end_time: momentText.optional().describe('Default: now.'),
+    points: z
+      .string()
+      .regex(/^\d{1,3}$/, pointsExpected)
+      .transform(Number)
+      .refine((points) => points >= 2 && points <= 500, pointsExpected)
+      .default(60)
+      .describe('Number of moments, evenly spaced.'),
+  }),
+  responses: {
+    200: z.strictObject({
+      history: z.array(pastFiguresSchema).describe('Oldest first. Moments when the node was not running are left out.'),
+      generated_at: isoTime,
+    }),
+  },
+});

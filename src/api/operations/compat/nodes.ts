@@ -1,0 +1,69 @@
+/** This overwatch, its agents and the gossip members, in the format of the original. */
+import { z } from 'zod';
+import { isoTime } from '../../../base/values/scalars.ts';
+import { operation } from '../operation.ts';
+
+const overwatchSchema = z.strictObject({
+  id: z.string(),
+  name: z.string(),
+  region: z.string(),
+  version: z.string(),
+  status: z.enum(['online', 'degraded']).describe('`degraded`: not ready.'),
+  uptime_seconds: z.int(),
+  last_seen: isoTime,
+  queries_per_sec: z.number().describe('Mean of the last minutes.'),
+  dnssec_enabled: z.boolean(),
+});
+
+const agentSchema = z.strictObject({
+  id: z.string(),
+  name: z.string(),
+  address: z.string(),
+  region: z.string(),
+  status: z.enum(['online', 'offline', 'pending']).describe('`pending`: no heartbeat yet.'),
+  last_seen: isoTime.nullable(),
+  target_count: z.int().describe('Number of backends that it reports.'),
+  registered_at: isoTime,
+});
+
+const memberSchema = z.strictObject({
+  id: z.string(),
+  name: z.string(),
+  address: z.string(),
+  port: z.int(),
+  status: z.enum(['online', 'offline']).describe('`online`: alive or suspect.'),
+  state: z.enum(['alive', 'suspect', 'dead', 'left']),
+  role: z.enum(['overwatch', 'agent']).nullable().describe('As the member claims, like region and version. null: it claims none.'),
+  region: z.string().nullable(),
+  version: z.string().nullable(),
+});
+
+export const listOverwatchNodes = operation({
+  method: 'GET',
+  path: '/nodes/overwatch',
+  summary: 'Get this overwatch (route of the original)',
+  access: 'viewer',
+  responses: { 200: z.strictObject({ nodes: z.array(overwatchSchema), total: z.int(), generated_at: isoTime }) },
+});
+
+export const listAgentNodes = operation({
+  method: 'GET',
+  path: '/nodes/agent',
+  summary: 'List agents (route of the original)',
+  access: 'viewer',
+  responses: { 200: z.strictObject({ nodes: z.array(agentSchema), total: z.int(), generated_at: isoTime }) },
+});
+
+export const listGossipNodes = operation({
+  method: 'GET',
+  path: '/gossip/nodes',
+  summary: 'List gossip members (route of the original)',
+  access: 'viewer',
+  responses: {
+    200: z.strictObject({
+      nodes: z.array(memberSchema).describe('All members that this node knows, including itself; empty if gossip is disabled.'),
+      total: z.int(),
+      generated_at: isoTime,
+    }),
+  },
+});

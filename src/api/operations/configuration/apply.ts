@@ -1,0 +1,46 @@
+/** Applies the regions, servers, domains and static records of a file to all overwatches, as one change. */
+import { z } from 'zod';
+import { domain } from '../../../events/settings/domains.ts';
+import { region } from '../../../events/settings/regions.ts';
+import { zone } from '../../../events/settings/zones.ts';
+import { apiLimits } from '../../http/limits.ts';
+import { changeFields, commandHeaders, commandQuery, dryRunSchema } from '../command-fields.ts';
+import { flag } from '../fields.ts';
+import { operation } from '../operation.ts';
+
+const settings = z.record(z.string(), z.unknown());
+const answer = z.strictObject({
+  differences: z.array(
+    z.strictObject({
+      section: z.string().describe('`region`, `domain`, `server` or `record`.'),
+      name: z.string(),
+      action: z
+        .enum(['added', 'changed', 'removed', 'shared', 'left'])
+        .describe('`shared`: this node had it already, and now all do. `left`: the file lacks it, and it is not pruned.'),
+      before: settings.optional(),
+      after: settings.optional(),
+    }),
+  ),
+  notes: z.array(z.string()).describe('Settings that each overwatch takes from its own configuration file.'),
+  changes: dryRunSchema.shape.changes,
+  shift: dryRunSchema.shape.shift,
+  readiness: dryRunSchema.shape.readiness,
+  repeated: z.boolean().describe('Whether the request was executed before.'),
+  ...changeFields,
+});
+
+export const applyConfiguration = operation({
+  method: 'POST',
+  path: '/config/apply',
+  summary: 'Apply regions, servers, domains and static records in the form of a configuration file',
+  access: 'operator',
+  query: commandQuery.safeExtend({ prune: flag.describe('Removes what the file lacks, except what agents added.') }),
+  headers: commandHeaders,
+  body: z.strictObject({
+    regions: z.array(region).optional().describe('With their servers. Omitted: regions and servers are not pruned.'),
+    domains: z.array(domain).optional().describe('Omitted: domains are not pruned.'),
+    dns: z.strictObject({ zones: z.array(zone).describe('Records are pruned in these zones only.') }).optional(),
+  }),
+  bodyBytesMax: apiLimits.fileBytesMax,
+  responses: { 200: answer },
+});

@@ -1,0 +1,175 @@
+/** Domains and regions, in the configuration file and changed at run time. Both have the same operations. */
+import { z } from 'zod';
+import { isoTime, serviceName } from '../../../base/values/scalars.ts';
+import { changeFields, dryRunSchema, guardedCommand } from '../command-fields.ts';
+import { flag, regionName } from '../fields.ts';
+import { operation } from '../operation.ts';
+
+const common = {
+  name: z.string(),
+  source: z
+    .string()
+    .describe(
+      '`file`: from the configuration file. `api`: added or changed at run time. `agent`: a domain that an agent added below a wildcard.',
+    ),
+  changed_at: isoTime.optional().describe('Time of the last change at run time.'),
+};
+
+export const domainSchema = z.looseObject({ ...common, regions: z.array(z.string()), routing_algorithm: z.string() });
+export const regionSchema = z.looseObject(common);
+
+/** Named as in the configuration file. The routes narrow it to the settings that exist. */
+const anySettings = z.looseObject({});
+
+const listFields = {
+  removed: z.array(z.string()).describe('Names in the configuration file that were removed at run time.'),
+  suspended: z
+    .array(z.strictObject({ name: z.string(), reason: z.string() }))
+    .describe('Changes at run time that do not apply, because they do not fit the configuration file.'),
+  total: z.int(),
+  generated_at: isoTime,
+};
+
+const changedFields = {
+  repeated: z.boolean().describe('Whether the request was executed before.'),
+  warnings: z.array(z.string()).optional().describe('Places of the region that match no client. Omitted: none.'),
+  ...changeFields,
+};
+
+export const domainPath = z.strictObject({ name: serviceName });
+export const changedDomain = z.strictObject({ domain: domainSchema, ...changedFields });
+const domainChange = {
+  access: 'operator',
+  ...guardedCommand,
+  responses: { 200: changedDomain, 201: changedDomain, 204: z.undefined().describe('The domain does not exist any more.') },
+  preview: dryRunSchema,
+} as const;
+const oneDomain = { path: '/domains/:name', params: domainPath } as const;
+
+export const listDomains = operation({
+  method: 'GET',
+  path: '/domains',
+  summary: 'List domains with their settings and source',
+  access: 'viewer',
+  responses: { 200: z.strictObject({ domains: z.array(domainSchema), ...listFields }) },
+});
+
+export const getDomain = operation({
+  method: 'GET',
+  ...oneDomain,
+  summary: 'Get a domain',
+  access: 'viewer',
+  responses: { 200: z.strictObject({ domain: domainSchema }) },
+});
+
+export const addDomain = operation({
+  method: 'POST',
+  path: '/domains',
+  summary: 'Add a domain',
+  ...domainChange,
+  body: anySettings.extend(domainPath.shape),
+});
+
+export const replaceDomain = operation({
+  method: 'PUT',
+  ...oneDomain,
+  summary: 'Add or replace a domain',
+  ...domainChange,
+  body: anySettings,
+});
+
+export const updateDomain = operation({
+  method: 'PATCH',
+  ...oneDomain,
+  summary: 'Change settings of a domain',
+  ...domainChange,
+  body: anySettings,
+});
+
+export const removeDomain = operation({ method: 'DELETE', ...oneDomain, summary: 'Remove a domain', ...domainChange });
+
+export const resetDomain = operation({
+  method: 'POST',
+  path: '/domains/:name/reset',
+  params: domainPath,
+  summary: 'Reset a domain to the configuration file',
+  ...domainChange,
+});
+
+export const regionPath = z.strictObject({ name: regionName });
+export const changedRegion = z.strictObject({ region: regionSchema, ...changedFields });
+const regionChange = {
+  access: 'operator',
+  ...guardedCommand,
+  responses: { 200: changedRegion, 201: changedRegion, 204: z.undefined().describe('The region does not exist any more.') },
+  preview: dryRunSchema,
+} as const;
+const oneRegion = { path: '/regions/:name', params: regionPath } as const;
+
+export const listRegions = operation({
+  method: 'GET',
+  path: '/regions',
+  summary: 'List regions with their settings and source',
+  access: 'viewer',
+  responses: { 200: z.strictObject({ regions: z.array(regionSchema), ...listFields }) },
+});
+
+export const getRegion = operation({
+  method: 'GET',
+  ...oneRegion,
+  summary: 'Get a region',
+  access: 'viewer',
+  responses: { 200: z.strictObject({ region: regionSchema }) },
+});
+
+export const addRegion = operation({
+  method: 'POST',
+  path: '/regions',
+  summary: 'Add a region',
+  ...regionChange,
+  body: anySettings.extend(regionPath.shape),
+});
+
+export const replaceRegion = operation({
+  method: 'PUT',
+  ...oneRegion,
+  summary: 'Add or replace a region',
+  ...regionChange,
+  body: anySettings,
+});
+
+export const updateRegion = operation({
+  method: 'PATCH',
+  ...oneRegion,
+  summary: 'Change settings of a region',
+  ...regionChange,
+  body: anySettings,
+});
+
+export const removeRegion = operation({ method: 'DELETE', ...oneRegion, summary: 'Remove a region', ...regionChange });
+
+export const resetRegion = operation({
+  method: 'POST',
+  path: '/regions/:name/reset',
+  params: regionPath,
+  summary: 'Reset a region to the configuration file',
+  ...regionChange,
+});
+
+const inFile = z.array(z.looseObject({}));
+
+export const exportConfiguration = operation({
+  method: 'GET',
+  path: '/config/export',
+  summary: 'Get the active domains and regions as in a configuration file',
+  access: 'viewer',
+  query: z.strictObject({ changed: flag.describe('Only what the configuration file does not contain.') }),
+  responses: {
+    200: z.strictObject({
+      regions: inFile,
+      domains: inFile,
+      dns: z.strictObject({ zones: inFile }).optional().describe('Omitted: no record was changed at run time.'),
+      omitted: z.array(z.string()).describe('Settings with secrets.'),
+    }),
+  },
+});

@@ -1,0 +1,57 @@
+/** Static records, in the configuration file and set at run time. All records of one name and type change together. */
+import { z } from 'zod';
+import { isoTime, serviceName } from '../../../base/values/scalars.ts';
+import { recordType } from '../../../events/configuration/runtime-changes.ts';
+import { changeFields, dryRunSchema, guardedCommand } from '../command-fields.ts';
+import { operation } from '../operation.ts';
+
+const records = z.array(z.looseObject({})).min(1).describe('As in `dns.zones[].records`, without `name` and `type`.');
+const key = { name: z.string(), type: z.string() };
+const list = z.strictObject({
+  record_sets: z.array(
+    z.strictObject({
+      ...key,
+      zone: z.string(),
+      records,
+      source: z.string().describe('`file`: as in the configuration file. `api`: set at run time.'),
+      changed_at: isoTime.optional().describe('Time of the last change at run time.'),
+    }),
+  ),
+  removed: z.array(z.strictObject(key)).describe('In the configuration file, but removed at run time.'),
+  suspended: z.array(z.strictObject({ ...key, reason: z.string() })).describe('Changes that do not fit the configuration file.'),
+  generated_at: isoTime,
+});
+export const params = z.strictObject({ name: serviceName, type: recordType });
+const changed = z.strictObject({ repeated: z.boolean().describe('Whether the request was executed before.'), ...changeFields });
+
+export const listRecords = operation({
+  method: 'GET',
+  path: '/records',
+  summary: 'List static records with their source',
+  access: 'viewer',
+  responses: { 200: list },
+});
+
+export const setRecordSet = operation({
+  method: 'PUT',
+  path: '/records/:name/:type',
+  summary: 'Set the static records of a name and type',
+  access: 'operator',
+  params,
+  ...guardedCommand,
+  body: z.strictObject({ records }),
+  responses: { 200: changed },
+  preview: dryRunSchema,
+});
+
+export const removeRecordSet = operation({
+  method: 'DELETE',
+  path: '/records/:name/:type',
+  summary: 'Remove the static records of a name and type',
+  access: 'operator',
+  rejectsBody: true,
+  params,
+  ...guardedCommand,
+  responses: { 200: changed },
+  preview: dryRunSchema,
+});

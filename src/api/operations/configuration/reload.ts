@@ -1,0 +1,33 @@
+/** Reloads the configuration file without a restart. */
+
+import { z } from 'zod';
+import { commandHeaders, reasonText, requireReasonWithForce } from '../command-fields.ts';
+import { flag } from '../fields.ts';
+import { operation } from '../operation.ts';
+
+export const reloadFile = operation({
+  method: 'POST',
+  path: '/config/reload',
+  summary: 'Reload the configuration file',
+  access: 'admin',
+  query: requireReasonWithForce(
+    z.strictObject({
+      force: flag.describe('Skips the protection of the last healthy server.'),
+      reason: reasonText.optional().describe('Required with `force`; written to the log output of the node.'),
+    }),
+  ),
+  headers: commandHeaders,
+  responses: {
+    200: z.strictObject({
+      applied: z.literal(true),
+      position: z.int().nullable().describe('Position of the last resulting event; null: no change.'),
+      replaced_changes: z
+        .array(z.string())
+        .describe('Changes of domains and regions at run time that the file replaced or suspended, with the reasons.'),
+      restart_required: z.array(z.string()).describe('Changed settings that require a restart.'),
+      environment_variables: z
+        .array(z.string())
+        .describe('Environment variables in the configuration. They keep their values until a restart.'),
+    }),
+  },
+});

@@ -1,0 +1,180 @@
+/** DNSSEC keys, at the paths of the original: DS records for the parent, and rotations. Responses contain public data only. */
+import { z } from 'zod';
+import { domainName, isoTime } from '../../base/values/scalars.ts';
+import { keyFlags, keyStages } from '../../base/values/vocabulary.ts';
+import { keyLimits } from '../../dns/dnssec/keys/limits.ts';
+import { commandHeaders, reasonText } from './command-fields.ts';
+import { flag } from './fields.ts';
+import { operation } from './operation.ts';
+
+const keyTag = z.int().describe('Key tag in signatures and DS records.');
+const algorithm = z.int().describe('13: ECDSA P-256 with SHA-256. 14: ECDSA P-384 with SHA-384.');
+const stage = z.enum(keyStages);
+
+export const keySchema = z.strictObject({
+  zone: z.string(),
+  key_tag: keyTag,
+  algorithm,
+  flags: z.literal(keyFlags),
+  public_key: z.string().describe('Base64, as in the DNSKEY record.'),
+  created_at: isoTime,
+  age_seconds: z.number(),
+  node_id: z.string().describe('Node that generated the key, or the peer that sent it.'),
+  can_sign: z.boolean().describe('Whether this node has the private key.'),
+  stage: stage.describe('Stage in the rotation; the `active` key signs.'),
+  since: isoTime,
+  until: isoTime.nullable().describe('Earliest end of the stage; null: not limited by time.'),
+  successor_of: z.int().nullable(),
+});
+
+export const dsSchema = z.strictObject({
+  zone: z.string(),
+  key_tag: keyTag,
+  algorithm,
+  digest_type: z.literal(2),
+  digest: z.string(),
+  ds_record: z.string().describe('Record in the format for the parent zone.'),
+  created_at: isoTime.describe('Time when the key was generated.'),
+  stage: stage.describe('Stage of the key.'),
+});
+
+export const zoneSchema = z.strictObject({
+  zone: z.string(),
+  signed: z.boolean(),
+  signing_key_tag: z.int().nullable().describe('Tag of the key that signs the records; null: none yet.'),
+  successor: z.int().nullable().describe('Tag of the next key; null: no rotation, or the next key is already active.'),
+  dnskey_ttl_seconds: z.int().describe('TTL of the DNSKEY record in the active configuration.'),
+  next_step: z
+    .enum(['key', 'rotate', 'announced', 'ask-parent', 'active', 'remove'])
+    .nullable()
+    .describe('Next step of the rotation; null: none.'),
+  until: isoTime.nullable().describe('Earliest time of the next step; null: not limited by time.'),
+  parent: z
+    .strictObject({ result: z.enum(['published', 'waiting', 'failed']), message: z.string(), at: isoTime })
+    .nullable()
+    .describe('Latest DS query to the parent zone while the new key is announced.'),
+  blocked_by: z.string().nullable().describe('Peer that delays the next step, because it does not have the key yet; null: none.'),
+  key_error: z.string().nullable().describe('Why this node cannot use the keys of the zone, with the remedy; null: no error.'),
+});
+
+const enabled = z.boolean().describe('Whether DNS answers are signed.');
+const message = z.string().optional().describe('Why answers are not signed, or which zones have no key yet.');
+const zone = domainName.describe('Signed zone.');
+const ofOneZone = z.strictObject({ zone: zone.optional().describe('Default: all zones.') });
+
+export const syncSchema = z.strictObject({
+  running: z.boolean().describe('Whether peers are configured.'),
+  poll_interval: z.string(),
+  fingerprint: z
+    .string()
+    .nullable()
+    .describe('Fingerprint of the certificate of this node, for the configuration of its peers; null: key sync is disabled.'),
+  port: z.int().nullable().describe('Port for requests of peers; null: none.'),
+  peers: z.array(
+    z.strictObject({
+      peer: z.string().describe('URL of the peer.'),
+      fingerprint: z.string().nullable(),
+      last_sync: isoTime.nullable().describe('Time of the last request.'),
+      last_success: isoTime.nullable().describe('Time of the last complete sync.'),
+      last_error: z.string().nullable().describe('Error of the latest attempt; null: it succeeded.'),
+      rejected_keys: z.int().describe('Number of unrelated keys that were rejected since the start.'),
+    }),
+  ),
+});
+const done = z.strictObject({ success: z.literal(true), message: z.string(), repeated: z.boolean() });
+const changeAnswer = z.strictObject({ ...zoneSchema.shape, keys: z.array(keySchema), repeated: z.boolean() });
+
+const reasonBody = z.strictObject({ zone, reason: reasonText });
+
+export const listDsRecords = operation({
+  method: 'GET',
+  path: '/dnssec/ds',
+  summary: 'List DS records for parent zones',
+  access: 'viewer',
+  query: ofOneZone,
+  responses: { 200: z.strictObject({ enabled, message, ds_records: z.array(dsSchema), generated_at: isoTime }) },
+});
+
+export const listZoneKeys = operation({
+  method: 'GET',
+  path: '/dnssec/keys',
+  summary: 'List public zone keys',
+  access: 'viewer',
+  query: ofOneZone,
+  responses: { 200: z.strictObject({ enabled, message, keys: z.array(keySchema), generated_at: isoTime }) },
+});
+
+export const getDnssecStatus = operation({
+  method: 'GET',
+  path: '/dnssec/status',
+  summary: 'Get DNSSEC status, keys and rotations',
+  access: 'viewer',
+  responses: {
+    200: z.strictObject({
+      enabled,
+      message,
+      zones: z.array(zoneSchema),
+      keys: z.array(keySchema),
+      sync: syncSchema.optional(),
+      generated_at: isoTime,
+    }),
+  },
+});
+
+export const rotateZoneKey = operation({
+  method: 'POST',
+  path: '/dnssec/rotate',
+  summary: 'Start a key rotation',
+  access: 'admin',
+  headers: commandHeaders,
+  body: z.strictObject({ zone }),
+  responses: { 200: changeAnswer },
+});
+
+export const confirmDs = operation({
+  method: 'POST',
+  path: '/dnssec/ds-seen',
+  summary: 'Confirm that the parent publishes the new DS record',
+  access: 'admin',
+  headers: commandHeaders,
+  body: z.strictObject({
+    zone,
+    key_tag: z.int().min(0).max(65_535).optional().describe('Tag of the key of the DS record. Default: the announced key.'),
+    ds_ttl_seconds: z
+      .int()
+      .min(0)
+      .max(604_800)
+      .default(keyLimits.dsTtlSecondsDefault)
+      .describe('TTL of the DS records in the parent zone. Resolvers may cache the old ones for this long.'),
+  }),
+  responses: { 200: changeAnswer },
+});
+
+export const abortRotation = operation({
+  method: 'POST',
+  path: '/dnssec/abort',
+  summary: 'Abort a key rotation',
+  access: 'admin',
+  query: z.strictObject({ force: flag.describe('Aborts although the parent may already publish the new DS record.') }),
+  headers: commandHeaders,
+  body: reasonBody,
+  responses: { 200: changeAnswer },
+});
+
+export const removeZoneKeys = operation({
+  method: 'POST',
+  path: '/dnssec/remove',
+  summary: 'Remove the keys of a zone that is no longer served',
+  access: 'admin',
+  headers: commandHeaders,
+  body: reasonBody,
+  responses: { 200: done },
+});
+
+export const syncZoneKeys = operation({
+  method: 'POST',
+  path: '/dnssec/sync',
+  summary: 'Fetch keys from peers now',
+  access: 'admin',
+  responses: { 200: done },
+});

@@ -1,0 +1,72 @@
+/** Networks of clients that are mapped to regions, and the lookup of an address. */
+import { z } from 'zod';
+import { address, network } from '../../base/values/addresses.ts';
+import { isoTime } from '../../base/values/scalars.ts';
+import { clientLocationSchema } from '../../history/client-location-shapes.ts';
+import { changeFields, commandHeaders, dryRunSchema, reasonText } from './command-fields.ts';
+import { flag, textLine } from './fields.ts';
+import { operation } from './operation.ts';
+
+export const mappingSchema = z.strictObject({
+  cidr: z.string().describe('Network in canonical form.'),
+  region: z.string(),
+  comment: z.string().optional(),
+  source: z
+    .enum(['config', 'api'])
+    .describe('Source of the mapping. A mapping by API takes precedence over the configuration for the same network.'),
+});
+
+const setBody = z.strictObject({
+  cidr: network,
+  region: textLine(100).describe('Region in the configuration.'),
+  comment: textLine(1000).optional(),
+});
+const setAnswer = mappingSchema.extend({ repeated: z.boolean().describe('Whether the request was executed before.'), ...changeFields });
+const changeQuery = z.strictObject({
+  reason: reasonText.optional().describe('Listed with the change.'),
+  dry_run: flag.describe('Returns the effect without applying it.'),
+});
+
+export const setGeoMapping = operation({
+  method: 'PUT',
+  path: '/geo/mappings',
+  summary: 'Map a client network to a region',
+  access: 'operator',
+  query: changeQuery,
+  headers: commandHeaders,
+  body: setBody,
+  responses: { 201: setAnswer },
+  preview: dryRunSchema,
+});
+
+/** The original treats both methods the same. */
+export const postGeoMapping = operation({ ...setGeoMapping, method: 'POST' });
+
+export const listGeoMappings = operation({
+  method: 'GET',
+  path: '/geo/mappings',
+  summary: 'List mappings of client networks to regions',
+  access: 'viewer',
+  responses: { 200: z.strictObject({ mappings: z.array(mappingSchema), generated_at: isoTime }) },
+});
+
+export const testClientLocation = operation({
+  method: 'GET',
+  path: '/geo/test',
+  summary: 'Get the region of a client address',
+  access: 'viewer',
+  query: z.strictObject({ ip: address }),
+  responses: { 200: clientLocationSchema },
+});
+
+export const removeGeoMapping = operation({
+  method: 'DELETE',
+  path: '/geo/mappings/:cidr',
+  summary: 'Remove a mapping that was set by API',
+  access: 'operator',
+  params: z.strictObject({ cidr: network }),
+  query: changeQuery,
+  headers: commandHeaders,
+  responses: { 204: z.undefined().describe('The mapping is removed.') },
+  preview: dryRunSchema,
+});

@@ -1,0 +1,46 @@
+/** Outages, and when services were available, as this overwatch saw them. */
+import { z } from 'zod';
+import { isoTime, serviceName } from '../../../base/values/scalars.ts';
+import { availabilitySchema, outagesSchema } from '../../../history/availability/availability-shapes.ts';
+import { momentText, wholeNumber } from '../fields.ts';
+import { operation } from '../operation.ts';
+
+const servicesMax = 100;
+const stepsMax = 500;
+const stepsExpected = `expected a number from 1 to ${stepsMax}`;
+
+export const periodQuery = z.strictObject({
+  from: momentText.optional().describe('First moment. Default: an hour before the last, or the beginning of the log.'),
+  to: momentText.optional().describe('Last moment. Default: now.'),
+});
+const withTime = { generated_at: isoTime };
+
+export const getOutages = operation({
+  method: 'GET',
+  path: '/outages',
+  summary: 'Get outages, one for each cause',
+  access: 'viewer',
+  takesTurns: true,
+  query: periodQuery,
+  responses: { 200: outagesSchema.extend(withTime) },
+});
+
+export const getAvailability = operation({
+  method: 'GET',
+  path: '/availability',
+  summary: 'Get when services had healthy servers',
+  access: 'viewer',
+  takesTurns: true,
+  query: periodQuery.extend({
+    services: z
+      .string()
+      .transform((names) => names.split(','))
+      .pipe(z.array(serviceName).max(servicesMax, `expected at most ${servicesMax} services`))
+      .describe(`Up to ${servicesMax} names, separated by commas. One that did not exist has no data.`),
+    steps: wholeNumber(stepsExpected)
+      .refine((steps) => steps >= 1 && steps <= stepsMax, stepsExpected)
+      .default(60)
+      .describe('Number of letters of each strip.'),
+  }),
+  responses: { 200: availabilitySchema.extend(withTime) },
+});

@@ -1,0 +1,38 @@
+/** What differs between two moments, and what happened between them. */
+
+import { z } from 'zod';
+import { isoTime, serviceName } from '../../../base/values/scalars.ts';
+import { differencesSchema } from '../../../history/difference-shapes.ts';
+import { timelineSchema } from '../../../history/timeline-shapes.ts';
+import { momentText, pageLimit } from '../fields.ts';
+import { operation } from '../operation.ts';
+
+const rangeQuery = {
+  from: momentText.describe('First moment.'),
+  to: momentText.optional().describe('Last moment. Default: now.'),
+};
+
+export const getDifferences = operation({
+  method: 'GET',
+  path: '/diff',
+  summary: 'Get what differs between two moments',
+  access: 'viewer',
+  takesTurns: true,
+  query: z.strictObject({ ...rangeQuery, limit: pageLimit.describe('Maximum length of each list.') }),
+  responses: { 200: differencesSchema.extend({ generated_at: isoTime }) },
+});
+
+export const getTimeline = operation({
+  method: 'GET',
+  path: '/timeline',
+  summary: 'Get changed answers with their causes, and requests of people and tools',
+  access: 'viewer',
+  takesTurns: true,
+  query: z.strictObject({
+    ...rangeQuery,
+    from: momentText.optional().describe('First moment. Default: an hour before the last, or the beginning of the log.'),
+    service: serviceName.optional().describe('Only this service.'),
+    limit: pageLimit.describe('Maximum number of entries; the newest are returned.'),
+  }),
+  responses: { 200: timelineSchema.extend({ generated_at: isoTime }) },
+});

@@ -1,0 +1,31 @@
+/** The whole state of an overwatch at any moment. */
+import { z } from 'zod';
+import { isoTime, serviceName } from '../../../base/values/scalars.ts';
+import { overviewSchema, serviceStatuses } from '../../../history/overview.ts';
+import { momentText, pageLimit, wholeNumber } from '../fields.ts';
+import { operation } from '../operation.ts';
+
+const offsetExpected = 'expected a number from 0 on';
+
+const stateQuery = z.strictObject({
+  at: momentText.optional().describe('Moment: a time, `-10m` or a position. Default: now.'),
+  service: serviceName.optional().describe('Only this service.'),
+  limit: pageLimit.describe('Maximum number of services, and of causes; `totals` counts all.'),
+  search: z.string().max(253).optional().describe('Lists only services whose name contains this text.'),
+  status: z.enum(serviceStatuses).optional().describe('Lists only services with this worst problem. `problem`: critical or warning.'),
+  region: z.string().max(253).optional().describe('Lists only services that use this region.'),
+  offset: wholeNumber(offsetExpected)
+    .refine((offset) => offset >= 0, offsetExpected)
+    .optional()
+    .describe('Number of listed services that are skipped. Default: 0.'),
+});
+
+export const getState = operation({
+  method: 'GET',
+  path: '/state',
+  summary: 'Get the whole state at any moment, with the worst problems first',
+  access: 'viewer',
+  takesTurns: true,
+  query: stateQuery,
+  responses: { 200: overviewSchema.extend({ generated_at: isoTime }) },
+});

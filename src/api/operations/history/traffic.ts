@@ -1,0 +1,28 @@
+/** The recorded DNS queries of all overwatches, in steps of time. */
+
+import { z } from 'zod';
+import { stepsMax, trafficHistorySchema } from '../../../history/traffic/shapes.ts';
+import { flag, momentText } from '../fields.ts';
+import { operation } from '../operation.ts';
+
+export const stepsDefault = 120;
+
+export const getTrafficHistory = operation({
+  method: 'GET',
+  path: '/traffic/history',
+  summary: 'Show DNS queries over time, by region',
+  access: 'viewer',
+  query: z.strictObject({
+    from: momentText.optional().describe('Default: an hour before `to`.'),
+    to: momentText.optional().describe('Default: now.'),
+    steps: z
+      .string()
+      .refine((text) => /^[1-9]\d*$/.test(text) && Number(text) <= stepsMax, `expected a number from 1 to ${stepsMax}`)
+      .transform(Number)
+      .optional()
+      .describe(`The period is divided into at most this many steps, and one more for its edges. Default: ${stepsDefault}.`),
+    service: z.string().min(1).max(255).optional().describe('A service, or one of its aliases. Default: all queries.'),
+    only_this_node: flag.describe('Whether the queries of peers are omitted.'),
+  }),
+  responses: { 200: trafficHistorySchema },
+});

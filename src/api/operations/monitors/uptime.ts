@@ -1,0 +1,53 @@
+/** The history of monitors in a period: uptime, response times and incidents. */
+import { z } from 'zod';
+import { incidentsSchema, stripsSchema, uptimeSchema } from '../../../history/uptime/shapes.ts';
+import { momentText } from '../fields.ts';
+import { operation } from '../operation.ts';
+
+const stepsMax = 400;
+
+export const periodQuery = z.strictObject({
+  from: momentText.optional().describe('Default: a day before `to`.'),
+  to: momentText.optional().describe('Default: now.'),
+});
+const stepsQuery = periodQuery.extend({
+  steps: z
+    .string()
+    .refine((text) => /^[1-9]\d*$/.test(text) && Number(text) <= stepsMax, `expected a number from 1 to ${stepsMax}`)
+    .transform(Number)
+    .optional()
+    .describe('Number of equal parts of the period. Default: 1.'),
+});
+const params = z.strictObject({ id: z.string().min(1) });
+
+export const listUptime = operation({
+  method: 'GET',
+  path: '/uptime',
+  summary: 'List the uptime of all monitors',
+  access: 'viewer',
+  takesTurns: true,
+  query: stepsQuery,
+  responses: { 200: stripsSchema },
+});
+
+export const getUptime = operation({
+  method: 'GET',
+  path: '/monitors/:id/uptime',
+  summary: 'Get uptime and response times of a monitor',
+  access: 'viewer',
+  takesTurns: true,
+  params,
+  query: stepsQuery,
+  responses: { 200: uptimeSchema },
+});
+
+export const listIncidents = operation({
+  method: 'GET',
+  path: '/monitors/:id/incidents',
+  summary: 'List incidents of a monitor',
+  access: 'viewer',
+  takesTurns: true,
+  params,
+  query: periodQuery,
+  responses: { 200: incidentsSchema },
+});

@@ -1,0 +1,78 @@
+/** Reads, sets and clears the override of one target. */
+import { z } from 'zod';
+import { durationMs } from '../../base/values/duration.ts';
+import { duration } from '../../base/values/scalars.ts';
+import { apiLimits } from '../http/limits.ts';
+import { changeFields, commandHeaders, dryRunSchema, reasonText, requireReasonWithForce } from './command-fields.ts';
+import { flag, textLine } from './fields.ts';
+import { operation } from './operation.ts';
+import { overrideSchema } from './overrides.ts';
+import { overridePath } from './targets.ts';
+
+const expiresIn = duration(1000)
+  .max(100)
+  .refine((text) => durationMs(text) <= apiLimits.expiresInMsMax, 'expected at most 3650d; omit it for a permanent override')
+  .transform(durationMs);
+
+/** This API's body, `{action, reason}`, or the original's, `{healthy, reason, source}`. */
+const setBody = z
+  .strictObject({
+    action: z.enum(['up', 'down', 'drain'], 'expected up, down or drain').optional(),
+    healthy: z.boolean().optional().describe('Field of the original. true: `up`, false: `down`.'),
+    reason: reasonText,
+    source: textLine(200).optional().describe('Client name for the log. Required with `healthy`.'),
+    expires_in: expiresIn.optional().describe('Duration, such as 10m. Default: until it is cleared.'),
+  })
+  .superRefine(({ action, healthy, source }, context) => {
+    const problem = (field: string, message: string) => context.addIssue({ code: 'custom', path: [field], message });
+    if (action === undefined && healthy === undefined) problem('action', 'expected up, down or drain');
+    if (action !== undefined && healthy !== undefined) problem('healthy', 'expected either action or healthy, not both');
+    if (healthy !== undefined && source === undefined) problem('source', 'expected the name of the client');
+  });
+
+export const getOverride = operation({
+  method: 'GET',
+  path: '/overrides/:service/:target',
+  summary: 'Get an override',
+  access: 'viewer',
+  params: overridePath,
+  responses: { 200: overrideSchema },
+});
+
+export const setOverride = operation({
+  method: 'PUT',
+  path: '/overrides/:service/:target',
+  summary: 'Set an override: up, down or drain',
+  access: 'operator',
+  params: overridePath,
+  query: z.strictObject({
+    only_this_node: flag.describe('Peers do not receive the change.'),
+    force: flag.describe('Skips the protection of the last healthy server.'),
+    dry_run: flag.describe('Returns the effect without applying it.'),
+  }),
+  headers: commandHeaders,
+  body: setBody,
+  responses: {
+    200: overrideSchema.extend({ repeated: z.boolean().describe('Whether the request was executed before.'), ...changeFields }),
+  },
+  preview: dryRunSchema,
+});
+
+export const clearOverride = operation({
+  method: 'DELETE',
+  path: '/overrides/:service/:target',
+  summary: 'Clear an override',
+  access: 'operator',
+  params: overridePath,
+  query: requireReasonWithForce(
+    z.strictObject({
+      reason: reasonText.optional().describe('Required with `force`.'),
+      only_this_node: flag.describe('Peers do not receive the change.'),
+      force: flag.describe('Skips the protection of the last healthy server.'),
+      dry_run: flag.describe('Returns the effect without applying it.'),
+    }),
+  ),
+  headers: commandHeaders,
+  responses: { 204: z.undefined().describe('The override is cleared.') },
+  preview: dryRunSchema,
+});

@@ -1,0 +1,30 @@
+/** The active overrides of servers. */
+import { z } from 'zod';
+import { isoTime } from '../../base/values/scalars.ts';
+import { actor } from '../../events/envelope-parts.ts';
+import { operation } from './operation.ts';
+
+export const overrideSchema = z.strictObject({
+  service: z.string(),
+  address: z.string(),
+  port: z.int().nullable().describe('null: all ports of the address.'),
+  action: z.enum(['up', 'down', 'drain']),
+  healthy: z.boolean().describe('Whether the server receives new clients.'),
+  reason: z.string(),
+  source: z.string().describe('Name of the client that set it.'),
+  authority: z.enum(['human', 'tool']).describe('Source of the override; `human` takes precedence over `tool`.'),
+  actor: actor.optional(),
+  created_at: isoTime,
+  expires_at: isoTime.nullable().describe('Expiry by the system clock; null: permanent.'),
+  position: z.int().describe('Position of the event that set it.'),
+  node: z.string().optional().describe('The overwatch where it was set. Omitted: unknown.'),
+  only_this_node: z.boolean().describe('Whether peers do not have it.'),
+});
+
+export const listOverrides = operation({
+  method: 'GET',
+  path: '/overrides',
+  summary: 'List active overrides',
+  access: 'viewer',
+  responses: { 200: z.strictObject({ overrides: z.array(overrideSchema), generated_at: isoTime }) },
+});

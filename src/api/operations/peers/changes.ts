@@ -1,0 +1,65 @@
+/** The changes of operators on all overwatches: who changed what, where and why; where a change applies; and its undo. */
+import { z } from 'zod';
+import { isoTime } from '../../../base/values/scalars.ts';
+import { changeStatuses } from '../../../base/values/vocabulary.ts';
+import { actor } from '../../../events/envelope-parts.ts';
+import { changeFields, confirmationsSchema, dryRunSchema, guardedCommand } from '../command-fields.ts';
+import { operation } from '../operation.ts';
+
+export const entrySchema = z.strictObject({
+  section: z.string().describe('The kind of subject, such as `override`, `server` or `domain`.'),
+  name: z.string(),
+  setting: z.string().optional().describe('Omitted: the whole subject.'),
+  value: z.unknown().describe('null: ended, or as in the configuration file.'),
+  previous: z.unknown().optional().describe('The value that an undo restores. Omitted: the change is final.'),
+  configured: z.unknown().optional().describe('What null stands for: the value without this entry. Omitted: none, or unknown.'),
+  expires_at: isoTime.optional(),
+});
+
+export const changeSchema = z.strictObject({
+  id: z.string(),
+  node: z.string().describe('The overwatch that accepted it.'),
+  at: isoTime,
+  actor: actor.optional(),
+  reason: z.string().optional(),
+  undoes: z.string().optional(),
+  only_this_node: z.boolean(),
+  status: z.enum(changeStatuses).describe('On this node. `replaced`: by a later or concurrent change, or the configuration file.'),
+  status_reason: z.string().optional(),
+  entries: z.array(entrySchema).describe('In a list, only the first five.'),
+  entry_count: z.int(),
+});
+
+const params = z.strictObject({ id: z.string().regex(/^[0-9a-f]{12}$/, 'expected the 12 hex digits of a change') });
+
+export const listChanges = operation({
+  method: 'GET',
+  path: '/changes',
+  summary: 'List the changes of operators',
+  access: 'viewer',
+  query: z.strictObject({
+    limit: z.coerce.number().int().min(1).max(1_000).default(50).describe('A node lists the newest 1,000 changes.'),
+  }),
+  responses: { 200: z.strictObject({ changes: z.array(changeSchema).describe('Newest first.'), generated_at: isoTime }) },
+});
+
+export const getChange = operation({
+  method: 'GET',
+  path: '/changes/:id',
+  summary: 'Get a change, and ask each peer whether it applies',
+  access: 'viewer',
+  takesTurns: true,
+  params,
+  responses: { 200: changeSchema.extend({ overwatches: confirmationsSchema }) },
+});
+
+export const undoChange = operation({
+  method: 'POST',
+  path: '/changes/:id/undo',
+  summary: 'Undo a change',
+  access: 'operator',
+  params,
+  ...guardedCommand,
+  responses: { 200: z.strictObject({ repeated: z.boolean().describe('Whether the request was executed before.'), ...changeFields }) },
+  preview: dryRunSchema,
+});

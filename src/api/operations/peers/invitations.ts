@@ -1,0 +1,45 @@
+/** Join tokens, each of which admits one node. */
+import { z } from 'zod';
+import { durationMs } from '../../../base/values/duration.ts';
+import { duration, isoTime, port, serviceName } from '../../../base/values/scalars.ts';
+import { backendCheck } from '../../../events/settings/health-check.ts';
+import { operation } from '../operation.ts';
+
+const terms = {
+  count: z.int().min(1).max(100).default(1).describe('Number of tokens. Each admits one node.'),
+  ttl: duration(1_000)
+    .refine((text) => durationMs(text) <= 7 * 86_400_000, 'expected at most 7d')
+    .default('1h'),
+};
+
+export const createInvitations = operation({
+  method: 'POST',
+  path: '/invitations',
+  summary: 'Create join tokens',
+  access: 'admin',
+  body: z.discriminatedUnion('role', [
+    z.strictObject({ role: z.literal('overwatch'), ...terms }),
+    z.strictObject({
+      role: z.literal('agent'),
+      ...terms,
+      backends: z
+        .array(z.strictObject({ service: serviceName, port: port.default(80) }))
+        .min(1)
+        .max(50),
+      region: z.string().min(1).max(100).optional().describe('Omitted: `join` selects it.'),
+      health_path: backendCheck.shape.path,
+    }),
+  ]),
+  responses: {
+    200: z.strictObject({ tokens: z.array(z.string()).describe('For `opengslb join`; shown only once.'), expires_at: isoTime }),
+  },
+});
+
+export const cancelInvitations = operation({
+  method: 'DELETE',
+  path: '/invitations',
+  summary: 'Cancel the unused join tokens of this overwatch',
+  access: 'admin',
+  rejectsBody: true,
+  responses: { 200: z.strictObject({ cancelled: z.int() }) },
+});

@@ -1,0 +1,52 @@
+/** The peers of this overwatch. */
+import { z } from 'zod';
+import { isoTime } from '../../../base/values/scalars.ts';
+import { changeFields, reasonText } from '../command-fields.ts';
+import { operation } from '../operation.ts';
+
+export const peerPath = z.strictObject({ peer: z.string().min(1).max(300).describe('Name, URL or fingerprint.') });
+
+export const peerSchema = z.strictObject({
+  name: z.string().describe('Its URL until it has responded.'),
+  url: z.string(),
+  fingerprint: z.string().describe('Of its current certificate.'),
+  connection: z.enum(['connected', 'unreachable', 'outdated']).describe('`outdated`: it runs a release that exchanges no intent.'),
+  error: z.string().nullable(),
+  removed_this_node: z.boolean().describe('Whether this node was removed, as reported by any peer.'),
+  synced_at: isoTime.nullable().describe('When both last had the same changes; null: not since the start.'),
+  clock_offset_ms: z.int().nullable().describe('Its clock minus that of this node.'),
+});
+
+export const listPeers = operation({
+  method: 'GET',
+  path: '/peers',
+  summary: 'List the peers of this overwatch',
+  access: 'viewer',
+  responses: {
+    200: z.strictObject({
+      node: z.string(),
+      fingerprint: z.string().nullable().describe('null: this node has no peers, and no port for them.'),
+      identity_problem: z.string().nullable().describe('With its remedy, if a copy of this node is running.'),
+      peers: z.array(peerSchema),
+      generated_at: isoTime,
+    }),
+  },
+});
+
+export const removePeer = operation({
+  method: 'DELETE',
+  path: '/peers/:peer',
+  summary: 'Remove a peer for good',
+  access: 'admin',
+  rejectsBody: true,
+  params: peerPath,
+  query: z.strictObject({ reason: reasonText.optional() }),
+  responses: {
+    200: z.strictObject({
+      name: z.string(),
+      fingerprint: z.string(),
+      next_steps: z.array(z.string()).describe('The delegation to change, and the keys that the peer still has.'),
+      ...changeFields,
+    }),
+  },
+});

@@ -1,0 +1,105 @@
+/** The servers of a service: list, add, change and remove. */
+import { z } from 'zod';
+import { address } from '../../base/values/addresses.ts';
+import { isoTime, port, serviceName } from '../../base/values/scalars.ts';
+import { statusSchema } from '../../history/answer-shapes.ts';
+import { changeFields, dryRunSchema, guardedCommand } from './command-fields.ts';
+import { regionName, weight } from './fields.ts';
+import { operation } from './operation.ts';
+import { endpoint } from './targets.ts';
+
+/** Named as in the configuration file. The routes narrow it to the settings that exist. */
+const anyCheck = z.looseObject({});
+
+export const serverSchema = z.strictObject({
+  service: z.string(),
+  address: z.string(),
+  port: z.int(),
+  region: z.string(),
+  weight: z.int().describe('Share of the answers with `weighted`; 0 drains the server.'),
+  host: z.string().optional().describe('Host header and TLS server name of its checks.'),
+  health_check: anyCheck.optional(),
+  source: z.enum(['static', 'agent', 'api']).describe('`static`: from the configuration.'),
+  dns_name: z.string().optional().describe('DNS name in the configuration that has this address.'),
+  registered_at: isoTime,
+  updated_at: isoTime,
+  position: z.int().describe('Position of the event that registered it.'),
+  health: statusSchema,
+});
+
+const host = z.string().regex(/^[\x21-\x7e]{1,253}$/, 'expected a host name, with a port or without');
+
+const commandResponse = serverSchema.extend({
+  repeated: z.boolean().describe('Whether the request was executed before.'),
+  ...changeFields,
+});
+
+const ofService = z.strictObject({ service: serviceName });
+const oneServer = z.strictObject({ service: serviceName, server: endpoint });
+
+export const listServers = operation({
+  method: 'GET',
+  path: '/services/:service/servers',
+  summary: 'List the servers of a service',
+  access: 'viewer',
+  params: ofService,
+  responses: { 200: z.strictObject({ servers: z.array(serverSchema), generated_at: isoTime }) },
+});
+
+export const getServer = operation({
+  method: 'GET',
+  path: '/services/:service/servers/:server',
+  summary: 'Get a server',
+  access: 'viewer',
+  params: oneServer,
+  responses: { 200: serverSchema },
+});
+
+export const addServer = operation({
+  method: 'POST',
+  path: '/services/:service/servers',
+  summary: 'Register a server',
+  access: 'operator',
+  params: ofService,
+  ...guardedCommand,
+  body: z.strictObject({
+    address,
+    port,
+    region: regionName.optional().describe('Region of the service. Optional if the service has only one.'),
+    weight: weight.default(100),
+    host: host.optional(),
+    health_check: anyCheck.optional(),
+  }),
+  responses: { 201: commandResponse },
+  preview: dryRunSchema,
+});
+
+export const updateServer = operation({
+  method: 'PATCH',
+  path: '/services/:service/servers/:server',
+  summary: 'Update a server',
+  access: 'operator',
+  params: oneServer,
+  ...guardedCommand,
+  body: z
+    .strictObject({
+      region: regionName.optional(),
+      weight: weight.optional(),
+      host: host.nullable().optional().describe('null: removes it.'),
+      health_check: anyCheck.nullable().optional(),
+    })
+    .refine((body) => Object.keys(body).length > 0, 'expected region, weight, host or health_check'),
+  responses: { 200: commandResponse },
+  preview: dryRunSchema,
+});
+
+export const removeServer = operation({
+  method: 'DELETE',
+  path: '/services/:service/servers/:server',
+  summary: 'Deregister a server that is not in the configuration',
+  access: 'operator',
+  params: oneServer,
+  ...guardedCommand,
+  responses: { 204: z.undefined().describe('The server is deregistered.') },
+  preview: dryRunSchema,
+});

@@ -1,0 +1,32 @@
+/** Services with their active tiers. */
+import { z } from 'zod';
+import { isoTime } from '../../base/values/scalars.ts';
+import { familiesSchema, nodata, serviceDescription, tier } from '../../history/answer-shapes.ts';
+import { flag } from './fields.ts';
+import { operation } from './operation.ts';
+
+const count = z.int().nonnegative();
+export const serviceSchema = z.strictObject({
+  ...serviceDescription,
+  tiers: z
+    .strictObject({ A: tier.nullable().optional(), AAAA: tier.nullable().optional() })
+    .describe(
+      'Active tier of its servers. null: none, clients receive SERVFAIL, or NODATA with `nodata`, unless it is `behind` a wildcard. Omitted: no address of that family.',
+    ),
+  nodata: nodata.optional(),
+  active_fallback_cname: z.string().optional().describe('No server is available, and clients receive a CNAME to this name.'),
+  candidates: z
+    .strictObject({ healthy: count, draining: count, unknown: count, unhealthy: count, excluded: count })
+    .describe('Number of addresses by tier; `excluded` addresses are not returned.'),
+  servers: count.describe('Number of servers. Several ports of one address are one candidate.'),
+  families: familiesSchema.optional().describe('With `answers=true`: what clients receive.'),
+});
+
+export const listServices = operation({
+  method: 'GET',
+  path: '/services',
+  summary: 'List services with their active tier and candidates',
+  access: 'viewer',
+  query: z.strictObject({ answers: flag.describe('Adds `families` to each service.') }),
+  responses: { 200: z.strictObject({ services: z.array(serviceSchema), generated_at: isoTime }) },
+});

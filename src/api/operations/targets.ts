@@ -1,0 +1,39 @@
+/** Servers as parameters: an address with or without a port. */
+
+import { z } from 'zod';
+import { canonicalAddress } from '../../base/values/addresses.ts';
+import { splitHostPort } from '../../base/values/host-port.ts';
+import { serviceName } from '../../base/values/scalars.ts';
+import type { Endpoint } from '../../projections/servers/endpoint.ts';
+
+export interface Target {
+  readonly address: string;
+  /** null: all ports of the address. */
+  readonly port: number | null;
+}
+
+/** Without brackets, text with more than one colon is an IPv6 address without a port. */
+export function parseTarget(text: string): Target | undefined {
+  const { host, port = null } = splitHostPort(text);
+  const address = canonicalAddress(host);
+  if (address === undefined || (text.startsWith('[') && !address.includes(':'))) return undefined;
+  if (port !== null && (port < 1 || port > 65_535)) return undefined;
+  return { address, port };
+}
+
+const target = z.string().transform((text, context): Target => {
+  const parsed = parseTarget(text);
+  if (parsed !== undefined) return parsed;
+  context.issues.push({ code: 'custom', input: text, message: 'expected ADDRESS or ADDRESS:PORT, with an IPv6 address in brackets' });
+  return z.NEVER;
+});
+
+/** A server of a service, in path syntax. */
+export const endpoint = target.transform(({ address, port }, context): Endpoint => {
+  if (port !== null) return { address, port };
+  context.issues.push({ code: 'custom', input: address, message: 'expected ADDRESS:PORT, with an IPv6 address in brackets' });
+  return z.NEVER;
+});
+
+/** The path of one override. */
+export const overridePath = z.strictObject({ service: serviceName, target });

@@ -1,0 +1,82 @@
+/** The schema of an explained answer. */
+import { z } from 'zod';
+import { isoTime } from '../base/values/scalars.ts';
+import { routingStages } from '../projections/explain/routing-stages.ts';
+import { claimedStatuses } from '../projections/explain/statuses.ts';
+import { familiesSchema, family, familySchema, nodata, serviceDescription, statusSchema, tier } from './answer-shapes.ts';
+import { clientLocationSchema } from './client-location-shapes.ts';
+import { notRunningField, recomputedField } from './moment-shapes.ts';
+
+export const clientFamily = z.strictObject({
+  region: z.string().nullable().describe('Region whose answer the client receives; null: the default answer.'),
+  nodata: nodata.optional(),
+  variants: familySchema.shape.variants,
+  scope: z.int().describe('Scope of the response (RFC 7871): the prefix in which all clients receive this answer. 0: all clients.'),
+  scope_network: z.string().describe('The scope as a network.'),
+  records: z
+    .array(z.string())
+    .describe('One response in zone file format. If each query selects another variant, that of the first one. Empty: SERVFAIL or NODATA.'),
+  selected: z
+    .array(z.string())
+    .optional()
+    .describe('Answer that `selection` or, with the algorithm `sticky`, the network of the client selects.'),
+  selected_cname: z.string().optional().describe('The selected answer is a CNAME to this name, which has the addresses in `selected`.'),
+});
+
+export const clientSchema = clientLocationSchema.extend({
+  network: z.string().describe('Client subnet of the query.'),
+  explanation: z.string().describe('Why the client receives this answer.'),
+  country_database: z
+    .string()
+    .optional()
+    .describe('Set if the country database of that moment is not the current one, so that the country may have been another one.'),
+  families: z.strictObject({ A: clientFamily.optional(), AAAA: clientFamily.optional() }),
+});
+
+export const candidateSchema = z.strictObject({
+  address: z.string(),
+  family,
+  tier: tier.nullable().describe('null: excluded.'),
+  answers: z.boolean().describe('Whether clients receive the address; `behind` a wildcard, whether its proxies may use it.'),
+  standby: z.boolean().describe('Whether it is in the active tier, but the algorithm selects others.'),
+  weight: z.int(),
+  explanation: z.string().describe('Why the address is returned or not.'),
+  servers: z
+    .array(
+      z.strictObject({
+        address: z.string(),
+        port: z.int(),
+        dns_name: z.string().optional().describe('DNS name in the configuration that has this address.'),
+        region: z.string(),
+        source: z.enum(['static', 'agent', 'api']),
+        weight: z.int(),
+        agent: z.string().optional().describe('Agent that reports it.'),
+        health: statusSchema,
+        overruled: z
+          .strictObject({ claim: z.enum(claimedStatuses), since: isoTime, position: z.int(), text: z.string() })
+          .optional()
+          .describe('What its agent reports, if health checks or an override give the server another status.'),
+      }),
+    )
+    .describe('All ports of the address, worst first. The first one decides the status of the address.'),
+});
+
+export const explanationSchema = z.strictObject({
+  ...serviceDescription,
+  families: familiesSchema,
+  records: z.array(z.string()).describe('The records of one response of each type in zone file format. Empty: SERVFAIL or NODATA.'),
+  cached_seconds: z.int().describe('How long resolvers may still cache an answer: `ttl`, or longer after the TTL was lowered.'),
+  candidates: z.array(candidateSchema).describe('In the order of `failover`.'),
+  stages: z
+    .array(z.strictObject({ stage: z.enum(routingStages), family: family.optional(), explanation: z.string() }))
+    .optional()
+    .describe('How regions are selected for the client, or for clients of an unknown place. Omitted: there is nothing to select.'),
+  events: z
+    .array(z.int())
+    .describe('Positions of the events that decide the answer, besides those that define services, servers and agents.'),
+  client: clientSchema.optional().describe('Answer for the client in the parameter `client`.'),
+  position: z.int().describe('Position of the last event that is applied.'),
+  at: isoTime.describe('Time at which this is the answer.'),
+  ...notRunningField,
+  ...recomputedField,
+});
