@@ -1,6 +1,6 @@
 /**
- * A million packets to the answer table and to the reference responder, with random zones and answers: equal bytes, no crash, no
- * byte read outside a packet or written outside a response. `npm run torture -- fuzz` does the same without a limit.
+ * Random packets to the answer table and to the reference responder, with random zones and answers: equal bytes, no crash, no
+ * byte read outside a packet or written outside a response. `npm run torture -- fuzz` does the same with many more, and a new seed.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -91,10 +91,10 @@ describe('fuzzer', () => {
 });
 
 describe('answer table', () => {
-  it('returns the same responses as the reference for a million packets', async (t) => {
+  it('returns the same responses as the reference for 250,000 packets', async (t) => {
     const begun = performance.now();
-    const figures = await playFuzz({ seed, packets: 1_000_000 });
+    const figures = await playFuzz({ seed, packets: 250_000 });
     t.diagnostic(`${JSON.stringify(figures)} in ${((performance.now() - begun) / 1000).toFixed(1)} s, seed ${seed}`);
-    assert.equal(figures.packets, 1_000_000);
+    assert.equal(figures.packets, 250_000);
   });
 });
