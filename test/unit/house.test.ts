@@ -259,7 +259,9 @@ describe('event catalogue', () => {
 
   test('is valid and complete', async () => {
     assert.deepEqual(catalogueIsSound(catalogue), []);
-    const modules = filesBelow('src/events').map((path) => import(`../../${path}`) as Promise<object>);
+    const modules = filesBelow('src/events')
+      .filter((path) => path.endsWith('.ts'))
+      .map((path) => import(`../../${path}`) as Promise<object>);
     assert.deepEqual(definitionsAreListed(catalogue, await Promise.all(modules)), []);
   });
 
