@@ -182,6 +182,10 @@ api:
     # Drains servers of one service, and nothing else.
     - { name: shop-deploy, role: operator, kind: tool, services: [app.gslb.example.com], actions: [drains], token: "${OPENGSLB_SHOP_TOKEN}" }
 
+# Without `problems`, a webhook receives only failed servers and shifts that were rolled back.
+# webhooks:
+#   - { name: chat, template: slack, url: "${SLACK_URL}", problems: true }
+
 metrics:
   enabled: true
   address: 127.0.0.1:9090

@@ -4,6 +4,7 @@ import { runSteps } from '../base/steps.ts';
 import type { Databases } from '../dns/geography/databases.ts';
 import { createGeography } from '../dns/geography/geography.ts';
 import { causesOf } from '../projections/causes/causes.ts';
+import { problemsOf } from '../projections/problems/problems.ts';
 import type { State } from '../projections/state.ts';
 import { type AvailabilityRecord, recordBetween } from './availability/availability-record.ts';
 import { type ComparedState, comparedStateOf, type Differences, differencesBetween } from './differences.ts';
@@ -14,6 +15,7 @@ import { notRunningAt } from './not-running.ts';
 import { type Overview, type OverviewOptions, overviewOf } from './overview.ts';
 import { type StateSource, stateAt } from './past-state.ts';
 import { type PastTimeline, type TimelineOptions, timelineBetween } from './past-timeline.ts';
+import { encodeProblems, type ProblemList } from './problems/problem-shapes.ts';
 import { type RecomputedOptions, recomputedAt } from './recomputed.ts';
 import { type RegionSummaries, regionSummariesOf } from './region-summaries.ts';
 import { policyOf, type Settings } from './what-if/policy-settings.ts';
@@ -25,6 +27,8 @@ export interface HistoryQueries {
   /** Undefined: there was no such service. */
   explain(at: Moment, service: string, client?: ExplainedClient): Promise<Explanation | undefined>;
   overview(at: Moment, options?: OverviewOptions): Promise<Overview>;
+  /** Those that follow from the log alone. `limit`: for each code and severity. */
+  problems(at: Moment, limit: number): Promise<ProblemList>;
   regions(at: Moment, withHosts: boolean): Promise<RegionSummaries>;
   /** `limit`: of each list. */
   differences(from: Moment, to: Moment, limit: number): Promise<Differences>;
@@ -69,6 +73,7 @@ export function createHistoryQueries(
       const state = await at(moment);
       return withMarks(overviewOf(state, limits), state);
     },
+    problems: async (moment, limit) => encodeProblems(runSteps(problemsOf(await at(moment), {}, limit))),
     async regions(moment, withHosts) {
       const state = await at(moment);
       return withMarks(runSteps(regionSummariesOf(state, runSteps(causesOf(state, {})), withHosts)), state);

@@ -147,6 +147,7 @@ export function openHistory(log: Pick<EventLog, 'stored' | 'oldest'>, { snapshot
       return {
         explain: ask('explain'),
         overview: ask('overview'),
+        problems: ask('problems'),
         regions: ask('regions'),
         differences: ask('differences'),
         timeline: ask('timeline'),

@@ -2,6 +2,7 @@
  * A state at one moment as JSON: services with their answers, servers and problems, agents and overrides. The API route `/state`, the
  * command `opengslb state` and the dashboard show it.
  */
+
 import { z } from 'zod';
 import { formatTime } from '../base/format-time.ts';
 import { runSteps } from '../base/steps.ts';
@@ -10,20 +11,20 @@ import { agentStatuses } from '../base/values/vocabulary.ts';
 import { agentStatusOf } from '../projections/agents/agent-status.ts';
 import { answerOf, type ServiceAnswer } from '../projections/answers/answers.ts';
 import { dnsAnswerOf } from '../projections/answers/dns-answer.ts';
-import { type Cause, type Causes, causesOf, namesMax } from '../projections/causes/causes.ts';
-import { groupsOf } from '../projections/causes/failed-servers.ts';
+import { type Causes, causesOf } from '../projections/causes/causes.ts';
+import { namesMax } from '../projections/causes/kinds.ts';
 import { servicesOf } from '../projections/configuration/configuration.ts';
 import { suspendedChanges } from '../projections/configuration/runtime-changes.ts';
 import { isSelected } from '../projections/explain/candidates.ts';
 import { originOfOverride } from '../projections/overrides/override-origin.ts';
-import { allProblemsOf, createRankings, type Ranking, type Rankings } from '../projections/problems/rankings.ts';
+import { allProblemsOf, createRankings, type Ranking, type Rankings, worstFirst } from '../projections/problems/rankings.ts';
+import { causeDetails, serviceCodes } from '../projections/problems/service-rules.ts';
 import { severities } from '../projections/problems/severities.ts';
-import { serversOf } from '../projections/servers/registry.ts';
 import type { State } from '../projections/state.ts';
 import { familiesSchema, statusSchema } from './answer-shapes.ts';
-import { causeSchema, encodeCause } from './cause-shapes.ts';
 import { encodeFamilies, encodeStatus } from './encode-answers.ts';
 import { notRunningField, recomputedField } from './moment-shapes.ts';
+import { detailedCauseSchema, encodeDetailedCause } from './problems/cause-shapes.ts';
 
 const count = z.int().nonnegative();
 
@@ -58,11 +59,6 @@ const serviceSchema = z.strictObject({
   servers: z.array(serverSchema),
 });
 
-const listedCauseSchema = causeSchema.extend({
-  without_address: count.optional().describe('Names whose clients receive no address, not even a fallback. Omitted: none.'),
-  agent: z.string().optional().describe('Of a host that has one.'),
-});
-
 const otherProblemsSchema = z.strictObject({
   severity: z.enum(severities),
   services: count,
@@ -80,7 +76,9 @@ export const overviewSchema = z.strictObject({
   has_capacity: z.literal(true).optional().describe('Set if a region has a `capacity`.'),
   totals: z.strictObject({ services: count, critical: count, warning: count, notice: count }).describe('Services by their worst problem.'),
   only_drained: count.optional().describe('Services without a cause whose problems are all `of_drain`. Omitted: none.'),
-  causes: z.array(listedCauseSchema).describe('Failed servers by what they have in common: the worst first, then those of the most names.'),
+  causes: z
+    .array(detailedCauseSchema)
+    .describe('Failed servers by what they have in common: the worst first, then those of the most names.'),
   cause_totals: z.strictObject({ causes: count, services: count.describe('Services that have a cause.') }),
   other_problems: z
     .array(otherProblemsSchema)
@@ -160,7 +158,7 @@ export function overviewOf(state: State, options: OverviewOptions = {}): Overvie
   const { configuration: active, position, at } = state;
   const names = service === undefined ? [...servicesOf(active)] : [active?.aliases.get(service) ?? service];
   const found = names.flatMap((name) => rankings.of(name) ?? []);
-  found.sort((a, b) => a.rank - b.rank || Number(a.isOnlyDrained) - Number(b.isOnlyDrained) || (a.name < b.name ? -1 : 1));
+  found.sort(worstFirst);
   const worst = (severity: (typeof severities)[number]) => found.filter(({ rank }) => rank === severities.indexOf(severity)).length;
   const { causes: all, keysOfNames } = known ?? runSteps(causesOf(state, {}));
   const causes = service === undefined ? all : all.filter(({ key }) => keysOfNames.get(names[0] as string)?.has(key));
@@ -181,7 +179,10 @@ export function overviewOf(state: State, options: OverviewOptions = {}): Overvie
     ...([...(active?.regions.values() ?? [])].some(({ capacity }) => capacity !== undefined) && { has_capacity: true as const }),
     totals: { services: found.length, critical: worst('critical'), warning: worst('warning'), notice: worst('notice') },
     ...(onlyDrained > 0 && { only_drained: onlyDrained }),
-    causes: encodeCauses(state, causes.slice(0, servicesMax), found, keysOfNames),
+    causes: causes
+      .slice(0, servicesMax)
+      .map(causeDetails(state, found, keysOfNames))
+      .map(encodeDetailedCause),
     cause_totals: { causes: causes.length, services: names.filter((name) => keysOfNames.has(name)).length },
     ...encodeOtherProblems(state, found, { causes, keysOfNames }),
     suspended_changes: encodeSuspended(state),
@@ -203,33 +204,14 @@ export function overviewOf(state: State, options: OverviewOptions = {}): Overvie
   };
 }
 
-function encodeCauses(
-  state: State,
-  causes: readonly Cause[],
-  rankings: readonly Ranking[],
-  keysOfNames: Causes['keysOfNames'],
-): Overview['causes'] {
-  const lost = new Map<string, number>();
-  for (const { name, hasNoAddress } of rankings)
-    if (hasNoAddress) for (const key of keysOfNames.get(name) ?? []) lost.set(key, (lost.get(key) ?? 0) + 1);
-  return causes.map((cause) => {
-    const servers = cause.kind === 'host' ? cause.names.flatMap((name) => [...serversOf(state.registry, name)]) : [];
-    const agent = servers.find((server) => server.agent !== undefined && groupsOf(server).host === cause.key)?.agent;
-    const withoutAddress = Math.min(lost.get(cause.key) ?? 0, cause.counts.no_healthy_server);
-    return { ...encodeCause(cause), ...(withoutAddress > 0 && { without_address: withoutAddress }), ...(agent !== undefined && { agent }) };
-  });
-}
-
 function encodeOtherProblems(
   state: State,
   rankings: readonly Ranking[],
-  { causes, keysOfNames }: Pick<Causes, 'causes' | 'keysOfNames'>,
+  causes: Pick<Causes, 'causes' | 'keysOfNames'>,
 ): Pick<Overview, 'other_problems'> {
-  const critical = new Set(causes.flatMap(({ key, level }) => (level === 2 ? key : [])));
+  const codeOf = serviceCodes(causes);
   const groups = severities.flatMap((severity, wanted) => {
-    const hasCause = (name: string) =>
-      severity === 'critical' ? [...(keysOfNames.get(name) ?? [])].some((key) => critical.has(key)) : keysOfNames.has(name);
-    const group = rankings.filter(({ name, rank, isOnlyDrained }) => rank === wanted && !isOnlyDrained && !hasCause(name));
+    const group = rankings.filter((ranking) => ranking.rank === wanted && codeOf(ranking) === 'service-impaired');
     const names = group.slice(0, namesMax).map(({ name }) => name);
     if (names[0] === undefined) return [];
     const texts = encodeService(state, names[0], undefined).problems.map(({ text }) => text);

@@ -9,6 +9,7 @@ import { fileLimitRemedy } from '../inputs/health/scheduling/capacity.ts';
 import { type Delay, lateMsMin, reportedMs } from '../inputs/health/scheduling/lateness.ts';
 import { delayMetric } from '../outputs/metrics/check-delays.ts';
 import type { Clock } from '../platform/clock.ts';
+import type { FactSources } from './features/problems/fact-sources.ts';
 import type { Node } from './node.ts';
 
 export interface LateChecksOptions {
@@ -20,12 +21,14 @@ export interface LateChecksOptions {
   readonly maxConcurrent: number;
 }
 
-export function reportLateChecks(node: Node, options: LateChecksOptions): void {
+export function reportLateChecks(node: Node, options: LateChecksOptions): FactSources<'delays'> {
   const dropped = followDroppedResults(node.world.clock);
   const delays = () => [...options.delays(), ...dropped.delays()];
   node.onChange(dropped.listener);
   node.metrics((exposition) => delayMetric(exposition, delays));
-  node.routes(delayRoutes(() => delays().map((delay) => encodeDelay(delay, options))));
+  const described = () => delays().map((delay) => encodeDelay(delay, options));
+  node.routes(delayRoutes(described));
+  return { delays: described };
 }
 
 export function delayRoutes(delays: () => z.output<typeof delaySchema>[]): Routes {

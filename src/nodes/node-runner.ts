@@ -67,6 +67,7 @@ export interface RunningNode {
 
 interface OpenNode {
   readonly node: Node;
+  readiness(): Readiness;
   configure(): Promise<void>;
   /** `ofOverwatch`: what its changes and dry runs need. */
   serve(ofOverwatch?: Pick<RouteContext, 'sharing' | 'previewReadiness'>): Promise<RunningNode>;
@@ -168,6 +169,7 @@ async function openNode(options: NodeOptions, { folder, nodeId, firstNeeded }: D
 
   return {
     node,
+    readiness,
     async configure() {
       assert(first !== undefined, 'a node is configured once');
       await beforeApplying(first);

@@ -14,6 +14,7 @@ import { errorBody } from '../../src/api/http/errors.ts';
 import type { Api, TlsPaths } from '../../src/api/http/server.ts';
 import { listenApi } from '../../src/api/http/server.ts';
 import type { Readiness, Routes } from '../../src/api/route-context.ts';
+import { createRecentChanges } from '../../src/api/stream/changes.ts';
 import { runSteps } from '../../src/base/steps.ts';
 import { openChannel } from '../../src/cluster/peers/channel.ts';
 import { createDrift } from '../../src/cluster/peers/drift.ts';
@@ -54,11 +55,14 @@ import { leaseRoutes } from '../../src/nodes/features/leases/routes.ts';
 import type { MonitorAccess } from '../../src/nodes/features/monitors/routes.ts';
 import { monitorRoutes } from '../../src/nodes/features/monitors/routes.ts';
 import { uptimeRoutes } from '../../src/nodes/features/monitors/uptime-routes.ts';
+import { unreadyReasons } from '../../src/nodes/features/node/routes.ts';
 import { changeRoutes } from '../../src/nodes/features/peers/change-routes.ts';
 import { membershipRoutes } from '../../src/nodes/features/peers/membership-routes.ts';
 import { openRelay } from '../../src/nodes/features/peers/relay.ts';
 import { peerRoutes } from '../../src/nodes/features/peers/routes.ts';
 import { syncRoutes } from '../../src/nodes/features/peers/sync-routes.ts';
+import { type ProblemSource, problemRoutes } from '../../src/nodes/features/problems/routes.ts';
+import { setupProblems } from '../../src/nodes/features/problems/setup.ts';
 import { publisherRoutes } from '../../src/nodes/features/publishers/routes.ts';
 import { readinessRoute } from '../../src/nodes/features/readiness/routes.ts';
 import { trafficHistoryRoutes } from '../../src/nodes/features/traffic/routes.ts';
@@ -69,7 +73,6 @@ import { webhookRoutes } from '../../src/nodes/webhooks.ts';
 import { type VirtualClock, virtualClock } from '../../src/platform/clock.ts';
 import { causesOf } from '../../src/projections/causes/causes.ts';
 import type { QueryMix } from '../../src/projections/clients/query-mix.ts';
-import { createRankings } from '../../src/projections/problems/rankings.ts';
 import { applying, order } from './given.ts';
 import { noKeys } from './overwatch-metrics.ts';
 
@@ -123,6 +126,10 @@ export interface RunOptions {
   readonly routes?: (api: Api) => void;
   /** Whether it makes a first key for each zone. Default: it has none. */
   readonly keys?: boolean;
+  /** Default: those of its state and readiness. */
+  readonly problems?: ProblemSource;
+  /** The folder of the built dashboard. Default: it has none. */
+  readonly dashboard?: ApiOptions['dashboard'];
 }
 
 /** Runs until the test ends; where several tests share it, until they close it. */
@@ -162,10 +169,14 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
   const history = monitors && followUptime({ log, folder, clock, warn: () => {} });
   const causes = async () => runSteps(causesOf(engine.state, {}));
   const availability = followAvailability({ state: engine.state, clock, causes, oldestAt: () => log.oldest.at, onError: assert.ifError });
-  const rankings = createRankings(engine.state);
-  listeners.push(availability.listener, ({ services }) => rankings.forget(services));
+  listeners.push(availability.listener);
+  const readiness = options.readiness ?? (() => ({ dns: true, health: true }));
+  const node = { engine, world: { clock, log }, onChange: (listener: Listener) => listeners.push(listener), metrics() {} };
+  const { rankings, list } = setupProblems(node, { unready: () => unreadyReasons(readiness()) }, causes);
+  const { problems = { list } } = options;
   const ofFeatures: Routes = (api, context) => {
     if (history !== undefined) uptimeRoutes(api, context, createUptime(history, clock));
+    if (monitors !== undefined) problemRoutes(api, context, problems);
     if (monitors !== undefined) return monitorRoutes(api, context, monitors);
     overwatchRoutes({
       geography,
@@ -173,6 +184,7 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
       causes,
       availability,
       rankings,
+      problems,
       dnsNames: { problems: new Map() },
       gossip: agents?.gossip,
       snapshots: undefined,
@@ -223,11 +235,13 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
     version: '1.2.3',
     previewReadiness: options.previewReadiness,
     compatibility: options.configuration.compatibility,
-    readiness: options.readiness ?? (() => ({ dns: true, health: true })),
+    readiness,
+    dashboard: options.dashboard,
     clock,
     mode: monitors === undefined ? 'overwatch' : 'monitor',
     reload: options.reload ?? withoutFeatures.reload,
-    recentChanges: undefined,
+    // A dashboard follows the changes.
+    recentChanges: options.dashboard === undefined ? undefined : createRecentChanges(engine.state, {}),
     routes: [...sharedRoutes, ofFeatures],
   });
   options.routes?.(api);

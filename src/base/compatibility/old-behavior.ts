@@ -15,7 +15,7 @@ export const oldBehaviors = {
   'fewer-guards': ['gossip-key use', 'gossip-key remove', 'domains add', 'domains set', 'domains reset'],
   /** Peers outside the context are not read. */
   'context-only': ['status', 'sync'],
-  /** Records, zones, regions, servers, networks and further settings are not compared. */
+  /** Records, zones, regions, servers, networks and further settings are not compared, and problems have no lines. */
   'short-comparison': ['status'],
   /** Without `--wait`, a server that stays in DNS is no failure. */
   'cordon-succeeds': ['agents cordon'],

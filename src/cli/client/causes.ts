@@ -1,36 +1,35 @@
 /** The causes of all nodes of a context, and the lines of `status` in which they replace the problems of their services. */
-import { onlyRepeatDrains, type Severity, severities } from '../../projections/problems/severities.ts';
-import type { NodeView, SeenProblem, ShownCause } from './problems.ts';
+import { keyOf, type NodeProblems, rankOf, type SeenProblem, type ShownCause } from './problems.ts';
 
 export type SeenCause = ShownCause & Pick<SeenProblem, 'nodes'>;
 
-const rank = ({ severity }: { readonly severity: Severity }) => severities.indexOf(severity);
-
 /** Each as the node with the worst view of it reports it. */
-export function causesOfNodes(nodes: readonly NodeView[]): readonly SeenCause[] {
+export function causesOfNodes(nodes: readonly NodeProblems[]): readonly SeenCause[] {
   const seen = new Map<string, SeenCause>();
-  for (const { status, overview } of nodes) {
-    for (const cause of overview.causes ?? []) {
+  for (const { endpoint, causes } of nodes) {
+    for (const cause of causes) {
       const known = seen.get(cause.key);
-      const worst = known === undefined || rank(cause) < rank(known) ? cause : known;
-      seen.set(cause.key, { ...worst, nodes: [...(known?.nodes ?? []), status.endpoint] });
+      const worst = known === undefined || rankOf(cause) < rankOf(known) ? cause : known;
+      seen.set(cause.key, { ...worst, nodes: [...(known?.nodes ?? []), endpoint] });
     }
   }
-  return [...seen.values()].sort((a, b) => rank(a) - rank(b));
+  return [...seen.values()].sort((a, b) => rankOf(a) - rankOf(b));
+}
+
+/** The subject of a cause is empty: its text names it. */
+export interface Line extends SeenProblem {
+  readonly causeKey?: string;
 }
 
 export interface Lines {
-  /** The subject of a cause is empty: its text names it. */
-  readonly lines: readonly SeenProblem[];
+  readonly lines: readonly Line[];
   /** Further causes and problems, which the nodes did not list. */
   readonly unlisted: number;
 }
 
 /** Without services that have no problem but the drain of a region, on all nodes: the drain has its own line. */
-export function withoutDrained(problems: readonly SeenProblem[], nodes: readonly NodeView[]): readonly SeenProblem[] {
-  const drained = nodes.map(
-    ({ overview }) => new Set(overview.services.flatMap((each) => (onlyRepeatDrains(each.problems) ? each.name : []))),
-  );
+export function withoutDrained(problems: readonly SeenProblem[], nodes: readonly NodeProblems[]): readonly SeenProblem[] {
+  const drained = nodes.map((node) => new Set(node.problems.flatMap(({ subject, service }) => (service?.only_drained ? subject : []))));
   return problems.filter(({ subject, isService }) => !isService || !drained.every((names) => names.has(subject)));
 }
 
@@ -42,46 +41,47 @@ export function withoutDrained(problems: readonly SeenProblem[], nodes: readonly
  *     one name         is listed                                        the service, which has more details
  *     one name         is not                                           the cause
  */
-export function linesOf(problems: readonly SeenProblem[], nodes: readonly NodeView[]): Lines {
-  const causes = causesOfNodes(nodes);
-  const services = nodes.flatMap(({ overview }) => overview.services);
-  const listedKeys = new Set(services.flatMap((service) => service.causes ?? []));
-  const shown = causes.filter(({ key, counts, drained }) => counts.names > 1 || drained || !listedKeys.has(key));
-  const ranks = new Map(shown.map((cause) => [cause.key, rank(cause)]));
+export function linesOf(problems: readonly SeenProblem[], nodes: readonly NodeProblems[]): Lines {
+  const services = nodes.flatMap((node) => node.problems.flatMap(({ subject, service }) => (service ? { name: subject, ...service } : [])));
+  const listedKeys = new Set(services.flatMap(({ causes }) => causes));
+  const shown = causesOfNodes(nodes).filter(({ key, counts, drained }) => counts.names > 1 || drained || !listedKeys.has(key));
+  const ranks = new Map(shown.map((cause) => [cause.key, rankOf(cause)]));
   const isReplaced = (problem: SeenProblem) =>
     services.some(
-      ({ name, causes: keys, problems: [worst] }) =>
+      ({ name, causes, has_solution: hasSolution }) =>
         name === problem.subject &&
-        worst?.command === undefined &&
-        keys?.every((key) => ranks.has(key)) &&
-        keys.some((key) => (ranks.get(key) as number) <= rank(problem)),
+        !hasSolution &&
+        causes.every((key) => ranks.has(key)) &&
+        causes.some((key) => (ranks.get(key) as number) <= rankOf(problem)),
     );
-  const unlisted = nodes.map(
-    ({ overview: { totals, cause_totals: caused = { causes: 0, services: 0 }, only_drained: drained = 0, ...lists } }) => {
-      const withProblems = totals === undefined ? 0 : totals.critical + totals.warning + totals.notice;
-      const listed = lists.services.filter(
-        (service) => service.problems.some((problem) => !problem.of_drain) && service.causes === undefined,
-      ).length;
-      return Math.max(0, withProblems - caused.services - drained - listed) + caused.causes - (lists.causes?.length ?? 0);
-    },
-  );
   const lines = [...shown.map(lineOf), ...withoutDrained(problems, nodes).filter((problem) => !problem.isService || !isReplaced(problem))];
-  return { lines: lines.sort((a, b) => rank(a) - rank(b)), unlisted: Math.max(0, ...unlisted) };
+  return { lines: lines.sort((a, b) => rankOf(a) - rankOf(b)), unlisted: Math.max(0, ...nodes.map(({ unlistedLines }) => unlistedLines)) };
 }
 
-/** The lines that are warnings, and those of services that no node lists and no cause covers. */
-export function warningCount(lines: readonly SeenProblem[], nodes: readonly NodeView[]): number {
-  const unlisted = nodes.map(({ overview: { totals, cause_totals: caused, services } }) => {
-    if (totals === undefined) return 0;
-    const serious = services.filter(({ problems: [worst] }) => worst !== undefined && worst.severity !== 'notice');
-    const uncovered =
-      totals.critical + totals.warning - (caused?.services ?? 0) - serious.filter(({ causes }) => causes === undefined).length;
-    return Math.min(uncovered, totals.warning - serious.filter(({ problems: [worst] }) => worst?.severity === 'warning').length);
-  });
-  return lines.filter(({ severity }) => severity === 'warning').length + Math.max(0, ...unlisted);
+/** The first lines that each node has by itself, so that the worse problems of one node hide nothing of another. */
+export function linesOfEach(nodes: readonly NodeProblems[], firstMax: number): Lines {
+  const seen = new Map<string, Line>();
+  const first = new Set<string>();
+  for (const node of nodes) {
+    const own = node.problems.map((problem) => ({ ...problem, nodes: [node.endpoint] }));
+    for (const [index, line] of linesOf(own, [node]).lines.entries()) {
+      const key = `${line.severity} ${line.causeKey ?? keyOf(line)}`;
+      seen.set(key, { ...(seen.get(key) ?? line), nodes: [...(seen.get(key)?.nodes ?? []), node.endpoint] });
+      if (index < firstMax) first.add(key);
+    }
+  }
+  const lines = [...first].map((key) => seen.get(key) as Line).sort((a, b) => rankOf(a) - rankOf(b));
+  return { lines, unlisted: seen.size - first.size + Math.max(0, ...nodes.map(({ unlistedLines }) => unlistedLines)) };
 }
 
-function lineOf({ severity, text, counts, names, nodes }: SeenCause): SeenProblem {
+/** The lines that are warnings, and those that no node lists. */
+export function warningCount(lines: readonly SeenProblem[], nodes: readonly NodeProblems[]): number {
+  return (
+    lines.filter(({ severity }) => severity === 'warning').length + Math.max(0, ...nodes.map(({ unlistedWarnings }) => unlistedWarnings))
+  );
+}
+
+function lineOf({ key, severity, text, counts, names, nodes }: SeenCause): Line {
   const examples = counts.names > 1 ? `: ${names.slice(0, 3).join(', ')}${counts.names > 3 ? ', ...' : ''}` : '';
-  return { severity, subject: '', text: `${text}${examples}`, command: `opengslb explain ${names[0]}`, nodes };
+  return { severity, subject: '', text: `${text}${examples}`, command: `opengslb explain ${names[0]}`, nodes, causeKey: key };
 }

@@ -1,6 +1,5 @@
 /** Reads what overwatches report about their peers, and finds the items in which their sections differ. */
 import { z } from 'zod';
-import { durationText } from '../../base/values/duration.ts';
 import { compareSections, type Difference } from '../../history/node-differences.ts';
 import { type NodeClient, unlessUnknown } from './client.ts';
 import { requestEach } from './many-nodes.ts';
@@ -42,24 +41,18 @@ export const emptiedWarning = ({ service, changes }: ShownDrift['emptied'][numbe
   command: `opengslb undo ${changes[0]?.id}`,
 });
 
-/** Whatever keeps a node from following the others, apart from its connections. */
-export function driftWarnings({ peers, suspended, suspended_count: count, emptied, identity_problem: copied }: ShownDrift) {
+/** The shared changes that cannot apply on a node, which is why it may differ from the others. */
+export function suspendedNotes({
+  suspended,
+  suspended_count: count,
+}: ShownDrift): readonly Record<'subject' | 'text' | 'command', string>[] {
   const unlisted = count - suspended.length;
-  return [
-    ...(copied ? [{ severity: 'critical', subject: 'identity', text: copied, command: undefined } as const] : []),
-    ...emptied.map(emptiedWarning),
-    ...suspended.map(({ section, name, reason }) => ({
-      subject: `${section} ${name}`,
-      text: `its change is suspended: ${reason}`,
-      command: 'opengslb changes',
-    })),
-    ...(unlisted === 0 ? [] : [{ subject: 'changes', text: `${unlisted} more are suspended`, command: 'opengslb changes' }]),
-    ...peers.flatMap(({ name, wrong_clock_ms: ms }) => {
-      if (ms === null) return [];
-      const offset = `${durationText(Math.round(Math.abs(ms) / 60_000) * 60_000)} ${ms > 0 ? 'ahead' : 'behind'}`;
-      return [{ subject: `peer ${name}`, text: `its clock is ${offset}; synchronize the clocks`, command: undefined }];
-    }),
-  ];
+  const notes = suspended.map(({ section, name, reason }) => ({
+    subject: `${section} ${name}`,
+    text: `its change is suspended: ${reason}`,
+  }));
+  if (unlisted > 0) notes.push({ subject: 'changes', text: `${unlisted} more are suspended` });
+  return notes.map((note) => ({ ...note, command: 'opengslb changes' }));
 }
 
 export function sectionDifferences(

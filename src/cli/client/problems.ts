@@ -1,26 +1,20 @@
 /**
- * What is wrong, on all nodes of a context, most severe first: unreachable nodes, services, agents, and what the nodes depend on. The same
- * problem on several nodes is one, because overwatches check the same servers.
+ * The problems that the nodes of a context list, as one list, most severe first. The same problem on several nodes is one, because
+ * overwatches check the same servers. The command line adds only what no node can report: that it is unreachable.
  */
-import { z } from 'zod';
-import { durationText } from '../../base/values/duration.ts';
+import { listProblems } from '../../api/operations/problems.ts';
+import type { ListedProblem, ProblemList } from '../../history/problems/problem-shapes.ts';
 import { type Severity, severities } from '../../projections/problems/severities.ts';
-import { dnsNameProblems } from './answer-text.ts';
-import type { NodeClient } from './client.ts';
-import { driftWarnings, type ShownDrift } from './drift.ts';
+import { thisNode } from '../../projections/problems/words.ts';
+import { type NodeClient, unlessUnknown } from './client.ts';
 import type { NodeOutcome } from './many-nodes.ts';
-import type { ShownWebhook } from './node-api.ts';
-import type { NodeStatus } from './node-status.ts';
 
-export interface Problem {
-  readonly severity: Severity;
-  /** A service, a node or another part. */
-  readonly subject: string;
-  readonly text: string;
+/** Older nodes and unreachable ones lack the optional fields. */
+export interface Problem
+  extends Pick<ListedProblem, 'severity' | 'subject' | 'text' | 'command' | 'service'>,
+    Partial<Pick<ListedProblem, 'code' | 'since' | 'remedy' | 'runbook'>> {
   /** Whether the subject is a service whose answers are affected. */
   readonly isService?: true;
-  /** Solves it, or shows more about it; undefined: the text says what to do. */
-  readonly command?: string | undefined;
 }
 
 export interface SeenProblem extends Problem {
@@ -28,218 +22,152 @@ export interface SeenProblem extends Problem {
   readonly nodes: readonly string[];
 }
 
-const causeShape = z.looseObject({
-  key: z.string(),
-  kind: z.string(),
-  subject: z.string(),
-  severity: z.enum(severities),
-  text: z.string(),
-  counts: z.looseObject({ names: z.number() }),
-  names: z.array(z.string()),
-  drained: z.boolean().optional(),
-});
-export type ShownCause = z.output<typeof causeShape>;
-
-const overviewShape = z.looseObject({
-  causes: z.array(causeShape).optional(),
-  cause_totals: z.looseObject({ causes: z.number(), services: z.number() }).optional(),
-  suspended_records: z.array(z.looseObject({ name: z.string(), reason: z.string() })).optional(),
-  suspended_changes: z
-    .array(
-      z.looseObject({ subject: z.enum(['domain', 'region']), name: z.string(), reason: z.string(), removed: z.boolean().default(false) }),
-    )
-    .optional(),
-  totals: z.looseObject({ services: z.number(), critical: z.number(), warning: z.number(), notice: z.number() }).optional(),
-  only_drained: z.number().optional(),
-  services: z
-    .array(
-      z.looseObject({
-        name: z.string(),
-        causes: z.array(z.string()).optional(),
-        problems: z.array(
-          z.looseObject({
-            severity: z.enum(severities),
-            text: z.string(),
-            command: z.string().optional(),
-            of_drain: z.literal(true).optional(),
-          }),
-        ),
-      }),
-    )
-    .default([]),
-});
-/** The totals and `causes` are missing if the node has an older release. */
-export type ServiceOverview = z.output<typeof overviewShape>;
-
-/** Services with the worst problems come first, so these are enough for a screen. */
-const servicesMax = 200;
-
-export const serviceOverviewOf = (client: NodeClient) =>
-  client.request({ path: '/state', query: { limit: servicesMax }, shape: overviewShape, alsoStatus: 404 });
-
-export interface NodeView {
-  readonly status: NodeStatus;
-  readonly overview: ServiceOverview;
-  /** Undefined: the node has an earlier release. */
-  readonly drift?: ShownDrift | undefined;
-  readonly webhooks?: readonly ShownWebhook[];
+export interface ShownCause {
+  readonly key: string;
+  readonly severity: Severity;
+  readonly text: string;
+  readonly counts: { readonly names: number };
+  readonly names: readonly string[];
+  readonly drained?: boolean | undefined;
 }
 
-export function problemsOfNodes(outcomes: readonly NodeOutcome<NodeView>[]): readonly SeenProblem[] {
+type Counts = Readonly<Record<Severity, number>>;
+
+export interface NodeProblems {
+  readonly endpoint: string;
+  /** Without the causes. */
+  readonly problems: readonly Problem[];
+  readonly causes: readonly ShownCause[];
+  /** The number of all services, and of those with a problem, listed or not. */
+  readonly services: number;
+  readonly serviceCounts: Counts;
+  /** Problems that are not listed, and neither services nor causes. */
+  readonly unlistedCounts: Counts;
+  /** Whatever is not listed and would have a line of its own, and the warnings among that. */
+  readonly unlistedLines: number;
+  readonly unlistedWarnings: number;
+}
+
+/** Of services, and of causes. The worst come first, so these are enough for a screen. */
+export const listedMax = 200;
+
+const countsBy = (count: (severity: Severity) => number): Counts => ({
+  critical: count('critical'),
+  warning: count('warning'),
+  notice: count('notice'),
+});
+
+export const rankOf = ({ severity }: { readonly severity: Severity }): number => severities.indexOf(severity);
+
+export function noProblems(endpoint: string): NodeProblems {
+  const none = countsBy(() => 0);
+  return {
+    endpoint,
+    problems: [],
+    causes: [],
+    services: 0,
+    serviceCounts: none,
+    unlistedCounts: none,
+    unlistedLines: 0,
+    unlistedWarnings: 0,
+  };
+}
+
+/** Undefined: the node has an older release; see `older-node-problems.ts`. */
+export async function listedProblemsOf(client: NodeClient): Promise<NodeProblems | undefined> {
+  const list = await unlessUnknown(client.call(listProblems, { query: { limit: listedMax, compare_peers: true } }));
+  return list && readProblemList(client.endpoint, list as ProblemList);
+}
+
+const serviceCodes = ['service-affected', 'service-impaired', 'service-drained'];
+const causeCodes = ['servers-failed', 'shift-rolled-back'];
+/** Their cause or drain has a line. */
+const codesWithoutLine = ['service-affected', 'service-drained'];
+
+export function readProblemList(endpoint: string, list: ProblemList): NodeProblems {
+  const services = list.problems
+    .filter(({ service }) => service !== undefined)
+    .sort(serviceOrder)
+    .slice(0, listedMax);
+  const causes = list.problems
+    .filter(({ cause }) => cause !== undefined)
+    .sort(causeOrder)
+    .slice(0, listedMax);
+  // The services of all codes are one list, in the place that they have among the other problems.
+  const remaining = services.values();
+  const others = list.problems.filter(({ cause }) => cause === undefined);
+  const problems = others.flatMap((problem) => (problem.service === undefined ? problem : (remaining.next().value ?? [])));
+  const listed = [...problems, ...causes];
+  const unlisted = list.counts.map(({ code, severity, count }) => {
+    return { code, severity, count: count - listed.filter((each) => each.code === code && each.severity === severity).length };
+  });
+  const lines = unlisted.filter(({ code }) => !codesWithoutLine.includes(code));
+  return {
+    endpoint,
+    problems: problems.map((problem) => shownProblem(endpoint, problem)),
+    causes: causes.flatMap(({ cause }) => cause ?? []),
+    services: list.services,
+    serviceCounts: sums(list.counts.filter(({ code }) => serviceCodes.includes(code))),
+    unlistedCounts: sums(unlisted.filter(({ code }) => !serviceCodes.includes(code) && !causeCodes.includes(code))),
+    unlistedLines: lines.reduce((sum, { count }) => sum + count, 0),
+    unlistedWarnings: sums(lines).warning,
+  };
+}
+
+function sums(counts: ProblemList['counts']): Counts {
+  return countsBy((wanted) => counts.reduce((sum, { severity, count }) => (severity === wanted ? sum + count : sum), 0));
+}
+
+function serviceOrder(a: ListedProblem, b: ListedProblem): number {
+  return rankOf(a) - rankOf(b) || Number(a.service?.only_drained) - Number(b.service?.only_drained) || (a.subject < b.subject ? -1 : 1);
+}
+
+/** Those that are worth a notification first, then those of the most names. */
+function causeOrder(a: ListedProblem, b: ListedProblem): number {
+  const isMinor = ({ cause }: ListedProblem) => Number(cause?.event === null);
+  const names = ({ cause }: ListedProblem) => cause?.counts.names ?? 0;
+  return rankOf(a) - rankOf(b) || isMinor(a) - isMinor(b) || names(b) - names(a) || (`${a.cause?.key}` < `${b.cause?.key}` ? -1 : 1);
+}
+
+function shownProblem(endpoint: string, { title, cause, ...problem }: ListedProblem): Problem {
+  const { code, subject, text, service } = problem;
+  return {
+    ...problem,
+    subject: subject === thisNode ? endpoint : subject,
+    text: code === 'lease-work-failed' ? text.replace(thisNode, () => endpoint) : text,
+    ...(service !== undefined && { isService: true }),
+  };
+}
+
+/** Equal for the same problem on several nodes. The reasons of a service differ between nodes, because they check at different times. */
+export function keyOf({ severity, subject, text, command, isService }: Problem): string {
+  return isService ? subject : JSON.stringify([severity, subject, text, command]);
+}
+
+/** A service has one problem, the worst. */
+export function problemsOfNodes(outcomes: readonly NodeOutcome<Pick<NodeProblems, 'problems'>>[]): readonly SeenProblem[] {
   const seen = new Map<string, SeenProblem>();
-  const rank = ({ severity }: Problem) => severities.indexOf(severity);
   for (const outcome of outcomes) {
     const { endpoint } = outcome;
     const problems: readonly Problem[] = outcome.ok
-      ? problemsOfNode(outcome.value)
+      ? outcome.value.problems
       : [{ severity: 'critical', subject: endpoint, text: outcome.error.message }];
     for (const problem of problems) {
-      // A service has one problem, the worst: reasons differ between nodes, because they check at different times.
-      const key = problem.isService ? problem.subject : JSON.stringify(problem);
+      const key = keyOf(problem);
       const known = seen.get(key);
-      if (known === undefined || rank(problem) < rank(known)) seen.set(key, { ...problem, nodes: [endpoint] });
-      else if (rank(problem) === rank(known)) seen.set(key, { ...known, nodes: [...known.nodes, endpoint] });
+      if (known === undefined || rankOf(problem) < rankOf(known)) seen.set(key, { ...problem, nodes: [endpoint] });
+      else if (rankOf(problem) === rankOf(known)) seen.set(key, { ...known, nodes: [...known.nodes, endpoint] });
     }
   }
-  return [...seen.values()].sort((a, b) => rank(a) - rank(b));
+  return [...seen.values()].sort((a, b) => rankOf(a) - rankOf(b));
 }
 
-/** Problems by severity, with those of services that no list contains: a node returns only the first. */
-export function countProblems(problems: readonly SeenProblem[], nodes: readonly NodeView[]): Readonly<Record<Severity, number>> {
-  const count = (severity: Severity) => {
+/** Problems by severity, with those that no list contains: a node returns only the first. */
+export function countProblems(problems: readonly SeenProblem[], nodes: readonly NodeProblems[]): Counts {
+  return countsBy((severity) => {
     const found = problems.filter((problem) => problem.severity === severity);
     const listed = found.filter(({ isService }) => isService).length;
-    return found.length - listed + Math.max(listed, ...nodes.map(({ overview }) => overview.totals?.[severity] ?? 0));
-  };
-  return { critical: count('critical'), warning: count('warning'), notice: count('notice') };
-}
-
-function problemsOfNode({ status, overview, drift, webhooks = [] }: NodeView): readonly Problem[] {
-  const {
-    endpoint,
-    ready,
-    missing,
-    unsigned,
-    keyErrors,
-    eventTimeOffset,
-    services,
-    rejectedAgents,
-    agents,
-    vantagePoints,
-    publishers,
-    leases,
-  } = status;
-  const problems: Problem[] = [];
-  if (!ready) problems.push({ severity: 'critical', subject: endpoint, text: `not ready: ${missing ?? 'no reason given'}` });
-  else if (missing !== null) problems.push({ severity: 'warning', subject: endpoint, text: missing });
-  problems.push(...delayProblems(endpoint, status.delays));
-  for (const { name, problems: found } of overview.services) {
-    const [worst] = found;
-    if (worst === undefined) continue;
-    const text = found.map((problem) => problem.text).join('; ');
-    problems.push({ severity: worst.severity, subject: name, isService: true, text, command: worst.command ?? `opengslb explain ${name}` });
-  }
-  for (const { subject, name, reason, removed } of overview.suspended_changes ?? []) {
-    const isUnserved = subject === 'domain' && removed;
-    const effect = isUnserved ? 'clients receive no address, because ' : '';
-    problems.push({
-      severity: isUnserved ? 'critical' : 'warning',
-      subject: `${subject} ${name}`,
-      command: `opengslb ${subject}s reset ${name}`,
-      text: `${effect}its change at run time is suspended until the configuration file fits: ${reason}`,
-    });
-  }
-  const listed = new Set(overview.suspended_changes?.map(({ subject, name }) => `${subject} ${name}`));
-  for (const warning of drift === undefined ? [] : [...peerWarnings(drift), ...driftWarnings(drift)])
-    if (!listed.has(warning.subject)) problems.push({ severity: 'warning', ...warning });
-  for (const { name, reason } of overview.suspended_records ?? []) {
-    const text = `its change at run time is suspended until the configuration file fits: ${reason}`;
-    problems.push({ severity: 'warning', subject: `record ${name}`, command: 'opengslb records list', text });
-  }
-  for (const { name, dns_names: names } of services)
-    for (const text of dnsNameProblems(names)) problems.push({ severity: 'warning', subject: name, text });
-  for (const { name, error } of vantagePoints)
-    if (error !== null) problems.push({ severity: 'warning', subject: `vantage point ${name} unreachable`, text: error });
-  for (const { name, problems: found } of publishers)
-    if (found.length > 0)
-      problems.push({
-        severity: 'warning',
-        subject: `publisher ${name}`,
-        text: counted(found.length, 'problem'),
-        command: 'opengslb publishers list',
-      });
-  for (const { name, error } of webhooks)
-    if (error !== null)
-      problems.push({
-        severity: 'warning',
-        subject: `webhook ${name}`,
-        text: `fails: ${error}`,
-        command: `opengslb monitors notify ${name}`,
-      });
-  for (const { name, state, problem } of leases) {
-    if (state === 'unconfirmed' || state === 'unknown')
-      problems.push({ severity: 'warning', subject: name, text: `${state} holder; see "lease store failed" in the log of the node` });
-    if (problem !== null) problems.push({ severity: 'warning', subject: name, text: `${endpoint} cannot be the holder: ${problem}` });
-  }
-  const failing = agents.filter(({ status: agentStatus }) => agentStatus === 'stale' || agentStatus === 'unknown');
-  if (failing.length > 0)
-    problems.push({
-      severity: 'warning',
-      subject: 'agents',
-      command: 'opengslb agents list',
-      text: `${counted(failing.length, 'agent')} without heartbeats: ${firstOf(failing.map(({ agent_id: agent }) => agent))}`,
-    });
-  if (rejectedAgents.length > 0)
-    problems.push({ severity: 'warning', subject: 'agents', text: rejectedText(rejectedAgents), command: 'opengslb agents list' });
-  for (const { agent_id: agent, rejected_backends: rejected } of agents)
-    for (const { reason, count, remedy } of rejected)
-      problems.push({
-        severity: 'warning',
-        subject: agent,
-        text: `${counted(count, 'backend')} rejected (${reason}): ${remedy}`,
-        command: `opengslb agents show ${agent}`,
-      });
-  for (const { zone, error } of keyErrors)
-    problems.push({ severity: 'warning', subject: zone, text: `no DNSSEC key: ${error}`, command: 'opengslb dnssec status' });
-  if (unsigned !== null) problems.push({ severity: 'notice', subject: 'zones', text: unsigned, command: 'opengslb dnssec status' });
-  if (Math.abs(eventTimeOffset) >= 2) problems.push({ severity: 'notice', subject: endpoint, text: offsetText(eventTimeOffset) });
-  return problems;
-}
-
-export function delayProblems(endpoint: string, delays: NodeStatus['delays']): readonly Problem[] {
-  return delays.map(({ message, remedy }) => ({ severity: 'warning', subject: endpoint, text: `${message}: ${remedy}` }));
-}
-
-function peerWarnings({ peers }: ShownDrift): readonly (Omit<Problem, 'severity'> & Partial<Problem>)[] {
-  // It goes on answering with servers that the others have drained.
-  const remover = peers.find((peer) => peer.removed_this_node);
-  if (remover !== undefined) return [{ severity: 'critical', subject: 'peers', text: String(remover.error) }];
-  return peers.flatMap(({ name, connection, error, differing }) => {
-    const subject = `peer ${name}`;
-    if (connection !== 'connected') return [{ subject, text: `${connection}: ${error}`, command: 'opengslb peers list' }];
-    const text = differing === null ? 'not compared yet' : `differs in: ${differing.join(', ')}`;
-    return differing?.length === 0 ? [] : [{ subject, text, command: 'opengslb status --all' }];
+    const services = Math.max(listed, ...nodes.map(({ serviceCounts }) => serviceCounts[severity]));
+    return found.length - listed + services + Math.max(0, ...nodes.map(({ unlistedCounts }) => unlistedCounts[severity]));
   });
-}
-
-/** The address distinguishes two hosts with one name. A name without a pin is unverified: any holder of the gossip key can send it. */
-function rejectedText(rejected: NodeStatus['rejectedAgents']): string {
-  const names = rejected.map(({ agent_id: id, address, reason, pinned }) => {
-    const from = address === null ? '' : ` at ${address}`;
-    return `${id}${from} (${reason}${pinned ? '' : ', unverified name'})`;
-  });
-  return `${counted(names.length, 'agent')} rejected: ${firstOf(names)}`;
-}
-
-/** After the system clock was changed. */
-function offsetText(seconds: number): string {
-  return `event timestamps are ${durationText(Math.abs(Math.round(seconds)) * 1_000)} ${seconds > 0 ? 'ahead of' : 'behind'} the system clock`;
-}
-
-export function counted(count: number, what: string): string {
-  return `${count} ${what}${count === 1 ? '' : 's'}`;
-}
-
-export function firstOf(texts: readonly string[]): string {
-  return (texts.length > 5 ? [...texts.slice(0, 5), `${texts.length - 5} more`] : texts).join(', ');
 }

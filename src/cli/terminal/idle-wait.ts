@@ -9,9 +9,9 @@
  */
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { durationMs } from '../../base/values/duration.ts';
+import { counted } from '../../projections/problems/words.ts';
 import type { NodeClient } from '../client/client.ts';
 import { requestEach } from '../client/many-nodes.ts';
-import { counted } from '../client/problems.ts';
 import { type Activity, createDrainActivity } from '../drains/drain-activity.ts';
 import { type DrainScope, drainedConnections, firstAnswered, type ServerConnections, serverText } from '../drains/drained-connections.ts';
 import { type CommandFailure, exitCodes } from './failure.ts';

@@ -14,6 +14,8 @@ export function* webhookProblems(configuration: Configuration): Iterable<Configu
     const path = ['webhooks', index];
     yield* urlProblems(webhook, [...path, 'url']);
     yield* templateProblems(webhook, path);
+    if (mode === 'monitor' && webhook.problems === true)
+      yield error([...path, 'problems'], 'a monitor node reports only monitors', 'remove it, and alert on the metric opengslb_problems');
     if (mode !== 'overwatch') continue;
     const noMonitor = 'messages of an overwatch are about no monitor';
     if (webhook.link?.includes('{monitor}')) yield error([...path, 'link'], noMonitor, 'write {cause} for the key of the cause');

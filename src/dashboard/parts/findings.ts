@@ -1,11 +1,11 @@
 /**
- * The problems, in words, with the fitting action: one finding for each cause, and one for each kind of other problem. The worst come
- * first. Among equals, a problem of this overwatch comes before the causes, because it may be why it sees them.
+ * The problems that a node lists, as rows with the fitting action. The worst come first. Among equals, a problem of the view of this
+ * overwatch comes before the causes, because it may be why it sees them. The page adds only what no node can know: what a peer sees alone.
  */
 import type { Overview } from '../../history/overview.ts';
+import type { ListedProblem, ProblemList } from '../../history/problems/problem-shapes.ts';
 import { type Severity, severities } from '../../projections/problems/severities.ts';
 import type { PageAddress } from './page-address.ts';
-import type { Overload } from './region-load.ts';
 import { countText, momentText } from './time-text.ts';
 
 export type ShownCause = Overview['causes'][number];
@@ -27,60 +27,106 @@ export interface Finding {
   /** The first affected services, and the number of all. */
   readonly services?: { readonly names: readonly string[]; readonly count: number };
   readonly remedy?: Remedy | undefined;
+  /** Where to read on: a command, and a page of the manual. */
+  readonly references?: readonly string[];
   readonly link?: { readonly to: PageAddress; readonly text: string } | undefined;
-}
-
-/** As `GET /api/v1/health/delays` returns it. */
-export interface Delay {
-  readonly cause: string;
-  readonly message: string;
-  readonly remedy: string;
 }
 
 export interface PeerView {
   readonly name: string;
   readonly connection: 'connected' | 'unreachable' | 'outdated';
-  readonly error: string | null;
-  readonly removed_this_node: boolean;
-  /** Sections in which it differs from this overwatch. */
-  readonly differing?: readonly string[] | null | undefined;
   /** Those that only it has. */
   readonly causes?: readonly ShownCause[] | undefined;
 }
 
-export interface Evidence {
-  readonly node: string;
-  readonly overview: Overview;
-  readonly delays: readonly Delay[];
-  readonly peers: readonly PeerView[];
-  readonly overloads: readonly Overload[];
+const overwatches = { to: { page: 'overwatches' }, text: 'Compare overwatches' } as const;
+const agents = { to: { page: 'agents' }, text: 'Open agents' } as const;
+const changes = { to: { page: 'changes' }, text: 'Open changes' } as const;
+const ofRegion = (region: string) => ({ to: { page: 'regions', region }, text: `Open ${region}` }) as const;
+const ofService = (service: string | undefined) => ({ to: { page: 'service', service }, text: 'Open the service' }) as const;
+
+/** By code, where a page tells more. A code that is missing here is shown without a link. */
+const links: Readonly<Record<string, (subject: string) => Finding['link']>> = {
+  'region-overloaded': (subject) => ofRegion(subject.slice('region '.length)),
+  'change-suspended': () => changes,
+  'shared-change-suspended': () => changes,
+  'service-emptied': () => changes,
+  'node-removed': () => overwatches,
+  'node-cut-off': () => overwatches,
+  'peer-unreachable': () => overwatches,
+  'peer-outdated': () => overwatches,
+  'peer-differs': () => overwatches,
+  'peer-clock-wrong': () => overwatches,
+  'dns-name-unresolved': ofService,
+  'publisher-failing': () => ({ to: { page: 'publishers' }, text: 'Open publishers' }),
+  'agent-stale': () => agents,
+  'agent-rejected': () => agents,
+  'backend-rejected': () => agents,
+};
+
+/** `now`: the moment that is shown. */
+export function findingsOf(list: ProblemList, now: number, peers: readonly PeerView[] = []): readonly Finding[] {
+  const own = list.counts.flatMap(({ code, severity, count }) => {
+    const listed = list.problems.filter((problem) => problem.code === code && problem.severity === severity);
+    return findingsOfCode(listed, count, list, now).map((finding, index) => ({ finding, place: placeOf(listed[index] as ListedProblem) }));
+  });
+  const ofPeers = peers.flatMap((peer) => findingsOfPeer(peer, now)).map((finding) => ({ finding, place: places.other }));
+  return [...own, ...ofPeers]
+    .sort((a, b) => severities.indexOf(a.finding.severity) - severities.indexOf(b.finding.severity) || a.place - b.place)
+    .map(({ finding }) => finding);
 }
 
-const overwatches = { to: { page: 'overwatches' }, text: 'Compare overwatches' } as const;
+const places = { view: 0, cutOff: 1, cause: 2, other: 3, late: 4 } as const;
 
-export function findingsOf({ node, overview, delays, peers, overloads }: Evidence): readonly Finding[] {
-  const causes = overview.causes.map((cause) => findingOfCause(cause, overview));
-  const isCutOff = peers.length > 1 && peers.every(({ connection }) => connection === 'unreachable');
-  const cutOff: Finding = {
-    key: 'cut-off',
-    severity: overview.totals.critical > 0 ? 'critical' : 'warning',
-    title: `Overwatch ${node} is cut off from its peers`,
-    effect: 'This page shows only its own view',
-    detail: `It reaches none of ${peers.map(({ name }) => name).join(', ')}. Open the dashboard of one of them.`,
-    link: overwatches,
+function placeOf({ code, cause }: ListedProblem): number {
+  if (cause !== undefined) return cause.kind === 'view' ? places.view : places.cause;
+  if (code === 'node-cut-off') return places.cutOff;
+  return code === 'checks-late' ? places.late : places.other;
+}
+
+const serviceTitles = { critical: 'without a healthy server', warning: 'with a warning', notice: 'with an override, a drain or a shift' };
+
+/** Of one code and severity. Services share a row; those that a cause affects are named in its row. */
+function findingsOfCode(listed: readonly ListedProblem[], count: number, list: ProblemList, now: number): readonly Finding[] {
+  const [first] = listed;
+  if (first === undefined || first.code === 'service-affected') return [];
+  const { code, severity, subject, text } = first;
+  const key = `${code}:${severity}`;
+  if (code === 'service-drained')
+    return [{ key, severity, title: `The drain of a region moves clients of ${countText(count, 'service')}` }];
+  if (code === 'service-impaired') {
+    const services = { names: listed.map((problem) => problem.subject), count };
+    const title = `${countText(count, 'service')} ${serviceTitles[severity]}`;
+    return [{ key, severity, title, detail: count === 1 ? text : `${subject}: ${text}`, services }];
+  }
+  return listed.map((problem, index) => {
+    const { cause } = problem;
+    if (cause === undefined) return findingOfProblem(problem, `${key}:${index}`, index === listed.length - 1 ? count - listed.length : 0);
+    return findingOfCause(cause, now, list.problems.find((each) => each.service !== undefined && each.subject === cause.subject)?.text);
+  });
+}
+
+/** `unlisted`: further problems of its kind. */
+function findingOfProblem(
+  { code, severity, subject, title, text, remedy, command, runbook }: ListedProblem,
+  key: string,
+  unlisted: number,
+): Finding {
+  return {
+    key,
+    severity,
+    title: unlisted === 0 ? title : `${title}, and ${unlisted.toLocaleString('en')} more`,
+    effect: text,
+    detail: text.includes(remedy) ? undefined : remedy,
+    references: command === undefined ? [runbook] : [command, runbook],
+    link: links[code]?.(subject),
   };
-  const views = overview.causes.map(({ kind }) => kind === 'view');
-  return [
-    ...causes.filter((_, index) => views[index]),
-    ...(isCutOff ? [cutOff] : []),
-    ...causes.filter((_, index) => !views[index]),
-    ...overloads.map(findingOfOverload),
-    ...otherProblems(overview),
-    ...(isCutOff ? [] : peers.flatMap((peer) => findingsOfPeer(peer, node, overview))),
-    ...delays.map(({ cause, message, remedy }): Finding => {
-      return { key: `late:${cause}`, severity: 'warning', title: 'Health checks are late', effect: `${message}: ${remedy}` };
-    }),
-  ].sort((a, b) => severities.indexOf(a.severity) - severities.indexOf(b.severity));
+}
+
+export function unlistedCauses({ problems, counts }: ProblemList): number {
+  const causes = problems.filter(({ cause }) => cause !== undefined);
+  const all = counts.filter(({ code }) => causes.some((each) => each.code === code)).reduce((sum, { count }) => sum + count, 0);
+  return all - causes.length;
 }
 
 /** The headline without a warning. */
@@ -91,18 +137,19 @@ export function calmText(services: number): string {
     : `All ${services.toLocaleString('en')} services answer with healthy servers`;
 }
 
-export function findingOfCause(cause: ShownCause, { at, services }: Pick<Overview, 'at' | 'services'>): Finding {
-  const { key, kind, severity, subject, error, counts, names, drained } = cause;
+/** `ofName`: the problems of the service, if the cause has only one. */
+export function findingOfCause(cause: ShownCause, now: number, ofName?: string): Finding {
+  const { key, kind, severity, error, counts, names, drained } = cause;
   // The problems of a service name the drain of a server, and not its failure.
-  const problems = kind === 'name' && !drained ? services.find(({ name }) => name === subject)?.problems : undefined;
+  const problems = kind === 'name' && !drained ? ofName : undefined;
   const failure = `${countText(counts.servers, 'server fails', 'servers fail')}: ${error}`;
   const { remedy, link } = actionsOf(cause);
   return {
     key,
     severity,
-    title: titleOf(cause, Date.parse(at)),
+    title: titleOf(cause, now),
     effect: kind === 'shift' ? undefined : effectOf(cause),
-    detail: problems?.map(({ text }) => text).join('; ') || (kind === 'shift' ? error : failure),
+    detail: problems ?? (kind === 'shift' ? error : failure),
     ...(kind !== 'name' && kind !== 'shift' && { services: { names, count: counts.names } }),
     remedy: drained && remedy?.kind !== 'undo' ? undefined : remedy,
     link,
@@ -137,7 +184,6 @@ function effectOf({ kind, counts, without_address: lost = 0 }: ShownCause): stri
 /** Overrides are for one service each, so a host without an agent is drained only if the cause lists all its services. */
 function actionsOf({ key, kind, subject, agent, names, counts }: ShownCause): Pick<Finding, 'remedy' | 'link'> {
   const id = key.slice(kind.length + 1);
-  const ofRegion = (region: string) => ({ to: { page: 'regions', region }, text: `Open ${region}` }) as const;
   const affected = { to: { page: 'overview', status: 'problem' }, text: 'List the services' } as const;
   const drain = { remedy: { kind: 'drain-host', target: id, services: names } } as const;
   const drainOrList = names.length === counts.names ? drain : { link: affected };
@@ -146,7 +192,7 @@ function actionsOf({ key, kind, subject, agent, names, counts }: ShownCause): Pi
       return { link: overwatches };
     case 'change':
       if (id === 'reload') return { link: { to: { page: 'timeline' }, text: 'Open the timeline' } };
-      return { remedy: { kind: 'undo', change: id }, link: { to: { page: 'changes' }, text: 'Open changes' } };
+      return { remedy: { kind: 'undo', change: id }, link: changes };
     case 'region':
     case 'hosts':
       return { remedy: { kind: 'drain-region', region: id }, link: ofRegion(id) };
@@ -158,77 +204,13 @@ function actionsOf({ key, kind, subject, agent, names, counts }: ShownCause): Pi
       return subject === `port ${id}` ? drainOrList : { link: ofRegion(id.replace(/:\d+$/, '')) };
     case 'name':
     case 'shift':
-      return { link: { to: { page: 'service', service: names[0] }, text: 'Open the service' } };
+      return { link: ofService(names[0]) };
   }
 }
 
-function findingOfOverload({ region, load, capacity }: Overload): Finding {
-  return {
-    key: `overload:${region}`,
-    severity: 'warning',
-    title: `Region ${region} is above its capacity`,
-    effect: `Its load at peak is ${Math.round((100 * load) / capacity)} % of the capacity of its healthy servers`,
-    detail: 'Return or add servers, or move clients to another region.',
-    link: { to: { page: 'regions', region }, text: `Open ${region}` },
-  };
-}
-
-const otherTitles = { critical: 'without a healthy server', warning: 'with a warning', notice: 'with an override, a drain or a shift' };
-
-function otherProblems(overview: Overview): readonly Finding[] {
-  const { other_problems: groups = [], only_drained: drained = 0, suspended_changes: changes, suspended_records: records = [] } = overview;
-  const findings = groups.map(
-    ({ severity, services: count, names, text }): Finding => ({
-      key: `other:${severity}`,
-      severity,
-      title: `${countText(count, 'service')} ${otherTitles[severity]}`,
-      detail: count === 1 ? text : `${names[0]}: ${text}`,
-      services: { names, count },
-    }),
-  );
-  const suspended = [...changes, ...records.map((record) => ({ ...record, subject: 'record', removed: false }))];
-  const unserved = suspended.find(({ subject, removed }) => subject === 'domain' && removed);
-  const first = unserved ?? suspended[0];
-  if (first !== undefined)
-    findings.push({
-      key: 'suspended',
-      severity: unserved === undefined ? 'warning' : 'critical',
-      title: `${countText(suspended.length, 'change is', 'changes are')} suspended`,
-      effect: unserved && `Clients of ${unserved.name} receive no address`,
-      detail: `The ${first.subject} ${first.name} does not fit the configuration file: ${first.reason}`,
-      link: { to: { page: 'changes' }, text: 'Open changes' },
-    });
-  const silent = overview.agents.filter(({ status }) => status === 'stale' || status === 'unknown').map(({ agent }) => agent);
-  const unnamed = silent.filter((agent) => !overview.causes.some(({ key }) => key === `agent:${agent}`));
-  if (unnamed.length > 0)
-    findings.push({
-      key: 'agents',
-      severity: 'warning',
-      title: `${countText(unnamed.length, 'agent sends', 'agents send')} no heartbeats`,
-      detail: `${unnamed.slice(0, 5).join(', ')}${unnamed.length > 5 ? ' and others' : ''}`,
-      link: { to: { page: 'agents' }, text: 'Open agents' },
-    });
-  if (drained > 0)
-    findings.push({ key: 'drained', severity: 'notice', title: `The drain of a region moves clients of ${countText(drained, 'service')}` });
-  return findings;
-}
-
-function findingsOfPeer(peer: PeerView, node: string, { at }: Overview): readonly Finding[] {
-  const { name, connection, error, differing, causes: [cause] = [] } = peer;
-  const finding = (severity: Severity, title: string, detail: string | null): readonly Finding[] => [
-    {
-      key: `peer:${name}`,
-      severity,
-      title,
-      effect: 'Its clients may receive other answers',
-      detail: detail ?? undefined,
-      link: overwatches,
-    },
-  ];
-  if (peer.removed_this_node) return finding('critical', `Overwatch ${node} was removed by its peers`, error);
-  if (connection === 'unreachable') return finding('warning', `Overwatch ${name} is unreachable`, error);
-  if (connection === 'outdated') return finding('warning', `Overwatch ${name} runs an earlier release`, error);
-  if (cause?.kind === 'view') return finding(cause.severity, titleOf(cause, Date.parse(at)), effectOf(cause));
-  if (cause !== undefined) return finding(cause.severity, `Overwatch ${name} disagrees`, `Only there, ${cause.text}`);
-  return differing?.length ? finding('warning', `Overwatch ${name} disagrees`, `It differs in: ${differing.join(', ')}`) : [];
+function findingsOfPeer({ name, connection, causes: [cause] = [] }: PeerView, now: number): readonly Finding[] {
+  if (cause === undefined || connection !== 'connected') return [];
+  const finding = { key: `peer:${name}`, severity: cause.severity, effect: 'Its clients may receive other answers', link: overwatches };
+  if (cause.kind === 'view') return [{ ...finding, title: titleOf(cause, now), detail: effectOf(cause) }];
+  return [{ ...finding, title: `Overwatch ${name} disagrees`, detail: `Only there, ${cause.text}` }];
 }

@@ -1,4 +1,5 @@
 /** The rates of the newest step of recorded traffic, and those of the steps before it. */
+import { newestStepOf } from '../../history/traffic/region-load.ts';
 import type { TrafficHistory, TrafficStep } from '../../history/traffic/shapes.ts';
 import { unrecordedText } from '../../history/traffic/unrecorded-text.ts';
 import type { LiveNode } from '../sources/history-source.ts';
@@ -21,10 +22,10 @@ export interface RecentTraffic {
   ofRegion(name: string): { readonly share: number | undefined; readonly rates: readonly number[] };
 }
 
-/** Undefined: nothing was recorded in the last steps, so the rates are unknown. The very last ones may not have ended. */
+/** Undefined: the rates are unknown. */
 export function recentTrafficOf({ steps }: Pick<TrafficHistory, 'steps'>): RecentTraffic | undefined {
   const isRecorded = (step: TrafficStep) => step.recorded_seconds > 0;
-  const last = steps.slice(-3).findLast(isRecorded);
+  const last = newestStepOf({ steps });
   if (last === undefined) return undefined;
   const ofServices = Object.values(last.regions).reduce((sum, count) => sum + count, last.failed);
   return {
@@ -51,7 +52,7 @@ export function loadNotes({ failedShare, unrecorded }: RecentTraffic): readonly 
   ];
 }
 
-export function trafficUntil(node: LiveNode, to: number): Promise<TrafficHistory> {
+function trafficUntil(node: LiveNode, to: number): Promise<TrafficHistory> {
   const query = new URLSearchParams({ from: new Date(to - trendMs).toISOString(), to: new Date(to).toISOString(), steps: '30' });
   return node.request<TrafficHistory>('GET', `/traffic/history?${query}`);
 }

@@ -1,12 +1,17 @@
 /** The status of a region and its figures, as the list of regions and the page of one show them. */
+
+import type { ReadinessAnswer } from '../../api/operations/readiness.ts';
 import type { RegionSummary } from '../../history/region-summaries.ts';
+import { type Load, type Losses, loadOf } from '../../history/traffic/region-load.ts';
+import type { LiveNode } from '../sources/history-source.ts';
 import { useDashboard } from './dashboard-context.ts';
 import { Name } from './elements.tsx';
 import { findingOfCause } from './findings.ts';
+import { useLoaded } from './loaded.ts';
 import { amountText, LoadMeter, loadText, Meter, type Tone } from './page-elements.tsx';
 import { loadNotes, recentTrafficOf, useTrafficHistory } from './recent-traffic.ts';
 import { regionColor } from './region-color.ts';
-import { type Load, loadOf, useReadiness } from './region-load.ts';
+import { useTick } from './tick.ts';
 import { shareText } from './time-text.ts';
 
 export const regionTones: Readonly<Record<RegionSummary['status'], Tone>> = {
@@ -110,7 +115,7 @@ export function RegionReasons({ region: { causes, drain }, at }: { readonly regi
         </p>
       )}
       {causes
-        .map((cause) => findingOfCause(cause, { at, services: [] }))
+        .map((cause) => findingOfCause(cause, Date.parse(at)))
         .map(({ key, title, effect, detail }) => (
           <p key={key}>
             <b>
@@ -125,4 +130,10 @@ export function RegionReasons({ region: { causes, drain }, at }: { readonly regi
 
 function capacityText(capacity: number | undefined): string {
   return capacity === undefined ? 'no data' : `of ${amountText(capacity)}`;
+}
+
+/** Without a node, it loads nothing. */
+function useReadiness(node: LiveNode | undefined): Losses | undefined {
+  const tick = useTick(60_000);
+  return useLoaded(async () => node?.request<ReadinessAnswer>('GET', '/readiness'), String(!node), [tick]).value;
 }

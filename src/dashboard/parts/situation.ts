@@ -1,9 +1,10 @@
 /**
- * The situation of the overwatch, for the first screen, the header and the tab of the browser. It needs one small response of `/state`;
- * what peers report and the loads of regions arrive later and delay nothing.
+ * The situation of the overwatch, for the first screen, the header and the tab of the browser. It needs one small response each of `/problems`
+ * and `/state`; what peers report arrives later and delays nothing.
  *
  *     condition                                        tone
- *     not loaded, no connection, or was not running    unknown
+ *     either is not loaded, or failed to load          unknown
+ *     no connection, or the node was not running       unknown
  *     a finding is critical, or a warning              that of the first
  *     otherwise                                        fine
  */
@@ -11,9 +12,8 @@ import { createContext } from 'preact';
 import type { Overview } from '../../history/overview.ts';
 import { type LiveNode, RequestError } from '../sources/history-source.ts';
 import { useDashboard } from './dashboard-context.ts';
-import { calmText, type Delay, type Finding, findingsOf, type PeerView, type ShownCause } from './findings.ts';
-import { useCurrent, useLoaded } from './loaded.ts';
-import { useOverloads } from './region-load.ts';
+import { calmText, type Finding, findingsOf, type PeerView, type ShownCause, unlistedCauses } from './findings.ts';
+import { useLoaded } from './loaded.ts';
 import { useTick } from './tick.ts';
 
 export interface Situation {
@@ -22,6 +22,7 @@ export interface Situation {
   readonly headline: Omit<Finding, 'severity'> | undefined;
   /** Without the headline. */
   readonly findings: readonly Finding[];
+  readonly unlistedCauses: number;
   /** It lists only the first causes and services. */
   readonly overview: Overview | undefined;
   /** Undefined: not known, as in the past. */
@@ -30,10 +31,19 @@ export interface Situation {
   readonly isOutdated: boolean;
 }
 
-const unknown: Situation = { tone: 'unknown', headline: undefined, findings: [], overview: undefined, peers: undefined, isOutdated: false };
+const unknown: Situation = {
+  tone: 'unknown',
+  headline: undefined,
+  findings: [],
+  unlistedCauses: 0,
+  overview: undefined,
+  peers: undefined,
+  isOutdated: false,
+};
 export const SituationContext = createContext(unknown);
 
-const causesMax = 6;
+/** Of causes, and of the problems of each code. */
+export const listedMax = 6;
 /** A connection whose packets are dropped reports no error for minutes. */
 const responseMsMax = 10_000;
 /** Comparisons cost the peers some work. */
@@ -45,15 +55,17 @@ const driftMsMax = 2_000;
 export function useSituation(isConnected: boolean, isWanted: boolean): Situation {
   const { source, address, revision } = useDashboard();
   const live = address.at === undefined && isWanted ? source.live : undefined;
-  const load = async () => (isWanted ? source.overview(address.at, { servicesMax: causesMax }) : undefined);
+  const load = async () =>
+    isWanted ? Promise.all([source.overview(address.at, { servicesMax: listedMax }), source.problems(address.at, listedMax)]) : undefined;
   // The past must not stay on the page as the present, nor the reverse.
   const subject = `${isWanted} ${address.at === undefined}`;
-  const { value: overview, error } = useLoaded(() => (live === undefined ? load() : inTime(load())), subject, [address.at, revision]);
-  const delays = useCurrent<{ readonly delays: readonly Delay[] }>('/health/delays')?.delays ?? [];
+  const { value: [overview, problems] = [], error } = useLoaded(() => (live === undefined ? load() : inTime(load())), subject, [
+    address.at,
+    revision,
+  ]);
   const peers = usePeerViews(live, overview);
-  const overloads = useOverloads(overview?.has_capacity && live);
-  const findings = overview === undefined ? [] : findingsOf({ node: source.node, overview, delays, peers: peers ?? [], overloads });
-  const shown = { ...unknown, findings, overview, peers };
+  const findings = overview && problems ? findingsOf(problems, Date.parse(overview.at), peers) : [];
+  const shown = { ...unknown, findings, unlistedCauses: problems ? unlistedCauses(problems) : 0, overview, peers };
   if (live !== undefined && (!isConnected || error?.reason === 'unreachable')) {
     const detail = 'This page shows the last known state, and connects again by itself.';
     return { ...shown, isOutdated: true, headline: { key: 'lost', title: `No connection to ${source.node}`, detail } };
@@ -96,12 +108,13 @@ function usePeerViews(live: LiveNode | undefined, overview: Overview | undefined
     tick,
   ]);
   return peers?.map((peer) => {
-    const { differing, causes } = compared.value?.find(({ name }) => name === peer.name) ?? {};
-    return { ...peer, differing, causes: causes?.filter(({ key }) => !overview?.causes.some((own) => own.key === key)) };
+    const { causes } = compared.value?.find(({ name }) => name === peer.name) ?? {};
+    return { ...peer, causes: causes?.filter(({ key }) => !overview?.causes.some((own) => own.key === key)) };
   });
 }
 
-interface Compared extends Pick<PeerView, 'name' | 'differing'> {
+interface Compared {
+  readonly name: string;
   /** Keys of the causes that only the peer has. */
   readonly seen: readonly string[];
   readonly causes: readonly ShownCause[];
@@ -114,7 +127,7 @@ const failedServers = (causes: readonly ShownCause[]) => causes.reduce((sum, { c
  * failures under another cause are no disagreement.
  */
 async function compare(node: LiveNode, peers: readonly Peer[], before: readonly Compared[]): Promise<readonly Compared[]> {
-  const state = `/state?limit=${causesMax}`;
+  const state = `/state?limit=${listedMax}`;
   const read = async (path: string) => (await node.request<Partial<Overview>>('GET', path)).causes ?? [];
   const begun = performance.now();
   const drift = await node.request<{ readonly peers: readonly PeerView[] }>('GET', '/drift');
@@ -122,13 +135,13 @@ async function compare(node: LiveNode, peers: readonly Peer[], before: readonly 
   const own = await read(state);
   return Promise.all(
     peers.map(async ({ name, fingerprint }) => {
-      const { connection, differing } = drift.peers.find((peer) => peer.name === name) ?? {};
+      const { connection } = drift.peers.find((peer) => peer.name === name) ?? {};
       const earlier = before.find((peer) => peer.name === name) ?? { name, seen: [], causes: [] };
-      if (isSlow || connection !== 'connected') return { ...earlier, differing };
+      if (isSlow || connection !== 'connected') return earlier;
       const all = await read(`/peers/${fingerprint}/read?path=${encodeURIComponent(state)}`).catch(() => earlier.causes);
       const only = failedServers(all) > failedServers(own) ? all.filter(({ key }) => !own.some((cause) => cause.key === key)) : [];
       const causes = only.filter(({ kind, key }) => kind === 'view' || earlier.seen.includes(key));
-      return { name, differing, seen: only.map(({ key }) => key), causes };
+      return { name, seen: only.map(({ key }) => key), causes };
     }),
   );
 }

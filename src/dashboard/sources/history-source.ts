@@ -10,6 +10,7 @@ import type { Explanation } from '../../history/explanation.ts';
 import type { Features } from '../../history/features.ts';
 import type { Overview, OverviewOptions } from '../../history/overview.ts';
 import type { PastTimeline } from '../../history/past-timeline.ts';
+import type { ProblemList } from '../../history/problems/problem-shapes.ts';
 import type { RegionSummaries } from '../../history/region-summaries.ts';
 import type { WhatIfResult } from '../../history/what-if/what-if-result.ts';
 import type { RequestTo, ResponseTo, Route } from './routes.ts';
@@ -40,6 +41,8 @@ export interface HistorySource {
   period(): Promise<{ readonly from: number; readonly to: number }>;
   /** Without options, it lists the first 1,000 services. */
   overview(at: number | undefined, options?: Omit<OverviewOptions, 'causes' | 'rankings'>): Promise<Overview>;
+  /** A past moment and a recording have only those that the log shows. `limit`: for each code and severity. */
+  problems(at: number | undefined, limit: number): Promise<ProblemList>;
   regions(at: number | undefined, withHosts: boolean): Promise<RegionSummaries>;
   /** `client`: an address or network whose answer is explained. */
   explain(service: string, at: number | undefined, client: string | undefined): Promise<Explanation>;

@@ -100,6 +100,7 @@ export async function openNode(token: string | undefined): Promise<HistorySource
       return { from: at || to, to };
     },
     overview: (at, { servicesMax: limit = servicesMax, ...filter } = {}) => get('/state', { at: timeText(at), limit, ...filter }),
+    problems: (at, limit) => get('/problems', { at: timeText(at), limit }),
     regions: (at, withHosts) => get('/state/regions', { at: timeText(at), hosts: String(withHosts) }),
     explain: (service, at, client) => get(`/services/${encodeURIComponent(service)}/answers`, { at: timeText(at), client }),
     // A monitor node has no answers that could change.

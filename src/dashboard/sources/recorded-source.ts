@@ -58,6 +58,7 @@ export async function openRecording(file: Blob, name: string): Promise<HistorySo
     period: async () => ({ from: bundle.header?.from ?? first.at, to: last.at }),
     now: () => last.at,
     overview: (at, options) => history.overview(momentOf(at), { servicesMax, ...options }),
+    problems: (at, limit) => history.problems(momentOf(at), limit),
     regions: (at, withHosts) => history.regions(momentOf(at), withHosts),
     async explain(service, at, client) {
       const network = client === undefined ? undefined : networkOf(client);

@@ -2,11 +2,11 @@
 import { useContext, useEffect, useState } from 'preact/hooks';
 import { entryText, type ShownEntry } from '../../history/change-text.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
-import { Name, PageLink, ServiceLink } from '../parts/elements.tsx';
-import type { Finding, Remedy } from '../parts/findings.ts';
+import { Failure, Name, PageLink, ServiceLink } from '../parts/elements.tsx';
+import { type Finding, findingsOf, type Remedy } from '../parts/findings.ts';
 import { useLoaded } from '../parts/loaded.ts';
 import { StatusMark } from '../parts/marks.tsx';
-import { SituationContext } from '../parts/situation.ts';
+import { listedMax, SituationContext } from '../parts/situation.ts';
 import { clockText, countText, dayText } from '../parts/time-text.ts';
 import { RemedyDialog, remedyText } from './dialogs/remedy-dialog.tsx';
 import { Confirmations } from './server-table.tsx';
@@ -17,7 +17,7 @@ const confirmationMs = 30_000;
 
 export function Findings() {
   const { source, address, refresh } = useDashboard();
-  const { tone, headline, findings, overview, isOutdated } = useContext(SituationContext);
+  const { tone, headline, findings, unlistedCauses: unlisted, overview, isOutdated } = useContext(SituationContext);
   // Here, because a finding may end while its dialog is open.
   const [remedy, setRemedy] = useState<Remedy>();
   const [change, setChange] = useState<string>();
@@ -30,7 +30,6 @@ export function Findings() {
   const node = isPast || isOutdated || source.live?.role === 'viewer' ? undefined : source.live;
   const onRemedy = node && setRemedy;
   const at = overview && Date.parse(overview.at);
-  const unlisted = overview === undefined ? 0 : overview.cause_totals.causes - overview.causes.length;
   return (
     <section class="findings">
       <div class={`banner ${tone}`}>
@@ -47,16 +46,7 @@ export function Findings() {
       {findings.length > 0 && (
         <ul class="card" aria-label="Other findings">
           {findings.map((finding) => (
-            <li key={finding.key}>
-              <StatusMark of={finding.severity} label={finding.severity} />
-              <div>
-                <h2>
-                  <Name of={finding.title} />
-                </h2>
-                <Facts finding={finding} />
-              </div>
-              <Actions finding={finding} onRemedy={onRemedy} />
-            </li>
+            <Row key={finding.key} finding={finding} onRemedy={onRemedy} />
           ))}
           {unlisted > 0 && (
             <li>
@@ -82,11 +72,45 @@ export function Findings() {
   );
 }
 
-function Facts({ finding: { effect, detail, services, remedy } }: { readonly finding: Omit<Finding, 'severity'> }) {
+/** The problems of a monitor node, whose headline is about its monitors. */
+export function MonitorNodeFindings() {
+  const { source, revision } = useDashboard();
+  const { value, error } = useLoaded(() => source.problems(undefined, listedMax), 'problems', [revision]);
+  if (error !== undefined)
+    return <Failure error={{ message: `Cannot load the problems of the node: ${error.message}`, remedy: error.remedy }} />;
+  if (value === undefined || value.problems.length === 0) return null;
+  return (
+    <section class="findings">
+      <ul class="card" aria-label="Problems of the node">
+        {findingsOf(value, source.now()).map((finding) => (
+          <Row key={finding.key} finding={finding} onRemedy={undefined} />
+        ))}
+      </ul>
+    </section>
+  );
+}
+
+function Row({ finding, onRemedy }: ActionsProps & { readonly finding: Finding }) {
+  return (
+    <li>
+      <StatusMark of={finding.severity} label={finding.severity} />
+      <div>
+        <h2>
+          <Name of={finding.title} />
+        </h2>
+        <Facts finding={finding} />
+      </div>
+      <Actions finding={finding} onRemedy={onRemedy} />
+    </li>
+  );
+}
+
+function Facts({ finding: { effect, detail, references, services, remedy } }: { readonly finding: Omit<Finding, 'severity'> }) {
   return (
     <>
       {effect !== undefined && <p class="effect">{effect}</p>}
       {detail !== undefined && <p class="detail">{detail}</p>}
+      {references !== undefined && <p class="detail">{references.join(' · ')}</p>}
       {remedy?.kind === 'undo' && <ChangeText id={remedy.change} />}
       {services !== undefined && (
         <p class="names">

@@ -59,6 +59,8 @@ export const webhook = z.strictObject({
     .optional(),
   /** Time after which a monitor that is still down or degraded, or a cause that still fires, is reported again. At least 1s. Default: never. */
   repeat_interval: duration(1_000).optional(),
+  /** Overwatches: whether it also receives the other warnings and critical problems of `opengslb status`. Default: `false`, only causes. */
+  problems: z.boolean().optional(),
   /** Monitor nodes: ids of monitors that this webhook receives. Default: all, if there are no `labels`. */
   monitors: z.array(monitorSettings.shape.id).min(1).max(monitorsMax).optional(),
   /** Monitor nodes: this webhook receives the monitors that have all of these labels, besides those in `monitors`. */

@@ -1,4 +1,5 @@
 /** A monitor node is this list of features. They stop in the reverse order. */
+
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import type { LeaseStatus } from '../../cluster/leases/lease-keeper.ts';
@@ -6,6 +7,8 @@ import type { RegisterMetrics } from '../../outputs/metrics/metrics.ts';
 import { logHeadMetrics } from '../features/audit/metrics.ts';
 import { prepareExports, setupExports } from '../features/exports/setup.ts';
 import { setupMonitors } from '../features/monitors/setup.ts';
+import { problemRoutes } from '../features/problems/routes.ts';
+import { setupProblems } from '../features/problems/setup.ts';
 import type { NodeOptions, RunningNode } from '../node-runner.ts';
 import { runNode } from '../node-runner.ts';
 
@@ -31,6 +34,8 @@ export function startMonitor(options: NodeOptions): Promise<MonitorNode> {
     firstUnsummarized = monitoring.firstNeeded;
     setupExports(node, exports);
     node.metrics(withoutLogHead);
+    const { list } = setupProblems(node, monitoring.facts);
+    node.routes((api, context) => problemRoutes(api, context, { list }));
 
     const running = await serve();
     const { monitors, position } = node.engine.state;

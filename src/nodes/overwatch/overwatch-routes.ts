@@ -23,6 +23,7 @@ import { bundleRoutes } from '../features/history/bundle-routes.ts';
 import { historyRoutes } from '../features/history/routes.ts';
 import { readyRoute } from '../features/node/routes.ts';
 import { overrideRoutes } from '../features/overrides/routes.ts';
+import { type ProblemSource, problemRoutes } from '../features/problems/routes.ts';
 import { serverRoutes } from '../features/servers/routes.ts';
 import { serviceRoutes } from '../features/servers/service-routes.ts';
 import { trafficMoveRoutes } from '../features/traffic-moves/routes.ts';
@@ -34,6 +35,7 @@ interface OverwatchSources
   > {
   /** Snapshots of the state, which make questions about the past faster. Undefined: none. */
   readonly snapshots: SnapshotPlace | undefined;
+  readonly problems: ProblemSource;
 }
 
 const subjects = [
@@ -60,7 +62,7 @@ const subjects = [
   settingsRoutes,
 ];
 
-export function overwatchRoutes({ snapshots, ...sources }: OverwatchSources): Routes {
+export function overwatchRoutes({ snapshots, problems, ...sources }: OverwatchSources): Routes {
   return (api, shared) => {
     const { log, scans } = shared;
     const history = openHistory(log, { snapshots, countryDatabase: () => sources.geography.databases });
@@ -73,5 +75,6 @@ export function overwatchRoutes({ snapshots, ...sources }: OverwatchSources): Ro
       history: (identity, socket, ask) => scans.run(identity, socket, (pause) => ask(history.queries(pause))),
     };
     for (const register of subjects) register(api, context);
+    problemRoutes(api, context, problems);
   };
 }

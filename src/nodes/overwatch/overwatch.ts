@@ -24,8 +24,11 @@ import { setupDrift } from '../features/drift/setup.ts';
 import { prepareExports, setupExports } from '../features/exports/setup.ts';
 import { setupGeography } from '../features/geography/setup.ts';
 import { setupLeases } from '../features/leases/setup.ts';
+import { unreadyReasons } from '../features/node/routes.ts';
 import { setupNotifications } from '../features/notifications/setup.ts';
 import { setupPeers } from '../features/peers/setup.ts';
+import { followCauses } from '../features/problems/causes.ts';
+import { type OverwatchFacts, setupProblems } from '../features/problems/setup.ts';
 import { openTraefik, setupPublishers, setupTraefik } from '../features/publishers/setup.ts';
 import { setupReadiness } from '../features/readiness/setup.ts';
 import { setupTraffic } from '../features/traffic/setup.ts';
@@ -50,7 +53,7 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
     const traefik = await openTraefik({ configuration, folder, logger, onStop: runner.onStop });
     const exports = prepareExports(configuration);
     const nodeId = configuration.overwatch.identity.node_id;
-    const { node, configure, serve, reportReady } = await runner.open({ folder, nodeId, firstNeeded: exports.firstNeeded });
+    const { node, readiness, configure, serve, reportReady } = await runner.open({ folder, nodeId, firstNeeded: exports.firstNeeded });
     setupTraefik(node, traefik);
     const isUpgrade = node.engine.state.configuration !== undefined && node.engine.state.intent.size === 0;
     const dnsNames = await setupDnsNames(node, configure);
@@ -61,27 +64,49 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
     const answers = await setupAnswers(node, { countries, dnssec });
     setupAudit(node);
     const checks = setupChecks(node);
-    const agents = await setupAgents(node, peers);
+    const { agents, facts: agentFacts } = await setupAgents(node, peers);
     const gossip = agents?.gossip;
     const connections = setupConnections(node, agents);
     setupDrainDecay(node, connections);
     setupExports(node, exports);
     const leases = setupLeases(node);
-    setupDrift(node, peers);
+    const drift = setupDrift(node, peers);
     setupTrafficMoves(node, peers.origin);
-    const causes = setupNotifications(node, peers.channel, checks.isReady);
+    const causes = followCauses(node, peers.channel);
+    // Its webhooks are among the facts of the problems, which it reads only after the start.
+    const notifications = setupNotifications(node, peers.channel, {
+      causes,
+      problems: (limit) => problems.list(limit),
+      isReady: checks.isReady,
+    });
     const updates = setupAcme(node, peers, answers.publisher);
     const traffic = setupTraffic(node, answers.readers, peers, connections);
-    const previewReadiness = setupReadiness(node, traffic.busiestDemand);
+    const { preview: previewReadiness, facts: loadFacts } = setupReadiness(node, traffic);
     await peers.open(answers.publisher.isCurrent);
     const dnsPort = await setupDns(node, answers, dnsThreads, updates);
-    setupPublishers(node, { answerOf: answers.readers.writer.answerOf, isReady: checks.isReady, permission: leases.permission, traefik });
+    const publishers = setupPublishers(node, {
+      answerOf: answers.readers.writer.answerOf,
+      isReady: checks.isReady,
+      permission: leases.permission,
+      traefik,
+    });
+    const facts: OverwatchFacts = {
+      unready: () => unreadyReasons(readiness()),
+      databaseErrors: () => countries.geography.problems,
+      failedLookups: () => dnsNames.problems,
+      ...dnssec.facts,
+      ...checks.facts,
+      ...agentFacts,
+      ...leases.facts,
+      ...drift.facts,
+      ...notifications.facts,
+      ...loadFacts,
+      ...publishers.facts,
+    };
+    const problems = setupProblems(node, facts, causes);
     if (configuration.api.enabled) {
       const { overwatchRoutes } = await import('./overwatch-routes.ts');
       const { setupAvailability } = await import('../features/availability/setup.ts');
-      const { createRankings } = await import('../../projections/problems/rankings.ts');
-      const rankings = createRankings(node.engine.state);
-      node.onChange(({ services }) => rankings.forget(services));
       const { snapshots, recentQueries } = node;
       node.routes(
         overwatchRoutes({
@@ -89,7 +114,8 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
           dnsNames,
           gossip,
           causes,
-          rankings,
+          rankings: problems.rankings,
+          problems: { list: problems.list, comparePeers: drift.comparePeers },
           availability: setupAvailability(node, causes),
           snapshots,
           recentQueries: recentQueries.mix,

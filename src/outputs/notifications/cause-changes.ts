@@ -11,13 +11,19 @@
  *
  * The hold time doubles each time that the level of a cause falls, so a cause that flaps soon stays firing.
  */
-import type { Cause, Causes, Level } from '../../projections/causes/causes.ts';
+import type { Cause, Level } from '../../projections/causes/causes.ts';
 import { digestOf } from './changes.ts';
 import { type SentCause, type SentCauses, sentLimits, shortened } from './sent-causes.ts';
 
 /** What a message tells about a cause. */
 export type NotifiedCause = Pick<SentCause, 'key' | 'kind' | 'event' | 'subject' | 'text' | 'level' | 'outage'> &
   Partial<Pick<Cause, 'counts' | 'names'>>;
+
+/** A cause, or another problem in its form. `event` is null if it is not worth a message. */
+export interface NotifiableCause extends Omit<NotifiedCause, 'event' | 'outage'> {
+  readonly event: string | null;
+  readonly since: number;
+}
 
 export interface CauseChange extends NotifiedCause {
   /** The same for each repetition. */
@@ -40,11 +46,11 @@ const quietMs = 3_600_000;
 const othersKey = 'others';
 
 /** The causes that are worth a message. Those for which the records have no room are combined, and so is their level. */
-export function notifiedCauses(sent: SentCauses, { causes }: Pick<Causes, 'causes'>): ReadonlyMap<string, NotifiedCause> {
+export function notifiedCauses(sent: SentCauses, causes: readonly NotifiableCause[]): ReadonlyMap<string, NotifiedCause> {
   let room = sentLimits.openMax - [...sent.values()].filter(({ level }) => level > 0).length;
   const notified = new Map<string, NotifiedCause>();
   const others: NotifiedCause[] = [];
-  for (const { event, since, text, error, drained, ...cause } of causes) {
+  for (const { event, since, text, ...cause } of causes) {
     if (event === null) continue;
     const own = { ...cause, event, text: shortened(text), outage: since };
     if ((sent.get(cause.key)?.level ?? 0) > 0 || room-- > 0) notified.set(cause.key, own);
@@ -83,7 +89,8 @@ export function causeRemindersOf(sent: SentCauses, current: ReadonlyMap<string, 
 
 function heldLevel({ level, flaps, seen, seenCritical }: SentCause, { now, holdMs, informedAt }: Comparison): Level {
   const isRecent = ({ at }: SentCause['seen']) => now - Math.max(at, informedAt) < holdMs * 2 ** Math.min(flaps, doublingsMax);
-  return level === 2 && isRecent(seenCritical) ? 2 : level > 0 && isRecent(seen) ? 1 : 0;
+  if (level === 2 && isRecent(seenCritical)) return 2;
+  return level > 0 && isRecent(seen) ? 1 : 0;
 }
 
 function changeOf(cause: NotifiedCause, before: SentCause | undefined): CauseChange {

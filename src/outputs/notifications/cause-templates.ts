@@ -16,8 +16,17 @@ export interface CauseMessage {
 export const causeTemplates = { json, alertmanager, summary } as const;
 
 const linkOf = ({ link }: CauseMessage, { key }: CauseChange) => link?.replaceAll('{cause}', encodeURIComponent(key));
-const severityOf = ({ level, event }: NotifiedCause) => (event === 'test' ? 'info' : level === 2 ? 'critical' : 'warning');
-const statusOf = ({ level, event }: CauseChange) => (event === 'test' ? 'test' : level === 0 ? 'resolved' : 'firing');
+
+function severityOf({ level, event }: NotifiedCause): 'info' | 'critical' | 'warning' {
+  if (event === 'test') return 'info';
+  return level === 2 ? 'critical' : 'warning';
+}
+
+function statusOf({ level, event }: CauseChange): 'test' | 'resolved' | 'firing' {
+  if (event === 'test') return 'test';
+  return level === 0 ? 'resolved' : 'firing';
+}
+
 /** Until it was last seen, without the hold time. */
 const outageMsOf = ({ level, outage, before }: CauseChange) =>
   level > 0 || before === undefined ? null : Math.max(0, before.seen.at - outage);
@@ -83,6 +92,7 @@ const alertNames: Readonly<Record<string, string>> = {
   no_healthy_server: 'NoHealthyServer',
   failover: 'Failover',
   shift_rolled_back: 'ShiftRolledBack',
+  problem: 'NodeProblem',
   test: 'NotificationTest',
 };
 

@@ -17,9 +17,7 @@ import type { State } from '../state.ts';
 import { percentAt, type TrafficShift } from '../traffic-moves/traffic-moves.ts';
 import { commonFactors, type Factor, type OwnView } from './factors.ts';
 import { type Effect, type FailedServer, type Failures, failuresOf } from './failed-servers.ts';
-
-export const causeEvents = ['region_down', 'no_healthy_server', 'failover', 'shift_rolled_back'] as const;
-export type CauseEvent = (typeof causeEvents)[number];
+import { type CauseEvent, namesMax } from './kinds.ts';
 
 /** 0: not worth a notification. 1: a warning. 2: critical. */
 export type Level = 0 | 1 | 2;
@@ -53,8 +51,6 @@ export interface Causes {
    */
   readonly lasting: ReadonlyMap<string, Level>;
 }
-
-export const namesMax = 10;
 
 const effectLevels: Readonly<Record<Effect, Level>> = { no_healthy_server: 2, failover: 1, none: 0 };
 const levelOf = ({ kind }: Factor, effect: Effect): Level => effectLevels[effect] || (kind === 'region' ? 1 : 0);
@@ -124,7 +120,7 @@ function causeOf({ factor, members }: Group): Cause {
   }
   const namesAt = (level: Level) => [...levels].flatMap(([name, own]) => (own === level ? [name] : []));
   const [emptied, moved, others] = [namesAt(2), namesAt(1), namesAt(0)];
-  const effect = emptied.length > 0 ? 'no_healthy_server' : moved.length > 0 ? 'failover' : 'none';
+  const effect = worstEffect(emptied, moved);
   const names = [...firstNames(emptied), ...firstNames(moved), ...firstNames(others)].slice(0, namesMax);
   const first = members.reduce((a, b) => (b.status.since < a.status.since ? b : a));
   const [one, many] = [members.length === 1, levels.size > 1];
@@ -139,7 +135,7 @@ function causeOf({ factor, members }: Group): Cause {
   ];
   return {
     ...identity,
-    event: factor.kind === 'region' ? 'region_down' : effect === 'none' ? null : effect,
+    event: eventOf(factor, effect),
     level: levelOf(factor, effect),
     text: parts.join(', '),
     error,
@@ -148,6 +144,16 @@ function causeOf({ factor, members }: Group): Cause {
     names,
     ...(members.every(({ isDrained }) => isDrained) && { drained: true }),
   };
+}
+
+function worstEffect(emptied: readonly string[], moved: readonly string[]): Effect {
+  if (emptied.length > 0) return 'no_healthy_server';
+  return moved.length > 0 ? 'failover' : 'none';
+}
+
+function eventOf({ kind }: Factor, effect: Effect): CauseEvent | null {
+  if (kind === 'region') return 'region_down';
+  return effect === 'none' ? null : effect;
 }
 
 function mostFrequentError(members: readonly FailedServer[]): readonly [error: string, count: number] {

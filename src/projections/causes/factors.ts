@@ -24,9 +24,7 @@ import { serverName } from '../intent/intent-subjects.ts';
 import { endpointText, getOrCreate } from '../servers/endpoint.ts';
 import type { State } from '../state.ts';
 import { type FailedServer, type Failures, familyNames, groupsOf } from './failed-servers.ts';
-
-export const causeKinds = ['view', 'change', 'region', 'hosts', 'agent', 'host', 'port', 'name', 'shift'] as const;
-export type CauseKind = (typeof causeKinds)[number];
+import type { CauseKind } from './kinds.ts';
 
 export interface Factor {
   readonly kind: CauseKind;

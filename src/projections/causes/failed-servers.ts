@@ -123,16 +123,23 @@ function outSince(state: State, { service, address, port, region, agent }: Serve
   const own = agentDrainOn(state.agentDrains, service, address, port);
   return Math.min(
     since,
-    // Neither an expiring override of a tool, which renews it, nor a drain that replaces a complete one tells when the first began.
-    override === undefined || override.action === 'up'
-      ? since
-      : override.authority !== 'human' && override.until !== null
-        ? 0
-        : override.at,
-    drain?.to !== 0 ? since : drain.from === 0 ? 0 : completesAt(drain),
+    overriddenSince(override) ?? since,
+    drainedSince(drain) ?? since,
     (agent === undefined ? undefined : state.cordons.get(agent)?.at) ?? since,
     own !== undefined && own.agent === agent && own.reason !== commandCheckFails ? own.at : since,
   );
+}
+
+/** An expiring override of a tool, which renews it, does not tell when the first began. */
+function overriddenSince(override: ReturnType<typeof decidingOverride>): number | undefined {
+  if (override === undefined || override.action === 'up') return undefined;
+  return override.authority !== 'human' && override.until !== null ? 0 : override.at;
+}
+
+/** Nor does a drain that replaces a complete one. */
+function drainedSince(drain: ReturnType<typeof drainOn>): number | undefined {
+  if (drain?.to !== 0) return undefined;
+  return drain.from === 0 ? 0 : completesAt(drain);
 }
 
 const noServers = (): Tally => ({ healthy: 0, failed: 0, unknown: 0 });

@@ -69,3 +69,7 @@ function rankingOf(state: State, name: string): Ranking | undefined {
   const hasNoAddress = problems.length > 0 && answer.behind === undefined && activeFallbackOf(answer) === undefined && isEmpty();
   return { name, rank: rankOf(problems[0]), isOnlyDrained: onlyRepeatDrains(problems), hasNoAddress };
 }
+
+export function worstFirst(a: Ranking, b: Ranking): number {
+  return a.rank - b.rank || Number(a.isOnlyDrained) - Number(b.isOnlyDrained) || (a.name < b.name ? -1 : 1);
+}

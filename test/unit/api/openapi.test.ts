@@ -24,6 +24,7 @@ const accesses: Readonly<Record<string, 'open' | Role>> = {
   'GET /services': 'viewer',
   'GET /services/{service}/answers': 'viewer',
   'GET /state': 'viewer',
+  'GET /problems': 'viewer',
   'GET /state/regions': 'viewer',
   'GET /features': 'viewer',
   'GET /diff': 'viewer',

@@ -1,9 +1,9 @@
 /** `opengslb regions drain` and `undrain`: move the clients of all names, or of some, out of a region and back. */
 import type { Command } from 'commander';
+import { counted } from '../../../projections/problems/words.ts';
 import { answerText } from '../../client/answer-text.ts';
 import type { NodeClient } from '../../client/client.ts';
 import { NodeError } from '../../client/node-error.ts';
-import { counted } from '../../client/problems.ts';
 import {
   type DrainEffect,
   type DrainPreview,

@@ -1,18 +1,22 @@
-/** `opengslb status --all`: compares the nodes of a context and their peers, and states what it compared. */
+/** `opengslb status --all`: shows the problems of the nodes of a context and their peers, compares them, and states what it compared. */
 
 import { commonSections, type Difference, excerptsOf, remedyOf } from '../../../history/node-differences.ts';
 import { overrideSubject } from '../../../projections/drift/override-subject.ts';
+import { counted } from '../../../projections/problems/words.ts';
+import { causesOfNodes, linesOfEach } from '../../client/causes.ts';
 import type { NodeClient } from '../../client/client.ts';
-import { driftOf, driftWarnings, sectionDifferences, sectionsOf } from '../../client/drift.ts';
+import { driftOf, sectionDifferences, sectionsOf, suspendedNotes } from '../../client/drift.ts';
 import { type NodeOutcome, noneReachable } from '../../client/many-nodes.ts';
 import type { NodeError } from '../../client/node-error.ts';
 import { answerTextsOf, type NodeStatus, statusOf } from '../../client/node-status.ts';
-import { counted, delayProblems } from '../../client/problems.ts';
+import { problemsOfOlderOverwatch } from '../../client/older-node-problems.ts';
+import { countProblems, listedProblemsOf, type NodeProblems, problemsOfNodes } from '../../client/problems.ts';
 import { differencesBetween } from '../../comparison/differences.ts';
-import { emptiedServices } from '../../comparison/emptied-services.ts';
+import { type EmptiedService, emptiedServices } from '../../comparison/emptied-services.ts';
 import { findingExitCode, restores } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { type NodeFlags, printJson } from '../../terminal/node-flags.ts';
+import { problemLines, problemsShown } from '../../terminal/problem-lines.ts';
 import { failureOf, overwatchesOf } from '../../terminal/side-by-side.ts';
 import { columns, plain, style } from '../../terminal/table.ts';
 
@@ -22,14 +26,15 @@ const notesShown = 10;
 
 async function readNode(client: NodeClient) {
   const details = restores('short-comparison') ? [] : Promise.all([sectionsOf(client), driftOf(client)]);
-  const [status, [sections, drift]] = await Promise.all([statusOf(client), details]);
-  return { client, status, sections, drift, answers: await answerTextsOf(client, status.services) };
+  const [status, listed, [sections, drift]] = await Promise.all([statusOf(client), listedProblemsOf(client), details]);
+  const problems = listed ?? (await problemsOfOlderOverwatch(client, status));
+  return { ...problems, client, status, sections, drift, answers: await answerTextsOf(client, status.services) };
 }
 type ReadNode = Awaited<ReturnType<typeof readNode>>;
 
 /**
  * 4 if nodes differ; otherwise 3 if a node is unreachable or not ready, because its data is unknown or incomplete; otherwise 1, as without
- * `--all`, if a service is emptied. Servers that fail on all nodes are no finding of a comparison.
+ * `--all`, if a service is emptied. Other problems are shown, but are no finding of a comparison.
  */
 export async function statusOfAll(flags: NodeFlags): Promise<void> {
   const outcomes = await overwatchesOf(flags, readNode);
@@ -54,14 +59,32 @@ export async function statusOfAll(flags: NodeFlags): Promise<void> {
     const nodes = outcomes.map((outcome) =>
       outcome.ok ? { ...outcome.value.status, answers: Object.fromEntries(outcome.value.answers) } : failureOf(outcome.error),
     );
-    printJson({ nodes, differences, compared, notes, emptied: emptied.map(({ service, text, remedy }) => ({ service, text, remedy })) });
+    const problems = problemsOfNodes(outcomes);
+    const ofProblems = { problems, problem_counts: countProblems(problems, answered), causes: causesOfNodes(answered) };
+    printJson({
+      nodes,
+      differences,
+      compared,
+      notes,
+      emptied: emptied.map(({ service, text, remedy }) => ({ service, text, remedy })),
+      ...ofProblems,
+    });
   } else {
     // Sections name the setting itself.
     const others = ofStatus.filter(({ kind }) => kind !== 'settings' || described.length < answered.length || ofSections.length === 0);
     const critical = emptied.slice(0, notesShown).map(({ service, text }) => style.bad(plain(`critical  ${service}: ${text}`)));
     const criticalLines = [...critical, ...moreLine(emptied.length - notesShown, 'more critical problem')].join('\n');
-    const late = lateLines(answered.map(({ status }) => status));
-    const parts = [nodeRows(outcomes), criticalLines, late, differenceRows([...ofSections, ...others]), noteLines(notes)];
+    const written = [
+      ...notes.slice(0, notesShown),
+      ...emptied.slice(0, notesShown).map(({ service, text }) => ({ subject: service, text })),
+    ];
+    const parts = [
+      nodeRows(outcomes),
+      criticalLines,
+      restores('short-comparison') ? '' : problemText(answered, written),
+      differenceRows([...ofSections, ...others]),
+      noteLines(notes),
+    ];
     const except =
       overridden.size === 0
         ? ''
@@ -69,6 +92,16 @@ export async function statusOfAll(flags: NodeFlags): Promise<void> {
     const scope = `${scopeText(compared, failed, differences.length === 0)}${except}`;
     process.stdout.write(`${[...parts, scope].filter((part) => part !== '').join('\n\n')}\n`);
   }
+  failOnFindings(outcomes, differences, emptied);
+}
+
+function failOnFindings(
+  outcomes: readonly NodeOutcome<ReadNode>[],
+  differences: readonly Difference[],
+  emptied: readonly EmptiedService[],
+): void {
+  const answered = outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : []));
+  const failed = outcomes.flatMap((outcome) => (outcome.ok ? [] : [outcome.error]));
   const hasSuspended = answered.some(({ drift }) => (drift?.suspended_count ?? 0) > 0);
   // An earlier release does not tell.
   const peerCounts = answered.flatMap(({ drift }) => drift?.peers.length ?? []);
@@ -117,7 +150,8 @@ function nodeRows(outcomes: readonly NodeOutcome<ReadNode>[]): string {
     if (!outcome.ok) return [plain(outcome.endpoint), style.bad(outcome.error.kind), '', '', '', '', '', '', plain(outcome.error.message)];
     const { endpoint, node, version, ready, missing, unsigned, position, services, overrides, agents, delays } = outcome.value.status;
     const notes = [missing, delays.length > 0 ? 'checks are late' : null, unsigned].filter((note) => note !== null);
-    const readiness = !ready ? style.bad('not ready') : missing === null && delays.length === 0 ? style.good('ready') : style.odd('ready');
+    const readyStyle = missing === null && delays.length === 0 ? style.good : style.odd;
+    const readiness = ready ? readyStyle('ready') : style.bad('not ready');
     return [
       endpoint,
       readiness,
@@ -133,11 +167,11 @@ function nodeRows(outcomes: readonly NodeOutcome<ReadNode>[]): string {
   return columns(['endpoint', 'status', 'node', 'version', 'position', 'services', 'overrides', 'healthy agents', 'details'], rows);
 }
 
-export function lateLines(nodes: readonly Pick<NodeStatus, 'endpoint' | 'delays'>[]): string {
-  return nodes
-    .flatMap(({ endpoint, delays }) => delayProblems(endpoint, delays))
-    .map(({ severity, subject, text }) => `${style.odd(severity.padEnd(8))}  ${plain(`${subject}: ${text}`)}`)
-    .join('\n');
+/** Whatever `status` shows on any of the nodes, apart from what is `written` in other lines. */
+function problemText(nodes: readonly NodeProblems[], written: readonly Pick<Note, 'subject' | 'text'>[]): string {
+  const { lines, unlisted } = linesOfEach(nodes, problemsShown);
+  const own = lines.filter((line) => !written.some(({ subject, text }) => subject === line.subject && text === line.text));
+  return [...own.flatMap((line) => problemLines(line, nodes.length)), ...moreLine(unlisted, 'more problem')].join('\n');
 }
 
 function differenceRows(differences: readonly Difference[]): string {
@@ -167,7 +201,7 @@ interface Note {
 /** Findings that are no difference by themselves. */
 function notesOf(nodes: readonly ReadNode[]): readonly Note[] {
   const notes = new Map<string, Note>();
-  for (const { status, drift, answers } of nodes) {
+  for (const { status, drift, answers, problems } of nodes) {
     const local = status.overrides
       .filter((override) => override.only_this_node === true)
       .map((override) => ({
@@ -178,7 +212,11 @@ function notesOf(nodes: readonly ReadNode[]): readonly Note[] {
     const cutOff = (drift?.peers ?? [])
       .filter(({ name, connection }) => connection === 'unreachable' && nodes.some((other) => other.status.node === name))
       .map(({ name, error }) => ({ subject: `peer ${name}`, text: `running, but unreachable: ${error}`, command: 'opengslb peers list' }));
-    for (const note of [...(drift === undefined ? [] : driftWarnings({ ...drift, emptied: [] })), ...cutOff, ...local]) {
+    const withCode = (wanted: string) =>
+      problems.filter(({ code }) => code === wanted).map(({ subject, text, command }) => ({ subject, text, command }));
+    const copied = withCode('node-copied').map((note) => ({ severity: 'critical', ...note }));
+    const ofDrift = drift === undefined ? [] : [...copied, ...suspendedNotes(drift), ...withCode('peer-clock-wrong')];
+    for (const note of [...ofDrift, ...cutOff, ...local]) {
       const key = JSON.stringify(note);
       notes.set(key, { ...note, nodes: [...(notes.get(key)?.nodes ?? []), status.endpoint] });
     }

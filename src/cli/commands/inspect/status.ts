@@ -3,24 +3,16 @@
  */
 
 import type { Command } from 'commander';
+import { counted, firstOf } from '../../../projections/problems/words.ts';
 import { unavailableText } from '../../client/answer-text.ts';
 import { causesOfNodes, linesOf, warningCount, withoutDrained } from '../../client/causes.ts';
 import type { NodeClient } from '../../client/client.ts';
-import { driftOf } from '../../client/drift.ts';
 import { type NodeOutcome, noneReachable, requestEach } from '../../client/many-nodes.ts';
 import { activeMonitors } from '../../client/monitors.ts';
-import { checkDelaysOf, readyStateOf, versionOf, webhooksOf } from '../../client/node-api.ts';
+import { readyStateOf, versionOf } from '../../client/node-api.ts';
 import { type NodeStatus, statusOf } from '../../client/node-status.ts';
-import {
-  counted,
-  countProblems,
-  delayProblems,
-  firstOf,
-  type NodeView,
-  problemsOfNodes,
-  type SeenProblem,
-  serviceOverviewOf,
-} from '../../client/problems.ts';
+import { problemsOfOlderMonitor, problemsOfOlderOverwatch } from '../../client/older-node-problems.ts';
+import { countProblems, listedProblemsOf, type NodeProblems, problemsOfNodes, type SeenProblem } from '../../client/problems.ts';
 import { type Moves, movesOf } from '../../client/traffic-moves.ts';
 import { findingExitCode } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
@@ -28,12 +20,18 @@ import { drainLines, shiftLines } from '../../terminal/move-rows.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { nodesOf } from '../../terminal/node-selection.ts';
 import { overrideRows } from '../../terminal/override-rows.ts';
+import { problemLines, problemsShown } from '../../terminal/problem-lines.ts';
 import { filledColumns, plain, style } from '../../terminal/table.ts';
 import { monitorRows } from './monitors.ts';
 import { failIfUnavailable, statusOfAll, unavailableRemedy } from './status-all.ts';
 
 interface StatusFlags extends NodeFlags {
   readonly all?: true;
+}
+
+interface NodeView extends NodeProblems {
+  readonly status: NodeStatus;
+  readonly moves: Moves;
 }
 
 export function statusCommand(): Command {
@@ -55,15 +53,9 @@ export function statusCommand(): Command {
 
 /** Exit code 3 before 1: without all nodes, the status of the services is incomplete. */
 async function statusOfNodes(clients: readonly NodeClient[], { json }: StatusFlags): Promise<void> {
-  const outcomes = await requestEach(clients, async (client): Promise<NodeView & { readonly moves: Moves }> => {
-    const [status, overview, drift, webhooks, moves] = await Promise.all([
-      statusOf(client),
-      serviceOverviewOf(client),
-      driftOf(client),
-      webhooksOf(client),
-      movesOf(client),
-    ]);
-    return { status, overview, drift, webhooks, moves };
+  const outcomes = await requestEach(clients, async (client): Promise<NodeView> => {
+    const [status, listed, moves] = await Promise.all([statusOf(client), listedProblemsOf(client), movesOf(client)]);
+    return { ...(listed ?? (await problemsOfOlderOverwatch(client, status))), status, moves };
   });
   const [first, ...others] = outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : []));
   const errors = outcomes.flatMap((outcome) => (outcome.ok ? [] : [outcome.error]));
@@ -95,22 +87,21 @@ async function statusOfNodes(clients: readonly NodeClient[], { json }: StatusFla
 }
 
 async function statusOfMonitors(nodes: readonly NodeClient[], { json }: StatusFlags): Promise<void> {
-  const [{ client, shown }, readiness, delays] = await Promise.all([
+  const [{ client, shown }, readiness, lists] = await Promise.all([
     activeMonitors(nodes),
     requestEach(nodes, readyStateOf),
-    requestEach(nodes, checkDelaysOf),
+    requestEach(nodes, async (node) => (await listedProblemsOf(node)) ?? problemsOfOlderMonitor(node)),
   ]);
-  const late = delays.flatMap(({ endpoint, ...outcome }) =>
-    delayProblems(endpoint, outcome.ok ? outcome.value : []).map((problem) => ({ ...problem, nodes: [endpoint] })),
-  );
-  const problems = readiness.flatMap((outcome) => nodeProblem(outcome) ?? []);
-  if (json) printJson({ endpoint: client.endpoint, ...shown, unavailable: problems, problems: late });
+  const unavailable = readiness.flatMap((outcome) => nodeProblem(outcome) ?? []);
+  // Nodes that are unreachable or not ready have lines of their own.
+  const problems = problemsOfNodes(lists.filter(({ ok }) => ok)).filter(({ code }) => code !== 'node-not-ready');
+  if (json) printJson({ endpoint: client.endpoint, ...shown, unavailable, problems });
   else {
-    const lines = problems.map(({ endpoint, problem }) => style.bad(`${endpoint}: ${plain(problem)}`));
-    lines.push(...late.flatMap((problem) => problemLines(problem, nodes.length)));
+    const lines = unavailable.map(({ endpoint, problem }) => style.bad(`${endpoint}: ${plain(problem)}`));
+    lines.push(...problems.flatMap((problem) => problemLines(problem, nodes.length)));
     process.stdout.write(`${[`monitor node at ${client.endpoint}`, ...lines, '', monitorRows(shown)].join('\n')}\n`);
   }
-  failIfUnavailable(problems.length, nodes.length, exitCodes.unreachable);
+  failIfUnavailable(unavailable.length, nodes.length, exitCodes.unreachable);
 }
 
 interface NodeProblem {
@@ -127,7 +118,6 @@ function nodeProblem(outcome: NodeOutcome<Pick<NodeStatus, 'ready'> & { readonly
 }
 
 /** Longer lists are for `--json`: the status fits on a screen. */
-const problemsShown = 10;
 const servicesShown = 20;
 
 /** What is wrong comes first, then the services, and last the details of the nodes. */
@@ -138,12 +128,11 @@ function statusText(
   available: number,
   all: number,
 ): string {
-  const [{ status, overview }] = nodes;
+  const [{ status, services: serviceCount }] = nodes;
   const { services, agents, leases } = status;
   const overrides = nodes.flatMap((node, index) => node.status.overrides.filter(({ only_this_node: isLocal }) => index === 0 || isLocal));
   const { lines, unlisted } = linesOf(problems, nodes);
-  const counts = { ...countProblems(problems, nodes), warning: warningCount(lines, nodes) };
-  const parts = [summary(problems, counts, overview.totals?.services ?? services.length, available, all)];
+  const parts = [summary(failedServices(problems, nodes), warningCount(lines, nodes), serviceCount, available, all)];
   parts.push(...drainLines(drains), ...shiftLines(shifts), '');
   for (const problem of lines.slice(0, problemsShown)) parts.push(...problemLines(problem, nodes.length));
   const more = Math.max(0, lines.length - problemsShown) + unlisted;
@@ -157,15 +146,12 @@ function statusText(
   return `${parts.join('\n')}\n`;
 }
 
-function summary(
-  problems: readonly SeenProblem[],
-  counts: ReturnType<typeof countProblems>,
-  services: number,
-  available: number,
-  all: number,
-): string {
-  const failed = counts.critical - problems.filter(({ severity, isService }) => severity === 'critical' && !isService).length;
-  const warnings = counts.warning;
+function failedServices(problems: readonly SeenProblem[], nodes: readonly NodeProblems[]): number {
+  const listed = problems.filter(({ severity, isService }) => severity === 'critical' && isService);
+  return Math.max(listed.length, ...nodes.map(({ serviceCounts }) => serviceCounts.critical));
+}
+
+function summary(failed: number, warnings: number, services: number, available: number, all: number): string {
   const ready = `${available} of ${all} ${all === 1 ? 'node is' : 'nodes are'} ready`;
   const text = [
     `${services - failed} of ${counted(services, 'service')} ${services === 1 ? 'works' : 'work'}`,
@@ -174,16 +160,6 @@ function summary(
   ].join(', ');
   if (failed > 0 || available < all) return style.bad(text);
   return warnings === 0 ? style.good(text) : style.odd(text);
-}
-
-const severityStyles = { critical: style.bad, warning: style.odd, notice: style.dim } as const;
-
-function problemLines({ severity, subject, text, command, nodes }: SeenProblem, all: number): readonly string[] {
-  const where = nodes.length === all || nodes[0] === subject ? '' : ` (only at ${nodes.join(', ')})`;
-  return [
-    `${severityStyles[severity](severity.padEnd(8))}  ${plain(`${subject === '' ? '' : `${subject}: `}${text}${where}`)}`,
-    ...(command === undefined ? [] : [`          ${style.dim(plain(command))}`]),
-  ];
 }
 
 /** Of many services, only those with problems. */
@@ -254,8 +230,10 @@ function tierText(tiers: Readonly<Record<string, string | null>>, nodata: boolea
   if (cname !== undefined) return style.bad(`CNAME ${plain(cname)} (fallback)`);
   const active = [...new Set(Object.values(tiers))];
   if (active.length === 0) return style.bad('no addresses');
-  const textOf = (tier: string | null) =>
-    tier === null ? style.bad(unavailableText(nodata)) : tier === 'healthy' ? style.good(tier) : style.odd(tier);
+  const textOf = (tier: string | null) => {
+    if (tier === null) return style.bad(unavailableText(nodata));
+    return tier === 'healthy' ? style.good(tier) : style.odd(tier);
+  };
   return active.map(textOf).join(', ');
 }
 

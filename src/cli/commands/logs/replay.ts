@@ -14,8 +14,8 @@ import { periodStartOf, recomputedBetween } from '../../../history/recomputed.ts
 import { whatIf } from '../../../history/what-if/what-if.ts';
 import { version } from '../../../platform/version.ts';
 import type { ServiceSummary } from '../../../projections/explain/timeline.ts';
+import { counted } from '../../../projections/problems/words.ts';
 import { initialState } from '../../../projections/state.ts';
-import { counted } from '../../client/problems.ts';
 import { findingExitCode, jsonOutput } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { momentText } from '../../terminal/moment-flag.ts';

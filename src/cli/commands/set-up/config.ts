@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import type { Configuration } from '../../../events/settings/configuration.ts';
 import { ConfigurationError, type Problem } from '../../../inputs/configuration/problem.ts';
 import { type ReadConfiguration, type ReadConfigurationOptions, readConfiguration } from '../../../inputs/configuration/read.ts';
-import { counted } from '../../client/problems.ts';
+import { counted } from '../../../projections/problems/words.ts';
 import { laterLines } from '../../terminal/compatibility.ts';
 import { exitCodes } from '../../terminal/failure.ts';
 import { commandWith, printJson, warn } from '../../terminal/node-flags.ts';

@@ -1,4 +1,5 @@
 /** The monitors of a monitor node: problems first, then by group, each with its history and uptime. */
+
 import { useMemo, useState } from 'preact/hooks';
 import { uptimeText } from '../../../history/uptime/uptime-strip.ts';
 import { useDashboard } from '../../parts/dashboard-context.ts';
@@ -6,6 +7,7 @@ import { Failure, PageLink } from '../../parts/elements.tsx';
 import { useLoaded } from '../../parts/loaded.ts';
 import { ConditionMark, conditionText, leaseTexts, msText, PeriodChoice, Strip, useUptimePeriod } from '../../parts/monitor-elements.tsx';
 import { conditionOf, type Monitor, type MonitorList, monitorsHeadline, runsChecks, sectionsOf } from '../../parts/monitor-list.ts';
+import { MonitorNodeFindings } from '../findings.tsx';
 
 /** As `GET /api/v1/uptime` returns it. */
 interface Uptimes {
@@ -33,7 +35,7 @@ export function MonitorsPage() {
   }, [uptimes.value]);
   const [rows, setRows] = useState(rowsAtOnce);
   if (value === undefined) return error === undefined ? <p class="loading">Loading</p> : <Failure error={error} />;
-  const { monitors, lease, webhooks } = value;
+  const { monitors, lease } = value;
   const isCurrent = error === undefined && runsChecks(lease);
   const whyNotCurrent = lease.state === 'standby' ? 'This node is a standby' : 'No current statuses';
   const { search = '' } = address;
@@ -44,10 +46,7 @@ export function MonitorsPage() {
       <section class="summary">
         <h1>{isCurrent ? monitorsHeadline(monitors) : whyNotCurrent}</h1>
         <p class="of">{error?.message ?? leaseTexts[lease.state](lease.holder)}</p>
-        {webhooks.map(
-          ({ name, error: problem }) =>
-            problem !== null && <Failure key={name} error={{ message: `Notifications to ${name} fail`, remedy: problem }} />,
-        )}
+        {error === undefined && <MonitorNodeFindings />}
         {error === undefined && uptimes.error !== undefined && <Failure error={uptimes.error} />}
         <div class="tools">
           <input

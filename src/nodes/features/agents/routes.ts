@@ -102,7 +102,7 @@ function encodeHost(state: State, agent: string): z.output<typeof agentSchema>['
   };
 }
 
-function rejectedBackends(state: State, agent: string): z.output<typeof agentSchema>['rejected_backends'] {
+export function rejectedBackends(state: State, agent: string): z.output<typeof agentSchema>['rejected_backends'] {
   const byReason = new Map<AgentRejectionReason, { reason: AgentRejectionReason; count: number; remedy: string }>();
   for (const claim of state.claims.get(agent)?.backends.values() ?? []) {
     const reason = claimRejectionOf(state, agent, claim);

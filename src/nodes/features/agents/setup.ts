@@ -1,23 +1,33 @@
 /** The agents of an overwatch, and the gossip that connects them. Without gossip, routes and metrics show those of the log. */
 
+import type { Steps } from '../../../base/steps.ts';
 import { fingerprintOf } from '../../../cluster/gossip/host/gossip-keys.ts';
 import type { Agents } from '../../../inputs/agents/agents.ts';
 import { openAgents } from '../../../inputs/agents/agents.ts';
 import { openOverwatchKeys } from '../../../inputs/agents/overwatch-gossip.ts';
 import { openTailscaleMembers } from '../../../inputs/discovery/tailscale-members.ts';
 import { gossipMetrics } from '../../../outputs/metrics/gossip.ts';
+import { runInSlices } from '../../../platform/run-in-slices.ts';
+import type { Facts } from '../../../projections/problems/facts.ts';
+import type { State } from '../../../projections/state.ts';
 import type { Node } from '../../node.ts';
 import type { NodePeers } from '../peers/setup.ts';
+import type { FactSources } from '../problems/fact-sources.ts';
 import { clusterRoutes } from './cluster-routes.ts';
 import { gossipKeyRoutes } from './gossip-key-routes.ts';
 import { agentMetrics } from './metrics.ts';
 import { announcePeers } from './peer-list.ts';
-import { agentRoutes } from './routes.ts';
+import { agentRoutes, rejectedBackends } from './routes.ts';
 import { followSharedKeys } from './shared-keys.ts';
 import { agentTokenRoutes } from './token-routes.ts';
 
-/** Undefined: gossip is disabled. */
-export async function setupAgents(node: Node, peers: NodePeers): Promise<Agents | undefined> {
+interface NodeAgents {
+  /** Undefined: gossip is disabled. */
+  readonly agents: Agents | undefined;
+  readonly facts: FactSources<'rejectedAgents' | 'rejectedBackends'>;
+}
+
+export async function setupAgents(node: Node, peers: NodePeers): Promise<NodeAgents> {
   const agents = await joinGossip(node, peers);
   const keySharing = agents && { secrets: peers.secrets, announcer: agents.announcer };
   node.routes((api, context) => {
@@ -26,7 +36,17 @@ export async function setupAgents(node: Node, peers: NodePeers): Promise<Agents 
   });
   node.metrics((exposition) => agentMetrics(exposition, { state: node.engine.state, clock: node.world.clock, agents }));
   node.metrics((exposition) => gossipMetrics(exposition, agents));
-  return agents;
+  const rejectedAgents = () => agents?.rejectedAgents() ?? [];
+  return { agents, facts: { rejectedAgents, rejectedBackends: () => runInSlices(allRejectedBackends(node.engine.state)) } };
+}
+
+function* allRejectedBackends(state: State): Steps<Facts['rejectedBackends']> {
+  const all: Facts['rejectedBackends'][number][] = [];
+  for (const agent of state.trust.keys()) {
+    all.push(...rejectedBackends(state, agent).map((rejected) => ({ agent, ...rejected })));
+    yield;
+  }
+  return all;
 }
 
 /** No message is processed before the node starts. */

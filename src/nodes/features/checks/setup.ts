@@ -1,9 +1,11 @@
 /** Health checks of the servers, from this node and from vantage points, and the statuses that result. */
+
 import { createCapacityWarning, loadOfScheduled } from '../../../inputs/health/scheduling/capacity.ts';
 import { afterServersChanged, createHealthReadiness, prepareChecks } from '../../../inputs/health/servers/checking.ts';
 import { concurrentChecksWithinFileLimit, openFilesLimit } from '../../../platform/file-limit.ts';
 import { reportLateChecks } from '../../late-checks.ts';
 import type { Node } from '../../node.ts';
+import type { FactSources } from '../problems/fact-sources.ts';
 import { backendRoutes } from './backend-routes.ts';
 import { checkMetrics } from './metrics.ts';
 import { overrideMetrics } from './override-metrics.ts';
@@ -13,6 +15,7 @@ import { serverHealthMetrics } from './status-metrics.ts';
 export interface ServerChecks {
   /** Whether answers depend on current results. */
   readonly isReady: () => boolean;
+  readonly facts: FactSources<'delays' | 'vantagePoints'>;
 }
 
 export function setupChecks(node: Node): ServerChecks {
@@ -39,6 +42,11 @@ export function setupChecks(node: Node): ServerChecks {
   node.metrics((exposition) => checkMetrics(exposition, engine.state, discardedResults));
   node.metrics((exposition) => serverHealthMetrics(exposition, engine.state));
   node.metrics((exposition) => overrideMetrics(exposition, engine.state));
-  reportLateChecks(node, { delays: checker.delays, setting: 'overwatch.validation.max_concurrent', configured, maxConcurrent });
-  return { isReady };
+  const late = reportLateChecks(node, {
+    delays: checker.delays,
+    setting: 'overwatch.validation.max_concurrent',
+    configured,
+    maxConcurrent,
+  });
+  return { isReady, facts: { ...late, vantagePoints: vantagePoints.status } };
 }

@@ -36,6 +36,7 @@ import type { Keys } from '../../../dns/dnssec/keys/keys.ts';
 import { truncateText } from '../../../platform/truncate-text.ts';
 import { dnskeyTtlSecondsOf } from '../../../projections/answers/record-ttls.ts';
 import { keysOf, stepOfZone, successorOf, type ZoneKey } from '../../../projections/keys/key-rotation.ts';
+import { dnssecDisabledText, withoutKeyText } from '../../../projections/problems/dependency-rules.ts';
 import type { State } from '../../../projections/state.ts';
 
 interface DnssecContext extends RouteContext {
@@ -102,7 +103,7 @@ function encodeZone({ engine, keys, clock }: DnssecContext, zone: string): z.out
   };
 }
 
-function keyErrorOf(keys: Keys, zone: string): string | undefined {
+export function keyErrorOf(keys: Keys, zone: string): string | undefined {
   const error = keys.errorOf(zone);
   return error && `${error.message}; ${error.remedy}`;
 }
@@ -240,10 +241,7 @@ function findZone(context: DnssecContext, name: string): string {
  *     yes                 true             none                  yes       -
  */
 function enabledOf({ engine, keys }: DnssecContext): { readonly enabled: boolean; readonly message?: string } {
-  if (engine.state.configuration?.configuration.overwatch.dnssec.enabled !== true)
-    return { enabled: false, message: 'DNSSEC is disabled: overwatch.dnssec.enabled is false' };
+  if (engine.state.configuration?.configuration.overwatch.dnssec.enabled !== true) return { enabled: false, message: dnssecDisabledText };
   const zones = keys.withoutKey();
-  if (zones.length === 0) return { enabled: true };
-  const names = `${zones.slice(0, 5).join(', ')}${zones.length > 5 ? `, and ${zones.length - 5} more` : ''}`;
-  return { enabled: true, message: `zones without a key: ${names}` };
+  return zones.length === 0 ? { enabled: true } : { enabled: true, message: withoutKeyText(zones) };
 }

@@ -6,10 +6,11 @@ import { openKeySync } from '../../../dns/dnssec/key-sync/key-sync.ts';
 import type { Signing } from '../../../dns/publication/signing.ts';
 import { openSigning } from '../../../dns/publication/signing.ts';
 import type { Node } from '../../node.ts';
+import type { FactSources } from '../problems/fact-sources.ts';
 import { keyMetrics } from './metrics.ts';
-import { dnssecRoutes } from './routes.ts';
+import { dnssecRoutes, keyErrorOf } from './routes.ts';
 
-export async function setupDnssec(node: Node, channel: Channel): Promise<Signing> {
+export async function setupDnssec(node: Node, channel: Channel): Promise<Signing & { readonly facts: FactSources<'zonesWithoutKey'> }> {
   const { engine, world, logger } = node;
   const { enabled } = node.configuration.overwatch.dnssec;
   if (!enabled) logger.warn({ setting: 'overwatch.dnssec.enabled' }, 'DNSSEC disabled');
@@ -27,6 +28,7 @@ export async function setupDnssec(node: Node, channel: Channel): Promise<Signing
   node.metrics((exposition) => keyMetrics(exposition, { state: engine.state, clock: world.clock, keys, keySync }));
   return {
     ...signing,
+    facts: { zonesWithoutKey: () => keys.withoutKey().map((zone) => ({ zone, error: keyErrorOf(keys, zone) })) },
     begin(table) {
       signing.begin(table);
       keySync.start();

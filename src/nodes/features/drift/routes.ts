@@ -1,5 +1,4 @@
 /** What differs between this overwatch and its peers, and the digests and items by which a client compares any overwatches. */
-import { setTimeout } from 'node:timers/promises';
 import type { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
 import {
@@ -16,14 +15,12 @@ import { serve } from '../../../api/serve.ts';
 import { formatTime } from '../../../base/format-time.ts';
 import { bucketCount, sectionNames } from '../../../base/values/vocabulary.ts';
 import type { Drift } from '../../../cluster/peers/drift.ts';
-import { exchangeLimits } from '../../../cluster/peers/intent-protocol.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
 import { itemsIn } from '../../../projections/drift/digests.ts';
 import { emptiedNames } from '../../../projections/drift/emptied-names.ts';
+import { compareInTime, wrongClockMsOf } from './facts.ts';
 
 const changesMax = 5;
-/** After this time, the response has the previous result of a slow peer. */
-const compareMsMax = 2_000;
 
 export function driftRoutes(
   api: Api,
@@ -32,7 +29,7 @@ export function driftRoutes(
   identityProblem: () => string | null,
 ): void {
   serve(api, getDrift, async () => {
-    await Promise.race([drift.compareNow(), setTimeout(compareMsMax, undefined, { ref: false })]);
+    await compareInTime(drift);
     const suspended = await drift.suspended();
     const emptied = await runInSlices(emptiedNames(state));
     return {
@@ -41,7 +38,7 @@ export function driftRoutes(
         connection,
         error,
         removed_this_node: hasRemovedThisNode,
-        wrong_clock_ms: Math.abs(clockOffsetMs ?? 0) > exchangeLimits.clockOffsetMsMax ? clockOffsetMs : null,
+        wrong_clock_ms: wrongClockMsOf(clockOffsetMs),
         differing: differs === undefined ? null : sectionNames.filter((each) => differs.get(each)),
         differing_since: Object.fromEntries(Array.from(differsSince, ([each, at]) => [each, formatTime(at)])),
       })),

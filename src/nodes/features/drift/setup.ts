@@ -1,16 +1,27 @@
 /** Detects differences between overwatches in everything that decides their answers. */
+
 import { createDrift, type DriftParts } from '../../../cluster/peers/drift.ts';
 import type { Node } from '../../node.ts';
+import type { FactSources } from '../problems/fact-sources.ts';
+import { compareInTime, peerFactsOf } from './facts.ts';
 import { driftMetrics } from './metrics.ts';
 import { driftRoutes } from './routes.ts';
+
+interface NodeDrift {
+  readonly facts: FactSources<'peers' | 'suspensions' | 'identityProblem'>;
+  /** Renews the facts about connected peers, within two seconds. */
+  comparePeers(): Promise<void>;
+}
 
 export function setupDrift(
   node: Node,
   { channel, exchange, identityProblem }: Pick<DriftParts, 'channel' | 'exchange'> & { readonly identityProblem: () => string | null },
-): void {
+): NodeDrift {
   const drift = createDrift({ state: node.engine.state, clock: node.world.clock, channel, exchange });
   node.onChange(drift.listener);
   node.onStart(drift.start, drift.stop);
   node.routes((api, context) => driftRoutes(api, context, drift, identityProblem));
   node.metrics((exposition) => driftMetrics(exposition, drift));
+  const facts = { peers: () => drift.peers().map(peerFactsOf), suspensions: drift.suspended, identityProblem };
+  return { facts, comparePeers: () => compareInTime(drift) };
 }

@@ -1,14 +1,16 @@
 /** The leases of an overwatch, with their route and metrics. */
+
 import type { Node } from '../../node.ts';
+import type { FactSources } from '../problems/fact-sources.ts';
 import { leaseMetrics } from './metrics.ts';
 import type { OverwatchLeases } from './overwatch-leases.ts';
 import { holdOverwatchLeases } from './overwatch-leases.ts';
 import { leaseRoutes } from './routes.ts';
 
-export function setupLeases(node: Node): Pick<OverwatchLeases, 'permission'> {
+export function setupLeases(node: Node): Pick<OverwatchLeases, 'permission'> & { readonly facts: FactSources<'leases'> } {
   const { permission, views, update } = holdOverwatchLeases(node);
   node.onReload(update);
   node.routes((api, context) => leaseRoutes(api, context, views));
   node.metrics((exposition) => leaseMetrics(exposition, views));
-  return { permission };
+  return { permission, facts: { leases: views } };
 }

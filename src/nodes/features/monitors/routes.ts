@@ -41,6 +41,8 @@ export interface MonitorAccess extends PauseAccess, PushAccess {
   readonly testWebhook: (name: string) => Promise<Outcome | undefined>;
 }
 
+export const unreachableStore = 'the store of the lease is unreachable';
+
 export function monitorRoutes(api: Api, context: RouteContext, access: MonitorAccess): void {
   const { engine, generatedAt } = context;
   const { state } = engine;
@@ -59,7 +61,7 @@ export function monitorRoutes(api: Api, context: RouteContext, access: MonitorAc
     const lease = access.lease().state;
     const ready = lease !== 'unknown';
     void reply.code(ready ? 200 : 503);
-    const message = ready ? undefined : 'the store of the lease is unreachable';
+    const message = ready ? undefined : unreachableStore;
     return { ready, ...(message !== undefined && { message }), lease, log_ready: engine.logError === undefined };
   });
 

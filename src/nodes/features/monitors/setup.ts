@@ -16,6 +16,7 @@ import type { Notifier } from '../../../outputs/notifications/notifier.ts';
 import { concurrentChecksWithinFileLimit } from '../../../platform/file-limit.ts';
 import { reportLateChecks } from '../../late-checks.ts';
 import type { Node } from '../../node.ts';
+import type { MonitorFacts } from '../problems/setup.ts';
 import type { DatabaseMonitors } from './database-monitors.ts';
 import { followDatabaseMonitors } from './database-monitors.ts';
 import type { DatacenterLease } from './datacenter-lease.ts';
@@ -24,7 +25,7 @@ import { monitorMetrics, startDelayMetric } from './metrics.ts';
 import { prepareMonitoring } from './monitoring.ts';
 import { sendNotifications } from './notifications.ts';
 import type { MonitorAccess } from './routes.ts';
-import { monitorRoutes } from './routes.ts';
+import { monitorRoutes, unreachableStore } from './routes.ts';
 import { setupStatusPage } from './status-page.ts';
 import { followDatacenterUptime } from './uptime-history.ts';
 import { uptimeRoutes } from './uptime-routes.ts';
@@ -36,7 +37,7 @@ export async function setupMonitors(
   node: Node,
   settings: MonitorSection,
   startedAt: number,
-): Promise<Pick<MonitorAccess, 'lease'> & Pick<UptimeHistory, 'firstNeeded'>> {
+): Promise<Pick<MonitorAccess, 'lease'> & Pick<UptimeHistory, 'firstNeeded'> & { readonly facts: MonitorFacts }> {
   const { engine, world, logger } = node;
   let keeper: DatacenterLease | undefined;
   let notifier: Notifier | undefined;
@@ -60,7 +61,12 @@ export async function setupMonitors(
   const secrets: Secrets = { get: (digest) => node.secrets.current.get(digest) ?? database?.secrets().get(digest) };
   const maxConcurrent = concurrentChecksWithinFileLimit(settings.max_concurrent, logger);
   const { runner, runNow, assign } = prepareMonitoring(node, { maxConcurrent, secrets, checkStarted });
-  reportLateChecks(node, { delays: runner.delays, setting: 'monitor.max_concurrent', configured: settings.max_concurrent, maxConcurrent });
+  const late = reportLateChecks(node, {
+    delays: runner.delays,
+    setting: 'monitor.max_concurrent',
+    configured: settings.max_concurrent,
+    maxConcurrent,
+  });
   database = await openDatabaseMonitors(node, settings, assign);
   assign();
 
@@ -103,7 +109,10 @@ export async function setupMonitors(
     await polled;
     notifier = sendNotifications(node, { lease: keeper, datacenter: settings.datacenter, isInMaintenance });
   });
-  return { lease, firstNeeded: history.firstNeeded };
+  const unready = () => (lease().state === 'unknown' ? [unreachableStore] : []);
+  // Without a known holder the node is not ready, which is the same problem.
+  const leases = () => (lease().state === 'unknown' ? [] : [{ lease: `datacenter ${settings.datacenter}`, state: lease().state }]);
+  return { lease, firstNeeded: history.firstNeeded, facts: { ...late, webhooks, unready, leases } };
 }
 
 /** Undefined: all monitors are in the configuration. */

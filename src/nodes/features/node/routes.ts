@@ -5,6 +5,7 @@ import { getIdentity, getLiveness, getReadyState, getVersion } from '../../../ap
 import type { OverwatchContext, Readiness, RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { clockOffsetSeconds } from '../../../platform/clock.ts';
+import { shortcomingsText } from '../../../projections/problems/node-rules.ts';
 
 /** Of an overwatch. */
 export function readyRoute(api: Api, { engine, readiness, geography }: OverwatchContext): void {
@@ -13,7 +14,7 @@ export function readyRoute(api: Api, { engine, readiness, geography }: Overwatch
     const log = engine.logError === undefined;
     const ready = dns && health;
     void reply.code(ready ? 200 : 503);
-    const message = missing({ dns, health, log }, geography.problems);
+    const message = shortcomingsText({ unready: unreadyReasons({ dns, health }), isLogWritable: log, databaseErrors: geography.problems });
     return { ready, ...(message !== '' && { message }), dns_ready: dns, health_ready: health, log_ready: log };
   });
 }
@@ -36,12 +37,9 @@ export function nodeRoutes(api: Api, { clock, version, mode, generatedAt }: Rout
   });
 }
 
-function missing({ dns, health, log }: Readiness & { readonly log: boolean }, ofDatabases: readonly string[]): string {
-  const sentences = [
+export function unreadyReasons({ dns, health }: Readiness): readonly string[] {
+  return [
     ...(dns ? [] : ['DNS does not answer, or its zones have no key yet']),
     ...(health ? [] : ['health checks are not complete, or outdated']),
-    ...(log ? [] : ['log is not writable, commands are rejected']),
-    ...ofDatabases,
   ];
-  return sentences.join(', and ');
 }

@@ -1,41 +1,31 @@
 /** The notifications of an overwatch: connects the notifier with state, peers and the file of what was sent. */
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { durationMs } from '../../../base/values/duration.ts';
 import type { Peers } from '../../../cluster/peers/operation.ts';
-import { shareReach } from '../../../cluster/peers/reach.ts';
-import { createCauseNotifier, type StoredCauses, storedCauses } from '../../../outputs/notifications/cause-notifier.ts';
+import { type CauseNotifierOptions, createCauseNotifier } from '../../../outputs/notifications/cause-notifier.ts';
+import { type StoredCauses, storedCauses } from '../../../outputs/notifications/cause-records.ts';
 import { parseJson } from '../../../platform/parse-json.ts';
-import { runInSlices } from '../../../platform/run-in-slices.ts';
 import { keepDamaged, replaceSynced } from '../../../platform/synced-files.ts';
-import { type Causes, causesOf } from '../../../projections/causes/causes.ts';
 import type { Node } from '../../node.ts';
 import { webhookMetrics, webhookRoutes, webhooksOf } from '../../webhooks.ts';
+import type { FactSources } from '../problems/fact-sources.ts';
 
 /** A server that stays unknown delays recoveries after a start for at most this time. */
 const uninformedMsMax = 300_000;
-/** Causes also depend on results that change no answer. */
-const causesAgeMsMax = 30_000;
 
-/** Returns a function that finds the current causes, in slices. */
-export function setupNotifications(node: Node, channel: Peers, isReady: () => boolean): () => Promise<Causes> {
+interface NotificationSources extends Pick<CauseNotifierOptions, 'causes' | 'problems'> {
+  readonly isReady: () => boolean;
+}
+
+export function setupNotifications(
+  node: Node,
+  channel: Peers,
+  { isReady, ...sources }: NotificationSources,
+): { readonly facts: FactSources<'webhooks'> } {
   const { engine, world, logger, version } = node;
   const { clock, random, log } = world;
-  const reachedByPeers = shareReach(engine.state, channel);
-
-  let known: { readonly at: number; readonly view: string; readonly causes: Promise<Causes> } | undefined;
-  node.onChange(({ services }) => {
-    if (services.length > 0) known = undefined;
-  });
-  async function causes(): Promise<Causes> {
-    const view = { node: log.node, reachedByPeers: await reachedByPeers() };
-    const at = clock.now();
-    if (known?.view !== JSON.stringify(view) || at - known.at > causesAgeMsMax) {
-      known = { at, view: JSON.stringify(view), causes: runInSlices(causesOf(engine.state, view)) };
-    }
-    return known.causes;
-  }
-
   const startedAt = clock.now();
   const notifier = createCauseNotifier({
     ...openFile(join(node.folder, 'notifications.json'), logger),
@@ -45,7 +35,7 @@ export function setupNotifications(node: Node, channel: Peers, isReady: () => bo
     random,
     logger,
     version,
-    causes,
+    ...sources,
     webhooks: webhooksOf(node),
     isInformed: () => isReady() || clock.now() - startedAt > uninformedMsMax,
     waits() {
@@ -60,7 +50,7 @@ export function setupNotifications(node: Node, channel: Peers, isReady: () => bo
   node.onStart(notifier.start, notifier.stop);
   node.routes((api) => webhookRoutes(api, notifier));
   node.metrics((exposition) => webhookMetrics(exposition, notifier.webhooks));
-  return causes;
+  return { facts: { webhooks: notifier.webhooks } };
 }
 
 /** A message that is repeated is better than none, so neither a damaged file nor a full disk stops the notifications. */

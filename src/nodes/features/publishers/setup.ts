@@ -1,9 +1,11 @@
 /** Publishes the answers in other systems: as records in zones of other providers, and as a document for Traefik. */
+
 import { join } from 'node:path';
 import type { TraefikPublisher } from '../../../outputs/publishers/traefik/traefik-publisher.ts';
 import { openTraefikPublisher } from '../../../outputs/publishers/traefik/traefik-publisher.ts';
 import { systemClock } from '../../../platform/clock.ts';
 import type { Node } from '../../node.ts';
+import type { FactSources } from '../problems/fact-sources.ts';
 import { publisherMetrics } from './metrics.ts';
 import type { RecordPublisherOptions } from './record-publishers.ts';
 import { prepareRecordPublishers } from './record-publishers.ts';
@@ -15,15 +17,17 @@ interface PublisherSources extends Pick<RecordPublisherOptions, 'answerOf' | 'is
 }
 
 /** After the leases, so that running requests end before another node may write. */
-export function setupPublishers(node: Node, { traefik, ...sources }: PublisherSources): void {
+export function setupPublishers(node: Node, { traefik, ...sources }: PublisherSources): { readonly facts: FactSources<'publishers'> } {
   const { listener, configure, stop, status, reconcilers, statistics } = prepareRecordPublishers({ ...node, ...sources });
   node.onChange(listener);
   node.onStart(configure, stop);
   node.onReload((applied) => {
     if (applied) configure();
   });
-  node.routes((api) => publisherRoutes(api, { reconcilers, status: () => [...(traefik ? [traefik.status()] : []), ...status()] }));
+  const publishers = () => [...(traefik ? [traefik.status()] : []), ...status()];
+  node.routes((api) => publisherRoutes(api, { reconcilers, status: publishers }));
   node.metrics((exposition) => publisherMetrics(exposition, statistics));
+  return { facts: { publishers } };
 }
 
 /** Serves the saved document until `setupTraefik`. Undefined: it is not configured. */

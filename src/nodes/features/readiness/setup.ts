@@ -1,18 +1,26 @@
 /** Judges the loss of each region: on request, in previews, and every minute for the metrics. */
-import { type Assessor, type BusiestDemand, createAssessor } from '../../../engine/readiness-assessor.ts';
+import { type Assessor, createAssessor } from '../../../engine/readiness-assessor.ts';
+import type { RecordedTraffic } from '../../../history/traffic/all-overwatches.ts';
 import type { RegionLoss } from '../../../projections/readiness/readiness.ts';
 import type { Node } from '../../node.ts';
+import type { FactSources } from '../problems/fact-sources.ts';
 import { readinessMetrics } from './metrics.ts';
+import { watchOverloads } from './overloads.ts';
 import { readinessRoute } from './routes.ts';
 
 /** Between the end of one computation and the next, and before the first. */
 const pauseMs = 60_000;
 
-/** Returns the preview for dry runs. */
-export function setupReadiness(node: Node, busiestDemand: BusiestDemand): Assessor['preview'] {
+interface NodeReadiness {
+  /** For dry runs. */
+  readonly preview: Assessor['preview'];
+  readonly facts: FactSources<'overloads'>;
+}
+
+export function setupReadiness(node: Node, traffic: RecordedTraffic): NodeReadiness {
   const { engine, logger } = node;
   const { clock } = node.world;
-  const assessor = createAssessor(engine.state, clock, busiestDemand);
+  const assessor = createAssessor(engine.state, clock, traffic.busiestDemand);
   node.routes((api, context) => readinessRoute(api, context, assessor));
 
   const stopped = new AbortController();
@@ -30,10 +38,10 @@ export function setupReadiness(node: Node, busiestDemand: BusiestDemand): Assess
     }
   }
   node.metrics((exposition) => readinessMetrics(exposition, () => losses));
-  if (!node.configuration.metrics.enabled) return assessor.preview;
-  node.onStart(schedule, () => {
-    stopped.abort();
-    cancel?.();
-  });
-  return assessor.preview;
+  if (!node.configuration.metrics.enabled)
+    node.onStart(schedule, () => {
+      stopped.abort();
+      cancel?.();
+    });
+  return { preview: assessor.preview, facts: { overloads: watchOverloads(node, assessor, traffic) } };
 }

@@ -1,9 +1,14 @@
-/** The lines of `status`, from the overview that a node computes. */
+/** The lines of `status`, from the list of a node, and from the overview of an older one. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { linesOf, warningCount } from '../../../../src/cli/client/causes.ts';
-import { type NodeView, problemsOfNodes } from '../../../../src/cli/client/problems.ts';
+import { runSteps } from '../../../../src/base/steps.ts';
+import { causesOfNodes, linesOf, linesOfEach, warningCount } from '../../../../src/cli/client/causes.ts';
+import { judgeOlderNode } from '../../../../src/cli/client/older-node-problems.ts';
+import { countProblems, problemsOfNodes, readProblemList } from '../../../../src/cli/client/problems.ts';
 import { overviewOf, overviewSchema } from '../../../../src/history/overview.ts';
+import { encodeProblems } from '../../../../src/history/problems/problem-shapes.ts';
+import { problemsOf } from '../../../../src/projections/problems/problems.ts';
 import { a, at, b, c, checked, configurationOf, configured, failing, overridden, stateOf } from '../../../support/given.ts';
 import { regionDrained } from '../../../support/traffic-moves.ts';
 
@@ -37,9 +42,28 @@ function shown(servicesMax: number, words: object = {}, given = state) {
 function linesFor(servicesMax: number, words: object = {}, given = state) {
   const lists = { delays: [], services: [], rejectedAgents: [], agents: [], vantagePoints: [], publishers: [], leases: [], keyErrors: [] };
   const status = { ...lists, endpoint: 'one', ready: true, missing: null, unsigned: null, eventTimeOffset: 0 };
-  const view = { status, overview: overviewSchema.parse(overviewOf(given, { servicesMax })), ...words } as unknown as NodeView;
-  const { lines, unlisted } = linesOf(problemsOfNodes([{ endpoint: 'one', ok: true, value: view }]), [view]);
-  return { lines, unlisted, warnings: warningCount(lines, [view]) };
+  const older = rendered(judgeOlderNode({ status, overview: overviewSchema.parse(overviewOf(given, { servicesMax })), ...words }));
+  // Below the limit of the command line, an older node lists other services.
+  if (servicesMax === 200) assert.deepEqual(rendered(listOf('one', given, words)), older);
+  return older;
+}
+
+const listOf = (endpoint: string, given = state, facts = {}) =>
+  readProblemList(endpoint, encodeProblems(runSteps(problemsOf(given, facts, 200))));
+
+/** With the fields of `--json` that all releases have. */
+function rendered(view: ReturnType<typeof listOf>) {
+  const released = ({ code, since, remedy, runbook, ...problem }) => problem;
+  const problems = problemsOfNodes([{ endpoint: 'one', ok: true, value: view }]).map(released);
+  const { lines, unlisted } = linesOf(problems, [view]);
+  return {
+    lines,
+    unlisted,
+    warnings: warningCount(lines, [view]),
+    problems,
+    counts: countProblems(problems, [view]),
+    causes: causesOfNodes([view]),
+  };
 }
 
 const region = `|region eu is down: 50 servers of 50 names fail with "status 500", 50 names failed over: ${names.slice(0, 3).join(', ')}, ...`;
@@ -92,5 +116,40 @@ test('shows why the only servers of a name fail after their region was drained',
   assert.match(
     String(shown(200, {}, given)[0]),
     /^\|.*2 servers of z\.example\.com fail with "status 500", the name has no healthy server$/,
+  );
+});
+
+test('shows the same as for an older node if the lists end before the services do', () => {
+  const many = Array.from({ length: 450 }, (_, index) => `m${100 + index}.example.com`);
+  const on = (address: string) => many.map((service) => ({ service, address, port: 80 }));
+  const regions = [
+    { name: 'eu', servers: on(a).slice(0, 230) },
+    { name: 'us', servers: [...on(b), ...on(c)] },
+  ];
+  const given = stateOf(
+    at(1_000, ...configured(configurationOf({ regions, domains: many.map((name) => ({ name, regions: ['eu', 'us'] })) }))),
+    at(2_000, ...[...on(a).slice(0, 230), ...on(b), ...on(c)].map(({ service, address }) => checked(address, 'ok', { service }))),
+    at(
+      3_000,
+      ...many.slice(0, 230).flatMap((service) => failing(a, { service })),
+      ...many.slice(230).map((service) => overridden(c, 'drain', { service })),
+    ),
+  );
+  const { problems, counts, unlisted } = linesFor(200, {}, given);
+  assert.deepEqual([problems.length, counts, unlisted], [200, { critical: 0, warning: 230, notice: 220 }, 220]);
+});
+
+test('counts the problems that a node does not list', () => {
+  const webhooks = Array.from({ length: 205 }, (_, index) => ({ name: `w${index}`, error: 'refused' }));
+  const { counts, unlisted, warnings } = rendered(listOf('one', state, { webhooks }));
+  assert.deepEqual([counts.warning, warnings, unlisted], [51 + 205, 2 + 205, 5]);
+});
+
+test('the lines of all nodes have the first ones of each, and name the nodes that share them', () => {
+  const failing = (...names: string[]) => ({ webhooks: names.map((name) => ({ name, error: 'refused' })) });
+  const { lines, unlisted } = linesOfEach([listOf('one', state, failing('a', 'b')), listOf('two', state, failing('b', 'c'))], 3);
+  assert.deepEqual(
+    [...lines.map(({ subject, nodes }) => `${subject}|${nodes}`), unlisted],
+    ['|one,two', `${lone}|one,two`, 'webhook a|one', 'webhook b|one,two', 2],
   );
 });

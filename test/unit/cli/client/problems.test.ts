@@ -1,10 +1,11 @@
-/** The problems of several nodes as one list, most severe first. */
+/** The problems of several older nodes as one list, most severe first. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { NodeOutcome } from '../../../../src/cli/client/many-nodes.ts';
 import { NodeError } from '../../../../src/cli/client/node-error.ts';
 import type { NodeStatus } from '../../../../src/cli/client/node-status.ts';
-import { countProblems, type NodeView, problemsOfNodes, type ServiceOverview } from '../../../../src/cli/client/problems.ts';
+import { judgeOlderNode, type OlderNode } from '../../../../src/cli/client/older-node-problems.ts';
+import { countProblems, type NodeProblems, problemsOfNodes } from '../../../../src/cli/client/problems.ts';
 
 const [one, two, three] = ['http://one', 'http://two', 'http://three'];
 const healthy: Omit<NodeStatus, 'endpoint'> = {
@@ -26,13 +27,17 @@ const healthy: Omit<NodeStatus, 'endpoint'> = {
   publishers: [],
   leases: [],
 };
-type Services = ServiceOverview['services'];
+type Services = OlderNode['overview']['services'];
 
-function node(endpoint: string, services: Services, status: Partial<NodeStatus> = {}): NodeOutcome<NodeView> {
-  return { endpoint, ok: true, value: { status: { ...healthy, endpoint, ...status }, overview: { services } } };
+function node(endpoint: string, services: Services, status: Partial<NodeStatus> = {}, overview = {}) {
+  return {
+    endpoint,
+    ok: true,
+    value: judgeOlderNode({ status: { ...healthy, endpoint, ...status }, overview: { services, ...overview } }),
+  } as const;
 }
 
-const shown = (outcomes: readonly NodeOutcome<NodeView>[]) =>
+const shown = (outcomes: readonly NodeOutcome<NodeProblems>[]) =>
   problemsOfNodes(outcomes).map(({ severity, subject, text, nodes }) => [severity, subject, text, nodes]);
 
 it('has none for healthy nodes, also of an older release', () => assert.deepEqual(shown([node(one, []), node(two, [])]), []));
@@ -56,10 +61,7 @@ it('has one problem per service, the worst, with the nodes that report it', () =
 it('lists changes at run time that are suspended, with the command that removes them', () => {
   const [region, domain] = (['region', 'domain'] as const).map((subject) => ({ subject, name: 'ap', reason: 'no eu', removed: true }));
   const suspended_changes = [region!, domain!];
-  const outcome = node(one, []);
-  assert(outcome.ok);
-  const overview = { ...outcome.value.overview, suspended_changes: [...suspended_changes] };
-  const [unserved, problem] = problemsOfNodes([{ ...outcome, value: { ...outcome.value, overview } }]);
+  const [unserved, problem] = problemsOfNodes([node(one, [], {}, { suspended_changes })]);
   assert.deepEqual([problem?.severity, problem?.subject, problem?.command], ['warning', 'region ap', 'opengslb regions reset ap']);
   assert.match(problem?.text ?? '', /suspended .*: no eu$/);
   assert.deepEqual([unserved?.severity, unserved?.subject], ['critical', 'domain ap']);
@@ -89,7 +91,8 @@ it('counts services that the lists of the nodes do not contain', () => {
   const services: Services = [{ name: 'app', problems: [{ severity: 'critical', text: 'no address' }] }];
   const large = node(one, services, { vantagePoints: [{ name: 'va', error: 'timeout' }] });
   assert.ok(large.ok);
-  const view = { ...large.value, overview: { services, totals: { services: 2_000, critical: 1_000, warning: 3, notice: 0 } } };
+  const totals = { services: 2_000, critical: 1_000, warning: 3, notice: 0 };
+  const view = node(one, services, {}, { totals }).value;
   assert.deepEqual(countProblems(problemsOfNodes([large]), [view]), { critical: 1_000, warning: 4, notice: 0 });
   assert.deepEqual(countProblems(problemsOfNodes([large]), [large.value]), { critical: 1, warning: 1, notice: 0 });
 });

@@ -1,10 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Evidence, findingsOf, type PeerView } from '../../../../src/dashboard/parts/findings.ts';
+import { runSteps } from '../../../../src/base/steps.ts';
+import { findingsOf } from '../../../../src/dashboard/parts/findings.ts';
 import { loadNotes, recentTrafficOf } from '../../../../src/dashboard/parts/recent-traffic.ts';
-import { type Overload, overloadsOf } from '../../../../src/dashboard/parts/region-load.ts';
-import { overviewOf, overviewSchema } from '../../../../src/history/overview.ts';
+import { encodeProblems } from '../../../../src/history/problems/problem-shapes.ts';
+import { overloadsOf } from '../../../../src/history/traffic/region-load.ts';
+import type { Facts, Overload, PeerFacts } from '../../../../src/projections/problems/facts.ts';
+import { problemsOf } from '../../../../src/projections/problems/problems.ts';
 import { a, at, b, c, checked, configurationOf, configured, failing, overridden, stateOf } from '../../../support/given.ts';
+import { peer } from '../../../support/problem-cases.ts';
 
 /** `b` and `c` are the hosts of sin. The first two services exist only there. */
 function sitesWith(count: number) {
@@ -20,27 +24,19 @@ function sitesWith(count: number) {
   });
   const fail = (...hosts: string[]) =>
     [...fra, ...sin].flatMap(({ address, ...server }) => (hosts.includes(address) ? failing(address, server) : []));
-  const findings = (events: Parameters<typeof at>[1][], evidence: Partial<Evidence> = {}, later: typeof events = []) => {
+  const findings = (events: Parameters<typeof at>[1][], facts: Partial<Facts> = {}, later: typeof events = []) => {
     const state = stateOf(
       at(1_000, ...configured(configuration)),
       at(2_000, ...[...fra, ...sin].map(({ address, ...server }) => checked(address, 'ok', server))),
       at(3 * 3_600_000 + 12 * 60_000, ...events),
       at(4 * 3_600_000, ...later),
     );
-    const overview = overviewSchema.parse(overviewOf(state, { servicesMax: 6 }));
-    return findingsOf({ node: 'ns-fra', overview, delays: [], peers: [], overloads: [], ...evidence });
+    return findingsOf(encodeProblems(runSteps(problemsOf(state, { node: 'ns-fra', ...facts }, 6))), state.at);
   };
   return { names, fail, findings };
 }
 
 const [few, many] = [sitesWith(3), sitesWith(30)];
-const peer = (name: string, more: Partial<PeerView> = {}): PeerView => ({
-  name,
-  connection: 'connected',
-  error: null,
-  removed_this_node: false,
-  ...more,
-});
 
 test('a region that is down is one finding, which offers its drain', () => {
   assert.deepEqual(
@@ -115,16 +111,18 @@ test('late checks are a warning, after failed servers', () => {
   assert.deepEqual(few.findings([]), []);
   assert.deepEqual(
     few.findings(few.fail(b), { delays }).map(({ severity, key }) => `${severity} ${key}`),
-    [`warning host:${b}`, 'warning late:slots'],
+    [`warning host:${b}`, 'warning checks-late:warning:0'],
   );
 });
 
 test('an overwatch that reaches no peer names itself before what it sees, and its peers name it', () => {
   const lost = { connection: 'unreachable', error: 'timeout' } as const;
-  const titles = (peers: PeerView[], events = few.fail()) => few.findings(events, { peers }).map(({ title }) => title);
+  const titles = (peers: PeerFacts[], events = few.fail()) => few.findings(events, { peers }).map(({ title }) => title);
   assert.deepEqual(titles([peer('ns-iad', lost), peer('ns-sin', lost)], few.fail(b, c)), [
     'Overwatch ns-fra is cut off from its peers',
     'Region sin is down since 03:12',
+    'Overwatch ns-iad is unreachable',
+    'Overwatch ns-sin is unreachable',
   ]);
   assert.deepEqual(titles([peer('ns-iad'), peer('ns-sin', lost)]), ['Overwatch ns-sin is unreachable']);
   assert.deepEqual(titles([peer('ns-iad', { differing: [] }), peer('ns-sin', { differing: ['drain'] })]), ['Overwatch ns-sin disagrees']);
@@ -156,4 +154,24 @@ test('says what lowers the loads of regions', () => {
     '25 % of the queries fail and reach no region, which lowers the share of each.',
     'The newest step has no record of ns-iad.',
   ]);
+});
+
+test('shows a code of a later release, and how many problems of a code are not listed', () => {
+  const problem = {
+    code: 'new',
+    severity: 'warning',
+    subject: 'x',
+    title: 'X is new',
+    text: 'it is',
+    remedy: 'Wait.',
+    runbook: 'docs/x.md',
+  };
+  const [finding] = findingsOf({ problems: [problem], counts: [{ code: 'new', severity: 'warning', count: 3 }], services: 1 }, 0);
+  assert.deepEqual([finding.title, finding.detail, finding.references], ['X is new, and 2 more', 'Wait.', ['docs/x.md']]);
+});
+
+test('adds what only a peer sees', () => {
+  const causes = [{ kind: 'host', severity: 'warning', text: 'host a is down' }];
+  const [finding] = findingsOf({ problems: [], counts: [], services: 1 }, 0, [{ name: 'ns-sin', connection: 'connected', causes }]);
+  assert.deepEqual([finding.title, finding.detail], ['Overwatch ns-sin disagrees', 'Only there, host a is down']);
 });

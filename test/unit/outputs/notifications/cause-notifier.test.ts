@@ -1,13 +1,18 @@
 /** Overwatches that notify one webhook, with a simulated clock and network. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { runSteps } from '../../../../src/base/steps.ts';
 import { type Peer, PeerError, type Peers } from '../../../../src/cluster/peers/operation.ts';
-import { createCauseNotifier, type StoredCauses, storedCauses } from '../../../../src/outputs/notifications/cause-notifier.ts';
+import { createCauseNotifier } from '../../../../src/outputs/notifications/cause-notifier.ts';
+import { type StoredCauses, storedCauses } from '../../../../src/outputs/notifications/cause-records.ts';
 import type { Outcome } from '../../../../src/outputs/notifications/send-message.ts';
 import { sentLimits } from '../../../../src/outputs/notifications/sent-causes.ts';
 import type { WebhookSettings } from '../../../../src/outputs/notifications/webhook.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
 import type { Cause, Level } from '../../../../src/projections/causes/causes.ts';
+import { problemsOf } from '../../../../src/projections/problems/problems.ts';
+import { healthyState, problemCases } from '../../../support/problem-cases.ts';
 
 const start = Date.UTC(2026, 0, 1);
 const [minute, hour] = [60, 3_600];
@@ -30,6 +35,8 @@ function cluster(names: readonly string[], template: WebhookSettings['template']
       sees: [] as readonly Cause[],
       lasting: [] as readonly Cause[],
       isInformed: true,
+      state: healthyState(),
+      facts: {},
       outcome: { kind: 'accepted' } as Outcome,
       stored: undefined as StoredCauses | undefined,
     };
@@ -62,6 +69,7 @@ function cluster(names: readonly string[], template: WebhookSettings['template']
         webhooks: () => webhooks,
         waits: () => ({ groupMs: 10_000, peerMs: 10_000, holdMs: 60_000 }),
         causes: async () => ({ causes: own.sees, lasting: new Map([...own.sees, ...own.lasting].map(({ key, level }) => [key, level])) }),
+        problems: async (limit) => runSteps(problemsOf(own.state, own.facts, limit)),
         isInformed: () => own.isInformed,
         stored: own.stored,
         store(stored) {
@@ -322,4 +330,31 @@ test('repeats alerts for Alertmanager, and ends each with its own labels', async
     lines.filter((line, index) => line !== lines[index - 1]),
     ['Failover warning eu firing', 'Failover warning eu ended', 'NoHealthyServer critical eu firing', 'NoHealthyServer critical eu ended'],
   );
+});
+
+test('only a webhook with `problems` receives other problems than causes, once for each code', async () => {
+  const lookups = { vantagePoints: ['va', 'vb'].map((name) => ({ name, error: 'timeout' })), clockOffsetSeconds: 90 };
+  async function messagesOf(settings: object) {
+    const { nodes, see, pass, story, messages } = cluster(['a', 'b'], 'json', settings);
+    see(cause('eu'));
+    for (const node of nodes) Object.assign(node, { facts: lookups, state: problemCases['servers-failed'].state() });
+    await pass(5 * minute);
+    for (const node of nodes) node.facts = {};
+    await pass(5 * minute);
+    return { story: story(), last: messages[0].body.causes.at(-1) };
+  }
+  assert.deepEqual((await messagesOf({})).story, ['a: eu warning']);
+  const { story, last } = await messagesOf({ problems: true });
+  assert.deepEqual(story, ['a: eu warning, problem:vantage-point-unreachable warning', 'a: problem:vantage-point-unreachable resolved']);
+  assert.deepEqual([last.kind, last.event, last.text], ['problem', 'problem', 'vantage point va unreachable: timeout (at a), and 1 more']);
+});
+
+test('sends no problem of a start before the servers are checked', async () => {
+  const { nodes, pass, story } = cluster(['a'], 'json', { problems: true });
+  Object.assign(nodes[0], { isInformed: false, facts: { unready: ['no checks'] } });
+  await pass(2 * minute);
+  assert.deepEqual(story(), []);
+  nodes[0].isInformed = true;
+  await pass(minute);
+  assert.deepEqual(story(), ['a: problem:node-not-ready critical']);
 });

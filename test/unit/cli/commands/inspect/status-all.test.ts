@@ -1,16 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { stripVTControlCharacters } from 'node:util';
-import { lateLines, unavailableRemedy } from '../../../../../src/cli/commands/inspect/status-all.ts';
+import { unavailableRemedy } from '../../../../../src/cli/commands/inspect/status-all.ts';
 
 const delay = { cause: 'slots', delay_seconds: 3, message: 'checks are 3s late', remedy: 'raise the limit' };
 const late = { endpoint: 'a', ready: false, delays: [delay] };
 const punctual = { endpoint: 'b', ready: true, delays: [] };
-
-test('shows late checks with their node and remedy', () => {
-  assert.equal(stripVTControlCharacters(lateLines([late, punctual])), 'warning   a: checks are 3s late: raise the limit');
-  assert.equal(lateLines([punctual]), '');
-});
 
 test('advises to start or await only nodes without late checks', () => {
   const advice = 'a runs, but its checks are late: raise the limit';

@@ -7,15 +7,10 @@
  *     lasts       50        above the capacity
  */
 
-import type { ReadinessAnswer } from '../../api/operations/readiness.ts';
-import type { RegionSummary } from '../../history/region-summaries.ts';
-import type { TrafficHistory } from '../../history/traffic/shapes.ts';
+import type { Overload } from '../../projections/problems/facts.ts';
 import { fullCapacityOf } from '../../projections/routing/region-health.ts';
-import type { LiveNode } from '../sources/history-source.ts';
-import { useDashboard } from './dashboard-context.ts';
-import { useLoaded } from './loaded.ts';
-import { recentTrafficOf, trafficUntil } from './recent-traffic.ts';
-import { useTick } from './tick.ts';
+import type { RegionSummary } from '../region-summaries.ts';
+import type { TrafficHistory, TrafficStep } from './shapes.ts';
 
 /** In the unit of weights. The capacity is that of the healthy servers. */
 export interface Load {
@@ -23,11 +18,17 @@ export interface Load {
   readonly capacity: number;
 }
 
-export interface Overload extends Load {
-  readonly region: string;
+/** Of the readiness. */
+export interface Losses {
+  readonly losses: readonly {
+    readonly regions: readonly {
+      readonly region: string;
+      readonly share: number;
+      readonly load: number;
+      readonly capacity: number | null;
+    }[];
+  }[];
 }
-
-type Readiness = Pick<ReadinessAnswer, 'losses'>;
 
 const queriesMin = { begins: 100, lasts: 50 } as const;
 const excessMin = 0.05;
@@ -36,7 +37,7 @@ const errorsMin = 3;
 const sampleMin = { queries: 1_000, seconds: 30 } as const;
 
 /** Undefined: not known. The unit is that of the readiness, which knows standbys and which regions share their clients. */
-export function loadOf(region: RegionSummary, share: number | undefined, readiness: Readiness | undefined): Load | undefined {
+export function loadOf(region: RegionSummary, share: number | undefined, readiness: Losses | undefined): Load | undefined {
   const { name, weight, capacity, healthy_share: healthy } = region;
   const known = readiness?.losses.flatMap(({ regions }) => regions).find((each) => each.region === name && each.share > 0);
   if (capacity === null || share === undefined || readiness === undefined || (known === undefined && share > 0)) return undefined;
@@ -46,14 +47,14 @@ export function loadOf(region: RegionSummary, share: number | undefined, readine
   return limit == null ? undefined : { load, capacity: limit };
 }
 
-/** Implements the table above. A region without a healthy server is left to the finding of its failure or drain. */
+/** Implements the table above. A region without a healthy server is left to the problem of its failure or drain. */
 export function overloadsOf(
   regions: readonly RegionSummary[],
   history: Pick<TrafficHistory, 'steps'>,
-  readiness: Readiness,
+  readiness: Losses,
   before: readonly Overload[],
 ): readonly Overload[] {
-  if (recentTrafficOf(history) === undefined) return [];
+  if (newestStepOf(history) === undefined) return [];
   const counts = new Map<string, number>();
   let [queries, seconds] = [0, 0];
   for (const step of history.steps.toReversed()) {
@@ -74,21 +75,7 @@ export function overloadsOf(
   });
 }
 
-/** Without a node, it loads nothing. */
-export function useReadiness(node: LiveNode | undefined): Readiness | undefined {
-  const tick = useTick(60_000);
-  return useLoaded(async () => node?.request<ReadinessAnswer>('GET', '/readiness'), String(!node), [tick]).value;
-}
-
-/** Without a node, it loads nothing. */
-export function useOverloads(node: LiveNode | undefined): readonly Overload[] {
-  const { source } = useDashboard();
-  const readiness = useReadiness(node);
-  const tick = useTick(10_000);
-  const load = async (before: readonly Overload[] = []) => {
-    if (node === undefined || readiness === undefined) return [];
-    const { regions } = await source.regions(undefined, false);
-    return overloadsOf(regions, await trafficUntil(node, source.now()), readiness, before);
-  };
-  return useLoaded(load, String(!node), [tick, readiness]).value ?? [];
+/** Undefined: nothing was recorded in the last steps, so the rates are unknown. The very last ones may not have ended. */
+export function newestStepOf({ steps }: Pick<TrafficHistory, 'steps'>): TrafficStep | undefined {
+  return steps.slice(-3).findLast((step) => step.recorded_seconds > 0);
 }

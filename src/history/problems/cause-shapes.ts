@@ -1,9 +1,11 @@
 /** Causes as JSON, for the API. */
+
 import { z } from 'zod';
-import { formatTime } from '../base/format-time.ts';
-import { isoTime } from '../base/values/scalars.ts';
-import { type Cause, causeEvents, namesMax } from '../projections/causes/causes.ts';
-import { causeKinds } from '../projections/causes/factors.ts';
+import { formatTime } from '../../base/format-time.ts';
+import { isoTime } from '../../base/values/scalars.ts';
+import type { Cause } from '../../projections/causes/causes.ts';
+import { causeEvents, causeKinds, namesMax } from '../../projections/causes/kinds.ts';
+import type { DetailedCause } from '../../projections/problems/rule.ts';
 
 const count = z.int().nonnegative();
 
@@ -28,4 +30,13 @@ export const causeSchema = z.strictObject({
 
 export function encodeCause({ level, since, names, ...cause }: Cause): z.output<typeof causeSchema> {
   return { ...cause, severity: level === 2 ? 'critical' : 'warning', since: formatTime(since), names: [...names] };
+}
+
+export const detailedCauseSchema = causeSchema.extend({
+  without_address: count.optional().describe('Names whose clients receive no address, not even a fallback. Omitted: none.'),
+  agent: z.string().optional().describe('Of a host that has one.'),
+});
+
+export function encodeDetailedCause({ withoutAddress, agent, ...cause }: DetailedCause): z.output<typeof detailedCauseSchema> {
+  return { ...encodeCause(cause), ...(withoutAddress > 0 && { without_address: withoutAddress }), ...(agent !== undefined && { agent }) };
 }

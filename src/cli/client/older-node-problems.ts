@@ -1,0 +1,211 @@
+/**
+ * For older nodes only: releases up to 0.2.0 have no list of problems, so the command line judges them, as it did then. These rules are
+ * frozen. A new problem belongs in `projections/problems`.
+ */
+import { z } from 'zod';
+import { durationText } from '../../base/values/duration.ts';
+import { onlyRepeatDrains, severities } from '../../projections/problems/severities.ts';
+import { counted, firstOf } from '../../projections/problems/words.ts';
+import { dnsNameProblems } from './answer-text.ts';
+import type { NodeClient } from './client.ts';
+import { driftOf, emptiedWarning, type ShownDrift, suspendedNotes } from './drift.ts';
+import { checkDelaysOf, webhooksOf } from './node-api.ts';
+import type { NodeStatus } from './node-status.ts';
+import { listedMax, type NodeProblems, noProblems, type Problem } from './problems.ts';
+
+const causeShape = z.looseObject({
+  key: z.string(),
+  kind: z.string(),
+  subject: z.string(),
+  severity: z.enum(severities),
+  text: z.string(),
+  counts: z.looseObject({ names: z.number() }),
+  names: z.array(z.string()),
+  drained: z.boolean().optional(),
+});
+
+const serviceShape = z.looseObject({
+  name: z.string(),
+  causes: z.array(z.string()).optional(),
+  problems: z.array(
+    z.looseObject({ severity: z.enum(severities), text: z.string(), command: z.string().optional(), of_drain: z.literal(true).optional() }),
+  ),
+});
+
+/** 0.1.0 has neither totals nor causes. */
+const overviewShape = z.looseObject({
+  causes: z.array(causeShape).optional(),
+  cause_totals: z.looseObject({ causes: z.number(), services: z.number() }).optional(),
+  suspended_records: z.array(z.looseObject({ name: z.string(), reason: z.string() })).optional(),
+  suspended_changes: z
+    .array(
+      z.looseObject({ subject: z.enum(['domain', 'region']), name: z.string(), reason: z.string(), removed: z.boolean().default(false) }),
+    )
+    .optional(),
+  totals: z.looseObject({ services: z.number(), critical: z.number(), warning: z.number(), notice: z.number() }).optional(),
+  only_drained: z.number().optional(),
+  services: z.array(serviceShape).default([]),
+});
+type Overview = z.output<typeof overviewShape>;
+
+export interface OlderNode {
+  readonly status: NodeStatus;
+  readonly overview: Overview;
+  /** Undefined: the release has no peers. */
+  readonly drift?: ShownDrift | undefined;
+  readonly webhooks?: readonly { readonly name: string; readonly error: string | null }[];
+}
+
+export async function problemsOfOlderOverwatch(client: NodeClient, status: NodeStatus): Promise<NodeProblems> {
+  const [overview, drift, webhooks] = await Promise.all([
+    client.request({ path: '/state', query: { limit: listedMax }, shape: overviewShape, alsoStatus: 404 }),
+    driftOf(client),
+    webhooksOf(client),
+  ]);
+  return judgeOlderNode({ status, overview, drift, webhooks });
+}
+
+export async function problemsOfOlderMonitor(client: NodeClient): Promise<NodeProblems> {
+  return { ...noProblems(client.endpoint), problems: delayProblems(client.endpoint, await checkDelaysOf(client)) };
+}
+
+export function judgeOlderNode(node: OlderNode): NodeProblems {
+  const { status, overview } = node;
+  const { endpoint, ready, missing, unsigned, eventTimeOffset } = status;
+  const problems: Problem[] = [];
+  if (!ready) problems.push({ severity: 'critical', subject: endpoint, text: `not ready: ${missing ?? 'no reason given'}` });
+  else if (missing !== null) problems.push(warning(endpoint, missing));
+  problems.push(...delayProblems(endpoint, status.delays), ...overview.services.flatMap(serviceProblem), ...changeProblems(node));
+  problems.push(...dependencyProblems(node), ...agentProblems(status));
+  for (const { zone, error } of status.keyErrors) problems.push(warning(zone, `no DNSSEC key: ${error}`, 'opengslb dnssec status'));
+  if (unsigned !== null) problems.push({ severity: 'notice', subject: 'zones', text: unsigned, command: 'opengslb dnssec status' });
+  if (Math.abs(eventTimeOffset) >= 2) problems.push({ severity: 'notice', subject: endpoint, text: offsetText(eventTimeOffset) });
+  const none = noProblems(endpoint);
+  return {
+    ...none,
+    problems,
+    causes: overview.causes ?? [],
+    services: overview.totals?.services ?? status.services.length,
+    serviceCounts: overview.totals ?? none.serviceCounts,
+    unlistedLines: unlistedLines(overview),
+    unlistedWarnings: unlistedWarnings(overview),
+  };
+}
+
+function warning(subject: string, text: string, command?: string): Problem {
+  return { severity: 'warning', subject, text, ...(command !== undefined && { command }) };
+}
+
+function delayProblems(endpoint: string, delays: NodeStatus['delays']): readonly Problem[] {
+  return delays.map(({ message, remedy }) => warning(endpoint, `${message}: ${remedy}`));
+}
+
+function serviceProblem({ name, causes = [], problems }: Overview['services'][number]): readonly Problem[] {
+  const [worst] = problems;
+  if (worst === undefined) return [];
+  const text = problems.map((problem) => problem.text).join('; ');
+  const service = { causes, only_drained: onlyRepeatDrains(problems), has_solution: worst.command !== undefined };
+  return [
+    { severity: worst.severity, subject: name, isService: true, text, command: worst.command ?? `opengslb explain ${name}`, service },
+  ];
+}
+
+function changeProblems({ overview, drift }: OlderNode): readonly Problem[] {
+  const suspended = (reason: string) => `its change at run time is suspended until the configuration file fits: ${reason}`;
+  const changes = (overview.suspended_changes ?? []).map(({ subject, name, reason, removed }): Problem => {
+    const problem = warning(`${subject} ${name}`, suspended(reason), `opengslb ${subject}s reset ${name}`);
+    if (subject !== 'domain' || !removed) return problem;
+    return { ...problem, severity: 'critical', text: `clients receive no address, because ${problem.text}` };
+  });
+  const listed = new Set(changes.map(({ subject }) => subject));
+  const ofPeers = drift === undefined ? [] : [...peerProblems(drift), ...driftProblems(drift)];
+  const records = (overview.suspended_records ?? []).map(({ name, reason }) =>
+    warning(`record ${name}`, suspended(reason), 'opengslb records list'),
+  );
+  return [...changes, ...ofPeers.filter(({ subject }) => !listed.has(subject)), ...records];
+}
+
+function peerProblems({ peers }: ShownDrift): readonly Problem[] {
+  const remover = peers.find((peer) => peer.removed_this_node);
+  if (remover !== undefined) return [{ severity: 'critical', subject: 'peers', text: String(remover.error) }];
+  return peers.flatMap(({ name, connection, error, differing }) => {
+    if (connection !== 'connected') return warning(`peer ${name}`, `${connection}: ${error}`, 'opengslb peers list');
+    const text = differing === null ? 'not compared yet' : `differs in: ${differing.join(', ')}`;
+    return differing?.length === 0 ? [] : warning(`peer ${name}`, text, 'opengslb status --all');
+  });
+}
+
+/** `status --all` selects its notes by the two codes. */
+function driftProblems(drift: ShownDrift): readonly Problem[] {
+  const copied = drift.identity_problem;
+  return [
+    ...(copied ? [{ code: 'node-copied', severity: 'critical', subject: 'identity', text: copied } as const] : []),
+    ...[...drift.emptied.map(emptiedWarning), ...suspendedNotes(drift)].map(({ subject, text, command }) =>
+      warning(subject, text, command),
+    ),
+    ...drift.peers.flatMap(({ name, wrong_clock_ms: ms }) => {
+      if (ms === null) return [];
+      const offset = `${durationText(Math.round(Math.abs(ms) / 60_000) * 60_000)} ${ms > 0 ? 'ahead' : 'behind'}`;
+      return { code: 'peer-clock-wrong', ...warning(`peer ${name}`, `its clock is ${offset}; synchronize the clocks`) };
+    }),
+  ];
+}
+
+function dependencyProblems({
+  status: { endpoint, services, vantagePoints, publishers, leases },
+  webhooks = [],
+}: OlderNode): readonly Problem[] {
+  const problems: Problem[] = [];
+  for (const { name, dns_names: names } of services) for (const text of dnsNameProblems(names)) problems.push(warning(name, text));
+  for (const { name, error } of vantagePoints) if (error !== null) problems.push(warning(`vantage point ${name} unreachable`, error));
+  for (const { name, problems: found } of publishers)
+    if (found.length > 0) problems.push(warning(`publisher ${name}`, counted(found.length, 'problem'), 'opengslb publishers list'));
+  for (const { name, error } of webhooks)
+    if (error !== null) problems.push(warning(`webhook ${name}`, `fails: ${error}`, `opengslb monitors notify ${name}`));
+  for (const { name, state, problem } of leases) {
+    if (state === 'unconfirmed' || state === 'unknown')
+      problems.push(warning(name, `${state} holder; see "lease store failed" in the log of the node`));
+    if (problem !== null) problems.push(warning(name, `${endpoint} cannot be the holder: ${problem}`));
+  }
+  return problems;
+}
+
+function agentProblems({ agents, rejectedAgents }: NodeStatus): readonly Problem[] {
+  const problems: Problem[] = [];
+  const list = 'opengslb agents list';
+  const silent = agents.filter(({ status }) => status === 'stale' || status === 'unknown').map(({ agent_id: agent }) => agent);
+  if (silent.length > 0)
+    problems.push(warning('agents', `${counted(silent.length, 'agent')} without heartbeats: ${firstOf(silent)}`, list));
+  const rejected = rejectedAgents.map(({ agent_id: id, address, reason, pinned }) => {
+    const from = address === null ? '' : ` at ${address}`;
+    return `${id}${from} (${reason}${pinned ? '' : ', unverified name'})`;
+  });
+  if (rejected.length > 0) problems.push(warning('agents', `${counted(rejected.length, 'agent')} rejected: ${firstOf(rejected)}`, list));
+  for (const { agent_id: agent, rejected_backends: backends } of agents)
+    for (const { reason, count, remedy } of backends)
+      problems.push(warning(agent, `${counted(count, 'backend')} rejected (${reason}): ${remedy}`, `opengslb agents show ${agent}`));
+  return problems;
+}
+
+function offsetText(seconds: number): string {
+  return `event timestamps are ${durationText(Math.abs(Math.round(seconds)) * 1_000)} ${seconds > 0 ? 'ahead of' : 'behind'} the system clock`;
+}
+
+function unlistedLines({
+  totals,
+  cause_totals: caused = { causes: 0, services: 0 },
+  only_drained: drained = 0,
+  ...lists
+}: Overview): number {
+  const withProblems = totals === undefined ? 0 : totals.critical + totals.warning + totals.notice;
+  const listed = lists.services.filter(({ problems, causes }) => problems.some((problem) => !problem.of_drain) && causes === undefined);
+  return Math.max(0, withProblems - caused.services - drained - listed.length) + caused.causes - (lists.causes?.length ?? 0);
+}
+
+function unlistedWarnings({ totals, cause_totals: caused, services }: Overview): number {
+  if (totals === undefined) return 0;
+  const serious = services.filter(({ problems: [worst] }) => worst !== undefined && worst.severity !== 'notice');
+  const uncovered =
+    totals.critical + totals.warning - (caused?.services ?? 0) - serious.filter(({ causes }) => causes === undefined).length;
+  return Math.min(uncovered, totals.warning - serious.filter(({ problems: [worst] }) => worst?.severity === 'warning').length);
+}

@@ -1,0 +1,17 @@
+/** Problems as lines of `status` and `status --all`. */
+import type { SeenProblem } from '../client/problems.ts';
+import { plain, style } from './table.ts';
+
+/** Longer lists are for `--json`: the status fits on a screen. */
+export const problemsShown = 10;
+
+const severityStyles = { critical: style.bad, warning: style.odd, notice: style.dim } as const;
+
+/** `all`: the number of nodes that responded. */
+export function problemLines({ severity, subject, text, command, nodes }: SeenProblem, all: number): readonly string[] {
+  const where = nodes.length === all || nodes[0] === subject ? '' : ` (only at ${nodes.join(', ')})`;
+  return [
+    `${severityStyles[severity](severity.padEnd(8))}  ${plain(`${subject === '' ? '' : `${subject}: `}${text}${where}`)}`,
+    ...(command === undefined ? [] : [`          ${style.dim(plain(command))}`]),
+  ];
+}

@@ -1,0 +1,57 @@
+/** The problems of a node as JSON, for the API and for a recorded log in the dashboard. */
+
+import { z } from 'zod';
+import { exact } from '../../base/compatibility/response-marks.ts';
+import { formatTime } from '../../base/format-time.ts';
+import { isoTime } from '../../base/values/scalars.ts';
+import type { Problem, Problems } from '../../projections/problems/problems.ts';
+import { severities } from '../../projections/problems/severities.ts';
+import { detailedCauseSchema, encodeDetailedCause } from './cause-shapes.ts';
+
+/** Not an enum: a later release has more. */
+const code = z.string().describe('Such as `peer-unreachable`; see docs/problems.md.');
+const severity = exact(z.enum(severities));
+
+const problemSchema = z.strictObject({
+  code,
+  severity,
+  subject: z.string().describe('A service, a peer or another part; `this node` for the node itself.'),
+  since: isoTime.nullable().describe('When it began; null: not known.'),
+  title: z.string().describe('A headline.'),
+  text: z.string().describe('One sentence about the subject.'),
+  remedy: z.string(),
+  command: z.string().optional().describe('Solves it, or shows more about it.'),
+  runbook: z.string().describe('A page of the manual, such as `docs/runbooks/peer-unreachable.md`.'),
+  cause: detailedCauseSchema.optional().describe('Set if the problem is a cause.'),
+  service: z
+    .strictObject({
+      causes: z.array(z.string()).describe('Keys of its causes.'),
+      only_drained: z.boolean().describe('Whether it only repeats the drain or return of a region.'),
+      has_solution: z.boolean().describe('Whether `command` solves it, instead of explaining it.'),
+    })
+    .optional()
+    .describe('Set if the problem is that of the answers of a service.'),
+});
+export type ListedProblem = z.output<typeof problemSchema>;
+
+export const problemListSchema = z.strictObject({
+  problems: z.array(problemSchema).describe('The worst first; at most `limit` for each code and severity.'),
+  counts: z.array(z.strictObject({ code, severity, count: z.int().positive() })).describe('Of all problems, listed or not.'),
+  services: z.int().nonnegative().describe('Number of all services.'),
+});
+export type ProblemList = z.output<typeof problemListSchema>;
+
+export function encodeProblems({ problems, counts, services }: Problems): ProblemList {
+  return { problems: problems.map(encodeProblem), counts: [...counts], services };
+}
+
+function encodeProblem({ since, cause, service, ...problem }: Problem): ListedProblem {
+  return {
+    ...problem,
+    since: since === undefined ? null : formatTime(since),
+    ...(cause !== undefined && { cause: encodeDetailedCause(cause) }),
+    ...(service !== undefined && {
+      service: { causes: [...service.causes], only_drained: service.isOnlyDrained, has_solution: service.hasSolution },
+    }),
+  };
+}

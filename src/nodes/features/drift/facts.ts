@@ -1,0 +1,30 @@
+/** What an overwatch knows about its peers, for its problems and its route. */
+import { setTimeout } from 'node:timers/promises';
+import { sectionNames } from '../../../base/values/vocabulary.ts';
+import type { Drift, PeerDrift } from '../../../cluster/peers/drift.ts';
+import { exchangeLimits } from '../../../cluster/peers/intent-protocol.ts';
+import type { PeerFacts } from '../../../projections/problems/facts.ts';
+
+/** After this time, a slow peer keeps its previous result. */
+const compareMsMax = 2_000;
+
+export function compareInTime(drift: Pick<Drift, 'compareNow'>): Promise<void> {
+  return Promise.race([drift.compareNow(), setTimeout(compareMsMax, undefined, { ref: false })]);
+}
+
+export function wrongClockMsOf(clockOffsetMs: number | null): number | null {
+  return Math.abs(clockOffsetMs ?? 0) > exchangeLimits.clockOffsetMsMax ? clockOffsetMs : null;
+}
+
+export function peerFactsOf(peer: PeerDrift): PeerFacts {
+  const { name, connection, error, hasRemovedThisNode, differs, differsSince } = peer;
+  return {
+    name,
+    connection,
+    error,
+    hasRemovedThisNode,
+    wrongClockMs: wrongClockMsOf(peer.clockOffsetMs),
+    differing: differs === undefined ? null : sectionNames.filter((each) => differs.get(each)),
+    differsSince: differsSince.size === 0 ? undefined : Math.min(...differsSince.values()),
+  };
+}

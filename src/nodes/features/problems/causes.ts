@@ -1,0 +1,27 @@
+/** The current causes of an overwatch, compared with what its peers reach. Computed in slices, and kept until an answer changes. */
+import type { Peers } from '../../../cluster/peers/operation.ts';
+import { shareReach } from '../../../cluster/peers/reach.ts';
+import { runInSlices } from '../../../platform/run-in-slices.ts';
+import { type Causes, causesOf } from '../../../projections/causes/causes.ts';
+import type { Node } from '../../node.ts';
+
+/** Causes also depend on results that change no answer. */
+const ageMsMax = 30_000;
+
+/** Call it before the port of peers opens. */
+export function followCauses(node: Node, channel: Peers): () => Promise<Causes> {
+  const { engine, world } = node;
+  const reachedByPeers = shareReach(engine.state, channel);
+  let known: { readonly at: number; readonly view: string; readonly causes: Promise<Causes> } | undefined;
+  node.onChange(({ services }) => {
+    if (services.length > 0) known = undefined;
+  });
+  return async () => {
+    const view = { node: world.log.node, reachedByPeers: await reachedByPeers() };
+    const at = world.clock.now();
+    if (known?.view !== JSON.stringify(view) || at - known.at > ageMsMax) {
+      known = { at, view: JSON.stringify(view), causes: runInSlices(causesOf(engine.state, view)) };
+    }
+    return known.causes;
+  };
+}

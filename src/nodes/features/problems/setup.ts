@@ -1,0 +1,48 @@
+/** The problems of a node: reads the facts of its features, and judges them with its state (`projections/problems`). */
+import { clockOffsetSeconds } from '../../../platform/clock.ts';
+import { runInSlices } from '../../../platform/run-in-slices.ts';
+import type { Causes } from '../../../projections/causes/causes.ts';
+import type { Facts } from '../../../projections/problems/facts.ts';
+import { type Problems, problemsOf } from '../../../projections/problems/problems.ts';
+import { createRankings, type Rankings } from '../../../projections/problems/rankings.ts';
+import type { Node } from '../../node.ts';
+import { type FactSources, readFacts } from './fact-sources.ts';
+import { problemMetrics } from './metrics.ts';
+
+type OwnFact = 'node' | 'isLogWritable' | 'clockOffsetSeconds';
+
+/** An overwatch has every fact, so one without a source does not compile. */
+export type OverwatchFacts = FactSources<Exclude<keyof Facts, OwnFact>>;
+export type MonitorFacts = FactSources<'unready' | 'delays' | 'webhooks' | 'leases'>;
+
+export interface NodeProblems {
+  /** `limit`: for each code and severity. */
+  list(limit: number): Promise<Problems>;
+  /** Of the current state. */
+  readonly rankings: Rankings;
+}
+
+/** `causes`: omitted on a monitor node. */
+export function setupProblems(
+  node: Pick<Node, 'engine' | 'world' | 'onChange' | 'metrics'>,
+  facts: OverwatchFacts | MonitorFacts,
+  causes?: () => Promise<Causes>,
+): NodeProblems {
+  const { engine, world } = node;
+  const rankings = createRankings(engine.state);
+  node.onChange(({ services }) => rankings.forget(services));
+  const own: FactSources<OwnFact> = {
+    node: () => world.log.node,
+    isLogWritable: () => engine.logError === undefined,
+    clockOffsetSeconds: () => clockOffsetSeconds(world.clock),
+  };
+  async function list(limit: number): Promise<Problems> {
+    const known = await readFacts({ ...own, ...facts });
+    // Causes last: if they are older than the rankings, they leave services unexplained.
+    await runInSlices(rankings.complete());
+    const kept = { rankings, causes: await causes?.() };
+    return runInSlices(problemsOf(engine.state, known, limit, kept));
+  }
+  node.metrics((exposition) => problemMetrics(exposition, async () => (await list(0)).counts));
+  return { list, rankings };
+}

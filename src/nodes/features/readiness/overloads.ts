@@ -1,0 +1,56 @@
+/** Compares the recent queries of all overwatches with the capacities of the regions. Without a capacity or queries it computes nothing. */
+import type { Assessor } from '../../../engine/readiness-assessor.ts';
+import { regionSummariesOf } from '../../../history/region-summaries.ts';
+import type { RecordedTraffic } from '../../../history/traffic/all-overwatches.ts';
+import { type Losses, overloadsOf } from '../../../history/traffic/region-load.ts';
+import { runInSlices } from '../../../platform/run-in-slices.ts';
+import type { Causes } from '../../../projections/causes/causes.ts';
+import type { Overload } from '../../../projections/problems/facts.ts';
+import type { Node } from '../../node.ts';
+
+const pauseMs = 10_000;
+/** The queries of this period are read, in steps of 10 s. */
+const recent = { ms: 300_000, steps: 30 } as const;
+const readinessAgeMsMax = 60_000;
+const noCauses: Causes = { causes: [], keysOfNames: new Map(), keysOfRegions: new Map(), lasting: new Map() };
+
+export function watchOverloads(
+  node: Pick<Node, 'engine' | 'world' | 'logger' | 'onStart'>,
+  assessor: Pick<Assessor, 'assess' | 'recentDemand'>,
+  traffic: Pick<RecordedTraffic, 'history'>,
+): () => readonly Overload[] {
+  const { state } = node.engine;
+  const { clock } = node.world;
+  const stopped = new AbortController();
+  let overloads: readonly Overload[] = [];
+  let assessed: { readonly at: number; readonly readiness: Losses | undefined } | undefined;
+  let cancel: (() => void) | undefined;
+
+  async function find(): Promise<readonly Overload[]> {
+    if (![...(state.configuration?.regions.values() ?? [])].some(({ capacity }) => capacity !== undefined)) return [];
+    const at = clock.now();
+    const history = await traffic.history({ period: [Math.max(0, at - recent.ms), at], steps: recent.steps });
+    if (history.steps.every((step) => Object.values(step.regions).every((queries) => queries === 0))) return [];
+    if (assessed === undefined || at - assessed.at > readinessAgeMsMax)
+      assessed = { at, readiness: await assessor.assess(await assessor.recentDemand(), {}, stopped.signal) };
+    if (assessed.readiness === undefined) return [];
+    const { regions } = await runInSlices(regionSummariesOf(state, noCauses, false));
+    return overloadsOf(regions, history, assessed.readiness, overloads);
+  }
+  async function refresh(): Promise<void> {
+    try {
+      overloads = await find();
+    } catch (error) {
+      if (!stopped.signal.aborted) node.logger.warn({ err: error }, 'cannot compute the loads of regions');
+    }
+    schedule();
+  }
+  function schedule(): void {
+    if (!stopped.signal.aborted) cancel = clock.schedule(clock.now() + pauseMs, () => void refresh());
+  }
+  node.onStart(schedule, () => {
+    stopped.abort();
+    cancel?.();
+  });
+  return () => overloads;
+}

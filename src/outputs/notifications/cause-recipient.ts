@@ -1,0 +1,69 @@
+/** One webhook of an overwatch: what it was sent, which changes wait, and when they are due. */
+import type { Causes } from '../../projections/causes/causes.ts';
+import { type CauseChange, causeChangesOf, causeRemindersOf, type NotifiableCause, notifiedCauses } from './cause-changes.ts';
+import { pruneSent, type SentCauses, sighted } from './sent-causes.ts';
+import type { Webhook } from './webhook.ts';
+
+export interface Waits {
+  /** A message waits until no cause has appeared or grown for this time, and at most three times as long. */
+  readonly groupMs: number;
+  /** For each rank. */
+  readonly peerMs: number;
+  /** The first hold time of `cause-changes.ts`. */
+  readonly holdMs: number;
+}
+
+export interface CauseRecipient {
+  readonly webhook: Webhook;
+  readonly sent: SentCauses;
+  /** The changes that wait, by key and level: since when, and the most servers that each had. */
+  waiting: ReadonlyMap<string, { readonly at: number; readonly servers: number }>;
+  grewAt: number;
+  repeatedAt: number;
+  sending?: Promise<void> | undefined;
+}
+
+/** Records which of the sent causes this node still sees. Returns whether any cause is firing or about to. */
+export function recordSightings(
+  { sent }: CauseRecipient,
+  causes: readonly NotifiableCause[],
+  lasting: Causes['lasting'],
+  now: number,
+): boolean {
+  const current = notifiedCauses(sent, causes);
+  const open = [...sent.values()].filter(({ level }) => level > 0);
+  for (const record of open) sent.set(record.key, sighted(record, lasting.get(record.key) ?? current.get(record.key)?.level ?? 0, now));
+  pruneSent(sent, now);
+  return current.size > 0 || open.length > 0;
+}
+
+interface Turn extends Waits {
+  readonly now: number;
+  /** Since when this node knows the status of its servers. */
+  readonly informedAt: number;
+  /** Number of responding peers that send before this node. */
+  readonly rank: number;
+}
+
+/** The changes if their time has come, otherwise the reminders that are due. */
+export function dueChanges(recipient: CauseRecipient, causes: readonly NotifiableCause[], turn: Turn): readonly CauseChange[] {
+  const { webhook, sent } = recipient;
+  const current = notifiedCauses(sent, causes);
+  const changes = causeChangesOf(sent, current, turn);
+  const rankMs = turn.rank * turn.peerMs;
+  if (turn.now >= gather(recipient, changes, turn) + rankMs) return changes;
+  return causeRemindersOf(sent, current, turn.now - webhook.repeatMs() - rankMs);
+}
+
+/** Returns when the first rank sends them. */
+function gather(recipient: CauseRecipient, changes: readonly CauseChange[], { now, groupMs }: Turn): number {
+  const waiting = changes.map(({ key, level, counts }) => {
+    const [name, servers] = [`${level} ${key}`, counts?.servers ?? 0];
+    const known = recipient.waiting.get(name);
+    if (known === undefined || servers > known.servers) recipient.grewAt = now;
+    return [name, { at: known?.at ?? now, servers: Math.max(servers, known?.servers ?? 0) }] as const;
+  });
+  recipient.waiting = new Map(waiting);
+  if (waiting.length === 0) return Infinity;
+  return Math.min(recipient.grewAt + groupMs, ...waiting.map(([, { at }]) => at + 3 * groupMs));
+}

@@ -1,0 +1,83 @@
+/** Keeps what the webhooks of an overwatch were sent (`sent-causes.ts`) on disk, and exchanges it with the peers. */
+import { z } from 'zod';
+import { type Peers, requestAll } from '../../cluster/peers/operation.ts';
+import type { Clock } from '../../platform/clock.ts';
+import { mergeSent, type SentCauses, type SentLists, sentLists, shifted } from './sent-causes.ts';
+
+export const storedCauses = z.object({ v: z.literal(1), at: z.int(), webhooks: sentLists });
+export type StoredCauses = z.output<typeof storedCauses>;
+
+const shared = z.object({ node: z.string().max(255), webhooks: sentLists });
+type Shared = z.output<typeof shared>;
+const bytesMax = 16 * 1_024 * 1_024;
+const exchange = { path: '/v1/notifications', request: shared, response: shared, requestBytesMax: bytesMax, responseBytesMax: bytesMax };
+
+const requestMsMax = 2_000;
+/** Sightings are stored this often, so that a long outage does not expire during a restart. */
+const storeEveryMs = 3_600_000;
+
+export interface CauseRecordsOptions {
+  /** The name of this overwatch, which decides its rank. */
+  readonly node: string;
+  readonly channel: Peers;
+  readonly clock: Clock;
+  readonly stored: StoredCauses | undefined;
+  /** Must not throw. */
+  readonly store: (stored: StoredCauses) => void;
+}
+
+export interface CauseRecords {
+  store(): void;
+  /** Only if the stored ones are old. */
+  storeSightings(): void;
+  /** Returns the responses. A release without notifications gives none. */
+  share(): Promise<readonly Shared[]>;
+}
+
+/** Serves the peers from now on. `recipients`: by the name of their webhook. */
+export function openCauseRecords(
+  recipients: ReadonlyMap<string, { readonly sent: SentCauses }>,
+  options: CauseRecordsOptions,
+): CauseRecords {
+  const { node, channel, clock, stored } = options;
+  let storedAt = 0;
+
+  function lists(at: number): SentLists {
+    return Array.from(recipients, ([webhook, { sent }]) => ({ webhook, causes: Array.from(sent.values(), (each) => shifted(each, -at)) }));
+  }
+
+  function store(): void {
+    storedAt = clock.now();
+    options.store({ v: 1, at: storedAt, webhooks: lists(storedAt) });
+  }
+
+  /** Returns whether a message was new. */
+  function merge(webhooks: SentLists, at: number): boolean {
+    const results = webhooks.map(({ webhook, causes }) => {
+      const sent = recipients.get(webhook)?.sent;
+      const records = causes.map((each) => shifted(each, at));
+      return sent !== undefined && mergeSent(sent, records, clock.now());
+    });
+    return results.includes(true);
+  }
+
+  const own = (): Shared => ({ node, webhooks: lists(clock.now()) });
+  const receive = ({ webhooks }: Shared) => merge(webhooks, clock.now()) && store();
+
+  if (stored !== undefined) merge(stored.webhooks, stored.at);
+  channel.serve(exchange, (message) => {
+    receive(message);
+    return own();
+  });
+  return {
+    store,
+    storeSightings() {
+      if (clock.now() - storedAt >= storeEveryMs) store();
+    },
+    async share() {
+      const responses = await requestAll(channel, exchange, own(), requestMsMax);
+      for (const response of responses) receive(response);
+      return responses;
+    },
+  };
+}

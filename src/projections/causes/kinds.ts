@@ -1,0 +1,9 @@
+/** The vocabulary of causes. Clients load this file without the projections. */
+export const causeKinds = ['view', 'change', 'region', 'hosts', 'agent', 'host', 'port', 'name', 'shift'] as const;
+export type CauseKind = (typeof causeKinds)[number];
+
+export const causeEvents = ['region_down', 'no_healthy_server', 'failover', 'shift_rolled_back'] as const;
+export type CauseEvent = (typeof causeEvents)[number];
+
+/** Names that a cause lists. */
+export const namesMax = 10;

@@ -1,0 +1,198 @@
+/** Problems of what a node depends on: resolvers, vantage points, receivers, leases, agents, keys and its clock. */
+import { durationText } from '../../base/values/duration.ts';
+import { agentStatusOf, staleSinceOf } from '../agents/agent-status.ts';
+import type { Evidence, Occurrence, Rule } from './rule.ts';
+import { counted, firstOf, thisNode } from './words.ts';
+
+export const dependencyRules = {
+  'dns-name-unresolved': {
+    meaning: 'The DNS name of a server cannot be resolved',
+    severities: ['warning'],
+    remedy: 'Correct the name, or repair the resolver of the node.',
+    runbook: 'troubleshooting.md',
+    find: unresolvedNames,
+  },
+  'vantage-point-unreachable': {
+    meaning: 'A vantage point does not respond, so it has no vote',
+    severities: ['warning'],
+    remedy: 'Start the vantage point, or correct its URL and token.',
+    runbook: 'health-checks.md#vantage-points',
+    find: ({ vantagePoints = [] }) =>
+      vantagePoints.flatMap(({ name, error }) =>
+        error == null ? [] : { subject: `vantage point ${name} unreachable`, title: `Vantage point ${name} is unreachable`, text: error },
+      ),
+  },
+  'publisher-failing': {
+    meaning: 'A publisher cannot write, or leaves records or routes out',
+    severities: ['warning'],
+    remedy: 'Follow the remedy that the list of publishers gives for each problem.',
+    runbook: 'runbooks/records-blocked.md',
+    find: ({ publishers = [] }) =>
+      publishers.flatMap(({ name, problems }) => {
+        const [first] = problems;
+        if (first === undefined) return [];
+        const [text, remedy] = [counted(problems.length, 'problem'), `${first.message}: ${first.remedy}`];
+        return { subject: `publisher ${name}`, title: `Publisher ${name} has ${text}`, text, remedy, command: 'opengslb publishers list' };
+      }),
+  },
+  'webhook-failing': {
+    meaning: 'The last message to a webhook failed',
+    severities: ['warning'],
+    remedy: 'Repair the receiver or correct the webhook, and send a test message.',
+    runbook: 'notifications.md',
+    find: ({ webhooks = [] }) =>
+      webhooks
+        .filter(({ error }) => error != null)
+        .map(({ name, error }) => ({
+          subject: `webhook ${name}`,
+          title: `Notifications to ${name} fail`,
+          text: `fails: ${error}`,
+          command: `opengslb monitors notify ${name}`,
+        })),
+  },
+  'lease-unconfirmed': {
+    meaning: 'The store does not confirm the holder of a lease, or no holder is known',
+    severities: ['warning'],
+    remedy: 'Repair the store of the leases, or the connection to it.',
+    runbook: 'runbooks/lease-unconfirmed.md',
+    find: ({ leases = [] }) =>
+      leases
+        .filter(({ state }) => state === 'unconfirmed' || state === 'unknown')
+        .map(({ lease, state }) => ({
+          subject: lease,
+          title: `The holder of the lease ${lease} is ${state}`,
+          text: `${state} holder; see "lease store failed" in the log of the node`,
+        })),
+  },
+  'lease-work-failed': {
+    meaning: 'The node cannot do the work of the holder of a lease, such as the command of a leader',
+    severities: ['warning'],
+    remedy: 'Repair what fails on this node.',
+    runbook: 'leases.md',
+    find: ({ leases = [] }) =>
+      leases
+        .filter(({ problem }) => problem !== undefined)
+        .map(({ lease, problem }) => ({
+          subject: lease,
+          title: `This node cannot hold the lease ${lease}`,
+          text: `${thisNode} cannot be the holder: ${problem}`,
+        })),
+  },
+  'agent-stale': {
+    meaning: 'Enrolled agents send no heartbeats, and have not left in order',
+    severities: ['warning'],
+    remedy: 'Start the agents, or forget those that are gone for good.',
+    runbook: 'runbooks/agent-stale.md',
+    find: staleAgents,
+  },
+  'agent-rejected': {
+    meaning: 'The enrollment or messages of agents were rejected in the last minutes',
+    severities: ['warning'],
+    remedy: 'Follow the remedy that the list of agents gives for each reason.',
+    runbook: 'runbooks/agent-rejected.md',
+    find({ rejectedAgents = [] }) {
+      if (rejectedAgents.length === 0) return [];
+      // The address distinguishes two hosts with one name.
+      const names = rejectedAgents.map(({ agent, address, reason, isPinned }) => {
+        const from = address === null ? '' : ` at ${address}`;
+        return `${agent}${from} (${reason}${isPinned ? '' : ', unverified name'})`;
+      });
+      const title = `${counted(names.length, 'agent')} rejected`;
+      return [{ subject: 'agents', title, text: `${title}: ${firstOf(names)}`, command: 'opengslb agents list' }];
+    },
+  },
+  'backend-rejected': {
+    meaning: 'An agent reports backends that the overwatch does not accept',
+    severities: ['warning'],
+    remedy: 'Correct the configuration of the agent or of the overwatch.',
+    runbook: 'runbooks/agent-rejected.md',
+    find: ({ rejectedBackends = [] }) =>
+      rejectedBackends.map(({ agent, reason, count, remedy }) => ({
+        subject: agent,
+        title: `Backends of agent ${agent} are rejected`,
+        text: `${counted(count, 'backend')} rejected (${reason}): ${remedy}`,
+        remedy,
+        command: `opengslb agents show ${agent}`,
+      })),
+  },
+  'zone-key-unusable': {
+    meaning: 'The node cannot read or store the key of a zone',
+    severities: ['warning'],
+    remedy: 'Repair the key file, or restore it from a peer or a backup.',
+    runbook: 'runbooks/zone-without-key.md',
+    find: ({ zonesWithoutKey = [] }) =>
+      zonesWithoutKey
+        .filter(({ error }) => error !== undefined)
+        .map(({ zone, error }) => ({
+          subject: zone,
+          title: `The key of zone ${zone} cannot be used`,
+          text: `no DNSSEC key: ${error}`,
+          command: 'opengslb dnssec status',
+        })),
+  },
+  'zone-without-key': {
+    meaning: 'Signed zones have no key, and are not answered. A notice if each of them has the problem above',
+    severities: ['warning', 'notice'],
+    remedy: 'Connect the peer that has the key, or set overwatch.dnssec.bootstrap on one overwatch.',
+    runbook: 'runbooks/zone-without-key.md',
+    find({ zonesWithoutKey: zones = [] }) {
+      if (zones.length === 0) return [];
+      const severity = zones.some(({ error }) => error === undefined) ? 'warning' : 'notice';
+      const title = `${counted(zones.length, 'zone')} without a DNSSEC key`;
+      return [
+        { severity, subject: 'zones', title, text: withoutKeyText(zones.map(({ zone }) => zone)), command: 'opengslb dnssec status' },
+      ];
+    },
+  },
+  'dnssec-disabled': {
+    meaning: 'Answers are not signed',
+    severities: ['notice'],
+    remedy: 'Set overwatch.dnssec.enabled, and restart the node.',
+    runbook: 'dnssec.md#disable-dnssec',
+    find({ state }) {
+      const active = state.configuration?.configuration;
+      if (active?.mode !== 'overwatch' || active.overwatch.dnssec.enabled) return [];
+      return [{ subject: 'zones', title: 'Answers are not signed', text: dnssecDisabledText, command: 'opengslb dnssec status' }];
+    },
+  },
+  'clock-offset': {
+    meaning: 'Event timestamps differ from the system clock by 2 s or more, after the clock was set',
+    severities: ['notice'],
+    remedy: 'Keep the system clock synchronized: the timestamps approach it by themselves.',
+    runbook: 'running-nodes.md#system-clock',
+    find({ clockOffsetSeconds: seconds = 0 }) {
+      if (Math.abs(seconds) < 2) return [];
+      const text = `event timestamps are ${durationText(Math.abs(seconds) * 1_000)} ${seconds > 0 ? 'ahead of' : 'behind'} the system clock`;
+      return [{ subject: thisNode, title: 'The system clock was set', text }];
+    },
+  },
+} satisfies Record<string, Rule>;
+
+export const dnssecDisabledText = 'DNSSEC is disabled: overwatch.dnssec.enabled is false';
+
+export function withoutKeyText(zones: readonly string[]): string {
+  return `zones without a key: ${zones.slice(0, 5).join(', ')}${zones.length > 5 ? `, and ${zones.length - 5} more` : ''}`;
+}
+
+function unresolvedNames({ state: { configuration, dnsNames }, failedLookups }: Evidence): readonly Occurrence[] {
+  if (!failedLookups?.size) return [];
+  return [...(configuration?.named ?? [])].flatMap(([service, servers]) =>
+    [...new Set(servers.map((server) => server.dns_name))].flatMap((name) => {
+      const failure = failedLookups.get(name);
+      if (failure === undefined) return [];
+      const inUse = dnsNames.has(name) ? 'the last known addresses are in use' : 'no address is known';
+      const text = `cannot resolve ${name}: ${failure.reason}; ${inUse}`;
+      return { subject: service, title: `A server of ${service} cannot be resolved`, text, since: failure.since };
+    }),
+  );
+}
+
+function staleAgents({ state }: Evidence): readonly Occurrence[] {
+  const silent = [...state.trust.values()].filter((pin) => ['stale', 'unknown'].includes(agentStatusOf(state, pin)));
+  if (silent.length === 0) return [];
+  const since = silent.reduce((first, { agent, pinnedAt }) => Math.min(first, staleSinceOf(state.liveness, agent) ?? pinnedAt), Infinity);
+  const agents = counted(silent.length, 'agent');
+  const title = `${agents} ${silent.length === 1 ? 'sends' : 'send'} no heartbeats`;
+  const text = `${agents} without heartbeats: ${firstOf(silent.map(({ agent }) => agent))}`;
+  return [{ subject: 'agents', title, text, since, command: 'opengslb agents list' }];
+}

@@ -1,0 +1,84 @@
+/**
+ * What a running node knows about itself that its log does not contain. Each fact comes from the setup function of one feature. A past
+ * moment has none of them, and a monitor node only some: a rule without its fact finds nothing.
+ */
+
+export interface Facts {
+  /** The name of the node. */
+  readonly node: string;
+  /** Why the node is not ready; empty: it is. */
+  readonly unready: readonly string[];
+  readonly isLogWritable: boolean;
+  /** How far event timestamps are ahead of the system clock. */
+  readonly clockOffsetSeconds: number;
+  /** One sentence for each geolocation database that is missing or cannot be used. */
+  readonly databaseErrors: readonly string[];
+  readonly delays: readonly { readonly message: string; readonly remedy: string }[];
+  readonly vantagePoints: readonly Attempt[];
+  /** By DNS name of servers, while its lookups fail. */
+  readonly failedLookups: ReadonlyMap<string, { readonly reason: string; readonly since: number }>;
+  readonly overloads: readonly Overload[];
+  readonly peers: readonly PeerFacts[];
+  /** With its remedy, if a copy of this node is running. */
+  readonly identityProblem: string | null;
+  /** Subjects whose shared changes cannot apply on this node. */
+  readonly suspensions: readonly { readonly section: string; readonly name: string; readonly reason: string }[];
+  readonly rejectedAgents: readonly RejectedAgentFacts[];
+  /** By agent and reason. The remedy is that of the first backend. */
+  readonly rejectedBackends: readonly {
+    readonly agent: string;
+    readonly reason: string;
+    readonly count: number;
+    readonly remedy: string;
+  }[];
+  /** Signed zones that are not answered. `error` is undefined while a zone waits for the key of a peer. */
+  readonly zonesWithoutKey: readonly { readonly zone: string; readonly error: string | undefined }[];
+  readonly publishers: readonly {
+    readonly name: string;
+    readonly problems: readonly { readonly message: string; readonly remedy: string }[];
+  }[];
+  readonly webhooks: readonly Attempt[];
+  readonly leases: readonly LeaseFacts[];
+}
+
+interface Attempt {
+  readonly name: string;
+  /** Why the last request failed. */
+  readonly error: string | null | undefined;
+}
+
+/** A region that is above its capacity for certain. Both numbers are in the unit of weights. */
+export interface Overload {
+  readonly region: string;
+  readonly load: number;
+  /** Of its healthy servers. */
+  readonly capacity: number;
+}
+
+export interface PeerFacts {
+  readonly name: string;
+  readonly connection: 'connected' | 'unreachable' | 'outdated';
+  readonly error: string | null;
+  readonly hasRemovedThisNode: boolean;
+  /** Its clock minus that of this node; null: within the limit, or unknown. */
+  readonly wrongClockMs: number | null;
+  /** Sections in which it differs; null: not compared. */
+  readonly differing: readonly string[] | null;
+  /** When this node found the first of these differences. */
+  readonly differsSince?: number | undefined;
+}
+
+interface RejectedAgentFacts {
+  readonly agent: string;
+  readonly reason: string;
+  readonly address: string | null;
+  /** Otherwise any holder of the gossip key may have invented the name. */
+  readonly isPinned: boolean;
+}
+
+interface LeaseFacts {
+  readonly lease: string;
+  readonly state: 'holder' | 'unconfirmed' | 'standby' | 'unknown';
+  /** Why this node cannot do the work of a holder. */
+  readonly problem?: string | undefined;
+}

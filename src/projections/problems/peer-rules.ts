@@ -1,0 +1,159 @@
+/** Problems of changes at run time, and of the peers that share them. */
+import { durationText } from '../../base/values/duration.ts';
+import { suspendedChanges } from '../configuration/runtime-changes.ts';
+import type { State } from '../state.ts';
+import type { PeerFacts } from './facts.ts';
+import type { Evidence, Occurrence, Rule } from './rule.ts';
+import { severities } from './severities.ts';
+
+export const peerRules = {
+  'change-suspended': {
+    meaning: 'A domain, region or record that was changed at run time does not fit the file. Critical if the domain is not served',
+    severities: ['warning', 'critical'],
+    remedy: 'Correct the configuration file and reload it, or reset the change.',
+    runbook: 'domains-at-run-time.md#configuration-files-and-changes',
+    find: ({ state }) => suspendedOccurrences(state),
+  },
+  'node-removed': {
+    meaning: 'The peers have removed this overwatch, which goes on answering with servers that they have drained',
+    severities: ['critical'],
+    remedy: 'Stop this overwatch, or let it join again.',
+    runbook: 'several-overwatches.md',
+    find({ peers = [], node }) {
+      const remover = peers.find(({ hasRemovedThisNode }) => hasRemovedThisNode);
+      if (remover === undefined) return [];
+      return [{ subject: 'peers', title: `Overwatch ${node} was removed by its peers`, text: String(remover.error) }];
+    },
+  },
+  'node-cut-off': {
+    meaning: 'The overwatch reaches none of its two or more peers. Critical if a service is, because this may be the reason',
+    severities: ['warning', 'critical'],
+    remedy: 'Ask one of the peers, and check the network of this overwatch.',
+    runbook: 'runbooks/peer-unreachable.md',
+    find(evidence) {
+      const peers = peersOf(evidence);
+      if (peers.length < 2 || peers.some(({ connection }) => connection !== 'unreachable')) return [];
+      const severity = evidence.impaired.some(({ rank }) => severities[rank] === 'critical') ? 'critical' : 'warning';
+      const text = `${evidence.node} reaches none of ${peers.map(({ name }) => name).join(', ')}, so it shows only its own view`;
+      return [{ severity, subject: 'peers', title: `Overwatch ${evidence.node} is cut off from its peers`, text }];
+    },
+  },
+  'peer-unreachable': {
+    meaning: 'A peer does not respond, so its clients may receive other answers',
+    severities: ['warning'],
+    remedy: 'Start the peer or repair the network; remove a peer that is gone for good.',
+    runbook: 'runbooks/peer-unreachable.md',
+    find: (evidence) => unconnected(evidence, 'unreachable', 'is unreachable'),
+  },
+  'peer-outdated': {
+    meaning: 'A peer runs a release that exchanges no changes',
+    severities: ['warning'],
+    remedy: 'Upgrade the peer.',
+    runbook: 'upgrading.md',
+    find: (evidence) => unconnected(evidence, 'outdated', 'runs an earlier release'),
+  },
+  'peer-differs': {
+    meaning: 'A peer differs in something that decides answers, or has not been compared yet',
+    severities: ['warning'],
+    remedy: 'Compare the overwatches, and give them the same configuration file.',
+    runbook: 'runbooks/peer-drift.md',
+    find: (evidence) =>
+      peersOf(evidence)
+        .filter(({ connection, differing }) => connection === 'connected' && differing?.length !== 0)
+        .map(({ name, differing, differsSince }) => ({
+          subject: `peer ${name}`,
+          title: `Overwatch ${name} ${differing === null ? 'was not compared yet' : 'disagrees'}`,
+          text: differing === null ? 'not compared yet' : `differs in: ${differing.join(', ')}`,
+          since: differsSince,
+          command: 'opengslb status --all',
+        })),
+  },
+  'node-copied': {
+    meaning: 'Another overwatch runs with the identity of this one',
+    severities: ['critical'],
+    remedy: 'Stop the copy, or give it a data directory of its own.',
+    runbook: 'several-overwatches.md',
+    find: ({ identityProblem: text }) => (text ? [{ subject: 'identity', title: 'A copy of this overwatch is running', text }] : []),
+  },
+  'service-emptied': {
+    meaning: 'Changes on several overwatches were each safe, and together left a service without a healthy server',
+    severities: ['warning'],
+    remedy: 'Undo one of the changes.',
+    runbook: 'several-overwatches.md#check-that-they-agree',
+    find: ({ emptied }) =>
+      emptied.map(({ service, changes }) => {
+        const newest = changes.slice(0, 5).map(({ id, node }) => `${id} on ${node}`);
+        return {
+          subject: service,
+          title: `Concurrent changes left ${service} without a healthy server`,
+          text: `changes on several overwatches together left no healthy server: ${newest.join(', ')}`,
+          since: changes[0]?.at,
+          command: `opengslb undo ${changes[0]?.id}`,
+        };
+      }),
+  },
+  'shared-change-suspended': {
+    meaning: 'A change that the peers share cannot apply on this overwatch',
+    severities: ['warning'],
+    remedy: 'Give all overwatches the same configuration file, or undo the change.',
+    runbook: 'runbooks/peer-drift.md',
+    find({ state, suspensions = [] }) {
+      const listed = new Set(suspendedOccurrences(state).map(({ subject }) => subject));
+      return suspensions
+        .map(({ section, name, reason }) => ({
+          subject: `${section} ${name}`,
+          title: `The change of ${section} ${name} is suspended`,
+          text: `its change is suspended: ${reason}`,
+          command: 'opengslb changes',
+        }))
+        .filter(({ subject }) => !listed.has(subject));
+    },
+  },
+  'peer-clock-wrong': {
+    meaning: 'The clock of a peer differs by more than a minute',
+    severities: ['warning'],
+    remedy: 'Synchronize the clocks.',
+    runbook: 'running-nodes.md#system-clock',
+    find: ({ peers = [] }) =>
+      peers.flatMap(({ name, wrongClockMs: ms }) => {
+        if (ms === null) return [];
+        const offset = `${durationText(Math.round(Math.abs(ms) / 60_000) * 60_000)} ${ms > 0 ? 'ahead' : 'behind'}`;
+        return { subject: `peer ${name}`, title: `The clock of ${name} differs`, text: `its clock is ${offset}; synchronize the clocks` };
+      }),
+  },
+} satisfies Record<string, Rule>;
+
+/** None after its removal, which explains all else about them. */
+function peersOf({ peers = [] }: Evidence): readonly PeerFacts[] {
+  return peers.some(({ hasRemovedThisNode }) => hasRemovedThisNode) ? [] : peers;
+}
+
+function unconnected(evidence: Evidence, wanted: PeerFacts['connection'], predicate: string): readonly Occurrence[] {
+  return peersOf(evidence)
+    .filter(({ connection }) => connection === wanted)
+    .map(({ name, error }) => ({
+      subject: `peer ${name}`,
+      title: `Overwatch ${name} ${predicate}`,
+      text: `${wanted}: ${error}`,
+      command: 'opengslb peers list',
+    }));
+}
+
+function suspendedOccurrences({ configuration, runtimeChanges }: State): readonly (Occurrence & { readonly subject: string })[] {
+  const { domains, regions, records = [] } = suspendedChanges(runtimeChanges);
+  const words = (subject: string, reason: string | undefined, command: string) => ({
+    subject,
+    title: `The change of ${subject} is suspended`,
+    text: `its change at run time is suspended until the configuration file fits: ${reason ?? ''}`,
+    command,
+  });
+  return [
+    ...regions.map(({ name, suspended }) => words(`region ${name}`, suspended, `opengslb regions reset ${name}`)),
+    ...domains.map(({ name, settings, suspended }) => {
+      const found = words(`domain ${name}`, suspended, `opengslb domains reset ${name}`);
+      if (settings === null || configuration?.domains.has(name)) return found;
+      return { ...found, severity: 'critical', text: `clients receive no address, because ${found.text}` } as const;
+    }),
+    ...records.map(({ name, suspended }) => words(`record ${name}`, suspended, 'opengslb records list')),
+  ];
+}

@@ -1,0 +1,66 @@
+/** One entry of the table of problems (`problems.ts`). */
+import type { Cause, Causes } from '../causes/causes.ts';
+import type { EmptiedName } from '../drift/emptied-names.ts';
+import type { State } from '../state.ts';
+import type { Facts } from './facts.ts';
+import type { Ranking } from './rankings.ts';
+import type { Severity } from './severities.ts';
+
+export interface Rule {
+  /** For docs/problems.md. */
+  readonly meaning: string;
+  /** The first applies unless an occurrence has its own. */
+  readonly severities: readonly [Severity, ...Severity[]];
+  /** One sentence. */
+  readonly remedy: string;
+  /** A page in `docs/`. */
+  readonly runbook: string;
+  /** Runs for each request and each scrape, so its time must not exceed that of a loop over the services. */
+  find(evidence: Evidence): readonly Occurrence[];
+}
+
+export interface Evidence extends Partial<Facts> {
+  readonly state: State;
+  readonly causes: Causes;
+  /** The services that have a problem. */
+  readonly impaired: readonly Ranking[];
+  readonly emptied: readonly EmptiedName[];
+}
+
+/** With `describe`, the words are computed only if it is listed. */
+export type Occurrence = { readonly severity?: Severity } & (Description | { readonly describe: () => Description });
+
+export interface Description {
+  /** A service, a peer or another part; `thisNode` for the node itself. */
+  readonly subject: string;
+  /** A headline that can be read without subject and text. */
+  readonly title: string;
+  /** One sentence without a full stop, which follows the subject. */
+  readonly text: string;
+  /** When it began; omitted: the node does not know. */
+  readonly since?: number | undefined;
+  /** Replaces that of the rule. */
+  readonly remedy?: string | undefined;
+  /** Solves it, or shows more about it. */
+  readonly command?: string;
+  /** Set if the problem is a cause. */
+  readonly cause?: DetailedCause;
+  /** Set if the problem is that of the answers of a service. */
+  readonly service?: ServiceDetails;
+}
+
+export interface DetailedCause extends Cause {
+  /** Names whose clients receive no address, not even a fallback. */
+  readonly withoutAddress: number;
+  /** Of a host that has one. */
+  readonly agent: string | undefined;
+}
+
+interface ServiceDetails {
+  /** Keys of its causes. */
+  readonly causes: readonly string[];
+  /** Whether all its problems only repeat the drain or return of a region. */
+  readonly isOnlyDrained: boolean;
+  /** Whether the command solves it, instead of explaining it. */
+  readonly hasSolution: boolean;
+}

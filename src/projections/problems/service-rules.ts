@@ -1,0 +1,129 @@
+/**
+ * Problems of services: their causes, and the problems of each service (`service-problems.ts`) as one.
+ *
+ *     the service                                                          code
+ *     has a cause; a critical one, if its own worst problem is critical    service-affected
+ *     has only problems that repeat the drain or return of a region        service-drained
+ *     otherwise                                                            service-impaired
+ */
+import { answerOf, type ServiceAnswer } from '../answers/answers.ts';
+import type { Cause, Causes } from '../causes/causes.ts';
+import { groupsOf } from '../causes/failed-servers.ts';
+import { serversOf } from '../servers/registry.ts';
+import type { State } from '../state.ts';
+import { allProblemsOf, type Ranking } from './rankings.ts';
+import type { Description, DetailedCause, Evidence, Occurrence, Rule } from './rule.ts';
+import { type Severity, severities } from './severities.ts';
+
+type ServiceCode = 'service-affected' | 'service-drained' | 'service-impaired';
+
+export const serviceRules = {
+  'servers-failed': {
+    meaning: 'Servers fail, grouped by their [cause](reference/notifications.md#causes). Critical if a name has no healthy server',
+    severities: ['warning', 'critical'],
+    remedy: 'Repair the servers, or drain them.',
+    runbook: 'runbooks/server-unhealthy.md',
+    find: (evidence) => causeOccurrences(evidence, ({ kind }) => kind !== 'shift'),
+  },
+  'shift-rolled-back': {
+    meaning: 'A shift was aborted, and has not been ended or replaced',
+    severities: ['warning'],
+    remedy: 'Repair the target, then start the shift again or end it.',
+    runbook: 'releasing-a-canary.md',
+    find: (evidence) => causeOccurrences(evidence, ({ kind }) => kind === 'shift'),
+  },
+  'service-affected': {
+    meaning: 'A service that one of the two problems above affects. Critical if it has no healthy server, or clients receive no address',
+    severities: ['warning', 'critical', 'notice'],
+    remedy: 'Solve its cause.',
+    runbook: 'runbooks/no-healthy-server.md',
+    find: (evidence) => serviceOccurrences(evidence, 'service-affected'),
+  },
+  'service-impaired': {
+    meaning: 'A service with another problem: overrides, drained servers, a shift, or servers that were not checked yet',
+    severities: ['warning', 'critical', 'notice'],
+    remedy: 'Look at the status of its servers, and clear overrides that are no longer needed.',
+    runbook: 'troubleshooting.md#wrong-or-missing-answers',
+    find: (evidence) => serviceOccurrences(evidence, 'service-impaired'),
+  },
+  'service-drained': {
+    meaning: 'The drain or return of a region moves clients of a service',
+    severities: ['notice'],
+    remedy: 'Return the region when its maintenance has ended.',
+    runbook: 'evacuating-a-region.md',
+    find: (evidence) => serviceOccurrences(evidence, 'service-drained'),
+  },
+  'region-overloaded': {
+    meaning: 'With its current share of the queries, a region would exceed the `capacity` of its healthy servers at the busiest time',
+    severities: ['warning'],
+    remedy: 'Return or add servers, or move clients to another region.',
+    runbook: 'readiness.md#overflow',
+    find: ({ overloads = [] }) =>
+      overloads.map(({ region, load, capacity }) => ({
+        subject: `region ${region}`,
+        title: `Region ${region} is above its capacity`,
+        text: `its load at peak is ${Math.round((100 * load) / capacity)} % of the capacity of its healthy servers`,
+        command: 'opengslb readiness',
+      })),
+  },
+} satisfies Record<string, Rule>;
+
+/** Returns a function that implements the table above, for services with a problem. */
+export function serviceCodes({ causes, keysOfNames }: Pick<Causes, 'causes' | 'keysOfNames'>): (ranking: Ranking) => ServiceCode {
+  const critical = new Set(causes.flatMap(({ key, level }) => (level === 2 ? key : [])));
+  return ({ name, rank, isOnlyDrained }) => {
+    const keys = keysOfNames.get(name);
+    if (keys !== undefined && (severities[rank] !== 'critical' || [...keys].some((key) => critical.has(key)))) return 'service-affected';
+    return isOnlyDrained ? 'service-drained' : 'service-impaired';
+  };
+}
+
+/** Returns a function that adds to a cause what only the answers and the registry tell. */
+export function causeDetails(
+  state: State,
+  rankings: readonly Ranking[],
+  keysOfNames: Causes['keysOfNames'],
+): (cause: Cause) => DetailedCause {
+  const lost = new Map<string, number>();
+  for (const { name, hasNoAddress } of rankings)
+    if (hasNoAddress) for (const key of keysOfNames.get(name) ?? []) lost.set(key, (lost.get(key) ?? 0) + 1);
+  return (cause) => {
+    const servers = cause.kind === 'host' ? cause.names.flatMap((name) => [...serversOf(state.registry, name)]) : [];
+    const agent = servers.find((server) => server.agent !== undefined && groupsOf(server).host === cause.key)?.agent;
+    return { ...cause, withoutAddress: Math.min(lost.get(cause.key) ?? 0, cause.counts.no_healthy_server), agent };
+  };
+}
+
+function causeOccurrences({ state, causes, impaired }: Evidence, isWanted: (cause: Cause) => boolean): readonly Occurrence[] {
+  let detailsOf: ReturnType<typeof causeDetails> | undefined;
+  return causes.causes.filter(isWanted).map((cause) => ({
+    severity: cause.level === 2 ? 'critical' : 'warning',
+    describe() {
+      detailsOf ??= causeDetails(state, impaired, causes.keysOfNames);
+      const { subject, text, since, names } = cause;
+      const [title = text] = text.split(': ');
+      return { subject, title, text, since, command: `opengslb explain ${names[0]}`, cause: detailsOf(cause) };
+    },
+  }));
+}
+
+function serviceOccurrences(evidence: Evidence, code: ServiceCode): readonly Occurrence[] {
+  const codeOf = serviceCodes(evidence.causes);
+  return evidence.impaired
+    .filter((ranking) => codeOf(ranking) === code)
+    .map((ranking) => ({ severity: severities[ranking.rank] as Severity, describe: () => describeService(evidence, ranking) }));
+}
+
+const serviceTitles = { critical: 'has no healthy server', warning: 'has a warning', notice: 'has an override, a drain or a shift' };
+
+function describeService({ state, causes }: Evidence, { name, rank, isOnlyDrained }: Ranking): Description {
+  const problems = allProblemsOf(state, answerOf(state, name) as ServiceAnswer);
+  const solution = problems[0]?.command;
+  return {
+    subject: name,
+    title: `${name} ${serviceTitles[severities[rank] as Severity]}`,
+    text: problems.map(({ text }) => text).join('; '),
+    command: solution ?? `opengslb explain ${name}`,
+    service: { causes: [...(causes.keysOfNames.get(name) ?? [])], isOnlyDrained, hasSolution: solution !== undefined },
+  };
+}

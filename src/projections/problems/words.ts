@@ -1,0 +1,12 @@
+/** Parts of the sentences about problems. The command line loads this file without the projections. */
+
+/** As a subject. A client replaces it with the name by which it knows the node. */
+export const thisNode = 'this node';
+
+export function counted(count: number, what: string): string {
+  return `${count} ${what}${count === 1 ? '' : 's'}`;
+}
+
+export function firstOf(texts: readonly string[]): string {
+  return (texts.length > 5 ? [...texts.slice(0, 5), `${texts.length - 5} more`] : texts).join(', ');
+}

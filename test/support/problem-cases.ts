@@ -1,0 +1,230 @@
+/** One case for each code of a problem. `test/e2e/problems.test.ts` shows each in `status`, on the dashboard and in the metric. */
+import type { NewEvent } from '../../src/events/event.ts';
+import type { Facts, PeerFacts } from '../../src/projections/problems/facts.ts';
+import type { ProblemCode } from '../../src/projections/problems/problems.ts';
+import type { Severity } from '../../src/projections/problems/severities.ts';
+import type { State } from '../../src/projections/state.ts';
+import * as given from './given.ts';
+import { overwatchState, regionDrained, shiftAborted, shifted } from './traffic-moves.ts';
+
+const { a, app, b, c, at, checked, configured, failing, oneDomain, settingOverride, stateOf } = given;
+
+export interface ProblemCase {
+  /** Default: a healthy service. */
+  readonly state?: () => State;
+  readonly facts?: Partial<Facts>;
+  /** Default: a warning. */
+  readonly severity?: Severity;
+  /** A part of its line in `status`; `ENDPOINT` is that of the node. */
+  readonly line: string;
+  /** A part of its row on the dashboard. */
+  readonly row: string;
+}
+
+const servers = [a, b, { address: c, region: 'us' }];
+const healthyWith = (file: ReturnType<typeof oneDomain>, ...events: readonly NewEvent[]) =>
+  stateOf(at(1_000, ...configured(file)), at(2_000, ...[a, b, c].map((address) => checked(address, 'ok'))), at(600_000, ...events));
+export const healthyState = (...events: readonly NewEvent[]) => healthyWith(oneDomain(servers), ...events);
+
+export function peer(name: string, more: Partial<PeerFacts> = {}): PeerFacts {
+  return { name, connection: 'connected', error: null, hasRemovedThisNode: false, wrongClockMs: null, differing: [], ...more };
+}
+const lost = { connection: 'unreachable', error: 'timeout', differing: null } as const;
+
+function emptiedByTwo(): State {
+  const [fra, ams] = ['fra', 'ams'].map((node) => overwatchState(oneDomain([a, b], {}, given.unchecked), node));
+  fra.execute(settingOverride(a, 'drain'));
+  ams.execute(settingOverride(b, 'down'));
+  fra.mergeFrom(ams.state);
+  return fra.state;
+}
+
+const security_acknowledgment =
+  'I understand that disabling DNSSEC removes cryptographic authentication of DNS responses and allows DNS spoofing attacks against my zones';
+
+export const problemCases: Record<ProblemCode, ProblemCase> = {
+  'node-not-ready': {
+    facts: { unready: ['health checks are not complete'], isLogWritable: false },
+    severity: 'critical',
+    line: 'ENDPOINT: not ready: health checks are not complete, and log is not writable',
+    row: 'This node is not ready',
+  },
+  'log-not-writable': {
+    facts: { isLogWritable: false },
+    line: 'ENDPOINT: log is not writable, commands are rejected',
+    row: 'The log is not writable',
+  },
+  'geo-database-unusable': {
+    facts: { databaseErrors: ['geo.mmdb is missing'] },
+    line: 'ENDPOINT: geo.mmdb is missing',
+    row: 'geo.mmdb is missing',
+  },
+  'checks-late': {
+    facts: { delays: [{ message: 'checks are 3s late', remedy: 'raise the limit' }] },
+    line: 'ENDPOINT: checks are 3s late: raise the limit',
+    row: 'Health checks are late',
+  },
+  'servers-failed': {
+    state: () => healthyState(...failing(a)),
+    line: `${a}:80 is unhealthy: status 500`,
+    row: `${app} has a failed server`,
+  },
+  'shift-rolled-back': {
+    state: () => healthyState(shifted('us'), shiftAborted('us')),
+    line: 'was aborted by overwatch',
+    row: `The shift of ${app} was rolled back`,
+  },
+  'service-affected': {
+    state: () => healthyState(...[a, b, c].flatMap((address) => failing(address))),
+    severity: 'critical',
+    line: `${app}: `,
+    row: app,
+  },
+  'service-impaired': {
+    state: () => healthyState(given.overridden(a, 'drain')),
+    severity: 'notice',
+    line: `${app}: ${a}:80 is draining: because`,
+    row: '1 service with an override, a drain or a shift',
+  },
+  'service-drained': {
+    state: () => healthyState(regionDrained('us')),
+    severity: 'notice',
+    // The drain has the line, which `status` reads from another route.
+    line: '',
+    row: 'The drain of a region moves clients of 1 service',
+  },
+  'region-overloaded': {
+    facts: { overloads: [{ region: 'eu', load: 600, capacity: 500 }] },
+    line: 'region eu: its load at peak is 120 % of the capacity',
+    row: 'Region eu is above its capacity',
+  },
+  'change-suspended': {
+    state: () =>
+      healthyState(given.domainChanged('new.example.com', { regions: ['us'] }), {
+        type: 'domain.suspended',
+        data: { name: 'new.example.com', reason: 'there is no region us' },
+      }),
+    severity: 'critical',
+    line: 'domain new.example.com: clients receive no address, because its change at run time is suspended',
+    row: 'The change of domain new.example.com is suspended',
+  },
+  'node-removed': {
+    facts: { peers: [peer('ams', { ...lost, hasRemovedThisNode: true, error: 'this node was removed' })] },
+    severity: 'critical',
+    line: 'peers: this node was removed',
+    row: 'Overwatch test was removed by its peers',
+  },
+  'node-cut-off': {
+    facts: { peers: [peer('ams', lost), peer('sin', lost)] },
+    line: 'peers: test reaches none of ams, sin',
+    row: 'Overwatch test is cut off from its peers',
+  },
+  'peer-unreachable': {
+    facts: { peers: [peer('ams', lost)] },
+    line: 'peer ams: unreachable: timeout',
+    row: 'Overwatch ams is unreachable',
+  },
+  'peer-outdated': {
+    facts: { peers: [peer('ams', { connection: 'outdated', error: 'it runs 0.1.0', differing: null })] },
+    line: 'peer ams: outdated: it runs 0.1.0',
+    row: 'Overwatch ams runs an earlier release',
+  },
+  'peer-differs': {
+    facts: { peers: [peer('ams', { differing: ['drain', 'zone'] })] },
+    line: 'peer ams: differs in: drain, zone',
+    row: 'Overwatch ams disagrees',
+  },
+  'node-copied': {
+    facts: { identityProblem: 'a copy runs at 127.0.0.2' },
+    severity: 'critical',
+    line: 'identity: a copy runs at 127.0.0.2',
+    row: 'A copy of this overwatch is running',
+  },
+  'service-emptied': {
+    state: emptiedByTwo,
+    line: `${app}: changes on several overwatches together left no healthy server`,
+    row: `Concurrent changes left ${app} without a healthy server`,
+  },
+  'shared-change-suspended': {
+    facts: { suspensions: [{ section: 'drain', name: 'ap', reason: 'there is no region ap' }] },
+    line: 'drain ap: its change is suspended: there is no region ap',
+    row: 'The change of drain ap is suspended',
+  },
+  'peer-clock-wrong': {
+    facts: { peers: [peer('ams', { wrongClockMs: -125_000 })] },
+    line: 'peer ams: its clock is 2m behind; synchronize the clocks',
+    row: 'The clock of ams differs',
+  },
+  'dns-name-unresolved': {
+    state() {
+      const named = [{ service: app, dns_name: 'web.example.net' }, ...[a, b, c].map((address) => ({ service: app, address }))];
+      const file = given.configurationOf({ regions: [{ name: 'eu', servers: named }], domains: [{ name: app, regions: ['eu'] }] });
+      return healthyWith(file);
+    },
+    facts: { failedLookups: new Map([['web.example.net', { reason: 'NXDOMAIN', since: 1_000 }]]) },
+    line: `${app}: cannot resolve web.example.net: NXDOMAIN; no address is known`,
+    row: `A server of ${app} cannot be resolved`,
+  },
+  'vantage-point-unreachable': {
+    facts: { vantagePoints: [{ name: 'va', error: 'timeout' }] },
+    line: 'vantage point va unreachable: timeout',
+    row: 'Vantage point va is unreachable',
+  },
+  'publisher-failing': {
+    facts: { publishers: [{ name: 'traefik', problems: [{ message: 'a label is invalid', remedy: 'correct it' }] }] },
+    line: 'publisher traefik: 1 problem',
+    row: 'a label is invalid: correct it',
+  },
+  'webhook-failing': {
+    facts: { webhooks: [{ name: 'chat', error: '<b>refused</b>' }] },
+    line: 'webhook chat: fails: <b>refused</b>',
+    row: 'fails: <b>refused</b>',
+  },
+  'lease-unconfirmed': {
+    facts: { leases: [{ lease: 'leader', state: 'unconfirmed' }] },
+    line: 'leader: unconfirmed holder; see "lease store failed"',
+    row: 'The holder of the lease leader is unconfirmed',
+  },
+  'lease-work-failed': {
+    facts: { leases: [{ lease: 'leader', state: 'standby', problem: 'on_gained failed' }] },
+    line: 'leader: ENDPOINT cannot be the holder: on_gained failed',
+    row: 'This node cannot hold the lease leader',
+  },
+  'agent-stale': {
+    state: () => healthyState(given.pinned()),
+    line: 'agents: 1 agent without heartbeats: web-1',
+    row: '1 agent sends no heartbeats',
+  },
+  'agent-rejected': {
+    facts: { rejectedAgents: [{ agent: 'web-9', address: '127.0.0.9:7946', reason: 'malformed', isPinned: false }] },
+    line: 'agents: 1 agent rejected: web-9 at 127.0.0.9:7946 (malformed, unverified name)',
+    row: '1 agent rejected',
+  },
+  'backend-rejected': {
+    facts: { rejectedBackends: [{ agent: 'web-1', reason: 'unknown-service', count: 2, remedy: 'Add the service.' }] },
+    line: 'web-1: 2 backends rejected (unknown-service): Add the service.',
+    row: 'Backends of agent web-1 are rejected',
+  },
+  'zone-key-unusable': {
+    facts: { zonesWithoutKey: [{ zone: 'example.com', error: 'the file is damaged' }] },
+    line: 'example.com: no DNSSEC key: the file is damaged',
+    row: 'The key of zone example.com cannot be used',
+  },
+  'zone-without-key': {
+    facts: { zonesWithoutKey: [{ zone: 'example.com', error: undefined }] },
+    line: 'zones: zones without a key: example.com',
+    row: '1 zone without a DNSSEC key',
+  },
+  'dnssec-disabled': {
+    state: () => healthyWith(oneDomain(servers, {}, { overwatch: { dnssec: { enabled: false, security_acknowledgment } } })),
+    severity: 'notice',
+    line: 'zones: DNSSEC is disabled: overwatch.dnssec.enabled is false',
+    row: 'Answers are not signed',
+  },
+  'clock-offset': {
+    facts: { clockOffsetSeconds: 90 },
+    severity: 'notice',
+    line: 'ENDPOINT: event timestamps are 1m30s ahead of the system clock',
+    row: 'The system clock was set',
+  },
+};
