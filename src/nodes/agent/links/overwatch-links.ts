@@ -209,13 +209,17 @@ function receive(
   const { message } = decoded;
   switch (message.type) {
     case 'challenge':
-      return enroller.receiveChallenge(message, isConnectedBack);
+      enroller.receiveChallenge(message, isConnectedBack);
+      return;
     case 'accept':
-      return enroller.receiveAccept(decoded, message);
+      enroller.receiveAccept(decoded, message);
+      return;
     case 'reject':
-      return enroller.receiveReject(message);
+      enroller.receiveReject(message);
+      return;
     case 'ack':
-      return receiveAck(links, decoded, message, options);
+      receiveAck(links, decoded, message, options);
+      return;
     case 'unserved':
       for (const { node, session } of links)
         if (session?.overwatch === message.overwatch && message.boot === options.boot && isAuthentic(decoded, session.key))
@@ -230,10 +234,12 @@ function receive(
       const link = links.find(({ session }) => session?.overwatch === message.overwatch && isAuthentic(decoded, session.key));
       if (link === undefined || message.boot !== options.boot || message.sequence < (link.checksSequence ?? 0)) return;
       link.checksSequence = message.sequence;
-      return options.checks?.(message);
+      options.checks?.(message);
+      return;
     }
     case 'peers':
-      return receivePeers(message, decoded.mac);
+      receivePeers(message, decoded.mac);
+      return;
     case 'connections':
     case 'peers-ack':
     case 'hello':
@@ -244,7 +250,7 @@ function receive(
       // Messages for an overwatch.
       return;
     default:
-      return assertNever(message);
+      assertNever(message);
   }
 }
 
