@@ -1,7 +1,7 @@
 /** `opengslb simulate` as a process: its exit codes, the command that repeats a violation, and the log that it writes. */
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -28,6 +28,18 @@ test('writes a log that replay reads, and no file over another', async () => {
   assert.ok(timeline.length > 2);
   const again = run('--scenario', 'full-disk', '--output', output);
   assert.deepEqual([again.status, /already exists/.test(again.stderr)], [1, true]);
+});
+
+test('writes the line "end", except in the compatibility mode', () => {
+  const statesEnd = (release: string) => {
+    const output = join(folder, `mode-${release}.ndjson`);
+    const env = { ...process.env, OPENGSLB_COMPATIBILITY: release };
+    execFileSync(process.execPath, ['--import', 'tsx', 'src/cli/main.ts', 'simulate', '--scenario', 'full-disk', '--output', output], {
+      env,
+    });
+    return /^\{"end":/m.test(readFileSync(output, 'utf8'));
+  };
+  assert.deepEqual([statesEnd(''), statesEnd('2026-12-25')], [true, false]);
 });
 
 test('exits with 1 for a violated guarantee, and prints the command that repeats it', () => {

@@ -3,6 +3,8 @@
  * release. Of the two overwatches, only the first is in the mode.
  */
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { app, gossipKeys, type NodeName, siteNumbers, tokens } from './configurations.ts';
 import { answers, change, configurePeers, isEnrolled } from './operations.ts';
@@ -33,7 +35,7 @@ before(async () => {
   await configurePeers(site, checkout, ['agent-1', 'agent-2']);
   site.configure('monitor');
   await site.start(inMode, 'overwatch-1');
-  await Promise.all((['overwatch-2', 'agent-1', 'monitor'] as const).map((node) => site.start(checkout, node)));
+  for (const node of ['overwatch-2', 'agent-1'] as const) await site.start(checkout, node);
   await answers(site, overwatches, app, 1, 2, 3, 101);
   await isEnrolled(site, checkout, 'agent-1');
 });
@@ -46,7 +48,9 @@ test('status --all compares further settings only without the mode', async () =>
 });
 
 test('commands print the lines and columns of that release', async () => {
-  site.write('relative.yaml', 'overwatch: { data_dir: data }\ndns: { listen_address: "127.0.0.1:0", zones: [shop.test] }\n');
+  // A relative path has a note.
+  site.write('relative.yaml', readFileSync(join(site.folder, 'overwatch-2.yaml'), 'utf8').replace(/data_dir: .*/, 'data_dir: data'));
+  await site.start(checkout, 'monitor');
   await site.run(checkout, 'records set note.shop.test TXT hello --context one');
   const shapeOf = async (program: Program, line: string, run: number) => {
     const text = await site.run(program, line.replace('RUN', String(run)));
@@ -65,6 +69,7 @@ test('commands print the lines and columns of that release', async () => {
     assert.deepEqual(restored, ofRelease, line);
     assert.notDeepEqual(current, ofRelease, line);
   }
+  await site.stop('monitor');
 });
 
 test('events tail counts all events from the end, not the matches', async () => {
@@ -91,7 +96,7 @@ test('agents cordon succeeds although a server stays in DNS, except with --wait'
   assert.deepEqual([code, /these servers do not drain/.test(stderr)], [1, true]);
 });
 
-test('a request without a key stays on a node in the mode, also after its restart', async () => {
+test('a request without a key stays on a node in the mode, also after its restart, until a sync', async () => {
   await setNetwork('overwatch-1', '127.20.0.0/16');
   await site.stop('overwatch-1');
   await site.start(inMode, 'overwatch-1');
@@ -101,6 +106,8 @@ test('a request without a key stays on a node in the mode, also after its restar
   const networks = (...parts: readonly number[]) => parts.map((part) => `127.${part}.0.0/16`);
   await becomes(() => networksOn(site, 'overwatch-1'), networks(20, 21, 22, 23));
   await becomes(() => networksOn(site, 'overwatch-2'), networks(21, 22, 23));
+  await site.run(inMode, 'sync --context both');
+  await becomes(() => networksOn(site, 'overwatch-2'), networks(20, 21, 22, 23));
 });
 
 test('gossip keys lock out agents without --force', async () => {

@@ -5,7 +5,6 @@ import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { stringify } from 'yaml';
 import { collectOutput, type Finished, startWebServer, type WebServer } from '../e2e/overwatch-process.ts';
@@ -80,11 +79,11 @@ export async function openSite(site: number): Promise<Site> {
       stream?.setEncoding('utf8').on('data', (text: string) => {
         started.output += text;
       });
-    await until(`${node} is ready`, async () => {
+    const hasStarted = () => {
       assert.equal(started.child.exitCode, null, `${node} did not start: ${started.output}`);
-      await pause(100);
       return isReady();
-    });
+    };
+    await until(`${node} is ready`, hasStarted, { pause: 100, instead: () => started.output.slice(-3_000) });
   }
 
   async function stop(node: NodeName, signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
