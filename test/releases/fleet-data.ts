@@ -55,7 +55,6 @@ function start(site: Site, program: Program, node: NodeName): Promise<void> {
   return site.start(program, node, () => read(site, node, '/ready').then(Boolean, () => false));
 }
 
-/** The same on both overwatches. */
 async function intentOn(site: Site, node: NodeName): Promise<object> {
   const text = (name: string) => site.query(node, { name: `${name}.fleet.test`, type: 'TXT' });
   return {
@@ -70,6 +69,11 @@ async function intentOn(site: Site, node: NodeName): Promise<object> {
     drainedName: await site.query(node, { name: drained, signed: true }),
     zoneKey: await site.query(node, { name: 'fleet.test', type: 'DNSKEY' }),
   };
+}
+
+/** Each overwatch gives times by its own clock, and lists no change that was replaced before it joined. */
+function sharedPart(intent: object): string {
+  return JSON.stringify({ ...intent, changes: undefined }).replace(/ \| \d{4}-[\d-]+T[\d:.]+Z/g, '');
 }
 
 const peersOn = (site: Site, node: NodeName) => rows(site, node, '/peers', 'peers', 'name url fingerprint');
@@ -186,7 +190,7 @@ export async function assertFleetKept(site: Site, fleet: Fleet): Promise<void> {
   await assertFirstKept(site, fleet);
 
   await start(site, checkout, second);
-  await becomes(() => intentOn(site, second), fleet.intent);
+  await becomes(async () => sharedPart(await intentOn(site, second)), sharedPart(fleet.intent));
   const agentStatuses = () => rows(site, second, '/overwatch/agents', 'agents', 'status');
   await site.start(checkout, agent, async () => (await agentStatuses()).includes('healthy'));
 

@@ -49,7 +49,7 @@ test('status --all compares further settings only without the mode', async () =>
 
 test('commands print the lines and columns of that release', async () => {
   // A relative path has a note.
-  site.write('relative.yaml', readFileSync(join(site.folder, 'overwatch-2.yaml'), 'utf8').replace(/data_dir: .*/, 'data_dir: data'));
+  site.write('etc/relative.yaml', readFileSync(join(site.folder, 'overwatch-2.yaml'), 'utf8').replace(/data_dir: .*/, 'data_dir: data'));
   await site.start(checkout, 'monitor');
   await site.run(checkout, 'records set note.shop.test TXT hello --context one');
   const shapeOf = async (program: Program, line: string, run: number) => {
@@ -59,7 +59,7 @@ test('commands print the lines and columns of that release', async () => {
   const lines = [
     `overrides set ${app} 127.0.1.1 up --reason trial-RUN --context one`,
     'agent status --config agent-1.yaml',
-    'config validate relative.yaml',
+    'config validate etc/relative.yaml',
     'config export --context one',
     'monitors list --context monitor',
     'monitors show open --context monitor',
