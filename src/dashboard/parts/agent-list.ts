@@ -3,6 +3,7 @@
 import type { ServerConnections } from '../../api/operations/connections.ts';
 import type { Overview } from '../../history/overview.ts';
 import type { LiveNode } from '../sources/history-source.ts';
+import type { ResponseTo } from '../sources/routes.ts';
 import { countText } from './time-text.ts';
 
 /** The worst first. */
@@ -31,44 +32,18 @@ export interface AgentRow {
   readonly version?: string | undefined;
 }
 
-/** As `GET /api/v1/overwatch/agents` returns them. */
-export interface Agents {
-  readonly agents: readonly {
-    readonly agent_id: string;
-    readonly region: string;
-    readonly status: Overview['agents'][number]['status'];
-    readonly last_seen: string | null;
-    readonly expires_in_hours: number | null;
-    readonly udp_blocked: boolean | null;
-    readonly cordon: { readonly reason: string; readonly by: string | null } | null;
-    readonly backend_count: number;
-    readonly rejected_backends: readonly { readonly count: number; readonly remedy: string }[];
-  }[];
-  readonly rejected: readonly { readonly agent_id: string; readonly remedy: string }[];
-}
-
-/** As `GET /api/v1/gossip/nodes` returns them. */
-export interface Members {
-  readonly nodes: readonly {
-    readonly name: string;
-    readonly role: 'overwatch' | 'agent' | null;
-    readonly version: string | null;
-    readonly state: 'alive' | 'suspect' | 'dead' | 'left';
-  }[];
-}
-
 /** Agents renew their certificates long before. */
 const expiryHoursMin = 7 * 24;
 
 export async function loadAgents(node: LiveNode): Promise<readonly AgentRow[]> {
-  const [agents, members] = await Promise.all([
-    node.request<Agents>('GET', '/overwatch/agents'),
-    node.request<Members>('GET', '/gossip/nodes'),
-  ]);
+  const [agents, members] = await Promise.all([node.call('GET /overwatch/agents'), node.call('GET /gossip/nodes')]);
   return currentAgents(agents, members);
 }
 
-export function currentAgents({ agents, rejected }: Agents, { nodes }: Members): readonly AgentRow[] {
+export function currentAgents(
+  { agents, rejected }: ResponseTo<'GET /overwatch/agents'>,
+  { nodes }: ResponseTo<'GET /gossip/nodes'>,
+): readonly AgentRow[] {
   // The member names of agents have a prefix, except in the first release.
   const versions = new Map(
     nodes.flatMap(({ name, role, version }) => (role === 'agent' && version ? [[name.replace(/^agent:/, ''), version] as const] : [])),

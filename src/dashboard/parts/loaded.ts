@@ -1,7 +1,9 @@
 /** Loads the values that a view shows, again and again while the node changes. */
 import { useEffect, useRef, useState } from 'preact/hooks';
+import type { RequestArgument } from '../../api/operations/operation.ts';
 import type { PastTimeline } from '../../history/past-timeline.ts';
 import type { HistorySource, RequestError } from '../sources/history-source.ts';
+import type { RequestTo, ResponseTo, Route } from '../sources/routes.ts';
 import { type Period, useDashboard } from './dashboard-context.ts';
 import { joinTimelines } from './joined-timelines.ts';
 
@@ -52,10 +54,14 @@ export function useLoaded<T>(load: (before: T | undefined) => Promise<T>, subjec
 }
 
 /** What a running node returns about now. Undefined: not loaded yet, an earlier moment, or a recording. A new `change` loads it again. */
-export function useCurrent<T>(path: string, change?: string): T | undefined {
+export function useCurrent<R extends Route>(route: R, request: RequestTo<R>, change?: string): ResponseTo<R> | undefined {
   const { source, address, revision } = useDashboard();
   const live = address.at === undefined ? source.live : undefined;
-  return useLoaded(async () => live?.request<T>('GET', path), `${live !== undefined} ${path}`, [revision, change]).value;
+  return useLoaded(
+    async () => live?.call(route, ...([request] as RequestArgument<RequestTo<R>>)),
+    JSON.stringify([live !== undefined, route, request]),
+    [revision, change],
+  ).value;
 }
 
 const hourMs = 3_600_000;

@@ -10,10 +10,10 @@ const periods = { '1h': 60, '24h': 48, '7d': 56, '30d': 60, '90d': 45, '365d': 7
 type PeriodName = keyof typeof periods;
 
 /** The period that the address selects. `query` requests it. */
-export function useUptimePeriod(): { readonly name: PeriodName; readonly query: string } {
+export function useUptimePeriod(): { readonly name: PeriodName; readonly query: { readonly from: string; readonly steps: number } } {
   const { period = '' } = useDashboard().address;
   const name = Object.hasOwn(periods, period) ? (period as PeriodName) : '24h';
-  return { name, query: `from=-${name}&steps=${periods[name]}` };
+  return { name, query: { from: `-${name}`, steps: periods[name] } };
 }
 
 export function PeriodChoice() {

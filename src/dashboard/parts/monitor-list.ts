@@ -1,44 +1,15 @@
-/** Monitors as `GET /api/v1/monitors` returns them, and how the page summarizes and orders them. */
+/** How the page summarizes and orders monitors. */
+
+import type { ResponseTo } from '../sources/routes.ts';
 import { countText } from './time-text.ts';
 
-export interface MonitorList {
-  readonly monitors: readonly Monitor[];
-  readonly lease: Lease;
-  readonly webhooks: readonly { readonly name: string; readonly error: string | null }[];
-}
+export type Lease = ResponseTo<'GET /monitors'>['lease'];
 
-export interface Lease {
-  readonly state: 'holder' | 'unconfirmed' | 'standby' | 'unknown';
-  readonly holder?: string;
-}
+export type Monitor = ResponseTo<'GET /monitors'>['monitors'][number];
 
-export interface Monitor {
-  readonly id: string;
-  readonly name: string;
-  readonly group: string | null;
-  readonly labels?: Readonly<Record<string, string>>;
-  readonly url: string;
-  readonly status: 'up' | 'degraded' | 'down' | 'unknown';
-  readonly failing: boolean;
-  readonly since: string;
-  readonly reason: string;
-  readonly maintenance: boolean;
-  readonly pause: { readonly reason: string; readonly until: string; readonly by: string | null } | null;
-  readonly last: (Result & { readonly started_at: string }) | null;
-}
-
-export interface Result {
-  readonly ok: boolean;
-  readonly error: string | null;
-  readonly warning: string | null;
-  readonly http_status: number | null;
-  readonly address: string | null;
-  readonly timings: Phases & { readonly total: number };
-  readonly certificate_expires_at: string | null;
-}
+export type Result = ResponseTo<'POST /monitors/:id/run'>;
 
 export const phases = ['dns', 'connect', 'tls', 'first_byte', 'transfer'] as const;
-export type Phases = Readonly<Record<(typeof phases)[number], number | null>>;
 
 /** The worst first. */
 const conditions = ['down', 'failing', 'degraded', 'unknown', 'paused', 'maintenance', 'up', 'stale'] as const;
@@ -86,7 +57,7 @@ const { compare } = new Intl.Collator('en', { numeric: true });
 export function sectionsOf(monitors: readonly Monitor[], isCurrent: boolean, search: string): readonly Section[] {
   const words = search.toLowerCase().split(/\s+/);
   const found = monitors.filter((monitor) => {
-    const { id, name, url, group, labels = {} } = monitor;
+    const { id, name, url, group, labels } = monitor;
     const pairs = Object.entries(labels).map((pair) => pair.join('='));
     const text = [id, name, url, group, conditionOf(monitor, isCurrent), ...pairs].join(' ').toLowerCase();
     return words.every((word) => text.includes(word));

@@ -1,42 +1,17 @@
 /** Reads this overwatch and its peers, and groups their differences by what an operator has to do about them. */
-import {
-  compareSections,
-  type Difference,
-  differing,
-  type ItemList,
-  type NodeSections,
-  remedyOf,
-  type Section,
-} from '../../history/node-differences.ts';
+
+import type { AnyRequest } from '../../api/operations/operation.ts';
+import { compareSections, type Difference, differing, type NodeSections, remedyOf } from '../../history/node-differences.ts';
 import type { RegionSummaries } from '../../history/region-summaries.ts';
 import type { LiveNode } from '../sources/history-source.ts';
+import { type Call, type ResponseTo, targetOf } from '../sources/routes.ts';
 
-/** As `GET /api/v1/peers` returns it. */
-export interface Peer {
-  readonly name: string;
-  readonly url: string;
-  readonly fingerprint: string;
-  readonly connection: 'connected' | 'unreachable' | 'outdated';
-  readonly error: string | null;
-  readonly synced_at: string | null;
-}
-
-/** As `GET /api/v1/drift` returns it. */
-interface Drift {
-  readonly peers: readonly {
-    readonly name: string;
-    readonly connection: Peer['connection'];
-    readonly wrong_clock_ms: number | null;
-    readonly differing_since: Readonly<Record<string, string>>;
-  }[];
-  readonly suspended_count: number;
-  readonly identity_problem: string | null;
-}
+export type Peer = ResponseTo<'GET /peers'>['peers'][number];
 
 export interface ReadOverwatch extends NodeSections {
   readonly version: string;
   readonly isReady: boolean;
-  readonly drift: Drift;
+  readonly drift: ResponseTo<'GET /drift'>;
   readonly regions: RegionSummaries['regions'];
 }
 
@@ -58,19 +33,21 @@ export interface Comparison {
   readonly findings: readonly Finding[];
 }
 
-export const peersOf = async (node: LiveNode) => (await node.request<{ readonly peers: readonly Peer[] }>('GET', '/peers')).peers;
+export const peersOf = async (node: LiveNode): Promise<readonly Peer[]> => (await node.call('GET /peers')).peers;
 
 /** Returns a function that reads the API of a peer through the node. */
-export const readerOf =
-  (node: LiveNode, { fingerprint }: Peer) =>
-  <T>(path: string) =>
-    node.request<T>('GET', `/peers/${fingerprint}/read?path=${encodeURIComponent(path)}`);
+export function readerOf(node: LiveNode, { fingerprint }: Pick<Peer, 'fingerprint'>): Call {
+  return (route, ...[request]) => {
+    const { path } = targetOf(route, request as AnyRequest);
+    return node.call('GET /peers/:peer/read', { params: { peer: fingerprint }, query: { path } }) as Promise<ResponseTo<typeof route>>;
+  };
+}
 
 export async function compareOverwatches(node: LiveNode, name: string): Promise<Comparison> {
   const failed = new Map<string, string>();
   const peers = (await peersOf(node)).filter(({ connection }) => connection === 'connected');
   const all = await Promise.all([
-    readOverwatch(name, (path) => node.request('GET', path)),
+    readOverwatch(name, node.call),
     ...peers.map((peer) => readOverwatch(peer.name, readerOf(node, peer)).catch(({ message }) => void failed.set(peer.name, message))),
   ]);
   const read = all.filter((each) => each !== undefined);
@@ -78,13 +55,14 @@ export async function compareOverwatches(node: LiveNode, name: string): Promise<
 }
 
 /** One request after the other: those to a peer that has just failed take long, and a browser has few connections. */
-async function readOverwatch(endpoint: string, get: <T>(path: string) => Promise<T>): Promise<ReadOverwatch> {
-  const { version } = await get<{ readonly version: string }>('/version');
-  const drift = await get<Drift>('/drift');
-  const { overwatch } = await get<{ readonly overwatch: { readonly status: string } }>('/cluster/status');
-  const { regions } = await get<RegionSummaries>('/state/regions?hosts=true');
-  const { sections } = await get<{ readonly sections: readonly Section[] }>('/drift/sections?answers=true');
-  const items = (section: string, buckets: string) => get<ItemList>(`/drift/sections/${section}?buckets=${buckets}`).catch(() => undefined);
+async function readOverwatch(endpoint: string, call: Call): Promise<ReadOverwatch> {
+  const { version } = await call('GET /version');
+  const drift = await call('GET /drift');
+  const { overwatch } = await call('GET /cluster/status');
+  const { regions } = await call('GET /state/regions', { query: { hosts: true } });
+  const { sections } = await call('GET /drift/sections', { query: { answers: true } });
+  const items = (section: string, buckets: string) =>
+    call('GET /drift/sections/:section', { params: { section }, query: { buckets } }).catch(() => undefined);
   return { endpoint, version, isReady: overwatch.status === 'healthy', drift, regions, sections, items };
 }
 

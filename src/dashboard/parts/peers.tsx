@@ -1,5 +1,4 @@
 /** The peers of a running overwatch. They answer clients too, so a page about this node alone can mislead. */
-import type { Explanation } from '../../history/explanation.ts';
 import type { LiveNode } from '../sources/history-source.ts';
 import { useDashboard } from './dashboard-context.ts';
 import { PageLink } from './elements.tsx';
@@ -33,11 +32,8 @@ export function usePeerAnswers(service: string): readonly PeerAnswers[] | undefi
   async function read(node: LiveNode, peer: Peer): Promise<PeerAnswers> {
     const { name, connection } = peer;
     if (connection !== 'connected') return { name, candidates: undefined, overrides: [] };
-    const get = readerOf(node, peer);
-    return Promise.all([
-      get<Explanation>(`/services/${encodeURIComponent(service)}/answers`),
-      get<Pick<PeerAnswers, 'overrides'>>('/overrides'),
-    ]).then(
+    const call = readerOf(node, peer);
+    return Promise.all([call('GET /services/:service/answers', { params: { service } }), call('GET /overrides')]).then(
       ([{ candidates }, { overrides }]) => ({ name, candidates, overrides }),
       ({ reason }) => ({ name, candidates: reason === 'unknown-service' ? [] : undefined, overrides: [] }),
     );

@@ -53,8 +53,8 @@ export function loadNotes({ failedShare, unrecorded }: RecentTraffic): readonly 
 }
 
 function trafficUntil(node: LiveNode, to: number): Promise<TrafficHistory> {
-  const query = new URLSearchParams({ from: new Date(to - trendMs).toISOString(), to: new Date(to).toISOString(), steps: '30' });
-  return node.request<TrafficHistory>('GET', `/traffic/history?${query}`);
+  const query = { from: new Date(to - trendMs).toISOString(), to: new Date(to).toISOString(), steps: 30 };
+  return node.call('GET /traffic/history', { query });
 }
 
 /** The minutes before the moment of the page. Undefined: not loaded, failed, or a recording. */

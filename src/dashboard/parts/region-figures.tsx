@@ -1,6 +1,5 @@
 /** The status of a region and its figures, as the list of regions and the page of one show them. */
 
-import type { ReadinessAnswer } from '../../api/operations/readiness.ts';
 import type { RegionSummary } from '../../history/region-summaries.ts';
 import { type Load, type Losses, loadOf } from '../../history/traffic/region-load.ts';
 import type { LiveNode } from '../sources/history-source.ts';
@@ -135,5 +134,5 @@ function capacityText(capacity: number | undefined): string {
 /** Without a node, it loads nothing. */
 function useReadiness(node: LiveNode | undefined): Losses | undefined {
   const tick = useTick(60_000);
-  return useLoaded(async () => node?.request<ReadinessAnswer>('GET', '/readiness'), String(!node), [tick]).value;
+  return useLoaded(async () => node?.call('GET /readiness'), String(!node), [tick]).value;
 }

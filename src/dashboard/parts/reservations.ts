@@ -1,15 +1,11 @@
 /** Why "In DNS" of this overwatch may not hold for the clients of its peers. */
 import type { Explanation } from '../../history/explanation.ts';
+import type { ResponseTo } from '../sources/routes.ts';
 
 type Candidate = Explanation['candidates'][number];
 type Server = Candidate['servers'][number];
 
-/** As `GET /api/v1/overrides` returns it. */
-export interface Override {
-  readonly position: number;
-  readonly action: string;
-  readonly only_this_node: boolean;
-}
+export type Override = Pick<ResponseTo<'GET /overrides'>['overrides'][number], 'position' | 'action' | 'only_this_node'>;
 
 export interface PeerAnswers {
   readonly name: string;

@@ -11,9 +11,11 @@
 import { createContext } from 'preact';
 import type { Overview } from '../../history/overview.ts';
 import { type LiveNode, RequestError } from '../sources/history-source.ts';
+import type { Call } from '../sources/routes.ts';
 import { useDashboard } from './dashboard-context.ts';
 import { calmText, type Finding, findingsOf, type PeerView, type ShownCause, unlistedCauses } from './findings.ts';
 import { useLoaded } from './loaded.ts';
+import { readerOf } from './overwatch-comparison.ts';
 import { useTick } from './tick.ts';
 
 export interface Situation {
@@ -98,10 +100,7 @@ type Peer = PeerView & { readonly fingerprint: string };
 function usePeerViews(live: LiveNode | undefined, overview: Overview | undefined): readonly PeerView[] | undefined {
   const { revision } = useDashboard();
   const tick = useTick(compareMs);
-  const listed = useLoaded(async () => live?.request<{ readonly peers: readonly Peer[] }>('GET', '/peers'), String(!live), [
-    tick,
-    revision,
-  ]);
+  const listed = useLoaded(async () => live?.call('GET /peers'), String(!live), [tick, revision]);
   const peers = listed.error === undefined ? listed.value?.peers : undefined;
   const node = overview !== undefined && peers?.length ? live : undefined;
   const compared = useLoaded<readonly Compared[]>(async (before = []) => (node ? compare(node, peers ?? [], before) : []), String(!node), [
@@ -127,18 +126,17 @@ const failedServers = (causes: readonly ShownCause[]) => causes.reduce((sum, { c
  * failures under another cause are no disagreement.
  */
 async function compare(node: LiveNode, peers: readonly Peer[], before: readonly Compared[]): Promise<readonly Compared[]> {
-  const state = `/state?limit=${listedMax}`;
-  const read = async (path: string) => (await node.request<Partial<Overview>>('GET', path)).causes ?? [];
+  const read = async (call: Call) => (await call('GET /state', { query: { limit: listedMax } })).causes;
   const begun = performance.now();
-  const drift = await node.request<{ readonly peers: readonly PeerView[] }>('GET', '/drift');
+  const drift = await node.call('GET /drift');
   const isSlow = performance.now() - begun >= driftMsMax;
-  const own = await read(state);
+  const own = await read(node.call);
   return Promise.all(
     peers.map(async ({ name, fingerprint }) => {
       const { connection } = drift.peers.find((peer) => peer.name === name) ?? {};
       const earlier = before.find((peer) => peer.name === name) ?? { name, seen: [], causes: [] };
       if (isSlow || connection !== 'connected') return earlier;
-      const all = await read(`/peers/${fingerprint}/read?path=${encodeURIComponent(state)}`).catch(() => earlier.causes);
+      const all = await read(readerOf(node, { fingerprint })).catch(() => earlier.causes);
       const only = failedServers(all) > failedServers(own) ? all.filter(({ key }) => !own.some((cause) => cause.key === key)) : [];
       const causes = only.filter(({ kind, key }) => kind === 'view' || earlier.seen.includes(key));
       return { name, seen: only.map(({ key }) => key), causes };

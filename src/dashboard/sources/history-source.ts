@@ -3,7 +3,9 @@
  * with the same functions of `history/`, so that each view works with both.
  */
 
-import type { RequestArgument } from '../../api/operations/operation.ts';
+import type { z } from 'zod';
+import type { dryRunSchema } from '../../api/operations/command-fields.ts';
+import type { drainPreview } from '../../api/operations/traffic-moves.ts';
 import { ProgramError } from '../../base/program-error.ts';
 import type { Availability, Outages } from '../../history/availability/availability-shapes.ts';
 import type { Explanation } from '../../history/explanation.ts';
@@ -13,7 +15,7 @@ import type { PastTimeline } from '../../history/past-timeline.ts';
 import type { ProblemList } from '../../history/problems/problem-shapes.ts';
 import type { RegionSummaries } from '../../history/region-summaries.ts';
 import type { WhatIfResult } from '../../history/what-if/what-if-result.ts';
-import type { RequestTo, ResponseTo, Route } from './routes.ts';
+import type { Call, ChangeRequest, ResponseTo } from './routes.ts';
 
 /** One health check of a server. Durations in milliseconds; null: the phase did not run. */
 export interface CheckResult {
@@ -57,10 +59,14 @@ export interface HistorySource {
   checks(service: string, at: number | undefined): Promise<readonly CheckResult[]>;
 }
 
+/** `changed_names`: set if `changes` may be incomplete. */
+export type Preview = Pick<z.output<typeof dryRunSchema>, 'changes' | 'readiness'> &
+  Partial<Pick<z.output<typeof drainPreview>, 'changed_names'>>;
+
 /** What only a running node has. */
 export interface LiveNode {
-  readonly mode: 'overwatch' | 'monitor';
-  readonly role: 'viewer' | 'operator' | 'admin';
+  readonly mode: ResponseTo<'GET /version'>['mode'];
+  readonly role: ResponseTo<'GET /identity'>['role'];
   /** Name of the client, as the log records it. */
   readonly user: string;
   /** Whether a token was needed, so that the user can sign out. */
@@ -69,12 +75,11 @@ export interface LiveNode {
   now(): number;
   /** Calls `onChange` for each changed answer or server, and `onConnection` when the stream connects or fails. Returns a function that ends it. */
   follow(onChange: () => void, onConnection: (isOpen: boolean) => void): () => void;
-  /** Rejects with a `RequestError`. */
-  call<R extends Route>(route: R, ...request: RequestArgument<RequestTo<R>>): Promise<ResponseTo<R>>;
-  /** Requests a path below `/api/v1`. Rejects with a `RequestError`. */
-  request<T>(method: string, path: string, body?: object): Promise<T>;
-  /** The same for a command, with its idempotency key. Returns the id of the change; undefined: nothing changed. */
-  execute(method: string, path: string, key: string, body?: object): Promise<string | undefined>;
+  readonly call: Call;
+  /** The effect that a command would have. */
+  preview(request: ChangeRequest): Promise<Preview>;
+  /** Executes a command with its idempotency key. Returns the id of the change; undefined: nothing changed. */
+  execute(request: ChangeRequest, key: string): Promise<string | undefined>;
 }
 
 /** Why a request was rejected, in the words of the API. */

@@ -1,12 +1,13 @@
 /** A running node as a source: its public API and its event stream, with the token of the user. */
 
-import { type AnyRequest, filledPath, queryText } from '../../api/operations/operation.ts';
+import type { AnyRequest } from '../../api/operations/operation.ts';
 import { compatibilityHeader, noCompatibility } from '../../base/compatibility/mode.ts';
 import type { Event } from '../../events/event.ts';
 import type { Features } from '../../history/features.ts';
 import type { PastTimeline } from '../../history/past-timeline.ts';
 import { checksOf } from './checks.ts';
 import { type HistorySource, type LiveNode, RequestError } from './history-source.ts';
+import { type Call, type ChangeRequest, type Route, targetOf } from './routes.ts';
 
 const prefix = '/api/v1';
 /** Delay before the stream connects again, doubled after each failure. */
@@ -20,31 +21,15 @@ const servicesMax = 1_000;
 const entriesMax = 1_000;
 const noFeatures: Features = { regions: 0, agents: false, overwatches: false, publishers: false };
 
-interface Version {
-  readonly mode: LiveNode['mode'];
-}
-interface Identity {
-  readonly name: string;
-  readonly role: LiveNode['role'];
-  readonly by_token: boolean;
-}
-interface LogStart {
-  readonly node: string;
-  readonly at: number;
-}
-interface EventPage {
-  readonly events: readonly Event[];
-  readonly next: number;
-  readonly last: number;
-}
-
 /** Rejects with a `RequestError`: `token-missing` if the node requires a token, `token-unknown` if it is a wrong one. */
 export async function openNode(token: string | undefined): Promise<HistorySource> {
   const headers = { [compatibilityHeader]: noCompatibility, ...(token !== undefined && { authorization: `Bearer ${token}` }) };
   let clockOffsetMs = 0;
   const now = () => Date.now() + clockOffsetMs;
 
-  async function send(method: string, path: string, body?: object, key?: string): Promise<Response> {
+  async function send(route: Route, request: AnyRequest = {}, key?: string): Promise<Response> {
+    const { method, path } = targetOf(route, request);
+    const body = request.body as object | undefined;
     const all = { ...headers, ...(body && { 'content-type': 'application/json' }), ...(key !== undefined && { 'idempotency-key': key }) };
     const sentAt = now();
     const response = await fetch(`${prefix}${path}`, {
@@ -62,15 +47,12 @@ export async function openNode(token: string | undefined): Promise<HistorySource
     if (response.ok) return response;
     throw errorOf(response.status, await response.text());
   }
-  const request = async <T>(method: string, path: string, body?: object): Promise<T> => (await send(method, path, body)).json();
-  const get = <T>(path: string, query: Readonly<Record<string, string | number | undefined>> = {}) =>
-    request<T>('GET', `${path}${queryText(query)}`);
+  const call: Call = async (route, ...[request]) => (await send(route, request as AnyRequest)).json();
+  const sendChange = ({ route, ...request }: ChangeRequest & AnyRequest, isDryRun: boolean, key?: string) =>
+    send(route, { ...request, query: { dry_run: isDryRun, ...request.query } }, key);
 
-  const [{ mode }, { name: user, role, by_token: byToken }] = await Promise.all([get<Version>('/version'), get<Identity>('/identity')]);
-  const [{ node }, features] = await Promise.all([
-    get<LogStart>('/events/start'),
-    mode === 'monitor' ? noFeatures : get<Features>('/features'),
-  ]);
+  const [{ mode }, { name: user, role, by_token: byToken }] = await Promise.all([call('GET /version'), call('GET /identity')]);
+  const [{ node }, features] = await Promise.all([call('GET /events/start'), mode === 'monitor' ? noFeatures : call('GET /features')]);
 
   /** service -> how many of the newest events contain a page of its checks; only if those of `checkedMs` need several pages. */
   const eventsPerPage = new Map<string, number>();
@@ -84,45 +66,44 @@ export async function openNode(token: string | undefined): Promise<HistorySource
       user,
       byToken,
       now,
-      request,
-      call(route, ...[sent]) {
-        const [method, path] = route.split(' ') as [string, string];
-        const { params, query, body } = (sent ?? {}) as AnyRequest;
-        return request(method, `${filledPath(path, params)}${queryText(query)}`, body as object | undefined);
-      },
-      execute: async (method, path, key, body) => (await send(method, path, body, key)).headers.get('opengslb-change') ?? undefined,
+      call,
+      preview: async (request) => (await sendChange(request, true)).json(),
+      execute: async (request, key) => (await sendChange(request, false, key)).headers.get('opengslb-change') ?? undefined,
       follow: (onChange, onConnection) => followChanges(token, mode, onChange, onConnection),
     },
     now,
     async period() {
-      const { at } = await get<LogStart>('/events/start');
+      const { at } = await call('GET /events/start');
       const to = now();
       return { from: at || to, to };
     },
-    overview: (at, { servicesMax: limit = servicesMax, ...filter } = {}) => get('/state', { at: timeText(at), limit, ...filter }),
-    problems: (at, limit) => get('/problems', { at: timeText(at), limit }),
-    regions: (at, withHosts) => get('/state/regions', { at: timeText(at), hosts: String(withHosts) }),
-    explain: (service, at, client) => get(`/services/${encodeURIComponent(service)}/answers`, { at: timeText(at), client }),
+    overview: (at, { servicesMax: limit = servicesMax, ...filter } = {}) =>
+      call('GET /state', { query: { at: timeText(at), limit, ...filter } }),
+    problems: (at, limit) => call('GET /problems', { query: { at: timeText(at), limit } }),
+    regions: (at, withHosts) => call('GET /state/regions', { query: { at: timeText(at), hosts: withHosts } }),
+    explain: (service, at, client) => call('GET /services/:service/answers', { params: { service }, query: { at: timeText(at), client } }),
     // A monitor node has no answers that could change.
     timeline: async (from, to) =>
       mode === 'monitor'
         ? emptyTimeline(from, to ?? now())
-        : get('/timeline', { from: timeText(from), to: timeText(to), limit: entriesMax }),
-    outages: (from, to) => get('/outages', { from: timeText(from), to: timeText(to) }),
+        : call('GET /timeline', { query: { from: timeText(from), to: timeText(to), limit: entriesMax } }),
+    outages: (from, to) => call('GET /outages', { query: { from: timeText(from), to: timeText(to) } }),
     availability: (services, from, to, steps) =>
-      get('/availability', { services: services.join(), from: timeText(from), to: timeText(to), steps }),
-    whatIf: (from, to, set) => request('POST', '/what-if', { from: timeText(from), to: timeText(to), set, limit: entriesMax }),
+      call('GET /availability', { query: { services: services.join(), from: timeText(from), to: timeText(to), steps } }),
+    whatIf: (from, to, set) => call('POST /what-if', { body: { from: timeText(from), to: timeText(to), set, limit: entriesMax } }),
     async checks(service, at) {
       const read = () => {
         const count = eventsPerPage.get(service);
         const beginning = count === undefined ? { since: timeText((at ?? now()) - checkedMs) } : { from: -count };
-        return get<EventPage>('/events', { type: 'validation.recorded', service, ...beginning, until: timeText(at), limit: checksMax });
+        return call('GET /events', {
+          query: { type: 'validation.recorded', service, ...beginning, until: timeText(at), limit: checksMax },
+        });
       };
       const { events, next, last } = await read();
-      if (next > last || events[0] === undefined) return checksOf(events);
+      if (next > last || events[0] === undefined) return checksOf(events as Event[]);
       // A page has the oldest events of its period. The positions that it covers tell how far back the newest ones begin.
       eventsPerPage.set(service, Math.ceil((next - events[0].position) * 0.9));
-      return checksOf((await read()).events);
+      return checksOf((await read()).events as Event[]);
     },
   };
 }

@@ -1,6 +1,6 @@
 /** The agents, problems first, with the connections of their backends. Operators can cordon them. */
 import { useState } from 'preact/hooks';
-import type { ConnectionsAnswer, ServerConnections } from '../../api/operations/connections.ts';
+import type { ServerConnections } from '../../api/operations/connections.ts';
 import { groupBy } from '../../projections/routing/group-by.ts';
 import { type AgentRow, agentTones, loadAgents, pastAgents, sumConnections } from '../parts/agent-list.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
@@ -117,8 +117,8 @@ function useConnections(node: LiveNode | undefined, rows: readonly AgentRow[], t
     async () => {
       const servers: (readonly ServerConnections[])[] = [];
       for (let first = 0; node !== undefined && first < names.length; first += agentsAtOnce) {
-        const query = new URLSearchParams(names.slice(first, first + agentsAtOnce).map((name) => ['agent', name]));
-        servers.push((await node.request<ConnectionsAnswer>('GET', `/connections?${query}`)).servers);
+        const query = { agent: names.slice(first, first + agentsAtOnce) };
+        servers.push((await node.call('GET /connections', { query })).servers);
       }
       return groupBy(servers.flat(), ({ agent }) => [agent]);
     },
@@ -192,10 +192,10 @@ interface CordonDialogProps {
 
 function CordonDialog({ node, agent: { name, isCordoned }, onClose }: CordonDialogProps) {
   const [reason, setReason] = useState('');
-  const path = `/overwatch/agents/${encodeURIComponent(name)}/${isCordoned ? 'uncordon' : 'cordon'}`;
+  const route = isCordoned ? 'POST /overwatch/agents/:id/uncordon' : 'POST /overwatch/agents/:id/cordon';
   const title = isCordoned ? `End the cordon of ${name}` : `Drain all backends of ${name}`;
   return (
-    <ChangeDialog node={node} title={title} request={{ method: 'POST', path, body: { reason } }} onClose={onClose}>
+    <ChangeDialog node={node} title={title} request={{ route, params: { id: name }, body: { reason } }} onClose={onClose}>
       <div class="fields">
         <Field label="Reason" value={reason} onChange={setReason} />
       </div>

@@ -1,6 +1,6 @@
 /** The changes of operators and tools on all overwatches: who changed what, where, when and why, and whether it still applies. */
 import { useState } from 'preact/hooks';
-import { entryText, reversed, type ShownEntry } from '../../history/change-text.ts';
+import { entryText, reversed } from '../../history/change-text.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, PageLink } from '../parts/elements.tsx';
 import { useLoaded } from '../parts/loaded.ts';
@@ -9,23 +9,11 @@ import { Filters, Headline, matches, Pending, Pill, useOperator, useRows } from 
 import { useTick } from '../parts/tick.ts';
 import { countText, momentText } from '../parts/time-text.ts';
 import type { LiveNode } from '../sources/history-source.ts';
+import type { ChangeRequest, ResponseTo } from '../sources/routes.ts';
 import { ChangeDialog, Field } from './dialogs/change-dialog.tsx';
 import { Confirmations } from './server-table.tsx';
 
-/** As `GET /api/v1/changes` returns it. */
-interface Change {
-  readonly id: string;
-  readonly node: string;
-  readonly at: string;
-  readonly actor?: { readonly name: string };
-  readonly reason?: string;
-  readonly undoes?: string;
-  readonly only_this_node: boolean;
-  readonly status: 'applied' | 'replaced' | 'suspended';
-  readonly status_reason?: string;
-  readonly entries: readonly (ShownEntry & { readonly expires_at?: string })[];
-  readonly entry_count: number;
-}
+type Change = ResponseTo<'GET /changes'>['changes'][number];
 
 /** As many as a node lists. */
 const listedMax = 1_000;
@@ -37,7 +25,7 @@ export function ChangesPage() {
   const operator = useOperator();
   const [chosen, setChosen] = useState<Change>();
   const [made, setMade] = useState<string>();
-  const load = async () => source.live?.request<{ readonly changes: readonly Change[] }>('GET', `/changes?limit=${listedMax}`);
+  const load = async () => source.live?.call('GET /changes', { query: { limit: listedMax } });
   const { value, error } = useLoaded(load, 'changes', [useTick(3_000), made]);
   const all = (value?.changes ?? []).filter(({ at }) => address.at === undefined || Date.parse(at) <= address.at);
   const undone = new Set(value?.changes.map(({ undoes }) => undoes));
@@ -175,7 +163,7 @@ interface UndoDialogProps {
 
 function UndoDialog({ node, change, onClose }: UndoDialogProps) {
   const [reason, setReason] = useState('');
-  const request = { method: 'POST', path: `/changes/${change.id}/undo`, query: { reason } };
+  const request: ChangeRequest = { route: 'POST /changes/:id/undo', params: { id: change.id }, query: { reason } };
   return (
     <ChangeDialog node={node} title={`Undo change ${change.id}`} request={request} onClose={onClose}>
       <Entries change={change} textOf={(entry) => entryText(reversed(entry))} />

@@ -1,16 +1,10 @@
 /** How far client networks are from each site, as agents measured it. Only a running node returns it. */
 import { useCurrent } from '../parts/loaded.ts';
 
-/** As `GET /api/v1/overwatch/latency` returns them, the latest reports first. */
-interface Latencies {
-  readonly entries: readonly { readonly subnet: string; readonly region: string; readonly ewma_ms: number }[];
-  readonly subnet_count: number;
-}
-
 const networksMax = 15;
 
 export function ClientLatency({ regions }: { readonly regions: readonly string[] }) {
-  const value = useCurrent<Latencies>('/overwatch/latency');
+  const value = useCurrent('GET /overwatch/latency', {});
   if (value === undefined || value.entries.length === 0) return null;
   const networks = new Map<string, Map<string, number>>();
   for (const { subnet, region, ewma_ms: ms } of value.entries) {

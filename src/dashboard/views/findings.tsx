@@ -1,6 +1,6 @@
 /** The banner with the worst finding, and the others below it. Each has its action beside it. */
 import { useContext, useEffect, useState } from 'preact/hooks';
-import { entryText, type ShownEntry } from '../../history/change-text.ts';
+import { entryText } from '../../history/change-text.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, Name, PageLink, ServiceLink } from '../parts/elements.tsx';
 import { type Finding, findingsOf, type Remedy } from '../parts/findings.ts';
@@ -124,17 +124,9 @@ function Facts({ finding: { effect, detail, references, services, remedy } }: { 
   );
 }
 
-/** As `GET /api/v1/changes/{id}` returns it. */
-interface Change {
-  readonly actor?: { readonly name: string };
-  readonly reason?: string;
-  readonly entries: readonly ShownEntry[];
-  readonly entry_count: number;
-}
-
 function ChangeText({ id }: { readonly id: string }) {
   const { source } = useDashboard();
-  const { value: change } = useLoaded(async () => source.live?.request<Change>('GET', `/changes/${id}`), id, []);
+  const { value: change } = useLoaded(async () => source.live?.call('GET /changes/:id', { params: { id } }), id, []);
   if (change?.entries[0] === undefined) return null;
   const { actor, reason, entry_count: count } = change;
   return (

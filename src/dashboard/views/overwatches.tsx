@@ -1,6 +1,5 @@
 /** This overwatch and the others: which are reachable, which disagree about what and since when, and the remedy. */
 import { type Difference, excerptsOf, unlistedSubject } from '../../history/node-differences.ts';
-import type { Members } from '../parts/agent-list.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, Name, ServiceLink } from '../parts/elements.tsx';
 import { useLoaded } from '../parts/loaded.ts';
@@ -50,7 +49,7 @@ export function OverwatchesPage({ node }: { readonly node: LiveNode }) {
 function CurrentOverwatches({ node }: { readonly node: LiveNode }) {
   const { source } = useDashboard();
   const tick = useTick(3_000);
-  const known = useLoaded(() => Promise.all([peersOf(node), node.request<Members>('GET', '/gossip/nodes')]), 'peers', [tick]);
+  const known = useLoaded(() => Promise.all([peersOf(node), node.call('GET /gossip/nodes')]), 'peers', [tick]);
   const compared = useLoaded(() => compareOverwatches(node, source.node), 'comparison', [tick]);
   if (known.value === undefined) return <Pending error={known.error} />;
   const [peers, { nodes: members }] = known.value;

@@ -52,7 +52,7 @@ export function PageTabs() {
   const node = source.live?.mode === 'overwatch' ? source.live : undefined;
   const tick = useTick(15_000);
   // The source knows them before the first page is shown.
-  const load = async () => (tick === 0 ? undefined : node?.request<Features>('GET', '/features'));
+  const load = async () => (tick === 0 ? undefined : node?.call('GET /features'));
   const features = useLoaded(load, 'features', [tick]).value ?? source.features;
   const shown = source.live?.mode === 'monitor' ? 'monitors' : address.page;
   const element = useRef<HTMLElement>(null);

@@ -4,22 +4,13 @@ import { Failure } from '../parts/elements.tsx';
 import { useLoaded } from '../parts/loaded.ts';
 import { type Mark, StatusMark } from '../parts/marks.tsx';
 import { countText } from '../parts/time-text.ts';
-
-/** As `GET /api/v1/publishers` returns them. */
-interface Publishers {
-  readonly publishers: readonly {
-    readonly name: string;
-    readonly state: string;
-    readonly summary: string;
-    readonly problems: readonly { readonly message: string; readonly remedy: string }[];
-  }[];
-}
+import type { ResponseTo } from '../sources/routes.ts';
 
 const marks: Readonly<Record<string, Mark>> = { standby: 'notice', starting: 'unknown', failing: 'critical' };
 
 export function PublishersPage() {
   const { source, revision } = useDashboard();
-  const { value, error } = useLoaded(async () => source.live?.request<Publishers>('GET', '/publishers'), 'publishers', [revision]);
+  const { value, error } = useLoaded(async () => source.live?.call('GET /publishers'), 'publishers', [revision]);
   if (value === undefined) return error === undefined ? <p class="loading">Loading</p> : <Failure error={error} />;
   const { publishers } = value;
   return (
@@ -45,7 +36,7 @@ export function PublishersPage() {
   );
 }
 
-function headline(publishers: Publishers['publishers']): string {
+function headline(publishers: ResponseTo<'GET /publishers'>['publishers']): string {
   const wrong = publishers.filter(({ state, problems }) => state === 'failing' || problems.length > 0).length;
   const starting = publishers.filter(({ state }) => state === 'starting').length;
   if (publishers.length === 0) return 'This node publishes no records elsewhere';

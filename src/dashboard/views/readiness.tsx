@@ -1,5 +1,5 @@
 /** Whether the other regions would carry the busiest recorded demand after the loss of each region. */
-import type { ReadinessAnswer, RegionLossAnswer } from '../../api/operations/readiness.ts';
+import type { RegionLossAnswer } from '../../api/operations/readiness.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, PageLink, ServiceLink } from '../parts/elements.tsx';
 import { useLoaded } from '../parts/loaded.ts';
@@ -27,7 +27,7 @@ export function ReadinessPage({ node }: { readonly node: LiveNode }) {
 
 function Readiness({ node, period }: { readonly node: LiveNode; readonly period: string }) {
   const { open } = useDashboard();
-  const load = () => node.request<ReadinessAnswer>('GET', `/readiness?from=-${encodeURIComponent(period)}`);
+  const load = () => node.call('GET /readiness', { query: { from: `-${period}` } });
   const { value, error } = useLoaded(load, 'readiness', [period, useTick(15_000)]);
   if (value === undefined) return <Pending error={error} />;
   const { result, summary, demand, assumptions, unknowns, losses } = value;

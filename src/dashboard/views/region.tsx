@@ -11,6 +11,7 @@ import { Recomputed } from '../parts/recomputed.tsx';
 import { RegionFigures, RegionReasons, regionTones, useUsage } from '../parts/region-figures.tsx';
 import { countText, momentText } from '../parts/time-text.ts';
 import type { LiveNode } from '../sources/history-source.ts';
+import type { ChangeRequest } from '../sources/routes.ts';
 import { ChangeDialog, Field } from './dialogs/change-dialog.tsx';
 import { Confirmations } from './server-table.tsx';
 import { TrafficChart } from './traffic-chart.tsx';
@@ -93,7 +94,7 @@ function CapacityDialog({ node, region: { name, weight, capacity }, onClose }: C
   const [reason, setReason] = useState('');
   const entered = text.replaceAll(' ', '');
   const body = { capacity: /^\d+$/.test(entered) ? Number(entered) : entered };
-  const request = { method: 'PATCH', path: `/regions/${encodeURIComponent(name)}`, query: { reason }, body };
+  const request: ChangeRequest = { route: 'PATCH /regions/:name', params: { name }, query: { reason }, body };
   return (
     <ChangeDialog node={node} title={`Set the capacity of ${name}`} request={request} onClose={onClose}>
       <p class="hint">

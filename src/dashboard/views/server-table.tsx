@@ -1,7 +1,7 @@
 /** Why each server of a service is in DNS or not, with the overrides that people set. */
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { confirmationLines, type ShownConfirmation } from '../../history/change-text.ts';
+import { confirmationLines } from '../../history/change-text.ts';
 import type { Explanation } from '../../history/explanation.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import { rateText } from '../parts/chart-steps.ts';
@@ -9,22 +9,16 @@ import { useDashboard } from '../parts/dashboard-context.ts';
 import { useCurrent } from '../parts/loaded.ts';
 import { StatusMark } from '../parts/marks.tsx';
 import { usePeerAnswers } from '../parts/peers.tsx';
-import { isOverridden, localOverrideOf, type Override, reservationsOf } from '../parts/reservations.ts';
+import { isOverridden, localOverrideOf, reservationsOf } from '../parts/reservations.ts';
 import { useTick } from '../parts/tick.ts';
 import { momentText } from '../parts/time-text.ts';
+import type { ResponseTo } from '../sources/routes.ts';
 import { OverrideDialog } from './dialogs/override-dialog.tsx';
 
 type Candidate = Explanation['candidates'][number];
 type Server = Candidate['servers'][number];
 
-/** As `GET /api/v1/connections` returns them. */
-interface ServerConnections extends Pick<Server, 'address' | 'port'> {
-  readonly agent: string | null;
-  readonly state: string;
-  readonly reason: string | null;
-  readonly open: number | null;
-  readonly new_per_second: number | null;
-}
+type ServerConnections = ResponseTo<'GET /connections'>['servers'][number];
 
 const rowsMax = 200;
 const connectionsMs = 3_000;
@@ -34,7 +28,7 @@ export function ServerTable({ explanation: { name, behind, candidates, at } }: {
   const [chosen, setChosen] = useState<Server>();
   const [change, setChange] = useState<string>();
   const peers = usePeerAnswers(name);
-  const overrides = useCurrent<{ readonly overrides: readonly Override[] }>('/overrides')?.overrides ?? [];
+  const overrides = useCurrent('GET /overrides', {})?.overrides ?? [];
   const localOf = (server: Server) => localOverrideOf(server, overrides);
   const mayChange = source.live !== undefined && source.live.role !== 'viewer' && address.at === undefined;
   const rows = candidates.flatMap((candidate) => candidate.servers.map((server) => ({ candidate, server })));
@@ -118,8 +112,7 @@ export function ServerTable({ explanation: { name, behind, candidates, at } }: {
 
 /** By server. Empty unless one of them has an agent, and the page shows the present. */
 function useConnections(service: string): ReadonlyMap<string, ServerConnections> {
-  const path = `/connections?service=${encodeURIComponent(service)}`;
-  const servers = useCurrent<{ readonly servers: readonly ServerConnections[] }>(path, String(useTick(connectionsMs)))?.servers ?? [];
+  const servers = useCurrent('GET /connections', { query: { service } }, String(useTick(connectionsMs)))?.servers ?? [];
   return new Map(servers.some(({ agent }) => agent !== null) ? servers.map((each) => [endpointText(each.address, each.port), each]) : []);
 }
 
@@ -131,7 +124,7 @@ function connectionsText(counted: ServerConnections | undefined): ComponentChild
 
 /** Read again with each refresh, so that a peer that returns is shown. */
 export function Confirmations({ id }: { readonly id: string }) {
-  const overwatches = useCurrent<{ readonly overwatches: readonly ShownConfirmation[] }>(`/changes/${id}`)?.overwatches ?? [];
+  const overwatches = useCurrent('GET /changes/:id', { params: { id } })?.overwatches ?? [];
   return (
     <div class="confirmations" role="status">
       <b>Change {id}</b>

@@ -7,13 +7,6 @@ import { useCurrent } from '../parts/loaded.ts';
 import { Legend } from '../parts/time-chart.tsx';
 import { countText, durationText, momentText } from '../parts/time-text.ts';
 
-/** As `GET /api/v1/drain-decay` returns it. */
-interface Decay extends Readonly<Record<`p${50 | 95 | 99}_seconds` | 'not_reached_in_seconds', number | null>> {
-  readonly ttl: number;
-  readonly drains: number;
-  readonly last_at: string;
-}
-
 const stripSteps = 90;
 
 const secondsText = (seconds: number) => (seconds === 0 ? '0 s' : durationText(seconds * 1_000));
@@ -63,8 +56,7 @@ export function ServiceAvailability({ service }: { readonly service: string }) {
 /** Only for the present, and after a drain that an agent measured. */
 export function DrainDecay({ service }: { readonly service: string }) {
   const { source } = useDashboard();
-  const [decay] =
-    useCurrent<{ readonly services: readonly Decay[] }>(`/drain-decay?service=${encodeURIComponent(service)}`)?.services ?? [];
+  const [decay] = useCurrent('GET /drain-decay', { query: { service } })?.services ?? [];
   if (decay === undefined) return null;
   const { ttl, drains, not_reached_in_seconds: measured, last_at: lastAt } = decay;
   const unknown = measured === null ? 'unknown' : `over ${secondsText(measured)}`;

@@ -28,12 +28,11 @@ const refreshMs = 5_000;
 export function TrafficChart({ service, region }: TrafficChartProps) {
   const { source, period } = useDashboard();
   const { live } = source;
-  const query = new URLSearchParams({ from: new Date(period.from).toISOString(), steps: String(stepsMax), ...(service && { service }) });
-  const { value: traffic, error } = useLoaded(
-    async () => live?.request<TrafficHistory>('GET', `/traffic/history?${query}`),
-    service ?? '',
-    [period.from, useTick(refreshMs)],
-  );
+  const query = { from: new Date(period.from).toISOString(), steps: stepsMax, service };
+  const { value: traffic, error } = useLoaded(async () => live?.call('GET /traffic/history', { query }), service ?? '', [
+    period.from,
+    useTick(refreshMs),
+  ]);
   const all = useContext(SituationContext).overview?.regions;
   if (live === undefined) return null;
   const { included = [], missing = [] } = traffic?.overwatches ?? {};

@@ -7,30 +7,13 @@ import { StatusMark } from '../parts/marks.tsx';
 import { useOperator } from '../parts/page-elements.tsx';
 import { momentText } from '../parts/time-text.ts';
 import type { LiveNode } from '../sources/history-source.ts';
-import { ChangeDialog, type ChangeRequest, Field } from './dialogs/change-dialog.tsx';
+import type { ChangeRequest, ResponseTo } from '../sources/routes.ts';
+import { ChangeDialog, Field } from './dialogs/change-dialog.tsx';
 import { Confirmations } from './server-table.tsx';
 
-/** As `GET /api/v1/drains` and `/shifts` return them. */
-interface Move {
-  readonly state: string;
-  readonly percent: number;
-  readonly next_step: { readonly percent: number; readonly at: string } | null;
-  readonly reason: string;
-  readonly actor?: { readonly name: string };
-  readonly started_at: string;
-  readonly expires_at: string | null;
-}
+type Drain = ResponseTo<'GET /drains'>['drains'][number];
 
-interface Drain extends Move {
-  readonly region: string;
-  readonly service: string | null;
-}
-
-interface Shift extends Move {
-  readonly service: string;
-  readonly to: { readonly name: string };
-  readonly aborted: { readonly node: string; readonly reason: string } | null;
-}
+type Shift = ResponseTo<'GET /shifts'>['shifts'][number];
 
 type Action =
   | { readonly kind: 'drain' }
@@ -54,8 +37,8 @@ export function TrafficMoves({ regions, service, addresses = [], isOfRegion = fa
   const { source, refresh } = useDashboard();
   const [action, setAction] = useState<Action>();
   const [change, setChange] = useState<string>();
-  const allDrains = useCurrent<{ readonly drains: readonly Drain[] }>('/drains', change)?.drains ?? [];
-  const allShifts = useCurrent<{ readonly shifts: readonly Shift[] }>('/shifts', change)?.shifts ?? [];
+  const allDrains = useCurrent('GET /drains', {}, change)?.drains ?? [];
+  const allShifts = useCurrent('GET /shifts', {}, change)?.shifts ?? [];
   const drainOf = (name: string | null, region: string) => allDrains.find((drain) => drain.region === region && drain.service === name);
   const isShown = (region: string) => !isOfRegion || regions.includes(region);
   const drains =
@@ -132,7 +115,7 @@ function shiftText({ to, percent, state, aborted, next_step: next }: Shift, now:
   return `shifts ${share}${next === null ? '' : `, ${next.percent} % at ${momentText(Date.parse(next.at), now)}`}`;
 }
 
-function originText({ actor, reason, started_at: since, expires_at: until }: Move, now: number): string {
+function originText({ actor, reason, started_at: since, expires_at: until }: Drain | Shift, now: number): string {
   const end = until === null ? '' : ` until ${momentText(Date.parse(until), now)}`;
   return `${actor === undefined ? '' : `by ${actor.name} `}since ${momentText(Date.parse(since), now)}${end}: ${reason}`;
 }
@@ -194,21 +177,32 @@ export function MoveDialog({ node, action, targets, onClose }: MoveDialogProps) 
 function requestOf(action: Action, fields: Fields): ChangeRequest & { readonly title: string } {
   const { target, percent, over, expiry, reason } = fields;
   const expiring = expiry === '' ? {} : { expires_in: expiry };
-  const drainPath = (region: string) => `/regions/${encodeURIComponent(region)}/drain`;
+
   const paced = { reason, ...(over !== '' && { over }) };
   if (action.kind === 'drain')
-    return { title: 'Drain a region for all names', method: 'POST', path: drainPath(target), body: { ...paced, ...expiring } };
+    return {
+      title: 'Drain a region for all names',
+      route: 'POST /regions/:name/drain',
+      params: { name: target },
+      body: { ...paced, ...expiring },
+    };
   if (action.kind === 'undrain') {
     const { region, service } = action.drain;
     const query = { ...paced, ...(service !== null && { services: service }) };
-    return { title: `Undrain ${region} for ${service ?? 'all names'}`, method: 'DELETE', path: drainPath(region), query };
+    return {
+      title: `Undrain ${region} for ${service ?? 'all names'}`,
+      route: 'DELETE /regions/:name/drain',
+      params: { name: region },
+      query,
+    };
   }
-  const path = `/domains/${encodeURIComponent(action.service ?? fields.service.trim())}/shift`;
-  if (action.kind === 'end') return { title: `End the shift of ${action.service}`, method: 'DELETE', path, query: { reason } };
+  const params = { name: action.service ?? fields.service.trim() };
+  if (action.kind === 'end')
+    return { title: `End the shift of ${action.service}`, route: 'DELETE /domains/:name/shift', params, query: { reason } };
   return {
     title: `Shift clients of ${action.service ?? 'a service'}`,
-    method: 'PUT',
-    path,
+    route: 'PUT /domains/:name/shift',
+    params,
     body: { to: target, percent: Number(percent), reason, ...expiring },
   };
 }

@@ -7,7 +7,8 @@ import { largestChangesFirst, regionSharesOf, sharesOf } from '../../parts/answe
 import { Failure, Name } from '../../parts/elements.tsx';
 import { StatusMark } from '../../parts/marks.tsx';
 import { countText } from '../../parts/time-text.ts';
-import { type LiveNode, RequestError } from '../../sources/history-source.ts';
+import { type LiveNode, type Preview, RequestError } from '../../sources/history-source.ts';
+import type { ChangeRequest } from '../../sources/routes.ts';
 
 type Families = Overview['services'][number]['families'];
 
@@ -16,21 +17,6 @@ interface Outcome {
   readonly settings: string;
   readonly preview?: Preview;
   readonly error?: Pick<RequestError, 'message' | 'remedy'>;
-}
-
-interface Preview {
-  readonly changes: readonly { readonly service: string; readonly before: Families | null; readonly after: Families | null }[];
-  /** Set if `changes` may be incomplete. */
-  readonly changed_names?: number;
-  /** How the change would weaken the readiness for the loss of a region. */
-  readonly readiness?: readonly string[];
-}
-
-export interface ChangeRequest {
-  readonly method: string;
-  readonly path: string;
-  readonly query?: Readonly<Record<string, string>>;
-  readonly body?: object;
 }
 
 interface ChangeDialogProps {
@@ -63,10 +49,9 @@ export function ChangeDialog({ node, title, request, children, onClose }: Change
     const changes: (string | undefined)[] = [];
     setSending(true);
     try {
-      for (const [index, { method, path, query, body }] of [request].flat().entries()) {
-        const url = `${path}?${new URLSearchParams({ dry_run: String(isDryRun), ...query })}`;
-        if (isDryRun) previews.push(await node.request<Preview>(method, url, body));
-        else changes.push(await node.execute(method, url, `${key}-${index}`, body));
+      for (const [index, one] of [request].flat().entries()) {
+        if (isDryRun) previews.push(await node.preview(one));
+        else changes.push(await node.execute(one, `${key}-${index}`));
       }
       if (isDryRun) setOutcome({ settings, preview: joined(previews) });
       else onClose(changes.at(-1));

@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks';
 import { Name } from '../../parts/elements.tsx';
 import type { LiveNode } from '../../sources/history-source.ts';
+import type { ChangeRequest } from '../../sources/routes.ts';
 import { ChangeDialog, Field } from './change-dialog.tsx';
 
 const actions = [
@@ -9,6 +10,8 @@ const actions = [
   ['down', 'Take out', 'DNS never returns it'],
   ['up', 'Keep in', 'DNS returns it, whatever health checks find'],
 ] as const;
+
+type Action = (typeof actions)[number][0] | 'clear';
 
 const durations = [
   ['10m', '10 minutes'],
@@ -30,14 +33,14 @@ export interface OverrideDialogProps {
 }
 
 export function OverrideDialog({ node, service, server, isOverridden, isLocal, onClose }: OverrideDialogProps) {
-  const [action, setAction] = useState<string>(isOverridden ? 'clear' : 'drain');
+  const [action, setAction] = useState<Action>(isOverridden ? 'clear' : 'drain');
   const [reason, setReason] = useState('');
   const [duration, setDuration] = useState<string>('1h');
-  const path = `/overrides/${encodeURIComponent(service)}/${encodeURIComponent(server)}`;
-  const request =
+  const params = { service, target: server };
+  const request: ChangeRequest =
     action === 'clear'
-      ? { method: 'DELETE', path, ...(isLocal && { query: { only_this_node: 'true' } }) }
-      : { method: 'PUT', path, body: { action, reason, ...(duration !== '' && { expires_in: duration }) } };
+      ? { route: 'DELETE /overrides/:service/:target', params, ...(isLocal && { query: { only_this_node: true } }) }
+      : { route: 'PUT /overrides/:service/:target', params, body: { action, reason, ...(duration !== '' && { expires_in: duration }) } };
   const title = (
     <>
       <code>{server}</code> of <Name of={service} />
@@ -71,11 +74,11 @@ export function OverrideDialog({ node, service, server, isOverridden, isLocal, o
 }
 
 interface ChoiceProps {
-  readonly name: string;
+  readonly name: Action;
   readonly label: string;
   readonly effect: string;
-  readonly chosen: string;
-  readonly onChoose: (name: string) => void;
+  readonly chosen: Action;
+  readonly onChoose: (name: Action) => void;
 }
 
 function Choice({ name, label, effect, chosen, onChoose }: ChoiceProps) {

@@ -2,7 +2,8 @@
 import { useState } from 'preact/hooks';
 import type { Remedy } from '../../parts/findings.ts';
 import type { LiveNode } from '../../sources/history-source.ts';
-import { ChangeDialog, type ChangeRequest, Field } from './change-dialog.tsx';
+import type { ChangeRequest } from '../../sources/routes.ts';
+import { ChangeDialog, Field } from './change-dialog.tsx';
 
 export function remedyText(remedy: Remedy): string {
   switch (remedy.kind) {
@@ -27,17 +28,17 @@ const purposes: Readonly<Record<Remedy['kind'], string>> = {
 function requestsOf(remedy: Remedy, reason: string): readonly ChangeRequest[] {
   switch (remedy.kind) {
     case 'drain-region':
-      return [{ method: 'POST', path: `/regions/${encodeURIComponent(remedy.region)}/drain`, body: { reason } }];
+      return [{ route: 'POST /regions/:name/drain', params: { name: remedy.region }, body: { reason } }];
     case 'drain-host':
       return remedy.services.map((service) => ({
-        method: 'PUT',
-        path: `/overrides/${encodeURIComponent(service)}/${encodeURIComponent(remedy.target)}`,
+        route: 'PUT /overrides/:service/:target',
+        params: { service, target: remedy.target },
         body: { action: 'drain', reason },
       }));
     case 'cordon':
-      return [{ method: 'POST', path: `/overwatch/agents/${encodeURIComponent(remedy.agent)}/cordon`, body: { reason } }];
+      return [{ route: 'POST /overwatch/agents/:id/cordon', params: { id: remedy.agent }, body: { reason } }];
     case 'undo':
-      return [{ method: 'POST', path: `/changes/${remedy.change}/undo`, query: { reason } }];
+      return [{ route: 'POST /changes/:id/undo', params: { id: remedy.change }, query: { reason } }];
   }
 }
 

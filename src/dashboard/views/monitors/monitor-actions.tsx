@@ -5,6 +5,7 @@ import { Failure } from '../../parts/elements.tsx';
 import { ConditionMark, msText } from '../../parts/monitor-elements.tsx';
 import { type Monitor, phases, type Result } from '../../parts/monitor-list.ts';
 import type { LiveNode, RequestError } from '../../sources/history-source.ts';
+import type { ResponseTo } from '../../sources/routes.ts';
 import { Field } from '../dialogs/change-dialog.tsx';
 
 export const phaseNames = { dns: 'DNS', connect: 'Connect', tls: 'TLS', first_byte: 'First byte', transfer: 'Transfer' } as const;
@@ -24,11 +25,13 @@ export function MonitorActions({ node, monitor }: { readonly node: LiveNode; rea
   const [reason, setReason] = useState('');
   const [duration, setDuration] = useState<string>('1h');
 
-  async function send(action: 'run' | 'pause' | 'resume', body?: object): Promise<void> {
+  const params = { id: monitor.id };
+
+  async function send(response: Promise<Result | ResponseTo<'POST /monitors/:id/pause'>>): Promise<void> {
     setOutcome({ isWaiting: true });
     try {
-      const result = await node.request<Result>('POST', `/monitors/${encodeURIComponent(monitor.id)}/${action}`, body);
-      setOutcome(action === 'run' ? { result } : {});
+      const result = await response;
+      setOutcome('ok' in result ? { result } : {});
       setPausing(false);
       refresh();
     } catch (error) {
@@ -41,12 +44,12 @@ export function MonitorActions({ node, monitor }: { readonly node: LiveNode; rea
     <div class="actions">
       <p class="inline">
         {!monitor.url.startsWith('push:') && (
-          <button type="button" disabled={isWaiting} onClick={() => void send('run')}>
+          <button type="button" disabled={isWaiting} onClick={() => void send(node.call('POST /monitors/:id/run', { params }))}>
             Check now
           </button>
         )}
         {monitor.pause ? (
-          <button type="button" disabled={isWaiting} onClick={() => void send('resume')}>
+          <button type="button" disabled={isWaiting} onClick={() => void send(node.call('POST /monitors/:id/resume', { params }))}>
             Resume
           </button>
         ) : (
@@ -60,7 +63,7 @@ export function MonitorActions({ node, monitor }: { readonly node: LiveNode; rea
           class="fields"
           onSubmit={(event) => {
             event.preventDefault();
-            void send('pause', { reason, duration });
+            void send(node.call('POST /monitors/:id/pause', { params, body: { reason, duration } }));
           }}
         >
           <Field label="Reason" value={reason} onChange={setReason} />

@@ -14,37 +14,18 @@ import {
   Strip,
   useUptimePeriod,
 } from '../../parts/monitor-elements.tsx';
-import { conditionOf, type Lease, type Monitor, type Phases, phases, runsChecks } from '../../parts/monitor-list.ts';
+import { conditionOf, phases, runsChecks } from '../../parts/monitor-list.ts';
 import { Legend, TimeChart } from '../../parts/time-chart.tsx';
 import { countText, durationText } from '../../parts/time-text.ts';
 import type { LiveNode } from '../../sources/history-source.ts';
+import type { ResponseTo } from '../../sources/routes.ts';
 import { MonitorActions, phaseNames } from './monitor-actions.tsx';
 
-/** As `GET /api/v1/monitors/:id/uptime` returns the period, and each step. */
-interface Step {
-  readonly from: string;
-  readonly to: string;
-  readonly uptime: number | null;
-  readonly seconds: Readonly<Record<'up' | 'degraded' | 'down' | 'maintenance' | 'no_data', number>>;
-  readonly response_ms: Readonly<Record<'p50' | 'p95' | 'p99', number>> | null;
-}
+type Step = Uptime['steps'][number];
 
-interface Uptime extends Step {
-  readonly steps: readonly (Step & { readonly phases_ms: Phases | null })[];
-}
+type Uptime = ResponseTo<'GET /monitors/:id/uptime'>;
 
-interface Incident {
-  readonly start: string;
-  readonly end: string | null;
-  readonly status: 'down' | 'degraded';
-  readonly cause: string;
-}
-
-interface IncidentList {
-  /** Newest first. */
-  readonly incidents: readonly Incident[];
-  readonly total: number;
-}
+type IncidentList = Pick<ResponseTo<'GET /monitors/:id/incidents'>, 'incidents' | 'total'>;
 
 const incidentsMax = 50;
 const dayMs = 86_400_000;
@@ -52,21 +33,21 @@ const dayMs = 86_400_000;
 export function MonitorPage({ id, node }: { readonly id: string; readonly node: LiveNode }) {
   const { revision, address } = useDashboard();
   const { name: period, query } = useUptimePeriod();
-  const path = `/monitors/${encodeURIComponent(id)}`;
-  const current = useLoaded(() => node.request<Monitor & { readonly lease: Lease }>('GET', path), id, [revision]);
+  const params = { id };
+  const current = useLoaded(() => node.call('GET /monitors/:id', { params }), id, [revision]);
   const past = useLoaded(
     () =>
       Promise.all([
-        node.request<Uptime>('GET', `${path}/uptime?${query}`),
-        node.request<IncidentList>('GET', `${path}/incidents?from=-${period}`),
+        node.call('GET /monitors/:id/uptime', { params, query }),
+        node.call('GET /monitors/:id/incidents', { params, query: { from: query.from } }),
       ]),
-    query,
+    period,
     [revision],
   );
   const back = <PageLink to={{ page: 'monitors', period: address.period }} text="All monitors" />;
   const { value: monitor, error } = current;
   if (monitor === undefined) return error === undefined ? <p class="loading">Loading</p> : <Failure error={error} />;
-  const { name, group, url, lease, labels = {} } = monitor;
+  const { name, group, url, lease, labels } = monitor;
   const condition = conditionOf(monitor, error === undefined && runsChecks(lease));
   const failure = error ?? past.error;
   const [uptime, incidents] = past.value ?? [];
@@ -112,7 +93,7 @@ function letterOf({ seconds: { down, degraded, maintenance, up } }: Step): strin
   return 'dsmu'[[down, degraded, maintenance, up].findIndex((seconds) => seconds > 0)] ?? '-';
 }
 
-function Ends({ from, to }: Step) {
+function Ends({ from, to }: Pick<Uptime, 'from' | 'to'>) {
   return (
     <p class="ends">
       <small>{dateText(from)}</small> <small>{dateText(to)} UTC</small>

@@ -6,15 +6,11 @@ import { useDashboard } from '../../parts/dashboard-context.ts';
 import { Failure, PageLink } from '../../parts/elements.tsx';
 import { useLoaded } from '../../parts/loaded.ts';
 import { ConditionMark, conditionText, leaseTexts, msText, PeriodChoice, Strip, useUptimePeriod } from '../../parts/monitor-elements.tsx';
-import { conditionOf, type Monitor, type MonitorList, monitorsHeadline, runsChecks, sectionsOf } from '../../parts/monitor-list.ts';
+import { conditionOf, type Monitor, monitorsHeadline, runsChecks, sectionsOf } from '../../parts/monitor-list.ts';
+import type { ResponseTo } from '../../sources/routes.ts';
 import { MonitorNodeFindings } from '../findings.tsx';
 
-/** As `GET /api/v1/uptime` returns it. */
-interface Uptimes {
-  readonly from: string;
-  readonly to: string;
-  readonly monitors: readonly { readonly id: string; readonly uptime: number | null; readonly strip: string }[];
-}
+type Uptimes = ResponseTo<'GET /uptime'>;
 
 type History = Uptimes['monitors'][number] & Pick<Uptimes, 'from' | 'to'>;
 
@@ -25,8 +21,8 @@ const revisionsPerHistory = 3;
 export function MonitorsPage() {
   const { source, revision, address, open } = useDashboard();
   const { query } = useUptimePeriod();
-  const { value, error } = useLoaded(async () => source.live?.request<MonitorList>('GET', '/monitors'), 'monitors', [revision]);
-  const uptimes = useLoaded(async () => source.live?.request<Uptimes>('GET', `/uptime?${query}`), query, [
+  const { value, error } = useLoaded(async () => source.live?.call('GET /monitors'), 'monitors', [revision]);
+  const uptimes = useLoaded(async () => source.live?.call('GET /uptime', { query }), query.from, [
     Math.floor(revision / revisionsPerHistory),
   ]);
   const histories = useMemo(() => {

@@ -1,7 +1,8 @@
 /** The rows of the page of agents. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { type Agents, currentAgents, sumConnections } from '../../../../src/dashboard/parts/agent-list.ts';
+import { currentAgents, sumConnections } from '../../../../src/dashboard/parts/agent-list.ts';
+import type { Agents } from '../../../../src/inputs/agents/agents.ts';
 
 const agent = (name: string, rest: Partial<Agents['agents'][number]> = {}): Agents['agents'][number] => ({
   agent_id: name,
