@@ -6,7 +6,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { pino } from 'pino';
-import { z } from 'zod';
 import { type ApiRequest, createClient } from '../../src/cli/client/client.ts';
 import { makeCertificate } from '../../src/cluster/identity/certificate.ts';
 import { overwatchPaths } from '../../src/cluster/identity/node-identity.ts';
@@ -43,7 +42,7 @@ async function install(node: NewNode, files: OverwatchFiles) {
   const { endpoints, token_file: tokenFile, ca_file: caFile } = files.context;
   const [token, ca] = [tokenFile, caFile].map((path) => readFileSync(path, 'utf8')) as [string, string];
   const client = createClient({ endpoint: endpoints[0] as string, token, ca, timeoutMs: 30_000 });
-  const send = (request: Omit<ApiRequest<z.ZodType>, 'shape'>) => client.request({ ...request, shape: z.any() });
+  const send = async (request: ApiRequest) => (await client.send(request)).body;
   const read = () => readConfiguration({ path: node.config, environment: {} }).configuration;
   async function restart(meanwhile = () => {}): Promise<void> {
     await stops.get(node.dataDir)?.();

@@ -5,7 +5,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { pino } from 'pino';
-import { z } from 'zod';
 import { type ApiRequest, createClient } from '../../src/cli/client/client.ts';
 import type { JoinToken } from '../../src/cluster/peers/join-protocol.ts';
 import { readConfiguration } from '../../src/inputs/configuration/read.ts';
@@ -53,7 +52,7 @@ async function install(node: NewNode, files: OverwatchFiles) {
   await start();
   return {
     start,
-    send: (request: Omit<ApiRequest<z.ZodType>, 'shape'>) => client.request({ ...request, shape: z.any() }),
+    send: async (request: ApiRequest) => (await client.send(request)).body,
     answers: (expected: string) => until(`${node.name} answers ${expected}`, async () => (await resolve(node.ports.dns, app)) === expected),
   };
 }

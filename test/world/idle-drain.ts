@@ -9,7 +9,8 @@ import { Agent, get, type IncomingMessage } from 'node:http';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { setTimeout } from 'node:timers/promises';
-import type { DrainDecayAnswer } from '../../src/api/operations/drain-decay.ts';
+import type { getDrainDecay } from '../../src/api/operations/drain-decay.ts';
+import type { ResponseOf } from '../../src/api/operations/operation.ts';
 import type { Machine } from '../../src/cli/demo/agents/machines.ts';
 import { machine } from '../e2e/network-namespaces.ts';
 import { until } from '../support/until.ts';
@@ -114,7 +115,8 @@ async function run(): Promise<Readonly<Record<string, number>>> {
   assert(idle.output.includes(`still coming from ${slowNetwork}`), "the progress names the slow resolver's clients");
   assert(idle.output.endsWith(`clients still came from ${slowNetwork}\n`), 'the result names no other clients');
 
-  const decayAt = async (overwatch: Machine) => (await world.read<DrainDecayAnswer>(overwatch, `/drain-decay?service=${www}`)).services[0];
+  const decayAt = async (overwatch: Machine) =>
+    (await world.read<ResponseOf<typeof getDrainDecay>>(overwatch, `/drain-decay?service=${www}`)).services[0];
   const decays = await Promise.all(overwatches.map((each) => until(`${each.name} has measured the drain`, () => decayAt(each), patience)));
   report(await world.command(one.overwatch, 'domains', 'decay'));
   assert.match(await world.command(one.overwatch, 'explain', www), /clients left in the last measured drain: 50 % after/);

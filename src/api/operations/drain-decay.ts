@@ -24,9 +24,6 @@ export const drainDecayAnswer = z.strictObject({
   generated_at: isoTime,
 });
 
-export type DrainDecayAnswer = z.output<typeof drainDecayAnswer>;
-export type ShownDecay = DrainDecayAnswer['services'][number];
-
 export const getDrainDecay = operation({
   method: 'GET',
   path: '/drain-decay',

@@ -49,3 +49,5 @@ export const regionName = textLine(100);
 export const weight = z.int().min(0).max(1_000_000);
 
 export const effectiveStatus = z.enum(['healthy', 'unhealthy', 'stale', 'draining', 'unknown']);
+
+export const peerPath = z.strictObject({ peer: z.string().min(1).max(300).describe('Name, URL or fingerprint.') });

@@ -1,5 +1,6 @@
 /** Liveness, readiness and version of the node, which are open to every client, and what a client may do. */
 import { z } from 'zod';
+import { later } from '../../base/compatibility/response-marks.ts';
 import { isoTime } from '../../base/values/scalars.ts';
 import { roles } from '../../base/values/vocabulary.ts';
 import { anyQuery } from './fields.ts';
@@ -10,7 +11,9 @@ const readySchema = z.strictObject({
   message: z.string().optional().describe('What is not ready, or degraded.'),
   dns_ready: z.boolean(),
   health_ready: z.boolean(),
-  log_ready: z.boolean().describe('Whether the log can be written. A node that cannot store anything still answers DNS, so it is ready.'),
+  log_ready: later(
+    z.boolean().describe('Whether the log can be written. A node that cannot store anything still answers DNS, so it is ready.'),
+  ),
 });
 
 export const getReadyState = operation({
@@ -43,12 +46,15 @@ export const getVersion = operation({
   responses: {
     200: z.strictObject({
       version: z.string(),
-      mode: z.enum(['overwatch', 'monitor']),
+      mode: later(z.enum(['overwatch', 'monitor']), 'overwatch'),
       node_version: z.string(),
       platform: z.string(),
-      event_time_offset_seconds: z
-        .int()
-        .describe('How far event timestamps are ahead of the system clock, after it was set back; they approach it by 10 ms a second.'),
+      event_time_offset_seconds: later(
+        z
+          .int()
+          .describe('How far event timestamps are ahead of the system clock, after it was set back; they approach it by 10 ms a second.'),
+        0,
+      ),
       generated_at: isoTime,
     }),
   },

@@ -1,10 +1,13 @@
 /** Whether the loss of any one region would be survived. The probe of the node itself is `/api/v1/ready`. */
 import { z } from 'zod';
+import { exact } from '../../base/compatibility/response-marks.ts';
 import { isoTime, serviceName } from '../../base/values/scalars.ts';
 import { flag, momentText } from './fields.ts';
 import { operation } from './operation.ts';
 
-const result = z.enum(['ready', 'not_ready', 'unknown']).describe('unknown: no problem was found, but not everything could be judged.');
+const result = exact(
+  z.enum(['ready', 'not_ready', 'unknown']).describe('unknown: no problem was found, but not everything could be judged.'),
+);
 const names = z.strictObject({ count: z.int(), names: z.array(z.string()).describe('The first 100, the busiest first.') });
 
 const regionLoad = z.strictObject({

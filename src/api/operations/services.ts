@@ -1,5 +1,6 @@
 /** Services with their active tiers. */
 import { z } from 'zod';
+import { later } from '../../base/compatibility/response-marks.ts';
 import { isoTime } from '../../base/values/scalars.ts';
 import { familiesSchema, nodata, serviceDescription, tier } from '../../history/answer-shapes.ts';
 import { flag } from './fields.ts';
@@ -16,7 +17,7 @@ export const serviceSchema = z.strictObject({
   nodata: nodata.optional(),
   active_fallback_cname: z.string().optional().describe('No server is available, and clients receive a CNAME to this name.'),
   candidates: z
-    .strictObject({ healthy: count, draining: count, unknown: count, unhealthy: count, excluded: count })
+    .strictObject({ healthy: later(count), draining: count, unknown: later(count), unhealthy: later(count), excluded: later(count) })
     .describe('Number of addresses by tier; `excluded` addresses are not returned.'),
   servers: count.describe('Number of servers. Several ports of one address are one candidate.'),
   families: familiesSchema.optional().describe('With `answers=true`: what clients receive.'),

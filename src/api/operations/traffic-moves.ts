@@ -1,5 +1,6 @@
 /** Drains of regions, and shifts of names. */
 import { z } from 'zod';
+import { exact } from '../../base/compatibility/response-marks.ts';
 import { durationMs } from '../../base/values/duration.ts';
 import { duration, isoTime, serviceName } from '../../base/values/scalars.ts';
 import { shiftStepsMax, shiftTargetKinds } from '../../base/values/vocabulary.ts';
@@ -99,7 +100,7 @@ export const drainSchema = z.strictObject({
 export const shiftSchema = z.strictObject({
   service: z.string(),
   id: z.string(),
-  to: z.strictObject({ kind: z.enum(shiftTargetKinds), name: z.string() }),
+  to: z.strictObject({ kind: exact(z.enum(shiftTargetKinds)), name: z.string() }),
   state: z
     .enum(['active', 'idle', 'aborted'])
     .describe('`idle`: the target has no healthy server on this overwatch, so the shift moves no clients.'),

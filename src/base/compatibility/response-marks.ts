@@ -1,6 +1,6 @@
 /**
  * Marks in the schema of a response, for clients that talk to nodes of other releases. A node ignores them: it must send what the schema
- * says. `cli/client/check-response.ts` follows them.
+ * says. `cli/client/read-response.ts` follows them.
  */
 import type { z } from 'zod';
 

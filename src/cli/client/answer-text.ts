@@ -41,9 +41,9 @@ export function textOfRegions({ byDefault, regions }: RegionTexts): string {
 
 /** The default answer. */
 export function familiesText(families: Families): string {
-  const texts = Object.keys(families)
-    .sort()
-    .map((name) => familyText(families[name] as Families[string]));
+  const texts = Object.entries(families)
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([, family]) => familyText(family));
   if (texts.length === 0) return 'no addresses';
   return [...new Set(texts)].join(' | ');
 }
@@ -53,7 +53,7 @@ export function unavailableText(nodata: boolean | undefined): 'SERVFAIL' | 'NODA
   return nodata ? 'NODATA' : 'SERVFAIL';
 }
 
-function familyText({ tier, nodata, variants }: Families[string]): string {
+function familyText({ tier, nodata, variants }: NonNullable<Families['A']>): string {
   if (variants.length === 0) return unavailableText(nodata);
   const shares = new Map<string, number>();
   for (const { addresses, cname, share } of variants) {

@@ -1,61 +1,21 @@
-/** The REST API about changes that overwatches share, with schemas as in `node-api.ts`. */
+/** The REST API about changes that overwatches share. */
+
 import { unescape as percentDecode } from 'node:querystring';
 import { z } from 'zod';
-import type { NodeClient } from './client.ts';
-import { dryRunShape, yes } from './node-api.ts';
+import { changeFields } from '../../api/operations/command-fields.ts';
+import { getChange, listChanges } from '../../api/operations/peers/changes.ts';
+import { type Answer, type ApiResponse, clientOf, type NodeClient } from './client.ts';
+import { Mismatch, type Received, readResponse } from './read-response.ts';
 
-/** The node that responds, then each of its peers. */
-const overwatches = z.array(
-  z.looseObject({ node: z.string(), status: z.string(), reason: z.string().optional(), cause: z.string().optional() }),
-);
-export type Confirmation = z.output<typeof overwatches>[number];
-
-const changeShape = z.looseObject({
-  id: z.string(),
-  node: z.string(),
-  at: z.string(),
-  actor: z.looseObject({ kind: z.string(), name: z.string() }).optional(),
-  reason: z.string().optional(),
-  undoes: z.string().optional(),
-  only_this_node: z.boolean(),
-  status: z.string(),
-  status_reason: z.string().optional(),
-  entries: z.array(
-    z.looseObject({
-      section: z.string(),
-      name: z.string(),
-      setting: z.string().optional(),
-      value: z.unknown(),
-      previous: z.unknown().optional(),
-      configured: z.unknown().optional(),
-      expires_at: z.string().optional(),
-    }),
-  ),
-  entry_count: z.number(),
-});
-export type ShownChange = z.output<typeof changeShape>;
+export type Confirmation = Answer<typeof getChange>['overwatches'][number];
+export type ShownChange = Answer<typeof listChanges>['changes'][number];
 
 /** Newest first. */
-export const changesOf = async (client: NodeClient, limit: number) =>
-  (await client.request({ path: '/changes', query: { limit }, shape: z.looseObject({ changes: z.array(changeShape) }) })).changes;
+export const changesOf = async (client: NodeClient, limit: number): Promise<Answer<typeof listChanges>['changes']> =>
+  (await client.call(listChanges, { query: { limit } })).changes;
 
 /** The node asks each of its peers. */
-export const changeOf = (client: NodeClient, id: string) =>
-  client.request({ path: `/changes/${id}`, shape: changeShape.extend({ overwatches }) });
-
-export interface Undo {
-  readonly id: string;
-  readonly force: boolean;
-  readonly reason: string | undefined;
-}
-
-const undoRequest = ({ id, force, reason }: Undo, dryRun: boolean) =>
-  ({ method: 'POST', path: `/changes/${id}/undo`, query: { reason, force: yes(force), dry_run: yes(dryRun) } }) as const;
-
-export const undoChange = (client: NodeClient, undo: Undo, key: string) =>
-  client.request({ ...undoRequest(undo, false), key, shape: z.looseObject({ repeated: z.boolean() }) });
-
-export const tryUndoChange = (client: NodeClient, undo: Undo) => client.request({ ...undoRequest(undo, true), shape: dryRunShape });
+export const changeOf = (client: NodeClient, id: string): Promise<Answer<typeof getChange>> => client.call(getChange, { params: { id } });
 
 /** What the response to a command contains about its change. */
 export interface Receipt {
@@ -65,22 +25,36 @@ export interface Receipt {
   readonly overwatches: readonly Confirmation[] | undefined;
 }
 
-const receiptShape = z.object({ repeated: z.boolean().optional(), change: z.object({ overwatches }).optional() });
+const receiptSchema = z.object({ repeated: z.boolean().optional(), ...changeFields });
 
 /** The same client, which also reports the changes that its requests make. A node of an earlier release reports none. */
 export function withReceipts(client: NodeClient, onReceipt: (receipt: Receipt) => void): NodeClient {
-  return {
+  return clientOf({
     ...client,
-    request: (options) =>
-      client.request({
-        ...options,
-        onAnswer({ 'opengslb-change': id, 'opengslb-applied': applied, 'opengslb-not-applied': others }, body) {
-          if (typeof id !== 'string' || !/^[0-9a-f]{12}$/.test(id)) return;
-          const { repeated = false, change } = receiptShape.safeParse(body).data ?? {};
-          const named = typeof applied === 'string' && others === '' ? applied.split(', ') : undefined;
-          const ofHeaders = named?.map((node) => ({ node: percentDecode(node), status: 'applied' }));
-          onReceipt({ id, repeated, overwatches: change?.overwatches ?? ofHeaders });
-        },
-      }),
-  };
+    async send(request) {
+      const response = await client.send(request);
+      const receipt = receiptOf(response);
+      if (receipt !== undefined) onReceipt(receipt);
+      return response;
+    },
+  });
+}
+
+function receiptOf({ headers, body }: ApiResponse): Receipt | undefined {
+  const { 'opengslb-change': id, 'opengslb-applied': applied, 'opengslb-not-applied': others } = headers;
+  if (typeof id !== 'string' || !/^[0-9a-f]{12}$/.test(id)) return undefined;
+  const { repeated = false, change } = receiptIn(body);
+  const named = typeof applied === 'string' && others === '' ? applied.split(', ') : undefined;
+  const ofHeaders = named?.map((node) => ({ node: percentDecode(node), status: 'applied' }));
+  return { id, repeated, overwatches: change?.overwatches ?? ofHeaders };
+}
+
+/** Empty: the response has no body, or another form. */
+function receiptIn(body: unknown): Received<typeof receiptSchema> {
+  try {
+    return readResponse(receiptSchema, body);
+  } catch (error) {
+    if (error instanceof Mismatch) return {};
+    throw error;
+  }
 }

@@ -1,5 +1,5 @@
 /**
- * HTTP client for the REST API of one node. Responses are limited in time and size and validated against a schema;
+ * HTTP client for the REST API of one node. Responses are limited in time and size and read by the schema of their operation;
  * every failure is a `NodeError`. The token is sent only to the named node and never follows a redirect.
  */
 
@@ -16,48 +16,59 @@ import {
   type RequestOf,
   type ResponseSchema,
 } from '../../api/operations/operation.ts';
+import { readPeer } from '../../api/operations/peers/relay.ts';
 import { compatibilityHeader, guardsHeader, noCompatibility, secondRelease } from '../../base/compatibility/mode.ts';
 import { durationText } from '../../base/values/duration.ts';
 import { printable, printableLines } from '../../inputs/configuration/problem.ts';
 import { isTimeout, type JsonResponse, openResponse, requestJson } from '../../platform/http-request.ts';
 import { parseJson } from '../../platform/parse-json.ts';
 import { readLimited } from '../../platform/read-limited.ts';
-import { checkResponse, type Received } from './check-response.ts';
 import { clientLimits } from './limits.ts';
 import { isClosedByNode, NodeError, tlsRequired, unreachable } from './node-error.ts';
+import { Mismatch, type Received, readResponse } from './read-response.ts';
 
-export interface ApiRequest<S extends z.ZodType> {
-  readonly method?: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
+/** A request as it is sent. */
+export interface ApiRequest extends Omit<AnyRequest, 'params'> {
+  readonly method?: Operation['method'];
   /** The path after `/api/v1`, percent-encoded. */
   readonly path: string;
-  /** Undefined values are omitted. */
-  readonly query?: NonNullable<AnyRequest['query']>;
-  /** Sent as JSON. */
-  readonly body?: unknown;
   /** Idempotency key: makes a retry safe. */
-  readonly key?: string;
-  /** Another status than 2xx with a regular response body. */
-  readonly alsoStatus?: number;
-  /** Receives a regular response before it is validated. */
-  readonly onAnswer?: (headers: IncomingHttpHeaders, body: unknown) => void;
-  readonly shape: S;
+  readonly key?: string | undefined;
+  /** Other statuses than 2xx with a regular response body. */
+  readonly alsoStatuses?: readonly number[];
 }
 
-/** `key`: an idempotency key, which makes a retry safe. */
-type Sent<O> = RequestOf<O> & { readonly key?: string | undefined };
+/** A regular response, before it is validated. */
+export interface ApiResponse {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly body: unknown;
+}
 
 /** The response to an operation, from a node of any release. */
 export type Answer<O extends Operation> = Received<ResponseSchema<O>>;
 
-export interface NodeClient {
+/** How a client reaches its node. */
+export interface Transport {
   /** URL of the node, without `/api/v1`. */
   readonly endpoint: string;
-  request<S extends z.ZodType>(options: ApiRequest<S>): Promise<z.output<S>>;
-  call<O extends Operation>(operation: O, ...request: RequestArgument<Sent<O>>): Promise<Answer<O>>;
+  send(request: ApiRequest): Promise<ApiResponse>;
   /** The body of a response of any size. Fails after a minute without data. */
-  download(options: Pick<ApiRequest<z.ZodType>, 'path' | 'query'>): Promise<AsyncIterable<Uint8Array>>;
+  open(request: ApiRequest): Promise<AsyncIterable<Uint8Array>>;
+}
+
+export interface NodeClient extends Transport {
+  call<O extends Operation>(operation: O, ...request: RequestArgument<RequestOf<O> & Pick<ApiRequest, 'key'>>): Promise<Answer<O>>;
+  /** The dry run of a command. */
+  preview<O extends Operation & { preview: z.ZodType }>(operation: O, request: RequestOf<O>): Promise<Received<O['preview']>>;
+  download<O extends Operation>(operation: O, request: RequestOf<O>): Promise<AsyncIterable<Uint8Array>>;
   /** A client that reads the API of a peer through this node. Its `endpoint` is the name of the peer. */
-  through(peer: { readonly name: string; readonly fingerprint: string }): NodeClient;
+  through(peer: RelayedPeer): NodeClient;
+}
+
+interface RelayedPeer {
+  readonly name: string;
+  readonly fingerprint: string;
 }
 
 export interface ClientOptions {
@@ -78,7 +89,7 @@ export function createClient({ endpoint, token, ca, timeoutMs, skipsLaterGuards 
     ...(token !== undefined && { authorization: `Bearer ${token}` }),
   };
 
-  const urlOf = ({ path, query = {} }: Omit<ApiRequest<z.ZodType>, 'shape'>) => `${endpoint}/api/v1${path}${queryText(query)}`;
+  const urlOf = ({ path, query = {} }: ApiRequest) => `${endpoint}/api/v1${path}${queryText(query)}`;
 
   /** `key`: of a command. */
   async function failureOf(error: unknown, withinMs: number, key?: string): Promise<NodeError> {
@@ -101,7 +112,7 @@ export function createClient({ endpoint, token, ca, timeoutMs, skipsLaterGuards 
   }
 
   /** A rate-limited request was not executed, so it is retried until the timeout. */
-  async function exchange(options: ApiRequest<z.ZodType>): Promise<JsonResponse> {
+  async function exchange(options: ApiRequest): Promise<JsonResponse> {
     const { method = 'GET', body, key } = options;
     const headers = { ...commonHeaders, ...(key !== undefined && { 'idempotency-key': key }) };
     const request = { method, headers, body, ca, timeoutMs, bytesMax: clientLimits.answerBytesMax };
@@ -115,11 +126,9 @@ export function createClient({ endpoint, token, ca, timeoutMs, skipsLaterGuards 
     }
   }
 
-  const client: NodeClient = {
+  return clientOf({
     endpoint,
-    through: (peer) => relayed(client, peer),
-    call: callBy((options) => client.request(options)),
-    async download(options) {
+    async open(options) {
       const timeout = Math.max(timeoutMs, clientLimits.downloadPauseMs);
       const response = await openResponse(urlOf(options), { headers: commonHeaders, ca, timeout }).catch(async (error) => {
         throw await failureOf(error, timeout);
@@ -128,48 +137,63 @@ export function createClient({ endpoint, token, ca, timeoutMs, skipsLaterGuards 
       if (status === 200) return contentOf(response, timeout);
       throw rejection(endpoint, status, parsedBody(await readLimited(response, clientLimits.answerBytesMax)));
     },
-    async request(options) {
+    async send(options) {
       const { status, headers, bytes } = await exchange(options);
       if (bytes === undefined) throw notANode(endpoint, `response larger than ${clientLimits.answerBytesMax / 1024 / 1024} MiB`);
-      const isAnswer = (status >= 200 && status < 300) || status === options.alsoStatus;
+      const isAnswer = (status >= 200 && status < 300) || options.alsoStatuses?.includes(status);
       const body = parsedBody(bytes);
       if (!isAnswer) throw rejection(endpoint, status, body);
-      options.onAnswer?.(headers, body);
-      const parsed = options.shape.safeParse(body);
-      if (parsed.success) return parsed.data;
-      const { path = [], message = '' } = parsed.error.issues[0] ?? {};
-      throw notANode(endpoint, `invalid response to ${options.path}: ${path.join('.') || 'body'}: ${message}`);
+      return { status, headers, body };
     },
+  });
+}
+
+/** Adds the operations to a transport. */
+export function clientOf(transport: Transport): NodeClient {
+  const { endpoint, send, open } = transport;
+
+  async function validated(operation: Operation, sent: AnyRequest | undefined, schemas: Operation['responses']): Promise<never> {
+    const request = requestOf(operation, sent);
+    const alsoStatuses = Object.keys(schemas).map(Number);
+    const { status, body } = await send({ ...request, alsoStatuses });
+    try {
+      return readResponse((schemas[status] ?? Object.values(schemas)[0]) as z.ZodType, body) as never;
+    } catch (error) {
+      if (!(error instanceof Mismatch)) throw error;
+      throw notANode(endpoint, `invalid response to ${request.path}: ${error.path.join('.') || 'body'}: ${error.message}`);
+    }
+  }
+
+  return {
+    endpoint,
+    send,
+    open,
+    call: (operation, ...[request]) => validated(operation, request as AnyRequest | undefined, operation.responses),
+    preview(operation, request) {
+      const { query, ...others } = request as AnyRequest;
+      return validated(operation, { ...others, query: { ...query, dry_run: true } }, { 200: operation.preview });
+    },
+    download: (operation, request) => open(requestOf(operation, request as AnyRequest)),
+    through: (peer) => clientOf(relayed(transport, peer)),
   };
-  return client;
 }
 
-export function callBy(request: NodeClient['request']): NodeClient['call'] {
-  return (operation, ...[sent]) => {
-    const { params, ...options } = (sent ?? {}) as AnyRequest;
-    const shape = z.unknown().superRefine((body, context) => {
-      const mismatch = checkResponse(Object.values(operation.responses)[0] as z.ZodType, body);
-      if (mismatch !== undefined) context.addIssue({ code: 'custom', path: [...mismatch.path], message: mismatch.message });
-    });
-    return request({ ...options, method: operation.method, path: filledPath(operation.path, params), shape }) as never;
-  };
+function requestOf({ method, path }: Operation, { params, ...request }: AnyRequest = {}): ApiRequest {
+  return { ...request, method, path: filledPath(path, params) };
 }
 
-/** Undefined: the node has an earlier release, or a mode without this operation. */
-export function unlessUnknown<T>(response: Promise<T>): Promise<T | undefined> {
-  return response.catch((error) => (error instanceof NodeError && error.reason === 'unknown-route' ? undefined : Promise.reject(error)));
-}
-
-function relayed(relay: NodeClient, { name, fingerprint }: Parameters<NodeClient['through']>[0]): NodeClient {
+function relayed(relay: Transport, { name, fingerprint }: RelayedPeer): Transport {
   const endpoint = printable(name);
-  const client: NodeClient = {
+  return {
     ...relay,
     endpoint,
-    call: callBy((options) => client.request(options)),
-    async request({ method = 'GET', path, query = {}, ...options }) {
+    async send({ method = 'GET', path, query, ...options }) {
       assert.equal(method, 'GET', 'peers are only read through another node');
       try {
-        return await relay.request({ ...options, path: `/peers/${fingerprint}/read`, query: { path: `${path}${queryText(query)}` } });
+        return await relay.send({
+          ...options,
+          ...requestOf(readPeer, { params: { peer: fingerprint }, query: { path: `${path}${queryText(query)}` } }),
+        });
       } catch (error) {
         if (!(error instanceof NodeError)) throw error;
         // The relaying node has just listed its peers.
@@ -188,7 +212,11 @@ function relayed(relay: NodeClient, { name, fingerprint }: Parameters<NodeClient
       }
     },
   };
-  return client;
+}
+
+/** Undefined: the node has an earlier release, or a mode without this operation. */
+export function unlessUnknown<T>(response: Promise<T>): Promise<T | undefined> {
+  return response.catch((error) => (error instanceof NodeError && error.reason === 'unknown-route' ? undefined : Promise.reject(error)));
 }
 
 const tooManyRequests = 429;

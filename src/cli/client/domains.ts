@@ -1,34 +1,24 @@
-/** Requests about domains and regions, which have the same routes. */
-import { z } from 'zod';
-import type { NodeClient } from './client.ts';
-import { type CommandOptions, dryRunShape, yes } from './node-api.ts';
+/** Requests about domains and regions, which have the same operations. */
+
+import {
+  addDomain,
+  addRegion,
+  exportConfiguration,
+  getDomain,
+  getRegion,
+  listDomains,
+  listRegions,
+  removeDomain,
+  removeRegion,
+  resetDomain,
+  resetRegion,
+  updateDomain,
+  updateRegion,
+} from '../../api/operations/configuration/domains-and-regions.ts';
+import type { Answer, NodeClient } from './client.ts';
+import { type CommandOptions, type DryRun, yes } from './node-api.ts';
 
 export type Subject = 'domain' | 'region';
-
-const shownItem = z.looseObject({ name: z.string(), source: z.string() });
-export type ShownItem = z.output<typeof shownItem>;
-
-const listShape = z.looseObject({
-  removed: z.array(z.string()),
-  /** An older release has none. */
-  suspended: z.array(z.looseObject({ name: z.string(), reason: z.string() })).default([]),
-});
-
-/** `removed`: names in the configuration file that were removed at run time. `suspended`: changes that do not fit to the file. */
-export async function itemsOf(
-  client: NodeClient,
-  subject: Subject,
-): Promise<{ readonly items: readonly ShownItem[] } & Pick<z.output<typeof listShape>, 'removed' | 'suspended'>> {
-  const answer = await client.request({ path: `/${subject}s`, shape: listShape });
-  return { ...answer, items: z.array(shownItem).parse(answer[`${subject}s`]) };
-}
-
-const pathOf = (subject: Subject, name: string) => `/${subject}s/${encodeURIComponent(name)}`;
-
-export async function itemOf(client: NodeClient, subject: Subject, name: string): Promise<ShownItem> {
-  const answer = await client.request({ path: pathOf(subject, name), shape: z.looseObject({ [subject]: shownItem }) });
-  return answer[subject] as ShownItem;
-}
 
 export interface ItemChange {
   readonly action: 'add' | 'set' | 'remove' | 'reset';
@@ -36,36 +26,57 @@ export interface ItemChange {
   readonly settings: Readonly<Record<string, unknown>>;
 }
 
-function requestOf(subject: Subject, { action, name, settings }: ItemChange) {
-  switch (action) {
-    case 'add':
-      return { method: 'POST', path: `/${subject}s`, body: { name, ...settings } } as const;
-    case 'set':
-      return { method: 'PATCH', path: pathOf(subject, name), body: settings } as const;
-    case 'remove':
-      return { method: 'DELETE', path: pathOf(subject, name) } as const;
-    case 'reset':
-      return { method: 'POST', path: `${pathOf(subject, name)}/reset` } as const;
-  }
-}
-
 interface Options extends Partial<CommandOptions> {
   readonly reason?: string;
 }
 
-export const changeItem = (client: NodeClient, subject: Subject, change: ItemChange, { key, force, reason }: Options & CommandOptions) => {
-  const shape = z.looseObject({ repeated: z.boolean(), warnings: z.array(z.string()).default([]) }).optional();
-  return client.request({ ...requestOf(subject, change), query: { reason, force: yes(force) }, key, shape });
+export type ShownItem = Answer<typeof getRegion>['region'];
+
+/** `removed`: names in the configuration file that were removed at run time. `suspended`: changes that do not fit to the file. */
+export async function itemsOf(
+  client: NodeClient,
+  subject: Subject,
+): Promise<{ readonly items: readonly ShownItem[] } & Pick<Answer<typeof listRegions>, 'removed' | 'suspended'>> {
+  if (subject === 'domain') return client.call(listDomains).then((list) => ({ ...list, items: list.domains }));
+  return client.call(listRegions).then((list) => ({ ...list, items: list.regions }));
+}
+
+export async function itemOf(client: NodeClient, subject: Subject, name: string): Promise<ShownItem> {
+  const request = { params: { name } };
+  return subject === 'domain' ? (await client.call(getDomain, request)).domain : (await client.call(getRegion, request)).region;
+}
+
+const operations = {
+  domain: { add: addDomain, set: updateDomain, remove: removeDomain, reset: resetDomain },
+  region: { add: addRegion, set: updateRegion, remove: removeRegion, reset: resetRegion },
 };
 
-export const tryChangeItem = (client: NodeClient, subject: Subject, change: ItemChange, { force, reason }: Options) =>
-  client.request({ ...requestOf(subject, change), query: { reason, force: yes(force), dry_run: true }, shape: dryRunShape });
+/** Undefined: it does not exist any more. */
+export function changeItem(
+  client: NodeClient,
+  subject: Subject,
+  { action, name, settings }: ItemChange,
+  { key, force, reason }: Options & CommandOptions,
+): Promise<Answer<typeof addDomain | typeof addRegion>> {
+  const request = { params: { name }, query: { reason, force: yes(force) }, key };
+  if (action === 'add') return client.call(operations[subject].add, { ...request, body: { name, ...settings } });
+  return action === 'set'
+    ? client.call(operations[subject].set, { ...request, body: settings })
+    : client.call(operations[subject][action], request);
+}
 
-const exportShape = z.looseObject({
-  regions: z.array(z.looseObject({})),
-  domains: z.array(z.looseObject({})),
-  dns: z.looseObject({}).optional(),
-  omitted: z.array(z.string()),
-});
-export const exportOf = (client: NodeClient, changed: boolean) =>
-  client.request({ path: '/config/export', query: { changed: yes(changed) }, shape: exportShape });
+export function tryChangeItem(
+  client: NodeClient,
+  subject: Subject,
+  { action, name, settings }: ItemChange,
+  { force, reason }: Options,
+): Promise<DryRun> {
+  const request = { params: { name }, query: { reason, force: yes(force) } };
+  if (action === 'add') return client.preview(operations[subject].add, { ...request, body: { name, ...settings } });
+  return action === 'set'
+    ? client.preview(operations[subject].set, { ...request, body: settings })
+    : client.preview(operations[subject][action], request);
+}
+
+export const exportOf = (client: NodeClient, changed: boolean): Promise<Answer<typeof exportConfiguration>> =>
+  client.call(exportConfiguration, { query: { changed: yes(changed) } });

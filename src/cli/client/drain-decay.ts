@@ -1,25 +1,15 @@
-/** How long clients took to leave in past drains, with a schema as in `node-api.ts`. */
-import { z } from 'zod';
-import type { NodeClient } from './client.ts';
+/** How long clients took to leave in past drains. */
+
+import { getDrainDecay } from '../../api/operations/drain-decay.ts';
+import type { Answer, NodeClient } from './client.ts';
 import { NodeError } from './node-error.ts';
 
-const figure = z.number().nullable();
-const decayShape = z.looseObject({
-  service: z.string(),
-  ttl: z.number(),
-  drains: z.number(),
-  p50_seconds: figure,
-  p95_seconds: figure,
-  p99_seconds: figure,
-  not_reached_in_seconds: figure,
-  last_at: z.string(),
-});
-export type ShownDecay = z.output<typeof decayShape>;
+export type ShownDecay = Answer<typeof getDrainDecay>['services'][number];
 
 type DecayFilter = { readonly service?: string | undefined; readonly region?: string | undefined };
 
 export async function decaysOf(client: NodeClient, query: DecayFilter): Promise<readonly ShownDecay[]> {
-  return (await client.request({ path: '/drain-decay', query, shape: z.looseObject({ services: z.array(decayShape) }) })).services;
+  return (await client.call(getDrainDecay, { query })).services;
 }
 
 /** For output that is complete without them: none if the node has an older release, or fails. */

@@ -1,39 +1,18 @@
 /** Reads what overwatches report about their peers, and finds the items in which their sections differ. */
-import { z } from 'zod';
+
+import { getDrift, listSectionItems, listSections } from '../../api/operations/peers/drift.ts';
 import { compareSections, type Difference } from '../../history/node-differences.ts';
-import { type NodeClient, unlessUnknown } from './client.ts';
+import { type Answer, type NodeClient, unlessUnknown } from './client.ts';
 import { requestEach } from './many-nodes.ts';
 
-const driftShape = z.looseObject({
-  peers: z.array(
-    z.looseObject({
-      name: z.string(),
-      connection: z.string(),
-      error: z.string().nullable(),
-      removed_this_node: z.boolean().optional(),
-      wrong_clock_ms: z.number().nullable(),
-      differing: z.array(z.string()).nullable(),
-    }),
-  ),
-  suspended: z.array(z.looseObject({ section: z.string(), name: z.string(), reason: z.string() })),
-  suspended_count: z.number(),
-  identity_problem: z.string().nullish(),
-  emptied: z.array(z.looseObject({ service: z.string(), changes: z.array(z.looseObject({ id: z.string(), node: z.string() })) })),
-});
-export type ShownDrift = z.output<typeof driftShape>;
+export type ShownDrift = Answer<typeof getDrift>;
+type ShownSection = Answer<typeof listSections>['sections'][number];
 
-const sectionsShape = z.looseObject({
-  sections: z.array(z.looseObject({ section: z.string(), digest: z.number(), count: z.number(), buckets: z.array(z.number()) })),
-});
-type ShownSection = z.output<typeof sectionsShape>['sections'][number];
+/** Undefined: the node has an earlier release. */
+export const driftOf = (client: NodeClient): Promise<ShownDrift | undefined> => unlessUnknown(client.call(getDrift));
 
-const value = z.union([z.string(), z.record(z.string(), z.string())]).nullable();
-const itemsShape = z.looseObject({ items: z.array(z.looseObject({ name: z.string(), value, file: value })), omitted: z.number() });
-
-export const driftOf = (client: NodeClient) => unlessUnknown(client.request({ path: '/drift', shape: driftShape }));
-
-export const sectionsOf = async (client: NodeClient) =>
-  (await unlessUnknown(client.request({ path: '/drift/sections', shape: sectionsShape })))?.sections;
+export const sectionsOf = async (client: NodeClient): Promise<ShownSection[] | undefined> =>
+  (await unlessUnknown(client.call(listSections)))?.sections;
 
 export const emptiedWarning = ({ service, changes }: ShownDrift['emptied'][number]) => ({
   subject: service,
@@ -59,9 +38,7 @@ export function sectionDifferences(
   nodes: readonly { readonly client: NodeClient; readonly sections: readonly ShownSection[] }[],
 ): Promise<readonly Difference[]> {
   const itemsOf = (client: NodeClient) => async (section: string, buckets: string) => {
-    const [outcome] = await requestEach([client], () =>
-      client.request({ path: `/drift/sections/${section}`, query: { buckets }, shape: itemsShape }),
-    );
+    const [outcome] = await requestEach([client], () => client.call(listSectionItems, { params: { section }, query: { buckets } }));
     return outcome?.ok ? outcome.value : undefined;
   };
   return compareSections(nodes.map(({ client, sections }) => ({ endpoint: client.endpoint, sections, items: itemsOf(client) })));

@@ -1,15 +1,14 @@
 /** Collects the status of a node from its API: version, log position, services and overrides. */
-import { z } from 'zod';
+
+import { listServices } from '../../api/operations/services.ts';
 import { agentsOf, type ShownAgent, type ShownRejectedAgent } from './agents.ts';
 import { answerText } from './answer-text.ts';
 import type { NodeClient } from './client.ts';
 import { clientLimits } from './limits.ts';
 import {
-  answersOf,
   checkDelaysOf,
   dnssecOf,
   eventsOf,
-  familiesShape,
   leasesOf,
   overridesOf,
   readyStateOf,
@@ -23,7 +22,7 @@ import {
   versionOf,
 } from './node-api.ts';
 import { NodeError } from './node-error.ts';
-import { listPublishers, type ShownPublishers } from './publishers.ts';
+import { publishersOf, type ShownPublishers } from './publishers.ts';
 
 export interface NodeStatus {
   readonly endpoint: string;
@@ -78,7 +77,7 @@ export async function statusOf(client: NodeClient): Promise<NodeStatus> {
     overridesOf(client),
     agentsOf(client),
     vantagePointsOf(client),
-    listPublishers(client),
+    publishersOf(client),
     leasesOf(client),
     checkDelaysOf(client),
   ]);
@@ -106,13 +105,11 @@ export async function statusOf(client: NodeClient): Promise<NodeStatus> {
   };
 }
 
-const answerList = z.object({ services: z.array(z.object({ name: z.string(), families: familiesShape })) });
-
 /** The answers of all services of a node, by name, as text. In one request, because a node limits their rate. */
 export async function answerTextsOf(client: NodeClient, services: readonly ServiceSummary[]): Promise<ReadonlyMap<string, string>> {
   try {
-    const listed = await client.request({ path: '/services', query: { answers: 'true' }, shape: answerList });
-    return new Map(listed.services.map(({ name, families }) => [name, answerText(families)]));
+    const listed = await client.call(listServices, { query: { answers: true } });
+    return new Map(listed.services.map(({ name, families }) => [name, answerText(families ?? {})]));
   } catch (error) {
     // An earlier release does not know the parameter.
     if (!(error instanceof NodeError) || error.reason !== 'request-invalid') throw error;
@@ -121,6 +118,8 @@ export async function answerTextsOf(client: NodeClient, services: readonly Servi
 }
 
 async function answerTextsOneByOne(client: NodeClient, services: readonly ServiceSummary[]): Promise<ReadonlyMap<string, string>> {
+  // Not loaded with the status, which needs it only for an earlier release.
+  const { answersOf } = await import('./answers.ts');
   const texts = new Map<string, string>();
   const left = services.map(({ name }) => name);
   const fetchAnswers = async () => {

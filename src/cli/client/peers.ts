@@ -1,23 +1,20 @@
 /** The peers of overwatches. A client that knows one overwatch reads the others through it. */
 
-import { z } from 'zod';
+import { getDnssecStatus } from '../../api/operations/dnssec.ts';
+import { listPeers } from '../../api/operations/peers/peers.ts';
 import { restores } from '../terminal/compatibility.ts';
-import type { NodeClient } from './client.ts';
+import { type Answer, type NodeClient, unlessUnknown } from './client.ts';
 import { requestEach } from './many-nodes.ts';
 import { NodeError } from './node-error.ts';
 
-const peerList = z.object({
-  node: z.string(),
-  fingerprint: z.string().nullable(),
-  peers: z.array(z.looseObject({ name: z.string(), url: z.string(), fingerprint: z.string(), connection: z.string() })),
-});
-export type PeerList = z.output<typeof peerList>;
+export type PeerList = Pick<Answer<typeof listPeers>, 'node' | 'fingerprint' | 'peers'>;
 
 function peersOf(client: NodeClient): Promise<PeerList> {
-  return client.request({ path: '/peers', shape: peerList });
+  return client.call(listPeers);
 }
 
-const keySync = z.looseObject({ sync: z.looseObject({ fingerprint: z.string().nullable() }).optional() });
+/** The other fields have other names in the first release. */
+const getKeySync = { ...getDnssecStatus, responses: { 200: getDnssecStatus.responses[200].pick({ sync: true }) } };
 
 /** Also of a node with an earlier release. It lists no peers, but others know it by the fingerprint of its key sync. */
 export async function peersOfAnyRelease(client: NodeClient): Promise<PeerList> {
@@ -25,7 +22,7 @@ export async function peersOfAnyRelease(client: NodeClient): Promise<PeerList> {
     return await peersOf(client);
   } catch (error) {
     if (!(error instanceof NodeError) || error.reason !== 'unknown-route') throw error;
-    const { sync } = await client.request({ path: '/dnssec/status', shape: keySync, alsoStatus: 404 });
+    const { sync } = (await unlessUnknown(client.call(getKeySync))) ?? {};
     return { node: client.endpoint, fingerprint: sync?.fingerprint ?? null, peers: [] };
   }
 }

@@ -1,40 +1,33 @@
-/** The REST API about drains of regions and shifts of names, with schemas as in `node-api.ts`. */
-import { z } from 'zod';
-import type { NodeClient } from './client.ts';
-import { dryRunShape, yes } from './node-api.ts';
+/** The REST API about drains of regions and shifts of names. */
 
-const moveShape = z.looseObject({
-  state: z.string(),
-  percent: z.number(),
-  next_step: z.looseObject({ percent: z.number(), at: z.string() }).nullable(),
-  completes_at: z.string(),
-  reason: z.string(),
-  actor: z.looseObject({ name: z.string() }).optional(),
-  started_at: z.string(),
-  expires_at: z.string().nullable(),
-});
-export type ShownMove = z.output<typeof moveShape>;
+import type { RequestOf } from '../../api/operations/operation.ts';
+import {
+  drainRegion,
+  endShift,
+  getDrainProgress,
+  listDrains,
+  listShifts,
+  startShift,
+  undrainRegion,
+} from '../../api/operations/traffic-moves.ts';
+import { type Answer, type NodeClient, unlessUnknown } from './client.ts';
+import { type DryRun, yes } from './node-api.ts';
+import type { Received } from './read-response.ts';
 
-const drainShape = moveShape.extend({ region: z.string(), service: z.string().nullable() });
-export type ShownDrain = z.output<typeof drainShape>;
+export type ShownDrain = Answer<typeof listDrains>['drains'][number];
+export type ShownShift = Answer<typeof listShifts>['shifts'][number];
+export type ShownMove = ShownDrain | ShownShift;
+export type DrainProgress = Answer<typeof getDrainProgress>;
+export type DrainPreview = Received<typeof drainRegion.preview>;
+export type DrainEffect = Pick<DrainProgress, keyof DrainProgress & keyof DrainPreview>;
+export type SomeNames = DrainProgress['drained'];
 
-const shiftShape = moveShape.extend({
-  service: z.string(),
-  id: z.string(),
-  to: z.looseObject({ kind: z.enum(['region', 'address', 'dns_name', 'agent']), name: z.string() }),
-  steps: z.array(z.number()),
-  aborted: z.looseObject({ node: z.string(), reason: z.string() }).nullable(),
-});
-export type ShownShift = z.output<typeof shiftShape>;
+/** Both are empty also if the node has an older release, without these operations. */
+export const drainsOf = async (client: NodeClient): Promise<Answer<typeof listDrains>['drains']> =>
+  (await unlessUnknown(client.call(listDrains)))?.drains ?? [];
 
-/** Empty also if the node has an older release, without these routes. */
-const drainsShape = z.looseObject({ drains: z.array(drainShape).default([]) });
-const shiftsShape = z.looseObject({ shifts: z.array(shiftShape).default([]), generated_at: z.string().optional() });
-
-export const drainsOf = async (client: NodeClient) =>
-  (await client.request({ path: '/drains', shape: drainsShape, alsoStatus: 404 })).drains;
-
-export const shiftsOf = (client: NodeClient) => client.request({ path: '/shifts', shape: shiftsShape, alsoStatus: 404 });
+export const shiftsOf = async (client: NodeClient): Promise<{ shifts: ShownShift[]; generated_at?: string }> =>
+  (await unlessUnknown(client.call(listShifts))) ?? { shifts: [] };
 
 export interface Moves {
   readonly drains: readonly ShownDrain[];
@@ -45,23 +38,6 @@ export async function movesOf(client: NodeClient): Promise<Moves> {
   const [drains, { shifts }] = await Promise.all([drainsOf(client), shiftsOf(client)]);
   return { drains, shifts };
 }
-
-const someNames = z.looseObject({ count: z.number(), names: z.array(z.string()) });
-export type SomeNames = z.output<typeof someNames>;
-
-const effectShape = z.looseObject({
-  services: z.number(),
-  without_other_region: someNames,
-  cannot_leave: z.array(someNames.extend({ client_region: z.string() })),
-  lost_families: z.array(someNames.extend({ family: z.string(), independent: z.boolean() })),
-  without_healthy_server: someNames,
-  completes_in_seconds: z.number(),
-  ttl_seconds: z.number(),
-});
-export type DrainEffect = z.output<typeof effectShape>;
-
-const previewShape = dryRunShape.extend({ ...effectShape.shape, changed_names: z.number() });
-export type DrainPreview = z.output<typeof previewShape>;
 
 export interface RegionMove {
   readonly action: 'drain' | 'undrain';
@@ -74,33 +50,6 @@ export interface RegionMove {
   readonly force: boolean;
 }
 
-const pathOfDrain = (region: string) => `/regions/${encodeURIComponent(region)}/drain`;
-
-function regionRequest({ action, region, services, over, reason, expiresIn, force }: RegionMove, isDryRun: boolean) {
-  const [path, query] = [pathOfDrain(region), { force: yes(force), dry_run: yes(isDryRun) }];
-  return action === 'drain'
-    ? ({ method: 'POST', path, query, body: { services, over, reason, expires_in: expiresIn } } as const)
-    : ({ method: 'DELETE', path, query: { ...query, services: services?.join(), over, reason } } as const);
-}
-
-export const moveRegion = (client: NodeClient, move: RegionMove, key: string) =>
-  client.request({
-    ...regionRequest(move, false),
-    key,
-    shape: effectShape.extend({ repeated: z.boolean(), was_drained: z.number().optional() }),
-  });
-
-export const tryMoveRegion = (client: NodeClient, move: RegionMove) =>
-  client.request({ ...regionRequest(move, true), shape: previewShape });
-
-const progressShape = effectShape.extend({
-  publishing: z.boolean(),
-  drained: someNames,
-  not_drained: someNames,
-  drains: z.array(drainShape),
-});
-export type DrainProgress = z.output<typeof progressShape>;
-
 /** So many of the longest names fit into the path of a request that is relayed to a peer. */
 const namesInQueryMax = 12;
 
@@ -109,7 +58,7 @@ export async function drainProgressOf(client: NodeClient, { region, services }: 
   const results: DrainProgress[] = [];
   for (let start = 0; start < (services?.length ?? 1); start += namesInQueryMax) {
     const query = { services: services?.slice(start, start + namesInQueryMax).join() };
-    results.push(await client.request({ path: pathOfDrain(region), query, shape: progressShape }));
+    results.push(await client.call(getDrainProgress, { params: { name: region }, query }));
   }
   return results;
 }
@@ -119,19 +68,36 @@ export interface NameMove {
   readonly reason: string | undefined;
   readonly force: boolean;
   /** Fields of the request. Undefined: the shift ends. */
-  readonly start: object | undefined;
+  readonly start: Omit<RequestOf<typeof startShift>['body'], 'reason'> | undefined;
 }
 
-function shiftRequest({ service, reason, force, start }: NameMove, isDryRun: boolean) {
-  const [path, query] = [`/domains/${encodeURIComponent(service)}/shift`, { force: yes(force), dry_run: yes(isDryRun) }];
-  return start === undefined
-    ? ({ method: 'DELETE', path, query: { ...query, reason } } as const)
-    : ({ method: 'PUT', path, query, body: { ...start, reason } } as const);
+function drainRequest({ region, services, over, reason, expiresIn, force }: RegionMove): RequestOf<typeof drainRegion> {
+  const body = { services: services && [...services], over, reason: reason as string, expires_in: expiresIn };
+  return { params: { name: region }, query: { force: yes(force) }, body };
 }
 
-const shiftedShape = z.looseObject({ shift: shiftShape.nullable(), ttl_seconds: z.number(), repeated: z.boolean() });
+function undrainRequest({ region, services, over, reason, force }: RegionMove): RequestOf<typeof undrainRegion> {
+  return { params: { name: region }, query: { force: yes(force), services: services?.join(), over, reason } };
+}
 
-export const moveName = (client: NodeClient, move: NameMove, key: string) =>
-  client.request({ ...shiftRequest(move, false), key, shape: shiftedShape });
+export function moveRegion(client: NodeClient, move: RegionMove, key: string): Promise<Answer<typeof drainRegion>> {
+  return move.action === 'drain'
+    ? client.call(drainRegion, { ...drainRequest(move), key })
+    : client.call(undrainRegion, { ...undrainRequest(move), key });
+}
 
-export const tryMoveName = (client: NodeClient, move: NameMove) => client.request({ ...shiftRequest(move, true), shape: dryRunShape });
+export function tryMoveRegion(client: NodeClient, move: RegionMove): Promise<DrainPreview> {
+  return move.action === 'drain' ? client.preview(drainRegion, drainRequest(move)) : client.preview(undrainRegion, undrainRequest(move));
+}
+
+export function moveName(client: NodeClient, { service, reason, force, start }: NameMove, key: string): Promise<Answer<typeof startShift>> {
+  const [params, query] = [{ name: service }, { force: yes(force) }];
+  if (start === undefined) return client.call(endShift, { params, query: { ...query, reason }, key });
+  return client.call(startShift, { params, query, body: { ...start, reason: reason as string }, key });
+}
+
+export function tryMoveName(client: NodeClient, { service, reason, force, start }: NameMove): Promise<DryRun> {
+  const [params, query] = [{ name: service }, { force: yes(force) }];
+  if (start === undefined) return client.preview(endShift, { params, query: { ...query, reason } });
+  return client.preview(startShift, { params, query, body: { ...start, reason: reason as string } });
+}

@@ -65,7 +65,7 @@ export function mergeReports(reports: readonly Report[]): readonly Confirmation[
     const peers = list?.peers.length === statuses.length - 1 ? list.peers : [];
     for (const [index, confirmation] of statuses.entries()) {
       const key = (index === 0 ? list : peers[index - 1])?.fingerprint ?? `${reporter} ${index}`;
-      const rank = index === 0 ? 2 : confirmation.status === 'missing' ? 0 : 1;
+      const rank = index === 0 ? 2 : Number(confirmation.status !== 'missing');
       if (rank > (best.get(key)?.rank ?? -1)) best.set(key, { rank, confirmation });
     }
   }

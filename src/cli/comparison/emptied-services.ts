@@ -52,6 +52,6 @@ export function emptiedServices(nodes: readonly NodeServices[]): readonly Emptie
 function shortageOf({ candidates, tiers, nodata, unavailable_regions: regions }: Service): string | undefined {
   if (!candidates.healthy) return 'no healthy server';
   if (regions.length > 0) return `no address for clients of ${regions.join(', ')}`;
-  const family = nodata ? undefined : Object.keys(tiers).find((each) => tiers[each] === null);
+  const family = nodata ? undefined : Object.entries(tiers).find(([, tier]) => tier === null)?.[0];
   return family && `no ${family} address`;
 }

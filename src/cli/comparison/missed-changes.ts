@@ -1,8 +1,9 @@
 /** Compares the intent of nodes, also of those that are no peers. Of two values for one subject the newer wins. */
-import { z } from 'zod';
+
+import { getIntent, mergeIntent } from '../../api/operations/peers/sync.ts';
 import { eventsOfEntry, requestOfChange } from '../../commands/intent/changes-as-commands.ts';
 import { isExpired } from '../../commands/intent/intent-values.ts';
-import { changeSchema, type IntentChange } from '../../events/intent/intent.ts';
+import type { IntentChange } from '../../events/intent/intent.ts';
 import { isSame } from '../../projections/configuration/configuration.ts';
 import {
   allEntries,
@@ -17,26 +18,16 @@ import {
   subjectKey,
   wins,
 } from '../../projections/intent/intent.ts';
-import type { NodeClient } from '../client/client.ts';
-import { NodeError } from '../client/node-error.ts';
+import { type Answer, type NodeClient, unlessUnknown } from '../client/client.ts';
 
-/** Their times are milliseconds from now. */
-const changes = z.array(changeSchema(z.int()));
-const intentShape = z.looseObject({ changes, unshared: changes, suspended: z.record(z.string(), z.string()) });
-export type NodeIntent = z.output<typeof intentShape>;
+/** The times of its changes are milliseconds from now. */
+export type NodeIntent = Answer<typeof getIntent>;
 
 /** Undefined: the node runs a release without intent. */
-export async function intentOf(client: NodeClient): Promise<NodeIntent | undefined> {
-  try {
-    return await client.request({ path: '/intent', shape: intentShape });
-  } catch (error) {
-    if (error instanceof NodeError && error.reason === 'unknown-route') return undefined;
-    throw error;
-  }
-}
+export const intentOf = (client: NodeClient): Promise<NodeIntent | undefined> => unlessUnknown(client.call(getIntent));
 
 export const mergeOn = (client: NodeClient, merged: readonly IntentChange[]): Promise<unknown> =>
-  client.request({ method: 'POST', path: '/intent', body: { changes: merged }, shape: z.looseObject({}) });
+  client.call(mergeIntent, { body: { changes: [...merged] } });
 
 export function unionOf(nodes: readonly NodeIntent[]): Intent {
   return nodes.reduce((union: Intent, node) => mergeInto(union, [...node.changes, ...node.unshared]), new Map());

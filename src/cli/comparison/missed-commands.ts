@@ -6,22 +6,17 @@
  *     was not executed here    is this one                             yes, unless it ends an override that is missing or newer here
  *     was not executed here    is another one, here or elsewhere       no: it is superseded
  */
-import { z } from 'zod';
+import type { z } from 'zod';
+import { listOverrides } from '../../api/operations/overrides.ts';
+import { listCommands, repeatCommand } from '../../api/operations/peers/sync.ts';
+import { exact } from '../../base/compatibility/response-marks.ts';
 import { commandPage, type OperatorCommand, type OperatorEvent } from '../../events/intent/operator-events.ts';
 import { overrideName, serverName } from '../../projections/intent/intent-subjects.ts';
+import type { Authority } from '../../projections/overrides/overrides.ts';
 import type { NodeClient } from '../client/client.ts';
 
-const overrideList = z.looseObject({
-  overrides: z.array(
-    z.looseObject({
-      service: z.string(),
-      address: z.string(),
-      port: z.int().nullable(),
-      authority: z.enum(['human', 'tool']),
-      created_at: z.string(),
-    }),
-  ),
-});
+/** With the schema of each event, because they are compared and sent on. */
+const listKnownCommands = { ...listCommands, responses: { 200: exact(commandPage) } };
 
 export interface Executed {
   readonly commands: readonly OperatorCommand[];
@@ -32,12 +27,20 @@ export interface Executed {
 export async function executedOn(client: NodeClient): Promise<Executed> {
   const commands: OperatorCommand[] = [];
   for (let after: number | undefined = 0; after !== undefined; ) {
-    const page: z.output<typeof commandPage> = await client.request({ path: '/commands', query: { after }, shape: commandPage });
+    const page: z.output<typeof commandPage> = await client.call(listKnownCommands, { query: { after } });
     commands.push(...page.commands);
     after = page.complete ? undefined : page.position;
   }
-  const { overrides } = await client.request({ path: '/overrides', shape: overrideList });
-  return { commands, overrides: new Map(overrides.map((override) => [overrideName(override), Date.parse(override.created_at)])) };
+  const { overrides } = await client.call(listOverrides);
+  return {
+    commands,
+    overrides: new Map(
+      overrides.map((override) => [
+        overrideName({ ...override, authority: override.authority as Authority }),
+        Date.parse(override.created_at),
+      ]),
+    ),
+  };
 }
 
 /** Oldest first. `others`: the commands of all other nodes. */
@@ -66,18 +69,14 @@ export function missedCommands({ commands: own, overrides }: Executed, others: r
 
 /** Equal for events that change the same thing. */
 function targetOf({ type, data }: OperatorEvent): string {
-  const name =
-    'authority' in data
-      ? overrideName(data)
-      : 'service' in data
-        ? serverName(data)
-        : 'cidr' in data
-          ? data.cidr
-          : 'name' in data
-            ? data.name
-            : data.agent;
-  return `${type.slice(0, type.indexOf('.'))} ${name}`;
+  return `${type.slice(0, type.indexOf('.'))} ${nameIn(data)}`;
 }
 
-export const repeatOn = (client: NodeClient, command: OperatorCommand): Promise<unknown> =>
-  client.request({ method: 'POST', path: '/commands', body: command, shape: z.looseObject({}) });
+function nameIn(data: OperatorEvent['data']): string {
+  if ('authority' in data) return overrideName(data);
+  if ('service' in data) return serverName(data);
+  if ('cidr' in data) return data.cidr;
+  return 'name' in data ? data.name : data.agent;
+}
+
+export const repeatOn = (client: NodeClient, command: OperatorCommand): Promise<unknown> => client.call(repeatCommand, { body: command });

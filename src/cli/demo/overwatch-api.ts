@@ -1,5 +1,8 @@
 /** Client for the overwatch's REST API, as the demo uses it: overrides and the status of each server. */
-import { z } from 'zod';
+
+import { getAnswers } from '../../api/operations/answers.ts';
+import { type AnyRequest, filledPath, type Operation, type RequestOf, type ResponseOf } from '../../api/operations/operation.ts';
+import { clearOverride, setOverride } from '../../api/operations/override-changes.ts';
 import { requestJson } from '../../platform/http-request.ts';
 import { DemoError } from './demo-error.ts';
 
@@ -19,16 +22,14 @@ export interface OverwatchApi {
   clearOverride(service: string, address: string): Promise<void>;
 }
 
-const server = z.object({ address: z.string(), health: z.object({ status: z.string(), reason: z.string() }) });
-/** The demo's servers have one port each, so each candidate has one server. */
-const answersBody = z.object({ candidates: z.array(z.object({ servers: z.tuple([server]) })) });
-
 const limits = { timeoutMs: 5_000, bytesMax: 1_048_576 };
 
 export function overwatchApi(origin: string): OverwatchApi {
   const url = `${origin}/api/v1`;
 
-  async function command(method: 'PUT' | 'DELETE', path: string, body?: unknown): Promise<void> {
+  async function command<O extends Operation>(operation: O, request: RequestOf<O>): Promise<void> {
+    const { params, body } = request as AnyRequest;
+    const [method, path] = [operation.method, filledPath(operation.path, params)];
     const { status, bytes } = await requestJson(`${url}${path}`, { method, body, ...limits }).catch((error: Error) => {
       throw new DemoError('rejected', `the overwatch did not respond to ${method} ${path}`, 'run the demo again', error);
     });
@@ -44,17 +45,19 @@ export function overwatchApi(origin: string): OverwatchApi {
     url,
     async serverStatuses(service) {
       try {
-        const response = await requestJson(`${url}/services/${service}/answers`, limits);
+        const response = await requestJson(`${url}${filledPath(getAnswers.path, { service })}`, limits);
         if (response.status !== 200) return undefined;
-        const { candidates } = answersBody.parse(response.json());
-        return candidates.map(({ servers: [{ address, health }] }) => ({ address, status: health.status, reason: health.reason }));
+        const { candidates } = response.json() as ResponseOf<typeof getAnswers>;
+        return candidates
+          .flatMap(({ servers }) => servers)
+          .map(({ address, health }) => ({ address, status: health.status, reason: health.reason }));
       } catch {
         return undefined;
       }
     },
     allHealthy: async (service) => (await api.serverStatuses(service))?.every(({ status }) => status === 'healthy') === true,
-    setOverride: (service, address, action, reason) => command('PUT', `/overrides/${service}/${address}`, { action, reason }),
-    clearOverride: (service, address) => command('DELETE', `/overrides/${service}/${address}`),
+    setOverride: (service, target, action, reason) => command(setOverride, { params: { service, target }, body: { action, reason } }),
+    clearOverride: (service, target) => command(clearOverride, { params: { service, target } }),
   };
   return api;
 }

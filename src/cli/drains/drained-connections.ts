@@ -2,11 +2,12 @@
  * The connections of drained servers, from all overwatches together: an agent need not reach each of them, so the best measurement of a
  * server counts. The schema is as in `node-api.ts`.
  */
-import { z } from 'zod';
+
+import { listConnections } from '../../api/operations/connections.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
-import type { NodeClient } from '../client/client.ts';
+import { answersOf } from '../client/answers.ts';
+import type { Answer, NodeClient } from '../client/client.ts';
 import { requestEach } from '../client/many-nodes.ts';
-import { answersOf } from '../client/node-api.ts';
 import type { NodeError } from '../client/node-error.ts';
 import type { DrainedServer } from './drained-servers.ts';
 
@@ -15,24 +16,9 @@ export type DrainScope =
   | { readonly servers: readonly DrainedServer[] }
   | { readonly region: string; readonly services: readonly string[] | undefined };
 
-const serverShape = z.looseObject({
-  service: z.string(),
-  address: z.string(),
-  port: z.number(),
-  agent: z.string().nullable(),
-  state: z.string(),
-  reason: z.string().nullable(),
-  measured_at: z.string().nullable(),
-  new_total: z.number().nullable(),
-  counting_since: z.string().nullable(),
-  new_per_second: z.number().nullable(),
-  quiet_seconds: z.number().nullable(),
-  open: z.number().nullable(),
-  networks: z.array(z.looseObject({ network: z.string(), new: z.number(), open: z.number() })),
-});
-const connectionsShape = z.looseObject({ at: z.string(), servers: z.array(serverShape) });
+type ShownConnections = Answer<typeof listConnections>['servers'][number];
 
-export interface ServerConnections extends z.output<typeof serverShape> {
+export interface ServerConnections extends ShownConnections {
   /** On the clock of `performance.now()`, at the earliest; undefined: not measured. */
   readonly measuredAt: number | undefined;
   /** Of the measurement when the overwatch responded; infinite without one. */
@@ -86,7 +72,7 @@ async function connectionsOf(client: NodeClient, scope: DrainScope): Promise<rea
   const all: ServerConnections[] = [];
   for (const query of queries) {
     const askedAt = performance.now();
-    const { at, servers } = await client.request({ path: '/connections', query, shape: connectionsShape });
+    const { at, servers } = await client.call(listConnections, { query });
     for (const server of servers) {
       const ageMs = server.state === 'measured' && server.measured_at !== null ? Date.parse(at) - Date.parse(server.measured_at) : Infinity;
       all.push({ ...server, ageMs, measuredAt: ageMs === Infinity ? undefined : askedAt - ageMs });

@@ -7,8 +7,9 @@
  *     yes        draining                unsafe: nothing else is healthy, so drained servers still answer
  *     any        another                 unsafe: the drain ended or has not arrived, or another status has precedence
  */
+
+import { answersOf, type ServiceAnswers } from '../client/answers.ts';
 import type { NodeClient } from '../client/client.ts';
-import { answersOf, type ServiceAnswers } from '../client/node-api.ts';
 
 export interface DrainedServer {
   readonly service: string;

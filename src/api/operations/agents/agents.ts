@@ -1,5 +1,6 @@
 /** Agents with their certificates, status and claims, at the paths of the original; their revocation and cordon. */
 import { z } from 'zod';
+import { later } from '../../../base/compatibility/response-marks.ts';
 import { agentName, isoTime } from '../../../base/values/scalars.ts';
 import { agentRejectionReasons, agentStatuses } from '../../../base/values/vocabulary.ts';
 import { changeFields, commandHeaders, dryRunSchema, reasonText, requireReasonWithForce } from '../command-fields.ts';
@@ -28,21 +29,26 @@ export const agentSchema = z.strictObject({
   status: z.enum(agentStatuses),
   unauthenticated: z.boolean().describe('Whether it is an agent of the original OpenGSLB, which has no identity.'),
   connected: z.boolean().nullable().describe('Whether it is currently a gossip member; null: gossip is disabled.'),
-  udp_blocked: z.boolean().nullable().describe('Whether its heartbeats use TCP, because UDP is blocked; null: gossip is disabled.'),
+  udp_blocked: later(z.boolean().nullable().describe('Whether its heartbeats use TCP, because UDP is blocked; null: gossip is disabled.')),
   heartbeat_age_seconds: z.number().nullable(),
   interval_seconds: z.number().nullable().describe('Heartbeat interval.'),
   stale_after_seconds: z.number().nullable().describe('Time without a heartbeat after which it is stale.'),
   stale_since: isoTime.nullable(),
-  cordon: z
-    .strictObject({ reason: z.string(), by: z.string().nullable(), since: isoTime })
-    .nullable()
-    .describe('An operator cordoned it: all of its backends drain. null: not cordoned.'),
-  host: hostSchema.nullable().describe('Description of its host; null: none.'),
+  cordon: later(
+    z
+      .strictObject({ reason: z.string(), by: z.string().nullable(), since: isoTime })
+      .nullable()
+      .describe('An operator cordoned it: all of its backends drain. null: not cordoned.'),
+  ),
+  host: later(hostSchema.nullable().describe('Description of its host; null: none.')),
   services: z.array(z.string()).describe('Services that it may report about.'),
   backend_count: z.int().describe('Number of backends that it reports.'),
-  rejected_backends: z
-    .array(z.strictObject({ reason: z.enum(agentRejectionReasons), count: z.int(), remedy: z.string() }))
-    .describe('Reported backends that this overwatch rejects, by reason. The remedy is that of the first one.'),
+  rejected_backends: later(
+    z
+      .array(z.strictObject({ reason: z.enum(agentRejectionReasons), count: z.int(), remedy: z.string() }))
+      .describe('Reported backends that this overwatch rejects, by reason. The remedy is that of the first one.'),
+    [],
+  ),
   address: z.string().describe('Gossip address.'),
   boot: z.int().describe('Number of its start; `sequence` numbers its messages since then.'),
   sequence: z.int(),
@@ -59,8 +65,8 @@ const claimSchema = z.strictObject({
   since: isoTime,
   accepted: z.boolean().describe('Whether the server is assigned to this agent.'),
   effective_status: effectiveStatus.nullable().describe('Effective status; null: the server does not exist.'),
-  rejected: z.enum(agentRejectionReasons).nullable().describe('Why the claim is rejected; null: accepted.'),
-  remedy: z.string().nullable().describe('Explanation and remedy of the rejection.'),
+  rejected: later(z.enum(agentRejectionReasons).nullable().describe('Why the claim is rejected; null: accepted.')),
+  remedy: later(z.string().nullable().describe('Explanation and remedy of the rejection.')),
 });
 
 export const agentDetailsSchema = agentSchema.extend({
@@ -82,7 +88,7 @@ const rejectedAgentSchema = z.strictObject({
 
 const listAnswer = z.strictObject({
   agents: z.array(agentSchema),
-  rejected: z.array(rejectedAgentSchema).describe('Agents whose enrollment or messages were rejected in the last minutes.'),
+  rejected: later(z.array(rejectedAgentSchema).describe('Agents whose enrollment or messages were rejected in the last minutes.'), []),
   total: count,
   revoked: count,
   expiring: count.describe('Trusted agents whose certificate expires within the threshold.'),

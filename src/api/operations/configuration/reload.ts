@@ -1,6 +1,7 @@
 /** Reloads the configuration file without a restart. */
 
 import { z } from 'zod';
+import { later } from '../../../base/compatibility/response-marks.ts';
 import { commandHeaders, reasonText, requireReasonWithForce } from '../command-fields.ts';
 import { flag } from '../fields.ts';
 import { operation } from '../operation.ts';
@@ -21,9 +22,10 @@ export const reloadFile = operation({
     200: z.strictObject({
       applied: z.literal(true),
       position: z.int().nullable().describe('Position of the last resulting event; null: no change.'),
-      replaced_changes: z
-        .array(z.string())
-        .describe('Changes of domains and regions at run time that the file replaced or suspended, with the reasons.'),
+      replaced_changes: later(
+        z.array(z.string()).describe('Changes of domains and regions at run time that the file replaced or suspended, with the reasons.'),
+        [],
+      ),
       restart_required: z.array(z.string()).describe('Changed settings that require a restart.'),
       environment_variables: z
         .array(z.string())

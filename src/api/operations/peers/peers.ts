@@ -2,9 +2,8 @@
 import { z } from 'zod';
 import { isoTime } from '../../../base/values/scalars.ts';
 import { changeFields, reasonText } from '../command-fields.ts';
+import { peerPath } from '../fields.ts';
 import { operation } from '../operation.ts';
-
-export const peerPath = z.strictObject({ peer: z.string().min(1).max(300).describe('Name, URL or fingerprint.') });
 
 export const peerSchema = z.strictObject({
   name: z.string().describe('Its URL until it has responded.'),

@@ -1,7 +1,7 @@
 /** Reads the API of a peer through this node. */
 import { z } from 'zod';
+import { peerPath } from '../fields.ts';
 import { operation } from '../operation.ts';
-import { peerPath } from './peers.ts';
 
 /** Not what streams, leaves the API, or is relayed again. */
 function isReadable(text: string): boolean {

@@ -1,6 +1,7 @@
 /** For `opengslb sync`: the intent of this node, and the same as commands for the release 075815ea. */
 
 import { z } from 'zod';
+import { exact } from '../../../base/compatibility/response-marks.ts';
 import { exchangeLimits } from '../../../cluster/peers/intent-protocol.ts';
 import { changeSchema } from '../../../events/intent/intent.ts';
 import { operatorCommand } from '../../../events/intent/operator-events.ts';
@@ -74,8 +75,8 @@ export const getIntent = operation({
   takesTurns: true,
   responses: {
     200: z.strictObject({
-      changes: z.array(change).describe('With the entries that won.'),
-      unshared: z.array(change).describe('What was changed with an earlier release, and has no entry.'),
+      changes: exact(z.array(change).describe('With the entries that won.')),
+      unshared: exact(z.array(change).describe('What was changed with an earlier release, and has no entry.')),
       suspended: z.record(z.string(), z.string()).describe('By section and name, why an entry does not apply here.'),
     }),
   },

@@ -1,25 +1,25 @@
 /** `opengslb acme`: the TXT records of ACME challenges, for the hooks of clients without dynamic updates. */
 import type { Command } from 'commander';
-import { z } from 'zod';
+import { addChallenge, listChallenges, removeChallenges } from '../../../api/operations/configuration/acme.ts';
+import type { NodeClient } from '../../client/client.ts';
 import { applyToNodes, type ChangeFlags, serviceName } from '../../terminal/change.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
 import { columns, plain } from '../../terminal/table.ts';
-
-const listShape = z.looseObject({
-  challenges: z.array(z.looseObject({ name: z.string(), holder: z.string(), value: z.string(), expires_at: z.string() })),
-});
-const changedShape = z.looseObject({ repeated: z.boolean() });
 
 const addExample = 'opengslb acme add -- _acme-challenge.example.com gfj9Xq-Rg85nM';
 
 export function acmeCommand(): Command {
   const add = changeCommand('add', 'Add a challenge value for an hour', addExample)
     .argument('<value>', 'text of the TXT record; it can begin with -, so write -- before the name')
-    .action((name: string, value: string, flags: ChangeFlags) => change(name, { method: 'POST', body: { value } }, flags));
+    .action((name: string, value: string, flags: ChangeFlags) =>
+      change(flags, 'added', (client, key) => client.call(addChallenge, { params: { name }, body: { value }, key })),
+    );
   const remove = changeCommand('remove', 'Remove challenge values', 'opengslb acme remove _acme-challenge.example.com')
     .argument('[value]', 'text of the TXT record (default: all of this token)')
-    .action((name: string, value: string | undefined, flags: ChangeFlags) => change(name, { method: 'DELETE', query: { value } }, flags));
+    .action((name: string, value: string | undefined, flags: ChangeFlags) =>
+      change(flags, 'removed', (client, key) => client.call(removeChallenges, { params: { name }, query: { value }, key })),
+    );
   return commandWith('acme', 'Manage ACME challenges (DNS-01)', 'opengslb acme list', addExample)
     .addCommand(withNodeFlags(commandWith('list', 'List challenges', 'opengslb acme list')).action(list))
     .addCommand(add)
@@ -27,7 +27,7 @@ export function acmeCommand(): Command {
 }
 
 async function list(flags: NodeFlags): Promise<void> {
-  const { challenges } = await requestOne(flags, (client) => client.request({ path: '/acme/challenges', shape: listShape }));
+  const { challenges } = await requestOne(flags, (client) => client.call(listChallenges));
   if (flags.json) return printJson({ challenges });
   const rows = challenges.map(({ name, holder, value, expires_at }) => [name, holder, value, expires_at].map(plain));
   process.stdout.write(`${rows.length === 0 ? 'no challenges' : columns(['name', 'holder', 'value', 'expires'], rows)}\n`);
@@ -37,15 +37,6 @@ function changeCommand(name: string, description: string, example: string): Comm
   return withNodeFlags(commandWith(name, description, example)).argument('<name>', 'such as _acme-challenge.example.com', serviceName);
 }
 
-type ChangeRequest =
-  | { readonly method: 'POST'; readonly body: { readonly value: string } }
-  | { readonly method: 'DELETE'; readonly query: { readonly value: string | undefined } };
-
-function change(name: string, request: ChangeRequest, flags: ChangeFlags): Promise<void> {
-  return applyToNodes(flags, {
-    apply: async (client, key) => {
-      await client.request({ ...request, path: `/acme/challenges/${encodeURIComponent(name)}`, key, shape: changedShape });
-      return request.method === 'POST' ? 'added' : 'removed';
-    },
-  });
+function change(flags: ChangeFlags, done: string, send: (client: NodeClient, key: string) => Promise<unknown>): Promise<void> {
+  return applyToNodes(flags, { apply: (client, key) => send(client, key).then(() => done) });
 }

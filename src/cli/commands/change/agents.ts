@@ -1,6 +1,7 @@
 /** `opengslb agents`: lists agents with their status, and cordons or revokes an agent on every node. */
 
 import type { Command } from 'commander';
+import { replaceAgentToken } from '../../../api/operations/agents/tokens.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import {
   type AgentChange,
@@ -8,11 +9,9 @@ import {
   agentsOf,
   changeAgent,
   type OneAgent,
-  replaceAgentToken,
   type ShownAgent,
   type ShownRejectedAgent,
   tryChangeAgent,
-  tryReplaceAgentToken,
 } from '../../client/agents.ts';
 import type { NodeClient } from '../../client/client.ts';
 import { requestEach } from '../../client/many-nodes.ts';
@@ -227,10 +226,11 @@ function replaceTokenCommand(): Command {
       const enrolled = new Set<string>();
       return applyToNodes(flags, {
         async apply(client, key) {
-          for (const agent of (await replaceAgentToken(client, service, flags.reason, key)).agents) enrolled.add(agent);
+          for (const agent of (await client.call(replaceAgentToken, { params: { service }, body: { reason: flags.reason }, key })).agents)
+            enrolled.add(agent);
           return 'replaced';
         },
-        preview: (client) => tryReplaceAgentToken(client, service, flags.reason),
+        preview: (client) => client.preview(replaceAgentToken, { params: { service }, body: { reason: flags.reason } }),
         notes: async () =>
           enrolled.size === 0
             ? []

@@ -1,12 +1,12 @@
 /** `opengslb apply`: makes the regions, servers, domains and static records of a file those of all overwatches, as one change. */
 
 import type { Command } from 'commander';
-import { z } from 'zod';
+import { applyConfiguration } from '../../../api/operations/configuration/apply.ts';
 import { recordsText } from '../../../history/record-text.ts';
 import { sorted } from '../../../projections/configuration/configuration.ts';
 import { answerText } from '../../client/answer-text.ts';
-import type { NodeClient } from '../../client/client.ts';
-import { dryRunShape, yes } from '../../client/node-api.ts';
+import type { Answer, NodeClient } from '../../client/client.ts';
+import { yes } from '../../client/node-api.ts';
 import { NodeError } from '../../client/node-error.ts';
 import { applyToNodes, type ChangeFlags, readinessLines, requireReason, shiftText, withChangeFlags } from '../../terminal/change.ts';
 import { commandWith, printJson, warn } from '../../terminal/node-flags.ts';
@@ -18,13 +18,7 @@ interface ApplyFlags extends ChangeFlags {
   readonly reason?: string;
 }
 
-const settings = z.record(z.string(), z.unknown()).optional();
-const planShape = dryRunShape.omit({ events: true }).extend({
-  differences: z.array(z.looseObject({ section: z.string(), name: z.string(), action: z.string(), before: settings, after: settings })),
-  notes: z.array(z.string()),
-  repeated: z.boolean(),
-});
-type Plan = z.output<typeof planShape>;
+type Plan = Answer<typeof applyConfiguration>;
 type Difference = Plan['differences'][number];
 
 /** A node needs seconds for this many domains and servers. */
@@ -55,16 +49,9 @@ async function apply(path: string, given: ApplyFlags): Promise<void> {
 
   async function send(client: NodeClient, key?: string, guards = { reason, force }): Promise<Plan> {
     const query = { reason: guards.reason, force: yes(guards.force), prune: yes(prune), dry_run: yes(key === undefined) };
-    const body = { regions, domains, dns: { zones } };
+    const body = { regions, domains, dns: { zones: [...zones] } };
     try {
-      return await client.request({
-        method: 'POST',
-        path: '/config/apply',
-        query,
-        body,
-        ...(key !== undefined && { key }),
-        shape: planShape,
-      });
+      return await client.call(applyConfiguration, { query, body, key });
     } catch (error) {
       const place = error instanceof NodeError ? locate(error.message) : undefined;
       if (!(error instanceof NodeError) || place === undefined) throw error;

@@ -4,20 +4,19 @@
  */
 import { randomUUID } from 'node:crypto';
 import { type Command, InvalidArgumentError } from 'commander';
-import { durationMs, durationText } from '../../../base/values/duration.ts';
 import {
   abortRotation,
-  type ChangedZone,
   confirmDs,
-  dnssecStatusOf,
-  dsOf,
+  getDnssecStatus,
+  listDsRecords,
+  listZoneKeys,
   removeZoneKeys,
-  rotateZone,
-  type ShownKey,
-  type ShownZone,
-  syncKeys,
-  zoneKeysOf,
-} from '../../client/dnssec.ts';
+  rotateZoneKey,
+  syncZoneKeys,
+} from '../../../api/operations/dnssec.ts';
+import { durationMs, durationText } from '../../../base/values/duration.ts';
+import type { ChangedZone, ShownKey, ShownZone } from '../../client/dnssec.ts';
+import { yes } from '../../client/node-api.ts';
 import { applyToNodes, idempotencyKey, serviceName } from '../../terminal/change.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, durationFlag, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
@@ -55,7 +54,7 @@ export function dnssecCommand(): Command {
 function dsCommand(): Command {
   const description = 'Print DS records';
   return withZone(commandWith('ds', description, 'opengslb dnssec ds --zone example.com')).action(async (flags: ZoneFlags) => {
-    const answer = await requestOne(flags, (client) => dsOf(client, flags.zone));
+    const answer = await requestOne(flags, (client) => client.call(listDsRecords, { query: { zone: flags.zone } }));
     if (flags.json) return printJson(answer);
     printNote(answer);
     for (const { ds_record: record } of answer.ds_records) process.stdout.write(`${plain(record)}\n`);
@@ -64,7 +63,7 @@ function dsCommand(): Command {
 
 function keysCommand(): Command {
   return withZone(commandWith('keys', 'List zone keys', 'opengslb dnssec keys')).action(async (flags: ZoneFlags) => {
-    const answer = await requestOne(flags, (client) => zoneKeysOf(client, flags.zone));
+    const answer = await requestOne(flags, (client) => client.call(listZoneKeys, { query: { zone: flags.zone } }));
     if (flags.json) return printJson(answer);
     printNote(answer);
     process.stdout.write(answer.keys.length === 0 ? 'no keys\n' : `${keyRows(answer.keys)}\n`);
@@ -74,7 +73,7 @@ function keysCommand(): Command {
 function statusCommand(): Command {
   const description = 'Show key rotation status';
   return withNodeFlags(commandWith('status', description, 'opengslb dnssec status')).action(async (flags: NodeFlags) => {
-    const answer = await requestOne(flags, dnssecStatusOf);
+    const answer = await requestOne(flags, (client) => client.call(getDnssecStatus));
     if (flags.json) return printJson(answer);
     printNote(answer);
     process.stdout.write(answer.zones.length === 0 ? 'no signed zones\n' : `${zoneRows(answer.zones)}\n`);
@@ -87,7 +86,7 @@ function rotateCommand(): Command {
     .argument('<zone>', 'zone name', serviceName)
     .action(async (zone: string, flags: CommandFlags) => {
       const key = flags.key ?? randomUUID();
-      const changed = await requestOne(flags, (client) => rotateZone(client, zone, key));
+      const changed = await requestOne(flags, (client) => client.call(rotateZoneKey, { body: { zone }, key }));
       if (flags.json) printJson(changed);
       else process.stdout.write(`${keyRows(changed.keys)}\n${plain(nextStepText(changed))}\n${style.dim(`idempotency key ${key}`)}\n`);
     });
@@ -106,7 +105,7 @@ function dsSeenCommand(): Command {
         ...(tag !== undefined && { key_tag: tag }),
         ...(dsTtl !== undefined && { ds_ttl_seconds: Math.ceil(durationMs(dsTtl) / 1_000) }),
       };
-      return applyToNodes(flags, { apply: async (client, key) => nextStepText(await confirmDs(client, body, key)) });
+      return applyToNodes(flags, { apply: async (client, key) => nextStepText(await client.call(confirmDs, { body, key })) });
     });
 }
 
@@ -116,7 +115,10 @@ function abortCommand(): Command {
     .option('--force', 'abort after the announcement (check the parent first)')
     .action((zone: string, flags: ReasonFlags) => {
       const { reason, force = false } = flags;
-      return applyToNodes(flags, { apply: async (client, key) => nextStepText(await abortRotation(client, { zone, reason }, key, force)) });
+      return applyToNodes(flags, {
+        apply: async (client, key) =>
+          nextStepText(await client.call(abortRotation, { body: { zone, reason }, query: { force: yes(force) }, key })),
+      });
     });
 }
 
@@ -126,7 +128,7 @@ function removeCommand(): Command {
     (zone: string, flags: ReasonFlags) =>
       applyToNodes(flags, {
         apply: async (client, key) => {
-          await removeZoneKeys(client, { zone, reason: flags.reason }, key);
+          await client.call(removeZoneKeys, { body: { zone, reason: flags.reason }, key });
           return 'keys deleted';
         },
       }),
@@ -136,7 +138,7 @@ function removeCommand(): Command {
 function syncCommand(): Command {
   const description = 'Fetch keys from peers now';
   return withNodeFlags(commandWith('sync', description, 'opengslb dnssec sync')).action(async (flags: NodeFlags) => {
-    const answer = await requestOne(flags, syncKeys);
+    const answer = await requestOne(flags, (client) => client.call(syncZoneKeys));
     if (flags.json) printJson(answer);
     else process.stdout.write(`${plain(answer.message)}\n`);
   });
@@ -154,7 +156,7 @@ function identityCommand(): Command {
 }
 
 async function fingerprintFrom(flags: NodeFlags): Promise<string> {
-  const { sync } = await requestOne(flags, dnssecStatusOf);
+  const { sync } = await requestOne(flags, (client) => client.call(getDnssecStatus));
   if (typeof sync?.fingerprint === 'string') return sync.fingerprint;
   throw new CommandFailure(
     'the node has no key sync certificate',

@@ -3,11 +3,12 @@
  * removes it. `drain on` and `drain off` run on the host itself, through its agent.
  */
 import type { Command } from 'commander';
+import { clearOverride } from '../../../api/operations/override-changes.ts';
 import { targetText } from '../../../projections/servers/endpoint.ts';
 import type { NodeClient } from '../../client/client.ts';
 import { overridesOf } from '../../client/node-api.ts';
 import { NodeError } from '../../client/node-error.ts';
-import { clearOverride, tryClearOverride } from '../../client/overrides.ts';
+import { clearingRequest } from '../../client/overrides.ts';
 import {
   applyToNodes,
   type ChangeFlags,
@@ -67,12 +68,12 @@ function endDrain(target: Target, flags: DrainFlags): Promise<void> {
   return applyToNodes(flags, {
     apply: async (client, key) => {
       await assertDrain(client, target);
-      await clearOverride(client, target, reason, { ...flags, key });
+      await client.call(clearOverride, { ...clearingRequest(target, reason, flags), key });
       return 'drain ended';
     },
     preview: async (client) => {
       await assertDrain(client, target);
-      return tryClearOverride(client, target, reason, flags);
+      return client.preview(clearOverride, clearingRequest(target, reason, flags));
     },
     notes: overrideNotes,
   });

@@ -2,19 +2,11 @@
  * `opengslb geo`: shows the region of a client network, and sets or removes the mapping.
  */
 import { type Command, InvalidArgumentError } from 'commander';
+import { listLatencies } from '../../../api/operations/compat/latency.ts';
+import { listGeoMappings, removeGeoMapping, setGeoMapping, testClientLocation } from '../../../api/operations/geography.ts';
 import { canonicalAddress, canonicalNetwork } from '../../../base/values/addresses.ts';
 import { latencyText } from '../../../projections/explain/client-latency.ts';
-import {
-  geoMappingsOf,
-  latenciesOf,
-  locateClient,
-  removeGeoMapping,
-  type ShownLatency,
-  type ShownMapping,
-  setGeoMapping,
-  tryRemoveGeoMapping,
-  trySetGeoMapping,
-} from '../../client/geo-api.ts';
+import type { Answer } from '../../client/client.ts';
 import { applyToNodes, type ChangeFlags, withDryRunFlags } from '../../terminal/change.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
@@ -24,6 +16,10 @@ interface MappingFlags extends ChangeFlags {
   readonly reason?: string;
   readonly comment?: string;
 }
+
+type ShownMapping = Answer<typeof listGeoMappings>['mappings'][number];
+type ShownLatency = Answer<typeof listLatencies>['entries'][number];
+type ShownLocation = Answer<typeof testClientLocation>;
 
 export function geoCommand(): Command {
   const example = 'opengslb geo set 10.1.0.0/16 eu --comment "offices in Lyon"';
@@ -38,7 +34,7 @@ export function geoCommand(): Command {
 function listCommand(): Command {
   const description = 'List networks and their regions';
   return withNodeFlags(commandWith('list', description, 'opengslb geo list --json')).action(async (flags: NodeFlags) => {
-    const mappings = await requestOne(flags, geoMappingsOf);
+    const mappings = await requestOne(flags, (client) => client.call(listGeoMappings).then(({ mappings }) => mappings));
     if (flags.json) printJson({ mappings });
     else process.stdout.write(mappings.length === 0 ? 'no networks\n' : `${mappingRows(mappings)}\n`);
   });
@@ -60,8 +56,9 @@ function setCommand(): Command {
     .action((cidr: string, region: string, flags: MappingFlags) => {
       const mapping = { cidr, region, ...(flags.comment !== undefined && { comment: flags.comment }) };
       return applyToNodes(flags, {
-        apply: async (client, key) => ((await setGeoMapping(client, mapping, key, flags.reason)).repeated ? 'already set' : 'set'),
-        preview: (client) => trySetGeoMapping(client, mapping),
+        apply: async (client, key) =>
+          (await client.call(setGeoMapping, { body: mapping, query: { reason: flags.reason }, key })).repeated ? 'already set' : 'set',
+        preview: (client) => client.preview(setGeoMapping, { body: mapping }),
       });
     });
 }
@@ -74,10 +71,10 @@ function removeCommand(): Command {
     .action((cidr: string, flags: MappingFlags) =>
       applyToNodes(flags, {
         apply: async (client, key) => {
-          await removeGeoMapping(client, cidr, key, flags.reason);
+          await client.call(removeGeoMapping, { params: { cidr }, query: { reason: flags.reason }, key });
           return 'removed';
         },
-        preview: (client) => tryRemoveGeoMapping(client, cidr),
+        preview: (client) => client.preview(removeGeoMapping, { params: { cidr } }),
       }),
     );
 }
@@ -86,7 +83,7 @@ function testCommand(): Command {
   return withNodeFlags(commandWith('test', 'Show the region of a client', 'opengslb geo test 10.1.2.3'))
     .argument('<address>', 'client address or network', addressOf)
     .action(async (address: string, flags: NodeFlags) => {
-      const located = await requestOne(flags, (client) => locateClient(client, address));
+      const located = await requestOne(flags, (client) => client.call(testClientLocation, { query: { ip: address } }));
       if (flags.json) printJson(located);
       else process.stdout.write(`${regionText(located)}${detailsText(located)}${measuredText(located)}\n`);
     });
@@ -95,7 +92,7 @@ function testCommand(): Command {
 function latenciesCommand(): Command {
   const command = commandWith('latencies', 'List measured latencies of clients', 'opengslb geo latencies');
   return withNodeFlags(command).action(async (flags: NodeFlags) => {
-    const { entries, subnet_count: networks } = await requestOne(flags, latenciesOf);
+    const { entries, subnet_count: networks } = await requestOne(flags, (client) => client.call(listLatencies));
     if (flags.json) printJson({ entries, subnet_count: networks });
     else process.stdout.write(entries.length === 0 ? 'no measured latencies\n' : `${latencyRows(entries, networks)}\n`);
   });
@@ -116,13 +113,13 @@ function latencyRows(entries: readonly ShownLatency[], networks: number): string
 }
 
 /** Latencies take precedence for names with `learned_latency` only. */
-function measuredText({ latencies = [] }: Pick<Awaited<ReturnType<typeof locateClient>>, 'latencies'>): string {
+function measuredText({ latencies = [] }: Pick<ShownLocation, 'latencies'>): string {
   if (latencies.length === 0) return '';
   const regions = latencies.map(({ region, latency_ms: ms, samples }) => ({ region, rttUs: 1_000 * ms, samples }));
   return `; with learned_latency ${plain(regions[0]?.region ?? '')}, by ${plain(latencyText(regions))}`;
 }
 
-function detailsText({ subdivisions = [], asn, note }: Awaited<ReturnType<typeof locateClient>>): string {
+function detailsText({ subdivisions = [], asn, note }: ShownLocation): string {
   const places = [...subdivisions, ...(asn === undefined ? [] : [`AS ${asn}`])];
   return plain(`${places.length === 0 ? '' : `; in ${places.join(', ')}`}${note === undefined ? '' : `; ${note}`}`);
 }
@@ -136,7 +133,7 @@ function regionText({
   country,
   matched_continent: continent,
   matched_place: matched,
-}: Awaited<ReturnType<typeof locateClient>>): string {
+}: ShownLocation): string {
   const place = country === undefined ? '' : `, country ${plain(country)}`;
   if (region === null) return `${plain(ip)}: no region (no matching network${place}, no default region)`;
   const located = `${plain(ip)}: region ${style.strong(plain(region))}`;

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { generateGossipKey } from '../../../cluster/gossip/host/gossip-keys.ts';
 import { keyErrorOf } from '../../../cluster/gossip/wire/key-ring.ts';
-import { changeGossipKey, gossipKeysOf } from '../../client/node-api.ts';
+import { changeGossipKey, gossipKeysOf } from '../../client/gossip-keys.ts';
 import { type AgentFlags, keysFromAgent } from '../../terminal/agent-socket.ts';
 import { applyToNodes, type ChangeFlags } from '../../terminal/change.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';

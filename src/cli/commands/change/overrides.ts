@@ -1,8 +1,9 @@
 /** `opengslb overrides`: lists active overrides, and sets or clears them. */
 import { Argument, type Command } from 'commander';
+import { clearOverride, setOverride } from '../../../api/operations/override-changes.ts';
 import { parseTarget } from '../../../api/operations/targets.ts';
 import { overridesOf } from '../../client/node-api.ts';
-import { clearOverride, setOverride, tryClearOverride, trySetOverride } from '../../client/overrides.ts';
+import { clearingRequest, type OverrideRequest, settingRequest } from '../../client/overrides.ts';
 import {
   applyToNodes,
   type ChangeFlags,
@@ -51,11 +52,17 @@ function setCommand(): Command {
     .addArgument(new Argument('<action>', 'status to set').choices(['up', 'down', 'drain']))
     .requiredOption('--reason <text>', 'reason, stored in the log')
     .option('--expires-in <duration>', 'lifetime, such as 2h; default: until cleared', durationFlag)
-    .action((service: string, target: string, action: string, flags: SetFlags) => setOnEach({ service, target }, action, flags));
+    .action((service: string, target: string, action: OverrideRequest['action'], flags: SetFlags) =>
+      setOnEach({ service, target }, action, flags),
+    );
 }
 
 /** `drain` is this command with a fixed action. */
-export function setOnEach(target: { readonly service: string; readonly target: string }, action: string, flags: SetFlags): Promise<void> {
+export function setOnEach(
+  target: { readonly service: string; readonly target: string },
+  action: OverrideRequest['action'],
+  flags: SetFlags,
+): Promise<void> {
   const { reason, expiresIn } = flags;
   const request = { action, reason, ...(expiresIn !== undefined && { expiresIn }) };
   const { service, target: server } = target;
@@ -63,10 +70,10 @@ export function setOnEach(target: { readonly service: string; readonly target: s
   const endWith = `opengslb drain ${service} ${server} --end${flags.onlyThisNode ? ' --only-this-node' : ''}`;
   return applyToNodes(flags, {
     apply: async (client, key) => {
-      const { repeated, action: set } = await setOverride(client, target, request, { ...flags, key });
+      const { repeated, action: set } = await client.call(setOverride, { ...settingRequest(target, request, flags), key });
       return repeated ? `already set: ${set}` : `set: ${set}`;
     },
-    preview: (client) => trySetOverride(client, target, request, flags),
+    preview: (client) => client.preview(setOverride, settingRequest(target, request, flags)),
     notes: overrideNotes,
     follow: action === 'drain' ? async () => drainOfServers([{ service, address, port }], endWith) : undefined,
   });
@@ -83,10 +90,10 @@ function clearCommand(): Command {
       requireReason(force, reason);
       return applyToNodes(flags, {
         apply: async (client, key) => {
-          await clearOverride(client, { service, target }, reason, { ...flags, key });
+          await client.call(clearOverride, { ...clearingRequest({ service, target }, reason, flags), key });
           return 'cleared';
         },
-        preview: (client) => tryClearOverride(client, { service, target }, reason, flags),
+        preview: (client) => client.preview(clearOverride, clearingRequest({ service, target }, reason, flags)),
         notes: overrideNotes,
       });
     });

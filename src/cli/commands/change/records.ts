@@ -1,21 +1,15 @@
 /** `opengslb records`: lists static records, and changes them on all overwatches without a new configuration file. */
 import { type Command, InvalidArgumentError } from 'commander';
-import { z } from 'zod';
+import { listRecords, removeRecordSet, setRecordSet } from '../../../api/operations/configuration/records.ts';
+import type { RequestOf } from '../../../api/operations/operation.ts';
 import { recordType } from '../../../events/configuration/runtime-changes.ts';
 import { recordText } from '../../../history/record-text.ts';
-import { dryRunShape, yes } from '../../client/node-api.ts';
+import { yes } from '../../client/node-api.ts';
 import { applyToNodes, type ChangeFlags, requireReason, serviceName, withChangeFlags } from '../../terminal/change.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
 import { recordFields } from '../../terminal/record-fields.ts';
 import { filledColumns, plain } from '../../terminal/table.ts';
-
-const key = { name: z.string(), type: z.string() };
-const listShape = z.looseObject({
-  record_sets: z.array(z.looseObject({ ...key, source: z.string(), records: z.array(z.looseObject({ ttl: z.number().optional() })) })),
-  removed: z.array(z.looseObject(key)),
-  suspended: z.array(z.looseObject({ ...key, reason: z.string() })),
-});
 
 const setExample = 'opengslb records set example.com MX "10 mail.example.com" "20 backup.example.com" --ttl 3600';
 
@@ -36,7 +30,7 @@ export function recordsCommand(): Command {
 }
 
 async function list(flags: NodeFlags): Promise<void> {
-  const { record_sets, removed, suspended } = await requestOne(flags, (client) => client.request({ path: '/records', shape: listShape }));
+  const { record_sets, removed, suspended } = await requestOne(flags, (client) => client.call(listRecords));
   if (flags.json) return printJson({ record_sets, removed, suspended });
   const rows = record_sets.flatMap(({ name, type, source, records }) =>
     records.map((record) => [name, type, String(record.ttl ?? ''), source, recordText(type, record)].map(plain)),
@@ -62,17 +56,19 @@ function changeCommand(name: string, description: string, example: string): Comm
 }
 
 /** Without a body, the records are removed. */
-function change(name: string, type: string, body: object | undefined, flags: RecordFlags): Promise<void> {
+function change(name: string, type: string, body: RequestOf<typeof setRecordSet>['body'] | undefined, flags: RecordFlags): Promise<void> {
   const { force = false, reason } = flags;
   requireReason(force, reason);
-  const request = { method: body === undefined ? 'DELETE' : 'PUT', path: `/records/${encodeURIComponent(name)}/${type}`, body } as const;
-  const query = { reason, force: yes(force) };
+  const request = { params: { name, type }, query: { reason, force: yes(force) } };
   return applyToNodes(flags, {
     apply: async (client, key) => {
-      const { repeated } = await client.request({ ...request, query, key, shape: z.looseObject({ repeated: z.boolean() }) });
+      const { repeated } = await (body === undefined
+        ? client.call(removeRecordSet, { ...request, key })
+        : client.call(setRecordSet, { ...request, body, key }));
       return `${repeated ? 'already ' : ''}${body === undefined ? 'removed' : 'set'}`;
     },
-    preview: (client) => client.request({ ...request, query: { ...query, dry_run: true }, shape: dryRunShape }),
+    preview: (client) =>
+      body === undefined ? client.preview(removeRecordSet, request) : client.preview(setRecordSet, { ...request, body }),
   });
 }
 

@@ -6,15 +6,15 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { parseTarget, type Target } from '../../../api/operations/targets.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import type { NodeClient } from '../../client/client.ts';
+import { servicesOf } from '../../client/node-api.ts';
 import {
   changeServer,
   type ServerAttributes,
   type ServerChange,
   type ShownServer,
   serversOf,
-  servicesOf,
   tryChangeServer,
-} from '../../client/node-api.ts';
+} from '../../client/servers.ts';
 import { applyToNodes, type ChangeFlags, requireReason, serviceName, withChangeFlags } from '../../terminal/change.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';

@@ -72,7 +72,7 @@ function moveOf(service: string, flags: ShiftFlags): NameMove {
   if (percent === undefined && steps === undefined) throw missing('share', '--percent 10, or --steps 1,10,50,100 --every 5m');
   if (steps !== undefined && steps.length > 1 && every === undefined) throw missing('duration between steps', '--every 5m');
   if (reason === undefined) throw missing('reason', '--reason "..."');
-  return { service, reason, force, start: { to, percent, steps, every, expires_in: expiresIn } };
+  return { service, reason, force, start: { to, percent, steps: steps && [...steps], every, expires_in: expiresIn } };
 }
 
 /** What a node has accepted. `shift`: null after an end. */

@@ -1,10 +1,12 @@
 /** `opengslb changes` and `opengslb undo`: who changed what, where and why; and a new change that restores the previous values. */
 
 import { type Command, InvalidArgumentError } from 'commander';
+import { undoChange } from '../../../api/operations/peers/changes.ts';
 import { entryText, reversed } from '../../../history/change-text.ts';
-import { changeOf, changesOf, type ShownChange, tryUndoChange, undoChange } from '../../client/changes.ts';
+import { changeOf, changesOf, type ShownChange } from '../../client/changes.ts';
 import type { NodeClient } from '../../client/client.ts';
 import { type NodeOutcome, noneReachable, requestEach } from '../../client/many-nodes.ts';
+import { yes } from '../../client/node-api.ts';
 import { shiftsOf } from '../../client/traffic-moves.ts';
 import { applyToNodes, type ChangeFlags, requireReason, withChangeFlags } from '../../terminal/change.ts';
 import { confirmationRows } from '../../terminal/confirmations.ts';
@@ -50,12 +52,12 @@ export function undoCommand(): Command {
       const clients = await nodesOf(flags);
       const { change, client: holder, outdated } = await findChange(clients, id ?? (await newestToUndo(clients)));
       for (const { endpoint } of outdated) warn(`${endpoint} has an earlier release, which cannot undo: check the result there`);
-      const undo = { id: change.id, force, reason };
+      const undo = { params: { id: change.id }, query: { reason, force: yes(force) } };
       const restored = change.entries.map((entry) => indented(plain(entryText(reversed(entry)))));
       await applyToNodes(change.only_this_node ? { ...flags, onlyThisNode: true } : flags, {
         clients: change.only_this_node ? [holder] : clients.filter((client) => !outdated.includes(client)),
-        apply: async (client, key) => ((await undoChange(client, undo, key)).repeated ? 'already undone' : 'undone'),
-        preview: (client) => tryUndoChange(client, undo),
+        apply: async (client, key) => ((await client.call(undoChange, { ...undo, key })).repeated ? 'already undone' : 'undone'),
+        preview: (client) => client.preview(undoChange, undo),
         notes: (client) => abortNotes(client, change),
         summary: { text: [`undo of ${headline(change)}`, ...restored].join('\n'), fields: { undoes: change } },
       });

@@ -1,8 +1,10 @@
 /** `opengslb diff`: shows what differs between two moments: answers, servers, overrides, agents and settings. */
 import { type Command, Option } from 'commander';
+import { differencesSchema } from '../../../history/difference-shapes.ts';
 import type { ShownAnswer } from '../../../projections/explain/timeline.ts';
 import { getOrCreate } from '../../../projections/servers/endpoint.ts';
-import { differencesOf, differencesShape, entriesMax, type ShownDifferences } from '../../client/history.ts';
+import { differencesOf, entriesMax, type ShownDifferences } from '../../client/history.ts';
+import { readResponse } from '../../client/read-response.ts';
 import { shownAnswerText } from '../../terminal/answer-text.ts';
 import { exitCodes } from '../../terminal/failure.ts';
 import { momentText, nodeMoment } from '../../terminal/moment-flag.ts';
@@ -29,7 +31,8 @@ export function diffCommand(): Command {
       const { origin, found } = await askPast(
         flags,
         (client) => differencesOf(client, { from: nodeMoment(from), to: nodeMoment(to, 'end') }),
-        async (log) => differencesShape.parse(await log.differences(await log.moment(from), await log.moment(to, 'end'), entriesMax)),
+        async (log) =>
+          readResponse(differencesSchema, await log.differences(await log.moment(from), await log.moment(to, 'end'), entriesMax)),
       );
       const rows = rowsOf(found);
       if (rows.length > 0) process.exitCode = exitCodes.difference;

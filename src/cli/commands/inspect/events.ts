@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import { setTimeout } from 'node:timers/promises';
 import { type Command, Help, InvalidArgumentError, Option } from 'commander';
-import { catalogue } from '../../../events/event.ts';
+import { catalogue, type Envelope } from '../../../events/event.ts';
 import { eventToLine, readLine } from '../../../events/ndjson.ts';
 import type { NodeClient } from '../../client/client.ts';
 import { eventPages, isDropped, latestEvents } from '../../client/events.ts';
@@ -117,7 +117,7 @@ async function nextPage(client: NodeClient, flags: TailFlags, from: number): Pro
 }
 
 async function show({ events }: Pick<EventsPage, 'events'>, { json }: TailFlags): Promise<void> {
-  for (const event of events) await print(json ? eventToLine(jsonOutput(event)) : eventLine(event));
+  for (const event of events) await print(json ? eventToLine(jsonOutput(event) as Envelope<string, unknown>) : eventLine(event));
 }
 
 /** Respects backpressure of the output. */
@@ -164,7 +164,7 @@ async function writeEvents(client: NodeClient, from: number | undefined, to: num
 }
 
 async function printAll(events: readonly ShownEvent[]): Promise<void> {
-  const lines = events.map(eventToLine);
+  const lines = (events as Envelope<string, unknown>[]).map(eventToLine);
   for (const [index, reading] of lines.map(readLine).entries()) {
     if (!('problem' in reading)) continue;
     const remedy = 'use the command line of the version that the node runs';

@@ -1,8 +1,8 @@
 /** `opengslb explain NAME --all`: the answers of all overwatches at one moment, side by side, with the reason for each server. */
 import { answerText, variantTexts } from '../../client/answer-text.ts';
+import { type AnswersQuery, answersOf, type ServiceAnswers } from '../../client/answers.ts';
 import type { NodeClient } from '../../client/client.ts';
 import { stateOf } from '../../client/history.ts';
-import { type AnswersQuery, answersOf, type ServiceAnswers } from '../../client/node-api.ts';
 import { NodeError } from '../../client/node-error.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { type NodeFlags, printJson } from '../../terminal/node-flags.ts';

@@ -5,18 +5,14 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { canonicalAddress, canonicalNetwork } from '../../../base/values/addresses.ts';
 import { networkOfClient } from '../../../history/client-location.ts';
+import { explanationSchema } from '../../../history/explanation-shapes.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import { answerText, familiesText, textsByRegion, variantTexts } from '../../client/answer-text.ts';
+import { type AnswersCandidate, type AnswersClient, answersOf, type ServiceAnswers } from '../../client/answers.ts';
 import { decaysIfAny, decayText } from '../../client/drain-decay.ts';
 import { eventsAt } from '../../client/events.ts';
-import {
-  type AnswersCandidate,
-  type AnswersClient,
-  answersOf,
-  answersShape,
-  type ServiceAnswers,
-  type ShownEvent,
-} from '../../client/node-api.ts';
+import type { ShownEvent } from '../../client/node-api.ts';
+import { readResponse } from '../../client/read-response.ts';
 import { type Moves, movesOf } from '../../client/traffic-moves.ts';
 import { dnsNameLines, inactiveRegionsLines } from '../../terminal/answer-text.ts';
 import { serviceName } from '../../terminal/change.ts';
@@ -93,7 +89,7 @@ async function explainRecorded(log: RecordedLog, name: string, { at, client, sel
       exitCodes.failed,
       'opengslb state --log SOURCE lists the services',
     );
-  const answers = answersShape.parse(explained);
+  const answers = readResponse(explanationSchema, explained);
   return {
     answers,
     moves: undefined,

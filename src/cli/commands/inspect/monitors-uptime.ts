@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { durationText } from '../../../base/values/duration.ts';
 import { activeMonitors, idOf } from '../../client/monitors.ts';
-import { incidentsOf, listUptime, type PeriodQuery, type ShownUptime, uptimeOf } from '../../client/uptime.ts';
+import { incidentsOf, type PeriodQuery, type ShownUptime, stripsOf, uptimeOf } from '../../client/uptime.ts';
 import { momentText, nodeMoment } from '../../terminal/moment-flag.ts';
 import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { nodesOf } from '../../terminal/node-selection.ts';
@@ -58,7 +58,7 @@ export function uptimeCommand(): Command {
         const one = await uptimeOf(client, idOf(word, shown), periodOf(flags));
         return flags.json ? printJson(one) : void process.stdout.write(`${uptimeLines(one).join('\n')}\n`);
       }
-      const all = await listUptime(client, periodOf(flags), stripSteps);
+      const all = await stripsOf(client, periodOf(flags), stripSteps);
       if (flags.json) return printJson(all);
       const rows = all.monitors.map(({ id, uptime, strip }) => {
         return [plain(id), percent(uptime), plain(strip).replaceAll('u', '.').replaceAll('d', style.bad('X'))];

@@ -1,22 +1,21 @@
 /** `opengslb monitors`: shows the monitors of a datacenter and their results, and runs a check on request. */
 
 import type { Command } from 'commander';
+import { listMonitors, runMonitor } from '../../../api/operations/monitors/monitors.ts';
+import { testWebhook } from '../../../api/operations/webhooks.ts';
 import { certificateRemedy } from '../../../events/health/certificate-remedy.ts';
 import type { NodeClient } from '../../client/client.ts';
 import {
   activeMonitors,
   idOf,
-  listMonitors,
   monitorOf,
   resultsOf,
-  runMonitor,
   type ShownMonitor,
   type ShownMonitors,
   type ShownResult,
-  testWebhook,
 } from '../../client/monitors.ts';
 import { type ShownWebhook, versionOf, webhooksOf } from '../../client/node-api.ts';
-import { listUptime, unlessRejected, uptimeOf } from '../../client/uptime.ts';
+import { stripsOf, unlessRejected, uptimeOf } from '../../client/uptime.ts';
 import { laterLines, restores } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { canonicalTime, momentText } from '../../terminal/moment-flag.ts';
@@ -41,7 +40,7 @@ export function monitorsCommand(): Command {
 function listCommand(): Command {
   return withNodeFlags(commandWith('list', 'List monitors', 'opengslb monitors list')).action(async (flags: NodeFlags) => {
     const { client, shown } = await activeMonitors(await nodesOf(flags));
-    const day = await unlessRejected(listUptime(client, { from: '-24h' }));
+    const day = await unlessRejected(stripsOf(client, { from: '-24h' }));
     const shares = day && new Map(day.monitors.map(({ id, uptime }) => [id, uptime]));
     if (flags.json) printJson({ ...shown, monitors: shown.monitors.map((monitor) => ({ ...monitor, uptime: shares?.get(monitor.id) })) });
     else process.stdout.write(`${monitorRows(shown, restores('short-output') ? undefined : shares)}\n`);
@@ -117,7 +116,9 @@ function runCommand(): Command {
   return withNodeFlags(commandWith('run', description, 'opengslb monitors run shop'))
     .argument('<monitor>', 'monitor id, or its name')
     .action(async (word: string, flags: NodeFlags) => {
-      const result = await requestOne(flags, async (client) => runMonitor(client, idOf(word, await listMonitors(client))));
+      const result = await requestOne(flags, async (client) =>
+        client.call(runMonitor, { params: { id: idOf(word, await client.call(listMonitors)) } }),
+      );
       if (flags.json) printJson(result);
       else process.stdout.write(`${columns(resultHeads, [resultCells(result)])}\n`);
       const remedy = certificateRemedy(result.error) ?? 'compare the timings of the phases';
@@ -143,7 +144,9 @@ function notifyCommand(): Command {
       const { client, webhooks } = await senderOf(await nodesOf(flags));
       const names = webhook === undefined ? webhooks.map(({ name }) => name) : [webhook];
       if (names.length === 0) throw new CommandFailure('there are no webhooks', exitCodes.failed, 'add webhooks: to the configuration');
-      const results = await Promise.all(names.map(async (name) => ({ webhook: name, ...(await testWebhook(client, name)) })));
+      const results = await Promise.all(
+        names.map(async (name) => ({ webhook: name, ...(await client.call(testWebhook, { params: { name } })) })),
+      );
       if (flags.json) printJson({ webhooks: results });
       else {
         const rows = results.map(({ webhook, accepted, error }) => [

@@ -1,6 +1,7 @@
 /** `opengslb publishers`: shows the publishers of an overwatch, and the records that they would change. */
 import type { Command } from 'commander';
-import { listPublishers, publisherChanges, type ShownPublishers } from '../../client/publishers.ts';
+import { comparePublishedRecords } from '../../../api/operations/publishers.ts';
+import { publishersOf, type ShownPublishers } from '../../client/publishers.ts';
 import { exitCodes } from '../../terminal/failure.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
@@ -10,7 +11,7 @@ export function publishersCommand(): Command {
   return commandWith('publishers', 'Show publishers and their differences', 'opengslb publishers list')
     .addCommand(
       withNodeFlags(commandWith('list', 'List publishers', 'opengslb publishers list')).action(async (flags: NodeFlags) => {
-        const shown = await requestOne(flags, listPublishers);
+        const shown = await requestOne(flags, publishersOf);
         if (flags.json) printJson(shown);
         else process.stdout.write(`${publisherRows(shown)}\n`);
       }),
@@ -34,7 +35,7 @@ function problemLines(problems: ShownPublishers['publishers'][number]['problems'
 
 /** The exit code tells scripts whether there is a difference. */
 async function showChanges(flags: NodeFlags): Promise<void> {
-  const shown = await requestOne(flags, publisherChanges);
+  const shown = await requestOne(flags, (client) => client.call(comparePublishedRecords));
   const changes = shown.publishers.flatMap(({ name, changes: ofZone }) => ofZone.map((change) => ({ publisher: name, ...change })));
   const failed = shown.publishers.filter(({ error }) => error !== null);
   if (failed.length > 0) process.exitCode = exitCodes.failed;

@@ -1,8 +1,9 @@
 /** `opengslb readiness`: shows what the loss of each region would do. The exit code is the result. */
 import type { Command } from 'commander';
-import { z } from 'zod';
+import { getReadiness } from '../../../api/operations/readiness.ts';
 import { durationText } from '../../../base/values/duration.ts';
 import { percentText, usedText } from '../../../projections/readiness/sentences.ts';
+import type { Answer } from '../../client/client.ts';
 import { yes } from '../../client/node-api.ts';
 import { serviceName } from '../../terminal/change.ts';
 import { exitCodes } from '../../terminal/failure.ts';
@@ -19,37 +20,8 @@ interface ReadinessFlags extends NodeFlags {
   readonly ignoreSingleRegion?: true;
 }
 
-const [number, text] = [z.number(), z.string()];
-const result = z.enum(['ready', 'not_ready', 'unknown']);
-const names = z.looseObject({ count: number, names: z.array(text) });
-const lossShape = z.looseObject({
-  region: text,
-  result,
-  summary: text,
-  share_before: number,
-  share_unserved: number,
-  regions: z.array(
-    z.looseObject({
-      region: text,
-      share_before: number,
-      share: number,
-      load: number,
-      capacity: number.nullable(),
-      overloaded: z.boolean(),
-    }),
-  ),
-  single_region: names,
-  ignored: names,
-  move_seconds: z.looseObject({ detection: number, clients: number, total: number, measured: z.boolean(), service: text }).nullable(),
-});
-const readinessShape = z.looseObject({
-  result,
-  summary: text,
-  demand: z.looseObject({ from: text, to: text, queries: number, overwatches: z.looseObject({ included: z.array(text) }) }).nullable(),
-  assumptions: z.array(text),
-  unknowns: z.array(z.looseObject({ text, remedy: text })),
-  losses: z.array(lossShape),
-});
+type Report = Answer<typeof getReadiness>;
+type Loss = Report['losses'][number];
 
 const results = {
   ready: { paint: style.good, exitCode: exitCodes.done },
@@ -76,16 +48,14 @@ export function readinessCommand(): Command {
         ignore_single_region: yes(flags.ignoreSingleRegion ?? false),
       };
       // The first report of a node with very many services takes long.
-      const shown = await requestOne({ timeout: '2m', ...flags }, (client) =>
-        client.request({ path: '/readiness', query, shape: readinessShape }),
-      );
+      const shown = await requestOne({ timeout: '2m', ...flags }, (client) => client.call(getReadiness, { query }));
       process.exitCode = results[shown.result].exitCode;
       if (flags.json) printJson(shown);
       else process.stdout.write(`${reportText(shown)}\n`);
     });
 }
 
-function reportText({ result, summary, demand, assumptions, unknowns, losses }: z.output<typeof readinessShape>): string {
+function reportText({ result, summary, demand, assumptions, unknowns, losses }: Report): string {
   const basis =
     demand === null
       ? 'Shares are estimated from the weights of regions.'
@@ -101,11 +71,11 @@ function reportText({ result, summary, demand, assumptions, unknowns, losses }: 
     .join('\n\n');
 }
 
-function lossLines(loss: z.output<typeof lossShape>): readonly string[] {
+function lossLines(loss: Loss): readonly string[] {
   const { regions, move_seconds: move, single_region: single, ignored } = loss;
   const amount = (load: number) => String(load >= 100 ? Math.round(load) : Number(load.toPrecision(3)));
   const time = (seconds: number) => durationText(1_000 * seconds);
-  const count = (all: z.output<typeof names>) => (all.count === 1 ? '1 name' : `${all.count} names`);
+  const count = (all: Loss['ignored']) => (all.count === 1 ? '1 name' : `${all.count} names`);
   const rows = regions.map(({ region, share_before: before, share, load, capacity, overloaded }) => {
     const used = capacity ? usedText(load / capacity) : '';
     const limit = capacity === null ? 'not set' : amount(capacity);

@@ -1,8 +1,10 @@
 /** `opengslb state`: shows services, servers, agents and overrides of a node at any moment. */
 import type { Command } from 'commander';
+import { overviewSchema } from '../../../history/overview.ts';
 import { endpointText, targetText } from '../../../projections/servers/endpoint.ts';
 import { answerText } from '../../client/answer-text.ts';
-import { entriesMax, type ShownState, stateOf, stateShape } from '../../client/history.ts';
+import { entriesMax, type ShownState, stateOf } from '../../client/history.ts';
+import { readResponse } from '../../client/read-response.ts';
 import { serviceName } from '../../terminal/change.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { momentText, nodeMoment } from '../../terminal/moment-flag.ts';
@@ -25,7 +27,7 @@ export function stateCommand(): Command {
       const { origin, found } = await askPast(
         flags,
         (client) => stateOf(client, { at: nodeMoment(at), service }),
-        async (log) => stateShape.parse(await log.overview(await log.moment(at), { service, servicesMax: entriesMax })),
+        async (log) => readResponse(overviewSchema, await log.overview(await log.moment(at), { service, servicesMax: entriesMax })),
       );
       if (service !== undefined && found.services.length === 0)
         throw new CommandFailure(

@@ -1,7 +1,8 @@
 /** `opengslb traffic`: the recorded DNS queries of all overwatches in a period. */
 import type { Command } from 'commander';
+import { getTrafficHistory } from '../../../api/operations/history/traffic.ts';
 import { durationText } from '../../../base/values/duration.ts';
-import { type TrafficHistory, type TrafficStep, trafficHistorySchema } from '../../../history/traffic/shapes.ts';
+import type { TrafficHistory, TrafficStep } from '../../../history/traffic/shapes.ts';
 import { unrecordedText } from '../../../history/traffic/unrecorded-text.ts';
 import { momentText, nodeMoment } from '../../terminal/moment-flag.ts';
 import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
@@ -23,7 +24,7 @@ export function trafficCommand(): Command {
     .option('--to <moment>', 'end of the period (default: now)', momentText)
     .action(async (service: string | undefined, flags: TrafficFlags) => {
       const query = { service, from: nodeMoment(flags.from), to: nodeMoment(flags.to, 'end'), steps: rowsMax };
-      const history = await requestOne(flags, (client) => client.request({ path: '/traffic/history', query, shape: trafficHistorySchema }));
+      const history = await requestOne(flags, (client) => client.call(getTrafficHistory, { query }));
       for (const { name, reason } of history.overwatches.missing) warn(`the queries of ${plain(name)} are missing: ${plain(reason)}`);
       if (flags.json) printJson(history);
       else process.stdout.write(`${trafficText(history)}\n`);

@@ -2,6 +2,7 @@
 import { Readable } from 'node:stream';
 import { createGzip } from 'node:zlib';
 import type { Command } from 'commander';
+import { downloadBundle } from '../../../api/operations/history/bundle.ts';
 import { writeChecked } from '../../../engine/log/read-back.ts';
 import type { BundleEnd, BundleHeader } from '../../../events/bundle.ts';
 import { bundleText } from '../../../history/write-bundle.ts';
@@ -60,7 +61,7 @@ async function run(flags: BundleFlags): Promise<void> {
 async function fromNode(flags: BundleFlags): Promise<AsyncIterable<Uint8Array>> {
   const { from, to, redact } = flags;
   return requestOne(flags, (client) =>
-    client.download({ path: '/bundle', query: { from: nodeMoment(from), to: nodeMoment(to, 'end'), redact } }),
+    client.download(downloadBundle, { query: { from: nodeMoment(from), to: nodeMoment(to, 'end'), redact } }),
   );
 }
 

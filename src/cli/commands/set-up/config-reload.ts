@@ -1,6 +1,7 @@
 /** `opengslb config reload`: every node of the context reads its own configuration files again. */
 import type { Command } from 'commander';
-import { reloadConfiguration } from '../../client/node-api.ts';
+import { reloadFile } from '../../../api/operations/configuration/reload.ts';
+import { yes } from '../../client/node-api.ts';
 import { applyToNodes, type ChangeFlags, idempotencyKey, requireReason } from '../../terminal/change.ts';
 import { commandWith, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 
@@ -22,7 +23,7 @@ async function reload({ reason, ...flags }: ReloadFlags): Promise<void> {
   const variables = new Set<string>();
   await applyToNodes(flags, {
     apply: async (client, key) => {
-      const outcome = await reloadConfiguration(client, reason, { key, force });
+      const outcome = await client.call(reloadFile, { query: { reason, force: yes(force) }, key });
       for (const change of outcome.replaced_changes) warn(`the file affects a change at run time: ${change}`);
       for (const name of outcome.environment_variables) variables.add(name);
       const result = outcome.position === null ? 'unchanged' : 'reloaded';

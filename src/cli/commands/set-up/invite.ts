@@ -1,6 +1,6 @@
 /** `opengslb invite`: creates join tokens on one overwatch. Standard output has only the tokens, one on each line. */
 import { type Command, InvalidArgumentError } from 'commander';
-import { z } from 'zod';
+import { cancelInvitations, createInvitations } from '../../../api/operations/peers/invitations.ts';
 import { requestEach } from '../../client/many-nodes.ts';
 import { serviceName } from '../../terminal/change.ts';
 import { commandWith, durationFlag, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
@@ -41,16 +41,15 @@ function countFlag(text: string): number {
   throw new InvalidArgumentError('Expected a number from 1 to 100.');
 }
 
-const issued = z.object({ tokens: z.array(z.string()), expires_at: z.string() });
-
 function inviting(role: 'overwatch' | 'agent', command: Command): Command {
   command
     .option('--count <number>', 'number of tokens, one for each node (default: 1)', countFlag)
     .option('--ttl <duration>', 'lifetime of the tokens, at most 7d (default: 1h)', durationFlag);
   return withNodeFlags(command).action(async (flags: InviteFlags) => {
     const { count, ttl, service: backends, region, healthPath } = flags;
-    const body = { role, count, ttl, backends, region, health_path: healthPath };
-    const answer = await requestOne(flags, (client) => client.request({ method: 'POST', path: '/invitations', body, shape: issued }));
+    const body =
+      role === 'overwatch' ? { role, count, ttl } : { role, count, ttl, backends: [...(backends ?? [])], region, health_path: healthPath };
+    const answer = await requestOne(flags, (client) => client.call(createInvitations, { body }));
     if (flags.json) return printJson(answer);
     process.stdout.write(`${answer.tokens.map(plain).join('\n')}\n`);
     warn(`a token is a secret, and admits one ${role} until ${minuteOf(answer.expires_at)}: opengslb join TOKEN --address IP`);
@@ -60,8 +59,7 @@ function inviting(role: 'overwatch' | 'agent', command: Command): Command {
 function cancelCommand(): Command {
   const command = commandWith('cancel', 'Cancel all unused join tokens', 'opengslb invite cancel');
   return withNodeFlags(command).action(async (flags: NodeFlags) => {
-    const request = { method: 'DELETE', path: '/invitations', shape: z.object({ cancelled: z.int() }) } as const;
-    const outcomes = await requestEach(await nodesOf(flags), (client) => client.request(request));
+    const outcomes = await requestEach(await nodesOf(flags), (client) => client.call(cancelInvitations));
     const results = outcomes.flatMap((outcome) => (outcome.ok ? [{ endpoint: outcome.endpoint, ...outcome.value }] : []));
     if (flags.json) printJson({ results });
     else for (const { endpoint, cancelled } of results) process.stdout.write(`${endpoint}: ${cancelled} cancelled\n`);

@@ -1,6 +1,6 @@
 /** `opengslb peers`: lists the peers of an overwatch, and removes one for good. */
 import type { Command } from 'commander';
-import { z } from 'zod';
+import { listPeers, removePeer } from '../../../api/operations/peers/peers.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
@@ -10,20 +10,9 @@ export function peersCommand(): Command {
   return commandWith('peers', 'List or remove overwatches', 'opengslb peers list').addCommand(listCommand()).addCommand(removeCommand());
 }
 
-const peer = z.looseObject({
-  name: z.string(),
-  url: z.string(),
-  fingerprint: z.string(),
-  connection: z.string(),
-  error: z.string().nullable(),
-  synced_at: z.string().nullable(),
-  clock_offset_ms: z.number().nullable(),
-});
-const listed = z.looseObject({ node: z.string(), identity_problem: z.string().nullish(), peers: z.array(peer), generated_at: z.string() });
-
 function listCommand(): Command {
   return withNodeFlags(commandWith('list', 'List the peers of an overwatch', 'opengslb peers list')).action(async (flags: NodeFlags) => {
-    const list = await requestOne(flags, (client) => client.request({ path: '/peers', shape: listed }));
+    const list = await requestOne(flags, (client) => client.call(listPeers));
     if (flags.json) return printJson(list);
     const rows = list.peers.map(({ name, url, connection, error, synced_at: syncedAt, clock_offset_ms: offset }) => [
       plain(name),
@@ -39,27 +28,16 @@ function listCommand(): Command {
   });
 }
 
-const removed = z.looseObject({
-  name: z.string(),
-  next_steps: z.array(z.string()),
-  change: z.looseObject({ overwatches: z.array(z.looseObject({ node: z.string(), status: z.string() })) }),
-});
-
 function removeCommand(): Command {
   const command = commandWith('remove', 'Remove an overwatch for good', 'opengslb peers remove ns3 --reason "site closed"')
     .argument('<peer>', 'name, URL or fingerprint')
     .option('--reason <text>', 'reason, listed with the change');
   return withNodeFlags(command).action(async (wanted: string, flags: NodeFlags & { readonly reason?: string }) => {
-    const request = {
-      method: 'DELETE',
-      path: `/peers/${encodeURIComponent(wanted)}`,
-      query: { reason: flags.reason },
-      shape: removed,
-    } as const;
-    const answer = await requestOne(flags, (client) => client.request(request));
+    const request = { params: { peer: wanted }, query: { reason: flags.reason } };
+    const answer = await requestOne(flags, (client) => client.call(removePeer, request));
     const { name, next_steps: steps, change } = answer;
     const nodes = (isMissing: boolean) =>
-      change.overwatches.flatMap(({ node, status }) => ((status === 'missing') === isMissing ? node : []));
+      (change?.overwatches ?? []).flatMap(({ node, status }) => ((status === 'missing') === isMissing ? node : []));
     const lines = [
       `Removed ${name} on ${nodes(false).join(', ')}. It still has its keys:`,
       ...steps.map((step, index) => `${index + 1}. ${step}`),

@@ -1,7 +1,8 @@
 /** How long clients took to leave in past drains, by service. */
 import { rejectionError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { getDrainDecay, type ShownDecay } from '../../../api/operations/drain-decay.ts';
+import { getDrainDecay } from '../../../api/operations/drain-decay.ts';
+import type { ResponseOf } from '../../../api/operations/operation.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { formatTime } from '../../../base/format-time.ts';
@@ -12,6 +13,8 @@ import { ttlSecondsOf } from '../../../projections/configuration/configuration.t
 import type { State } from '../../../projections/state.ts';
 import { decayOf } from '../../../projections/traffic-moves/drain-decay.ts';
 
+type Decay = ResponseOf<typeof getDrainDecay>['services'][number];
+
 export function drainDecayRoutes(api: Api, { engine: { state }, generatedAt }: RouteContext): void {
   serve(api, getDrainDecay, async ({ query: { service, region } }) => {
     if (service !== undefined && !state.configuration?.domains.has(service)) throw rejectionError(unknownService(state, service));
@@ -20,8 +23,8 @@ export function drainDecayRoutes(api: Api, { engine: { state }, generatedAt }: R
   });
 }
 
-function* shownDecays(state: State, services: Iterable<string>, region: string | undefined): Steps<ShownDecay[]> {
-  const shown: ShownDecay[] = [];
+function* shownDecays(state: State, services: Iterable<string>, region: string | undefined): Steps<Decay[]> {
+  const shown: Decay[] = [];
   for (const service of services) {
     const { configuration: active } = state;
     const [domain, decay] = [active?.domains.get(service), decayOf(state, service)];

@@ -25,8 +25,9 @@ async function serving(test: TestContext, answer: Answer, options: { readonly to
   return createClient({ endpoint, timeoutMs: 5_000, ...options });
 }
 
-const shape = z.looseObject({ ok: z.boolean() });
-const ask = (client: NodeClient) => client.request({ path: '/x', shape });
+const responses = { 200: z.strictObject({ ok: z.boolean() }) };
+const getX = { method: 'GET', path: '/x', summary: '', access: 'viewer', responses } as const;
+const ask = (client: NodeClient) => client.call(getX);
 
 async function failure(asked: Promise<unknown>): Promise<NodeError> {
   const error = await asked.then(
@@ -52,7 +53,10 @@ test('sends method, path, query, body, token and idempotency key', async (contex
     { token: 'a-token' },
   );
   const query = { force: true, limit: 3, reason: 'a b&c', absent: undefined };
-  const answer = await client.request({ method: 'PUT', path: '/a%2Fb', query, body: { action: 'up' }, key: 'k1', shape });
+  const answer = await client.call(
+    { ...getX, method: 'PUT', path: '/:name' },
+    { params: { name: 'a/b' }, query, body: { action: 'up' }, key: 'k1' },
+  );
   assert.deepEqual(answer, { ok: true, more: 1 }, 'unknown fields are kept');
   assert.deepEqual(seen, {
     method: 'PUT',
@@ -70,7 +74,7 @@ test('omits the headers of a missing token and body, and accepts an empty respon
     assert.equal(headers['content-type'], undefined);
     response.writeHead(204).end();
   });
-  assert.equal(await client.request({ method: 'DELETE', path: '/x', shape: z.undefined() }), undefined);
+  assert.equal(await client.call({ ...getX, method: 'DELETE', responses: { 204: z.undefined() } }), undefined);
 });
 
 test('returns the message and remedy of a rejection', async (context) => {
@@ -98,7 +102,7 @@ test('keeps the lines of a message, such as the problems of a configuration', as
 
 test('accepts an additional status', async (context) => {
   const client = await serving(context, (_request, response) => response.writeHead(503).end('{"ok":false}'));
-  assert.deepEqual(await client.request({ path: '/ready', shape, alsoStatus: 503 }), { ok: false });
+  assert.deepEqual(await client.call({ ...getX, responses: { ...responses, 503: responses[200] } }), { ok: false });
   assert.equal((await failure(ask(client))).kind, 'not-a-node');
 });
 

@@ -1,24 +1,19 @@
 /** Fake nodes for tests without a network. */
 import assert from 'node:assert/strict';
-import { type ApiRequest, callBy, type NodeClient } from '../../../../src/cli/client/client.ts';
+import { type ApiRequest, clientOf, type NodeClient } from '../../../../src/cli/client/client.ts';
 import { NodeError } from '../../../../src/cli/client/node-error.ts';
 
-export type Asked = Pick<ApiRequest<never>, 'method' | 'path' | 'query' | 'body' | 'key'>;
-
-export function scriptedNode(endpoint: string, answer: (asked: Asked) => unknown): NodeClient & { readonly asked: Asked[] } {
-  const asked: Asked[] = [];
-  const node: NodeClient & { readonly asked: Asked[] } = {
+export function scriptedNode(endpoint: string, answer: (asked: ApiRequest) => unknown): NodeClient & { readonly asked: ApiRequest[] } {
+  const asked: ApiRequest[] = [];
+  const client = clientOf({
     endpoint,
-    asked,
-    call: callBy((options) => node.request(options)),
-    async request({ shape, alsoStatus: _, ...question }) {
+    async send(question) {
       asked.push(question);
-      return shape.parse(answer(question));
+      return { status: 200, headers: {}, body: await answer(question) };
     },
-    through: () => assert.fail('a scripted node has no peers'),
-    download: () => assert.fail('a scripted node has no files'),
-  };
-  return node;
+    open: () => assert.fail('a scripted node has no files'),
+  });
+  return { ...client, asked };
 }
 
 export const unreachableNode = (endpoint: string) =>

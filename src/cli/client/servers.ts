@@ -1,0 +1,60 @@
+/** The servers of a service, as the command line reads and changes them. */
+
+import { addServer, listServers, removeServer, updateServer } from '../../api/operations/servers.ts';
+import type { Answer, NodeClient } from './client.ts';
+import { type CommandOptions, type DryRun, type OverrideTarget, yes } from './node-api.ts';
+
+export type ShownServer = Answer<typeof listServers>['servers'][number];
+
+export const serversOf = async (client: NodeClient, service: string): Promise<Answer<typeof listServers>['servers']> =>
+  (await client.call(listServers, { params: { service } })).servers;
+
+/** A change of a server: omitted fields stay unchanged, or get the node's default. */
+export interface ServerAttributes {
+  readonly region?: string;
+  readonly weight?: number;
+  readonly host?: string;
+}
+
+/** The content of a server change, without command options. */
+export type ServerChange =
+  | {
+      readonly kind: 'add';
+      readonly service: string;
+      readonly body: ServerAttributes & { readonly address: string; readonly port: number };
+    }
+  | { readonly kind: 'set'; readonly target: OverrideTarget; readonly body: ServerAttributes }
+  | { readonly kind: 'remove'; readonly target: OverrideTarget };
+
+export interface ServerCommandOptions extends CommandOptions {
+  readonly reason?: string;
+}
+
+/** Undefined: the server was removed. */
+export function changeServer(
+  client: NodeClient,
+  change: ServerChange,
+  { key, force, reason }: ServerCommandOptions,
+): Promise<Answer<typeof updateServer> | undefined> {
+  const request = { query: { reason, force: yes(force) }, key };
+  if (change.kind === 'add') return client.call(addServer, { ...request, params: { service: change.service }, body: change.body });
+  const params = paramsOf(change.target);
+  return change.kind === 'set'
+    ? client.call(updateServer, { ...request, params, body: change.body })
+    : client.call(removeServer, { ...request, params });
+}
+
+export function tryChangeServer(
+  client: NodeClient,
+  change: ServerChange,
+  { force, reason }: Omit<ServerCommandOptions, 'key'>,
+): Promise<DryRun> {
+  const query = { reason, force: yes(force) };
+  if (change.kind === 'add') return client.preview(addServer, { query, params: { service: change.service }, body: change.body });
+  const params = paramsOf(change.target);
+  return change.kind === 'set'
+    ? client.preview(updateServer, { query, params, body: change.body })
+    : client.preview(removeServer, { query, params });
+}
+
+const paramsOf = ({ service, target }: OverrideTarget): Record<'service' | 'server', string> => ({ service, server: target });
