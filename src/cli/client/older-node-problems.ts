@@ -2,51 +2,29 @@
  * For older nodes only: releases up to 0.2.0 have no list of problems, so the command line judges them, as it did then. These rules are
  * frozen. A new problem belongs in `projections/problems`.
  */
-import { z } from 'zod';
 import { durationText } from '../../base/values/duration.ts';
-import { onlyRepeatDrains, severities } from '../../projections/problems/severities.ts';
+import type { overviewSchema } from '../../history/overview-shapes.ts';
+import type { Severity } from '../../outputs/notifications/summary.ts';
+import { onlyRepeatDrains } from '../../projections/problems/severities.ts';
 import { counted, firstOf } from '../../projections/problems/words.ts';
 import { dnsNameProblems } from './answer-text.ts';
-import type { NodeClient } from './client.ts';
+import { type NodeClient, unlessUnknown } from './client.ts';
 import { driftOf, emptiedWarning, type ShownDrift, suspendedNotes } from './drift.ts';
 import { checkDelaysOf, webhooksOf } from './node-api.ts';
 import type { NodeStatus } from './node-status.ts';
 import { listedMax, type NodeProblems, noProblems, type Problem } from './problems.ts';
+import type { Received } from './read-response.ts';
 
-const causeShape = z.looseObject({
-  key: z.string(),
-  kind: z.string(),
-  subject: z.string(),
-  severity: z.enum(severities),
-  text: z.string(),
-  counts: z.looseObject({ names: z.number() }),
-  names: z.array(z.string()),
-  drained: z.boolean().optional(),
-});
+type Shown = Received<typeof overviewSchema>;
+/** These releases have no other severities. */
+type Judged<T> = T & { readonly severity: Severity };
 
-const serviceShape = z.looseObject({
-  name: z.string(),
-  causes: z.array(z.string()).optional(),
-  problems: z.array(
-    z.looseObject({ severity: z.enum(severities), text: z.string(), command: z.string().optional(), of_drain: z.literal(true).optional() }),
-  ),
-});
-
-/** 0.1.0 has neither totals nor causes. */
-const overviewShape = z.looseObject({
-  causes: z.array(causeShape).optional(),
-  cause_totals: z.looseObject({ causes: z.number(), services: z.number() }).optional(),
-  suspended_records: z.array(z.looseObject({ name: z.string(), reason: z.string() })).optional(),
-  suspended_changes: z
-    .array(
-      z.looseObject({ subject: z.enum(['domain', 'region']), name: z.string(), reason: z.string(), removed: z.boolean().default(false) }),
-    )
-    .optional(),
-  totals: z.looseObject({ services: z.number(), critical: z.number(), warning: z.number(), notice: z.number() }).optional(),
-  only_drained: z.number().optional(),
-  services: z.array(serviceShape).default([]),
-});
-type Overview = z.output<typeof overviewShape>;
+/** The first release has no state. */
+interface Overview extends Partial<Pick<Shown, 'totals' | 'cause_totals' | 'only_drained' | 'suspended_changes' | 'suspended_records'>> {
+  readonly causes?: readonly Judged<NonNullable<Shown['causes']>[number]>[];
+  readonly services: readonly (Pick<Service, 'name' | 'causes'> & { readonly problems: readonly Judged<Service['problems'][number]>[] })[];
+}
+type Service = Shown['services'][number];
 
 export interface OlderNode {
   readonly status: NodeStatus;
@@ -57,12 +35,15 @@ export interface OlderNode {
 }
 
 export async function problemsOfOlderOverwatch(client: NodeClient, status: NodeStatus): Promise<NodeProblems> {
-  const [overview, drift, webhooks] = await Promise.all([
-    client.request({ path: '/state', query: { limit: listedMax }, shape: overviewShape, alsoStatus: 404 }),
-    driftOf(client),
-    webhooksOf(client),
-  ]);
+  const [overview, drift, webhooks] = await Promise.all([olderOverviewOf(client), driftOf(client), webhooksOf(client)]);
   return judgeOlderNode({ status, overview, drift, webhooks });
+}
+
+async function olderOverviewOf(client: NodeClient): Promise<Overview> {
+  // Loaded here, because the status of a current node does not need it.
+  const { getState } = await import('../../api/operations/history/state.ts');
+  const state = await unlessUnknown(client.call(getState, { query: { limit: listedMax } }));
+  return (state as Overview | undefined) ?? { services: [] };
 }
 
 export async function problemsOfOlderMonitor(client: NodeClient): Promise<NodeProblems> {

@@ -1,5 +1,6 @@
 /** What the running hosts answer at a time: who leads, and which hosts get requests. Read from outside, as clients and Traefik read it. */
 import { z } from 'zod';
+import { listLeases } from '../../../api/operations/leases.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import { requestJson } from '../../../platform/http-request.ts';
 import { createResolver, type DnsServer } from '../resolver.ts';
@@ -24,7 +25,6 @@ export interface SituationOptions {
 }
 
 const requestTimeoutMs = 1_000;
-const leasesBody = z.object({ leases: z.array(z.object({ name: z.string(), state: z.string(), own: z.boolean() })) });
 const documentBody = z.object({
   http: z
     .object({
@@ -68,7 +68,7 @@ async function fetchBody<T>(url: string, schema: z.ZodType<T>): Promise<T> {
 }
 
 async function isLeader({ address }: Host, { ports }: Site): Promise<boolean> {
-  const { leases } = await fetchBody(`http://${address}:${ports.api}/api/v1/leases`, leasesBody);
+  const { leases } = await fetchBody(`http://${address}:${ports.api}/api/v1${listLeases.path}`, listLeases.responses[200]);
   return leases.some(({ name, state, own }) => name === 'lb-leader' && state === 'holder' && own);
 }
 
