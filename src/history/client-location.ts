@@ -10,7 +10,7 @@ import { type Assignment, type Place, placeAssigner } from '../projections/clien
 import { clientRegionsOf, mappingFor } from '../projections/clients/geo-mappings.ts';
 import { clientLatencyOf } from '../projections/explain/client-latency.ts';
 import type { State } from '../projections/state.ts';
-import type { clientLocationSchema } from './client-location-shapes.ts';
+import type { clientLocationSchema } from './shapes/client-location.ts';
 
 /** An address or a network as a network in canonical text; undefined: it is neither. */
 export function networkOfClient(text: string): string | undefined {

@@ -13,7 +13,7 @@ import { effectiveStatusOf } from '../projections/servers/effective-status.ts';
 import { endpointText, targetText } from '../projections/servers/endpoint.ts';
 import { allServers } from '../projections/servers/registry.ts';
 import type { State } from '../projections/state.ts';
-import type { differencesSchema } from './difference-shapes.ts';
+import type { differencesSchema } from './shapes/differences.ts';
 export type Differences = z.output<typeof differencesSchema>;
 
 /** A subject with its value as JSON. */

@@ -6,7 +6,7 @@ import { answeringBeyondLimit, type FamilyAnswer, type ServiceAnswer } from '../
 import { regionAnswersOf, shownFamilies } from '../projections/answers/client-answers.ts';
 import type { AnswerSet } from '../projections/routing/answer-variants.ts';
 import type { EffectiveStatus } from '../projections/servers/effective-status.ts';
-import type { familiesSchema, familySchema, statusSchema, variantsSchema } from './answer-shapes.ts';
+import type { familiesSchema, familySchema, statusSchema, variantsSchema } from './shapes/answers.ts';
 
 export function encodeStatus({ status, decidedBy, since, reason, causes, votes, failing }: EffectiveStatus): z.output<typeof statusSchema> {
   return {

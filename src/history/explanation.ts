@@ -28,7 +28,7 @@ import type { State } from '../projections/state.ts';
 import { locateClient, queryFrom } from './client-location.ts';
 import { decidingEvents } from './deciding-events.ts';
 import { encodeFamilies, encodeStatus, encodeVariants } from './encode-answers.ts';
-import type { candidateSchema, clientFamily, clientSchema, explanationSchema } from './explanation-shapes.ts';
+import type { candidateSchema, clientFamily, clientSchema, explanationSchema } from './shapes/explanation.ts';
 
 /** Why the addresses of a DNS name may be outdated. Only the running node knows it. */
 export interface DnsNameProblem {

@@ -6,7 +6,7 @@ import { formatTime } from '../base/format-time.ts';
 import type { EventSource } from '../engine/log/log.ts';
 import { provesRunning } from '../projections/evolve.ts';
 import type { State } from '../projections/state.ts';
-import type { NotRunning } from './moment-shapes.ts';
+import type { NotRunning } from './shapes/moments.ts';
 
 /** `state`: that of the moment. Undefined: the node was running, had never run, or has not started since. */
 export async function notRunningAt(source: EventSource, { position, at, livedAt }: State): Promise<NotRunning | undefined> {

@@ -20,8 +20,8 @@ import { causeDetails, serviceCodes } from '../projections/problems/service-rule
 import { severities } from '../projections/problems/severities.ts';
 import type { State } from '../projections/state.ts';
 import { encodeFamilies, encodeStatus } from './encode-answers.ts';
-import type { overviewSchema, serviceStatuses } from './overview-shapes.ts';
 import { encodeDetailedCause } from './problems/cause-shapes.ts';
+import type { overviewSchema, serviceStatuses } from './shapes/overview.ts';
 export type Overview = z.output<typeof overviewSchema>;
 
 /** Selects from the list of services, and from nothing else. */

@@ -21,7 +21,7 @@ import { isAfter, type Moment } from './moments/moment.ts';
 import { notRunningAt } from './not-running.ts';
 import { type StateSource, stateAt } from './past-state.ts';
 import { encodePeriods, periodStartOf, type RecomputedOptions, recomputedBetween } from './recomputed.ts';
-import type { answerEntry, timelineSchema } from './timeline-shapes.ts';
+import type { answerEntry, timelineSchema } from './shapes/timeline.ts';
 export type PastTimeline = z.output<typeof timelineSchema>;
 type Entry = PastTimeline['entries'][number];
 

@@ -14,8 +14,8 @@ import {
   type RecomputedPeriod,
 } from '../projections/node/recorded-answers.ts';
 import { initialState, type State } from '../projections/state.ts';
-import type { recomputedField, recomputedPeriodsSchema } from './moment-shapes.ts';
 import { type PastStateOptions, type StateSource, stateAt } from './past-state.ts';
+import type { recomputedField, recomputedPeriodsSchema } from './shapes/moments.ts';
 
 export interface RecomputedOptions extends PastStateOptions {
   /** The version of this program. Default: unknown, so that the answers of every version are compared. */

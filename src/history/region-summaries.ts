@@ -23,8 +23,8 @@ import { getOrCreate } from '../projections/servers/endpoint.ts';
 import { serversOf } from '../projections/servers/registry.ts';
 import type { State } from '../projections/state.ts';
 import { allServices, drainOn, keptShare, type RegionDrain } from '../projections/traffic-moves/traffic-moves.ts';
-import { notRunningField, recomputedField } from './moment-shapes.ts';
 import { causeSchema, encodeCause } from './problems/cause-shapes.ts';
+import { notRunningField, recomputedField } from './shapes/moments.ts';
 
 const hostsMax = 1_000;
 const causesMax = 5;

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { isoTime, serviceName } from '../../base/values/scalars.ts';
-import { explanationSchema } from '../../history/explanation-shapes.ts';
+import { explanationSchema } from '../../history/shapes/explanation.ts';
 import { momentText } from './fields.ts';
 import { operation } from './operation.ts';
 

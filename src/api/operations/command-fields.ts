@@ -1,7 +1,7 @@
 /** What the operations that execute a command have in common: their query and header, their change, and the response to a dry run. */
 
 import { z } from 'zod';
-import { familiesSchema } from '../../history/answer-shapes.ts';
+import { familiesSchema } from '../../history/shapes/answers.ts';
 import { flag, textLine } from './fields.ts';
 
 /** The reason for a change. */

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { address, network } from '../../base/values/addresses.ts';
 import { isoTime } from '../../base/values/scalars.ts';
-import { clientLocationSchema } from '../../history/client-location-shapes.ts';
+import { clientLocationSchema } from '../../history/shapes/client-location.ts';
 import { changeFields, commandHeaders, dryRunSchema, reasonText } from './command-fields.ts';
 import { flag, textLine } from './fields.ts';
 import { operation } from './operation.ts';

@@ -1,7 +1,7 @@
 /** Health by server and by region, with the field names of the original, and the vantage points. */
 import { z } from 'zod';
 import { isoTime } from '../../base/values/scalars.ts';
-import { statusSchema } from '../../history/answer-shapes.ts';
+import { statusSchema } from '../../history/shapes/answers.ts';
 import { operation } from './operation.ts';
 
 const phaseMs = z.number().nonnegative().nullable();

@@ -1,7 +1,7 @@
 /** The publishers of an overwatch: their status, and the records that they would change. */
 import { z } from 'zod';
 import { publisherStates } from '../../base/values/vocabulary.ts';
-import { family } from '../../history/answer-shapes.ts';
+import { family } from '../../history/shapes/answers.ts';
 import { operation } from './operation.ts';
 
 const problems = z.array(z.strictObject({ message: z.string(), remedy: z.string() }));

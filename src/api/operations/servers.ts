@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { address } from '../../base/values/addresses.ts';
 import { isoTime, port, serviceName } from '../../base/values/scalars.ts';
-import { statusSchema } from '../../history/answer-shapes.ts';
+import { statusSchema } from '../../history/shapes/answers.ts';
 import { changeFields, dryRunSchema, guardedCommand } from './command-fields.ts';
 import { regionName, weight } from './fields.ts';
 import { operation } from './operation.ts';

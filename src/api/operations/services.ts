@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { later } from '../../base/compatibility/response-marks.ts';
 import { isoTime } from '../../base/values/scalars.ts';
-import { familiesSchema, nodata, serviceDescription, tier } from '../../history/answer-shapes.ts';
+import { familiesSchema, nodata, serviceDescription, tier } from '../../history/shapes/answers.ts';
 import { flag } from './fields.ts';
 import { operation } from './operation.ts';
 

@@ -1,7 +1,7 @@
 /** The DNS answers of a service, with their explanation. */
 
 import { getAnswers } from '../../api/operations/answers.ts';
-import type { explanationSchema } from '../../history/explanation-shapes.ts';
+import type { explanationSchema } from '../../history/shapes/explanation.ts';
 import type { Answer, NodeClient } from './client.ts';
 import type { Received } from './read-response.ts';
 

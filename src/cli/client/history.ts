@@ -2,8 +2,8 @@
 
 import { getDifferences, getTimeline } from '../../api/operations/history/periods.ts';
 import { getState } from '../../api/operations/history/state.ts';
-import type { differencesSchema } from '../../history/difference-shapes.ts';
-import type { overviewSchema } from '../../history/overview-shapes.ts';
+import type { differencesSchema } from '../../history/shapes/differences.ts';
+import type { overviewSchema } from '../../history/shapes/overview.ts';
 import type { Answer, NodeClient } from './client.ts';
 import type { Received } from './read-response.ts';
 

@@ -3,7 +3,7 @@
  * frozen. A new problem belongs in `projections/problems`.
  */
 import { durationText } from '../../base/values/duration.ts';
-import type { overviewSchema } from '../../history/overview-shapes.ts';
+import type { overviewSchema } from '../../history/shapes/overview.ts';
 import type { Severity } from '../../outputs/notifications/summary.ts';
 import { onlyRepeatDrains } from '../../projections/problems/severities.ts';
 import { counted, firstOf } from '../../projections/problems/words.ts';

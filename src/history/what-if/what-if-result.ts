@@ -2,10 +2,10 @@
 import { z } from 'zod';
 import { formatTime } from '../../base/format-time.ts';
 import { isoTime } from '../../base/values/scalars.ts';
-import { shownAnswerSchema } from '../answer-shapes.ts';
 import { changeGroups, groupOf } from '../change-groups.ts';
 import { encodeEntry } from '../past-timeline.ts';
-import { answerEntry, changeGroup } from '../timeline-shapes.ts';
+import { shownAnswerSchema } from '../shapes/answers.ts';
+import { answerEntry, changeGroup } from '../shapes/timeline.ts';
 import type { PolicyOutcome, ServiceOutcome, WhatIfReport } from './what-if.ts';
 import { detectionMs, detectionMsMax, recoveryMs } from './wrong-answers.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { overviewOf } from '../../../src/history/overview.ts';
-import { overviewSchema } from '../../../src/history/overview-shapes.ts';
+import { overviewSchema } from '../../../src/history/shapes/overview.ts';
 import { a, at, b, c, checked, configurationOf, configured, failing, joined, overridden, stateOf } from '../../support/given.ts';
 
 const names = ['fine.example.com', 'drained.example.com', 'half.example.com', 'out.example.com'];

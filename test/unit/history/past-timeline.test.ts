@@ -6,7 +6,7 @@ import { markOfEffect } from '../../../src/dashboard/parts/causes.ts';
 import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
 import type { NewEvent, Vote } from '../../../src/events/event.ts';
 import { timelineBetween } from '../../../src/history/past-timeline.ts';
-import { timelineSchema } from '../../../src/history/timeline-shapes.ts';
+import { timelineSchema } from '../../../src/history/shapes/timeline.ts';
 import { a, app, at, b, checked, configurationOf, configured, failing, type Moment, oneDomain } from '../../support/given.ts';
 
 async function timelineOf(moments: readonly Moment[], entriesMax = 100) {

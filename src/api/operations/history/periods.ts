@@ -2,8 +2,8 @@
 
 import { z } from 'zod';
 import { isoTime, serviceName } from '../../../base/values/scalars.ts';
-import { differencesSchema } from '../../../history/difference-shapes.ts';
-import { timelineSchema } from '../../../history/timeline-shapes.ts';
+import { differencesSchema } from '../../../history/shapes/differences.ts';
+import { timelineSchema } from '../../../history/shapes/timeline.ts';
 import { momentText, pageLimit } from '../fields.ts';
 import { operation } from '../operation.ts';
 

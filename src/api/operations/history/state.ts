@@ -1,7 +1,7 @@
 /** The whole state of an overwatch at any moment. */
 import { z } from 'zod';
 import { isoTime, serviceName } from '../../../base/values/scalars.ts';
-import { overviewSchema, serviceStatuses } from '../../../history/overview-shapes.ts';
+import { overviewSchema, serviceStatuses } from '../../../history/shapes/overview.ts';
 import { momentText, pageLimit, wholeNumber } from '../fields.ts';
 import { operation } from '../operation.ts';
 

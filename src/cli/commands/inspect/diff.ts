@@ -1,6 +1,6 @@
 /** `opengslb diff`: shows what differs between two moments: answers, servers, overrides, agents and settings. */
 import { type Command, Option } from 'commander';
-import { differencesSchema } from '../../../history/difference-shapes.ts';
+import { differencesSchema } from '../../../history/shapes/differences.ts';
 import type { ShownAnswer } from '../../../projections/explain/timeline.ts';
 import { getOrCreate } from '../../../projections/servers/endpoint.ts';
 import { differencesOf, entriesMax, type ShownDifferences } from '../../client/history.ts';

@@ -5,7 +5,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { canonicalAddress, canonicalNetwork } from '../../../base/values/addresses.ts';
 import { networkOfClient } from '../../../history/client-location.ts';
-import { explanationSchema } from '../../../history/explanation-shapes.ts';
+import { explanationSchema } from '../../../history/shapes/explanation.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import { answerText, familiesText, textsByRegion, variantTexts } from '../../client/answer-text.ts';
 import { type AnswersCandidate, type AnswersClient, answersOf, type ServiceAnswers } from '../../client/answers.ts';

@@ -1,6 +1,6 @@
 /** `opengslb state`: shows services, servers, agents and overrides of a node at any moment. */
 import type { Command } from 'commander';
-import { overviewSchema } from '../../../history/overview-shapes.ts';
+import { overviewSchema } from '../../../history/shapes/overview.ts';
 import { endpointText, targetText } from '../../../projections/servers/endpoint.ts';
 import { answerText } from '../../client/answer-text.ts';
 import { entriesMax, type ShownState, stateOf } from '../../client/history.ts';

@@ -7,8 +7,8 @@ import { causesOfNodes, linesOf, linesOfEach, warningCount } from '../../../../s
 import { judgeOlderNode } from '../../../../src/cli/client/older-node-problems.ts';
 import { countProblems, problemsOfNodes, readProblemList } from '../../../../src/cli/client/problems.ts';
 import { overviewOf } from '../../../../src/history/overview.ts';
-import { overviewSchema } from '../../../../src/history/overview-shapes.ts';
 import { encodeProblems } from '../../../../src/history/problems/problem-shapes.ts';
+import { overviewSchema } from '../../../../src/history/shapes/overview.ts';
 import { problemsOf } from '../../../../src/projections/problems/problems.ts';
 import { a, at, b, c, checked, configurationOf, configured, failing, overridden, stateOf } from '../../../support/given.ts';
 import { regionDrained } from '../../../support/traffic-moves.ts';

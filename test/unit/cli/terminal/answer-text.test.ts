@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { answerText } from '../../../../src/cli/client/answer-text.ts';
 import { shownAnswerText } from '../../../../src/cli/terminal/answer-text.ts';
-import { shownAnswerSchema } from '../../../../src/history/answer-shapes.ts';
+import { shownAnswerSchema } from '../../../../src/history/shapes/answers.ts';
 import { answerOf, type ServiceAnswer } from '../../../../src/projections/answers/answers.ts';
 import { explainCandidate } from '../../../../src/projections/explain/candidates.ts';
 import { shown } from '../../../../src/projections/explain/timeline.ts';

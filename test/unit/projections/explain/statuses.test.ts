@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { createGeography } from '../../../../src/dns/geography/geography.ts';
 import type { NewEvent } from '../../../../src/events/event.ts';
 import { explainService } from '../../../../src/history/explanation.ts';
-import { explanationSchema } from '../../../../src/history/explanation-shapes.ts';
+import { explanationSchema } from '../../../../src/history/shapes/explanation.ts';
 import * as given from '../../../support/given.ts';
 
 const { a, app, at, checked, failing, overridden } = given;

@@ -1,8 +1,8 @@
 /** The schema of a timeline. */
 import { z } from 'zod';
-import { isoTime } from '../base/values/scalars.ts';
-import { shownAnswerSchema } from './answer-shapes.ts';
-import { notRunningField, recomputedPeriodsSchema } from './moment-shapes.ts';
+import { isoTime } from '../../base/values/scalars.ts';
+import { shownAnswerSchema } from './answers.ts';
+import { notRunningField, recomputedPeriodsSchema } from './moments.ts';
 
 const count = z.int().nonnegative();
 

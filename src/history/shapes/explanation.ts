@@ -1,11 +1,11 @@
 /** The schema of an explained answer. */
 import { z } from 'zod';
-import { isoTime } from '../base/values/scalars.ts';
-import { routingStages } from '../projections/explain/routing-stages.ts';
-import { claimedStatuses } from '../projections/explain/statuses.ts';
-import { familiesSchema, family, familySchema, nodata, serviceDescription, statusSchema, tier } from './answer-shapes.ts';
-import { clientLocationSchema } from './client-location-shapes.ts';
-import { notRunningField, recomputedField } from './moment-shapes.ts';
+import { isoTime } from '../../base/values/scalars.ts';
+import { routingStages } from '../../projections/explain/routing-stages.ts';
+import { claimedStatuses } from '../../projections/explain/statuses.ts';
+import { familiesSchema, family, familySchema, nodata, serviceDescription, statusSchema, tier } from './answers.ts';
+import { clientLocationSchema } from './client-location.ts';
+import { notRunningField, recomputedField } from './moments.ts';
 
 export const clientFamily = z.strictObject({
   region: z.string().nullable().describe('Region whose answer the client receives; null: the default answer.'),

@@ -1,6 +1,6 @@
 /** Fields of everything that shows the past: whether the node was running, and whether its answers are recomputed. */
 import { z } from 'zod';
-import { isoTime } from '../base/values/scalars.ts';
+import { isoTime } from '../../base/values/scalars.ts';
 
 const notRunningSchema = z.strictObject({
   since: isoTime.describe('Time of its last event. After a crash, it may have run a little longer.'),

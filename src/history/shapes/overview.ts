@@ -1,13 +1,13 @@
 /** The schema of a state at one moment. */
 import { z } from 'zod';
-import { later } from '../base/compatibility/response-marks.ts';
-import { isoTime } from '../base/values/scalars.ts';
-import { agentStatuses } from '../base/values/vocabulary.ts';
-import { namesMax } from '../projections/causes/kinds.ts';
-import { severities } from '../projections/problems/severities.ts';
-import { familiesSchema, statusSchema } from './answer-shapes.ts';
-import { notRunningField, recomputedField } from './moment-shapes.ts';
-import { detailedCauseSchema } from './problems/cause-shapes.ts';
+import { later } from '../../base/compatibility/response-marks.ts';
+import { isoTime } from '../../base/values/scalars.ts';
+import { agentStatuses } from '../../base/values/vocabulary.ts';
+import { namesMax } from '../../projections/causes/kinds.ts';
+import { severities } from '../../projections/problems/severities.ts';
+import { detailedCauseSchema } from '../problems/cause-shapes.ts';
+import { familiesSchema, statusSchema } from './answers.ts';
+import { notRunningField, recomputedField } from './moments.ts';
 
 const count = z.int().nonnegative();
 

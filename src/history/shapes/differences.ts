@@ -1,9 +1,9 @@
 /** The schema of the differences between two moments. */
 import { z } from 'zod';
-import { isoTime } from '../base/values/scalars.ts';
-import { agentStatuses, healthStatuses, statusSources } from '../base/values/vocabulary.ts';
-import { shownAnswerSchema } from './answer-shapes.ts';
-import { notRunningField, recomputedField } from './moment-shapes.ts';
+import { isoTime } from '../../base/values/scalars.ts';
+import { agentStatuses, healthStatuses, statusSources } from '../../base/values/vocabulary.ts';
+import { shownAnswerSchema } from './answers.ts';
+import { notRunningField, recomputedField } from './moments.ts';
 
 const count = z.int().nonnegative();
 

@@ -1,10 +1,10 @@
 /** The schemas of answers and statuses as JSON. They have no transforms, so that responses can be validated. */
 
 import { z } from 'zod';
-import { later } from '../base/compatibility/response-marks.ts';
-import { isoTime } from '../base/values/scalars.ts';
-import { answerAddressesMax, healthStatuses, statusSources, tiers } from '../base/values/vocabulary.ts';
-import { families } from '../projections/answers/address-family.ts';
+import { later } from '../../base/compatibility/response-marks.ts';
+import { isoTime } from '../../base/values/scalars.ts';
+import { answerAddressesMax, healthStatuses, statusSources, tiers } from '../../base/values/vocabulary.ts';
+import { families } from '../../projections/answers/address-family.ts';
 
 export const family = z.enum(families);
 export const tier = z.enum(tiers);
