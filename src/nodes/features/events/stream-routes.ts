@@ -21,13 +21,12 @@ import { createLogTail } from '../../../api/stream/log-tail.ts';
 import {
   accessChanged,
   closeCodes,
-  parseStreamQuery,
   type StreamConsumer,
-  type StreamQuery,
   type StreamSource,
   serveStream,
   stopping,
 } from '../../../api/stream/stream-consumer.ts';
+import { parseStreamQuery, type StreamQuery } from '../../../api/stream/stream-query.ts';
 import { hasOldWords } from '../../../base/compatibility/mode.ts';
 import { oldStreamMessage } from '../../../base/compatibility/old-outputs.ts';
 import { truncateTextToBytes } from '../../../platform/truncate-text.ts';
