@@ -18,5 +18,5 @@ export interface AnswersQuery {
   readonly selection?: number | undefined;
 }
 
-export const answersOf = (client: NodeClient, service: string, query: AnswersQuery = {}): Promise<Answer<typeof getAnswers>> =>
+export const answersOf = (client: NodeClient, service: string, query: AnswersQuery = {}): Promise<ServiceAnswers> =>
   client.call(getAnswers, { params: { service }, query });

@@ -4,7 +4,7 @@
  */
 import { durationText } from '../../base/values/duration.ts';
 import type { overviewSchema } from '../../history/shapes/overview.ts';
-import type { Severity } from '../../outputs/notifications/summary.ts';
+import type { Severity } from '../../projections/problems/severities.ts';
 import { onlyRepeatDrains } from '../../projections/problems/severities.ts';
 import { counted, firstOf } from '../../projections/problems/words.ts';
 import { dnsNameProblems } from './answer-text.ts';

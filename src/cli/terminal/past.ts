@@ -119,7 +119,7 @@ export async function recordedEvents(source: EventSource, positions: readonly nu
   for (const position of [...wanted].sort((a, b) => a - b)) {
     if (found.has(position)) continue;
     for await (const events of source.readEvents(isLog ? { from: Math.max(position, (source as EventLog).oldest.position) } : {})) {
-      for (const event of events) if (wanted.has(event.position)) found.set(event.position, { ...event, data: { ...event.data } });
+      for (const event of events) if (wanted.has(event.position)) found.set(event.position, event as ShownEvent);
       if (isLog ? found.has(position) : found.size === wanted.size) break;
     }
     if (!isLog) break;

@@ -49,7 +49,7 @@ async function apply(path: string, given: ApplyFlags): Promise<void> {
 
   async function send(client: NodeClient, key?: string, guards = { reason, force }): Promise<Plan> {
     const query = { reason: guards.reason, force: yes(guards.force), prune: yes(prune), dry_run: yes(key === undefined) };
-    const body = { regions, domains, dns: { zones: [...zones] } };
+    const body = { regions, domains, dns: zones && { zones: [...zones] } };
     try {
       return await client.call(applyConfiguration, { query, body, key });
     } catch (error) {
@@ -119,7 +119,7 @@ function planText({ differences, notes, changes, shift, readiness }: Plan): stri
     ...notes.map((note) => style.dim(plain(note))),
     ...(answers.length === 0 ? [] : ['changed addresses in answers:', ...answers]),
     ...(shift === undefined || shift.moved === 0 ? [] : [shiftText(shift)]),
-    ...readinessLines({ readiness }),
+    ...readinessLines({ ...(readiness && { readiness }) }),
     [...counts, ...shared].join(', ') || 'nothing to change',
     ...(count('left') === 0
       ? []

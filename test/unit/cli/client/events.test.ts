@@ -1,14 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { ApiRequest } from '../../../../src/cli/client/client.ts';
 import { eventPages, eventsAt, latestEvents } from '../../../../src/cli/client/events.ts';
 import { NodeError } from '../../../../src/cli/client/node-error.ts';
-import { type Asked, scriptedNode } from './scripted-node.ts';
+import { scriptedNode } from './scripted-node.ts';
 
 const event = (position: number) => ({ position, at: 0, node: 'n', type: 't', v: 1, data: {} });
 
 /** A log from `oldest` to `last`, returned in pages of at most `page` events. */
 function logOf({ oldest = 1, last, page = 1_000 }: { oldest?: number; last: () => number; page?: number }) {
-  return scriptedNode('http://node', ({ query }: Asked) => {
+  return scriptedNode('http://node', ({ query }: ApiRequest) => {
     const asked = query?.from === undefined ? oldest : Number(query.from);
     const end = last();
     if (asked > 0 && asked < oldest)
@@ -84,7 +85,7 @@ test('fails if requested events were deleted', async () => {
 
 test('finds the last events that match, however old they are', async () => {
   const [oldest, last, matching] = [5, 300_000, [5, 150_000, 299_000, 299_001, 300_000]];
-  const node = scriptedNode('http://node', ({ query }: Asked) => {
+  const node = scriptedNode('http://node', ({ query }: ApiRequest) => {
     const from = Number(query?.from);
     if (from < 0) return { events: [event(last)], next: last + 1, oldest, last };
     assert(from >= oldest && query?.type === 't');

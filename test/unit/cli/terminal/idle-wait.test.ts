@@ -52,10 +52,10 @@ async function follow(t: TestContext, { overwatches, flags = {}, scope, isAnswer
   const answers = () => ({ ttl: 20, candidates: [{ address: a, answers: isAnswered(second) }] });
   const nodes = overwatches.map((rows, index) => {
     const node = scriptedNode(`overwatch-${index + 1}`, () => ({ at: timeOf(second), servers: rows(second) }));
-    return {
-      ...node,
-      request: async (asked) => (asked.path === '/connections' ? node.request(asked) : (answers() as never)),
-    } as typeof node;
+    const explaining = scriptedNode(node.endpoint, answers);
+    const call: typeof node.call = (operation, ...request) =>
+      (operation.path === '/connections' ? node : explaining).call(operation, ...request);
+    return { ...node, call };
   });
   const idle = createIdleWait(scope ?? { servers: [{ service: app, address: a }] }, flags, {
     print: (_step, _details, text) => lines.push(text),
