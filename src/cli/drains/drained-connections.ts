@@ -1,6 +1,6 @@
 /**
  * The connections of drained servers, from all overwatches together: an agent need not reach each of them, so the best measurement of a
- * server counts. The schema is as in `node-api.ts`.
+ * server counts.
  */
 
 import { listConnections } from '../../api/operations/connections.ts';

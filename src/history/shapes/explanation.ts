@@ -1,5 +1,6 @@
 /** The schema of an explained answer. */
 import { z } from 'zod';
+import { later } from '../../base/compatibility/response-marks.ts';
 import { isoTime } from '../../base/values/scalars.ts';
 import { routingStages } from '../../projections/explain/routing-stages.ts';
 import { claimedStatuses } from '../../projections/explain/statuses.ts';
@@ -65,7 +66,7 @@ export const explanationSchema = z.strictObject({
   ...serviceDescription,
   families: familiesSchema,
   records: z.array(z.string()).describe('The records of one response of each type in zone file format. Empty: SERVFAIL or NODATA.'),
-  cached_seconds: z.int().describe('How long resolvers may still cache an answer: `ttl`, or longer after the TTL was lowered.'),
+  cached_seconds: later(z.int().describe('How long resolvers may still cache an answer: `ttl`, or longer after the TTL was lowered.')),
   candidates: z.array(candidateSchema).describe('In the order of `failover`.'),
   stages: z
     .array(z.strictObject({ stage: z.enum(routingStages), family: family.optional(), explanation: z.string() }))

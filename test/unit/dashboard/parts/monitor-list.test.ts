@@ -5,7 +5,18 @@ import { conditionOf, type Monitor, monitorsHeadline, sectionsOf } from '../../.
 import { stripRuns, uptimeText } from '../../../../src/history/uptime/uptime-strip.ts';
 
 const monitor = (name: string, more: Partial<Monitor> = {}) =>
-  ({ id: name, name, url: 'tcp://db:1', group: null, status: 'up', failing: false, maintenance: false, pause: null, ...more }) as Monitor;
+  ({
+    id: name,
+    name,
+    url: 'tcp://db:1',
+    group: null,
+    labels: {},
+    status: 'up',
+    failing: false,
+    maintenance: false,
+    pause: null,
+    ...more,
+  }) as Monitor;
 
 const monitors = [
   monitor('lone'),
