@@ -93,12 +93,15 @@ export function createContainerInventory(options: ContainerInventoryOptions): Co
     isComparisonDue = false;
     invalid = null;
     waiting.clear();
-    const all = await engine.request({ path: '/containers/json', signal: signal() }, listed);
+    const own = signal();
+    const all = await engine.request({ path: '/containers/json', signal: own }, listed);
     const next = new Map<string, Container>();
     for (const { Id: id, Labels: labels } of all) {
       const found = isRelevant({ labels: labels ?? {} }) ? await inspect(id, containers.get(id)) : undefined;
       if (found !== undefined) next.set(id, found);
     }
+    // The last response may arrive after its connection was lost. It must not end the problem, nor the wait for the next connection.
+    own.throwIfAborted();
     replace(next, invalid);
     compared();
   }
