@@ -5,14 +5,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { seed } from '../support/tries.ts';
-import { playCampaign } from '../torture/campaign.ts';
+import { playCampaign, type Tally } from '../torture/campaign.ts';
 
-test('keeps all acknowledged commands over ten rounds that end with kill -9', { timeout: 600_000 }, async (t) => {
-  const again = `npm run torture -- --rounds 10 --seed ${seed}`;
-  const tally = await playCampaign({ rounds: 10, seed, verifyEvery: 5 }).catch((error: unknown) => {
+/** How many commands a kill leaves unanswered depends on the machine, so the number of rounds does too. */
+const isEnough = ({ rounds, acknowledged, unanswered }: Tally) => rounds >= 10 && acknowledged > 200 && unanswered > 20;
+
+test('keeps all acknowledged commands over ten or more rounds that end with kill -9', { timeout: 600_000 }, async (t) => {
+  const again = `npm run torture -- --rounds 40 --seed ${seed}`;
+  const tally = await playCampaign({ rounds: 40, seed, verifyEvery: 5, isEnough }).catch((error: unknown) => {
     throw new Error(`${error instanceof Error ? error.message : error}. The same again: ${again}`, { cause: error });
   });
   t.diagnostic(`seed ${seed}: ${JSON.stringify(tally)}`);
-  assert.equal(tally.rounds, 10);
-  assert(tally.acknowledged > 200 && tally.unanswered > 20, `too few commands for a result: ${JSON.stringify(tally)}`);
+  assert(isEnough(tally), `too few commands for a result: ${JSON.stringify(tally)}`);
 });

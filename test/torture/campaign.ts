@@ -24,6 +24,8 @@ export interface CampaignOptions {
   readonly seed: number;
   /** Interval in rounds at which `opengslb log verify` checks the log. It is also checked at the end. */
   readonly verifyEvery: number;
+  /** Ends the campaign before its last round. */
+  readonly isEnough?: (tally: Tally) => boolean;
   readonly onRound?: (sentence: string) => void;
 }
 
@@ -84,6 +86,7 @@ export async function playCampaign(options: CampaignOptions): Promise<Tally> {
       await playRound(play, round);
       tally.rounds = round;
       options.onRound?.(`round ${round} of ${options.rounds}: ${JSON.stringify(tally)}`);
+      if (options.isEnough?.(tally)) break;
     }
     await judgeWholeLog(play);
     assert.equal((await play.node.end('SIGTERM')).code, 0);
