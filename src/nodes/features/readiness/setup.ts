@@ -38,7 +38,7 @@ export function setupReadiness(node: Node, traffic: RecordedTraffic): NodeReadin
     }
   }
   node.metrics((exposition) => readinessMetrics(exposition, () => losses));
-  if (!node.configuration.metrics.enabled)
+  if (node.configuration.metrics.enabled)
     node.onStart(schedule, () => {
       stopped.abort();
       cancel?.();
