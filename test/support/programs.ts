@@ -6,6 +6,6 @@ export const pathWithServers = `${process.env.PATH}:/usr/sbin`;
 
 /** For `skip`: false where the program is there. */
 export function missing(program: string, debianPackage = program, path = pathWithServers): string | false {
-  const isThere = spawnSync('/bin/sh', ['-c', `command -v ${program}`], { env: { PATH: path } }).status === 0;
+  const isThere = spawnSync('sh', ['-c', `command -v ${program}`], { env: { PATH: path } }).status === 0;
   return isThere ? false : `${program} is not installed (Debian's package is ${debianPackage})`;
 }
