@@ -1,4 +1,4 @@
-/** Encodes answers and statuses as `answer-shapes.ts` describes them. */
+/** Encodes answers and statuses as `shapes/answers.ts` describes them. */
 
 import type { z } from 'zod';
 import { formatTime } from '../base/format-time.ts';

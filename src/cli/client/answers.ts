@@ -1,13 +1,12 @@
 /** The DNS answers of a service, with their explanation. */
 
-import { getAnswers } from '../../api/operations/answers.ts';
 import type { explanationSchema } from '../../history/shapes/explanation.ts';
-import type { Answer, NodeClient } from './client.ts';
+import type { NodeClient } from './client.ts';
 import type { Received } from './read-response.ts';
 
 /** Of a node, or of a log. */
 export type ServiceAnswers = Received<typeof explanationSchema>;
-export type AnswersCandidate = Answer<typeof getAnswers>['candidates'][number];
+export type AnswersCandidate = ServiceAnswers['candidates'][number];
 export type AnswersClient = NonNullable<ServiceAnswers['client']>;
 
 /** The client for which an answer is explained, and the random value of the selection. */
@@ -18,5 +17,8 @@ export interface AnswersQuery {
   readonly selection?: number | undefined;
 }
 
-export const answersOf = (client: NodeClient, service: string, query: AnswersQuery = {}): Promise<ServiceAnswers> =>
-  client.call(getAnswers, { params: { service }, query });
+export async function answersOf(client: NodeClient, service: string, query: AnswersQuery = {}): Promise<ServiceAnswers> {
+  // Its schema is large, and many commands need it only to follow a drain.
+  const { getAnswers } = await import('../../api/operations/answers.ts');
+  return client.call(getAnswers, { params: { service }, query });
+}

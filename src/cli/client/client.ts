@@ -247,3 +247,12 @@ function notANode(endpoint: string, what: string): NodeError {
     'check the URL and the version of the node. One of 2026-12-17 (5d6005b) needs its own command line: upgrade overwatches first',
   );
 }
+
+/** Options of a command. */
+export interface CommandOptions {
+  readonly key: string;
+  readonly force?: boolean;
+}
+
+/** A flag of a query. It is sent only if it is set, because an earlier release may not know it. */
+export const yes = (wanted: boolean | undefined): true | undefined => (wanted ? true : undefined);

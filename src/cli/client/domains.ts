@@ -15,8 +15,8 @@ import {
   updateDomain,
   updateRegion,
 } from '../../api/operations/configuration/domains-and-regions.ts';
-import type { Answer, NodeClient } from './client.ts';
-import { type CommandOptions, type DryRun, yes } from './node-api.ts';
+import { type Answer, type CommandOptions, type NodeClient, yes } from './client.ts';
+import type { DryRun } from './node-api.ts';
 
 export type Subject = 'domain' | 'region';
 

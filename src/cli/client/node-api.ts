@@ -71,11 +71,3 @@ export interface OverrideTarget {
   readonly service: string;
   readonly target: string;
 }
-
-/** Options of a command. */
-export interface CommandOptions {
-  readonly key: string;
-  readonly force?: boolean;
-}
-
-export const yes = (wanted: boolean | undefined) => (wanted ? true : undefined);

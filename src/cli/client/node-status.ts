@@ -3,6 +3,7 @@
 import { listServices } from '../../api/operations/services.ts';
 import { agentsOf, type ShownAgent, type ShownRejectedAgent } from './agents.ts';
 import { answerText } from './answer-text.ts';
+import { answersOf } from './answers.ts';
 import type { NodeClient } from './client.ts';
 import { clientLimits } from './limits.ts';
 import {
@@ -118,8 +119,6 @@ export async function answerTextsOf(client: NodeClient, services: readonly Servi
 }
 
 async function answerTextsOneByOne(client: NodeClient, services: readonly ServiceSummary[]): Promise<ReadonlyMap<string, string>> {
-  // Not loaded with the status, which needs it only for an earlier release.
-  const { answersOf } = await import('./answers.ts');
   const texts = new Map<string, string>();
   const left = services.map(({ name }) => name);
   const fetchAnswers = async () => {

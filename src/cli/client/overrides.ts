@@ -2,7 +2,8 @@
 
 import type { RequestOf } from '../../api/operations/operation.ts';
 import type { clearOverride, setOverride } from '../../api/operations/override-changes.ts';
-import { type OverrideTarget, yes } from './node-api.ts';
+import { yes } from './client.ts';
+import type { OverrideTarget } from './node-api.ts';
 
 export interface OverrideRequest {
   readonly action: 'up' | 'down' | 'drain';

@@ -1,6 +1,5 @@
 /** The peers of overwatches. A client that knows one overwatch reads the others through it. */
 
-import { getDnssecStatus } from '../../api/operations/dnssec.ts';
 import { listPeers } from '../../api/operations/peers/peers.ts';
 import { restores } from '../terminal/compatibility.ts';
 import { type Answer, type NodeClient, unlessUnknown } from './client.ts';
@@ -13,15 +12,15 @@ function peersOf(client: NodeClient): Promise<PeerList> {
   return client.call(listPeers);
 }
 
-/** The other fields have other names in the first release. */
-const getKeySync = { ...getDnssecStatus, responses: { 200: getDnssecStatus.responses[200].pick({ sync: true }) } };
-
 /** Also of a node with an earlier release. It lists no peers, but others know it by the fingerprint of its key sync. */
 export async function peersOfAnyRelease(client: NodeClient): Promise<PeerList> {
   try {
     return await peersOf(client);
   } catch (error) {
     if (!(error instanceof NodeError) || error.reason !== 'unknown-route') throw error;
+    // Only this field, because the others have other names in the first release.
+    const { getDnssecStatus } = await import('../../api/operations/dnssec.ts');
+    const getKeySync = { ...getDnssecStatus, responses: { 200: getDnssecStatus.responses[200].pick({ sync: true }) } };
     const { sync } = (await unlessUnknown(client.call(getKeySync))) ?? {};
     return { node: client.endpoint, fingerprint: sync?.fingerprint ?? null, peers: [] };
   }

@@ -1,8 +1,8 @@
 /** The servers of a service, as the command line reads and changes them. */
 
 import { addServer, listServers, removeServer, updateServer } from '../../api/operations/servers.ts';
-import type { Answer, NodeClient } from './client.ts';
-import { type CommandOptions, type DryRun, type OverrideTarget, yes } from './node-api.ts';
+import { type Answer, type CommandOptions, type NodeClient, yes } from './client.ts';
+import type { DryRun, OverrideTarget } from './node-api.ts';
 
 export type ShownServer = Answer<typeof listServers>['servers'][number];
 

@@ -1,6 +1,6 @@
 /** Drains of regions and shifts of names as tables. */
 import { shiftTargetText } from '../../projections/explain/traffic-moves.ts';
-import type { ShownDrain, ShownMove, ShownShift } from '../client/traffic-moves.ts';
+import type { ShownDrain, ShownMove, ShownShift } from '../client/moves.ts';
 import { filledColumns, momentOf, plain, style, styledStatus } from './table.ts';
 
 const commonHeads = ['next step', 'set by', 'since', 'expires', 'reason'];

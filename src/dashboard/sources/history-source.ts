@@ -5,7 +5,7 @@
 
 import type { z } from 'zod';
 import type { dryRunSchema } from '../../api/operations/command-fields.ts';
-import type { drainPreview } from '../../api/operations/traffic-moves.ts';
+import type { drainPreview } from '../../api/operations/traffic-move-changes.ts';
 import { ProgramError } from '../../base/program-error.ts';
 import type { Availability, Outages } from '../../history/availability/availability-shapes.ts';
 import type { Explanation } from '../../history/explanation.ts';

@@ -15,6 +15,7 @@ import {
 
 type In<Module> = Extract<Module[keyof Module], Operation>;
 type Described =
+  | In<typeof import('../../api/operations/agents/agent-changes.ts')>
   | In<typeof import('../../api/operations/agents/agents.ts')>
   | In<typeof import('../../api/operations/agents/cluster.ts')>
   | In<typeof import('../../api/operations/answers.ts')>
@@ -44,6 +45,7 @@ type Described =
   | In<typeof import('../../api/operations/problems.ts')>
   | In<typeof import('../../api/operations/publishers.ts')>
   | In<typeof import('../../api/operations/readiness.ts')>
+  | In<typeof import('../../api/operations/traffic-move-changes.ts')>
   | In<typeof import('../../api/operations/traffic-moves.ts')>;
 type Operations = { [O in Described as `${O['method']} ${O['path']}`]: O };
 

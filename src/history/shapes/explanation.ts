@@ -2,8 +2,7 @@
 import { z } from 'zod';
 import { later } from '../../base/compatibility/response-marks.ts';
 import { isoTime } from '../../base/values/scalars.ts';
-import { routingStages } from '../../projections/explain/routing-stages.ts';
-import { claimedStatuses } from '../../projections/explain/statuses.ts';
+import { claimedStatuses, routingStages } from '../../base/values/vocabulary.ts';
 import { familiesSchema, family, familySchema, nodata, serviceDescription, statusSchema, tier } from './answers.ts';
 import { clientLocationSchema } from './client-location.ts';
 import { notRunningField, recomputedField } from './moments.ts';

@@ -1,4 +1,6 @@
 /** Explains each stage of routing (`routing/route.ts`) in one line, for the clients of one region. */
+
+import type { routingStages } from '../../base/values/vocabulary.ts';
 import type { Family } from '../answers/address-family.ts';
 import { groupsWithin } from '../answers/answers.ts';
 import { type FamilyGroup, movesOf } from '../answers/family-groups.ts';
@@ -10,8 +12,6 @@ import type { Pool } from '../routing/routed-service.ts';
 import { overflows, selectRegions } from '../routing/select-regions.ts';
 import type { State } from '../state.ts';
 import { shiftOf } from '../traffic-moves/traffic-moves.ts';
-
-export const routingStages = ['allowed', 'available', 'selected', 'moved', 'families'] as const;
 
 export interface ExplainedStage {
   readonly stage: (typeof routingStages)[number];

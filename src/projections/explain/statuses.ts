@@ -1,4 +1,6 @@
 /** The status of a server in words, and the report of its agent that this status overrules. */
+
+import type { claimedStatuses } from '../../base/values/vocabulary.ts';
 import { commandCheckFails } from '../../events/agents/heartbeats.ts';
 import { agentDrainOn } from '../agents/agent-drains.ts';
 import { staleSinceOf } from '../agents/agent-status.ts';
@@ -32,8 +34,6 @@ export function statusText({
   const text = source === undefined ? `${status}, ${reason}` : `${status} by ${source}${reason === 'passing' ? '' : `: ${reason}`}`;
   return origin === undefined ? text : `${text}, set with ${origin}`;
 }
-
-export const claimedStatuses = ['healthy', 'unhealthy', 'draining'] as const;
 
 export interface OverruledClaim {
   readonly claim: (typeof claimedStatuses)[number];

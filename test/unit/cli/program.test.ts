@@ -125,6 +125,7 @@ test('does not load node modules for version and status', () => {
     'ipaddr.js',
     'src/events/settings/configuration.ts',
     'src/projections/state.ts',
+    'src/api/operations/command-fields.ts',
   ];
   for (const heavy of heavies) assert(!status.has(heavy), `status loads ${heavy}`);
 });

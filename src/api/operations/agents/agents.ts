@@ -1,10 +1,9 @@
-/** Agents with their certificates, status and claims, at the paths of the original; their revocation and cordon. */
+/** Agents with their certificates, status and claims, at the paths of the original. */
 import { z } from 'zod';
 import { later } from '../../../base/compatibility/response-marks.ts';
 import { agentName, isoTime } from '../../../base/values/scalars.ts';
 import { agentRejectionReasons, agentStatuses } from '../../../base/values/vocabulary.ts';
-import { changeFields, commandHeaders, dryRunSchema, reasonText, requireReasonWithForce } from '../command-fields.ts';
-import { effectiveStatus, flag } from '../fields.ts';
+import { effectiveStatus } from '../fields.ts';
 import { operation } from '../operation.ts';
 
 const hostSchema = z.strictObject({
@@ -101,50 +100,7 @@ const days = z
   .default(String(thresholdDefault))
   .transform(Number);
 
-const agentPath = z.strictObject({ id: agentName });
-const force = flag.describe('Skips the protection of the last healthy server.');
-const dryRun = flag.describe('Returns the effect without applying it.');
-const changeQuery = z.strictObject({ force, dry_run: dryRun });
-const changeBody = z.strictObject({ reason: reasonText });
-const done = z.strictObject({ success: z.literal(true), message: z.string(), ...changeFields });
-
-const agentChange = {
-  method: 'POST',
-  params: agentPath,
-  query: changeQuery,
-  headers: commandHeaders,
-  body: changeBody,
-  responses: { 200: done },
-  preview: dryRunSchema,
-} as const;
-
-export const revokeAgent = operation({
-  ...agentChange,
-  path: '/overwatch/agents/:id/revoke',
-  summary: 'Revoke an agent and its certificate',
-  access: 'admin',
-});
-
-export const forgetAgent = operation({
-  ...agentChange,
-  path: '/overwatch/agents/:id/forget',
-  summary: 'Remove an agent that is gone, with its servers',
-  access: 'admin',
-});
-
-export const cordonAgent = operation({
-  ...agentChange,
-  path: '/overwatch/agents/:id/cordon',
-  summary: 'Drain all backends of an agent',
-  access: 'operator',
-});
-
-export const uncordonAgent = operation({
-  ...agentChange,
-  path: '/overwatch/agents/:id/uncordon',
-  summary: 'End the cordon of an agent',
-  access: 'operator',
-});
+export const agentPath = z.strictObject({ id: agentName });
 
 export const listAgents = operation({
   method: 'GET',
@@ -170,18 +126,4 @@ export const getAgent = operation({
   access: 'viewer',
   params: agentPath,
   responses: { 200: agentDetailsSchema },
-});
-
-export const deleteAgent = operation({
-  method: 'DELETE',
-  path: '/overwatch/agents/:id',
-  summary: 'Revoke an agent',
-  access: 'admin',
-  params: agentPath,
-  query: requireReasonWithForce(
-    z.strictObject({ force, dry_run: dryRun, reason: reasonText.optional().describe('Required with `force`.') }),
-  ),
-  headers: commandHeaders,
-  responses: { 204: z.undefined().describe('The agent is revoked.') },
-  preview: dryRunSchema,
 });

@@ -1,8 +1,6 @@
 /** The peers of this overwatch. */
 import { z } from 'zod';
 import { isoTime } from '../../../base/values/scalars.ts';
-import { changeFields, reasonText } from '../command-fields.ts';
-import { peerPath } from '../fields.ts';
 import { operation } from '../operation.ts';
 
 export const peerSchema = z.strictObject({
@@ -28,24 +26,6 @@ export const listPeers = operation({
       identity_problem: z.string().nullable().describe('With its remedy, if a copy of this node is running.'),
       peers: z.array(peerSchema),
       generated_at: isoTime,
-    }),
-  },
-});
-
-export const removePeer = operation({
-  method: 'DELETE',
-  path: '/peers/:peer',
-  summary: 'Remove a peer for good',
-  access: 'admin',
-  rejectsBody: true,
-  params: peerPath,
-  query: z.strictObject({ reason: reasonText.optional() }),
-  responses: {
-    200: z.strictObject({
-      name: z.string(),
-      fingerprint: z.string(),
-      next_steps: z.array(z.string()).describe('The delegation to change, and the keys that the peer still has.'),
-      ...changeFields,
     }),
   },
 });

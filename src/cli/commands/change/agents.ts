@@ -1,20 +1,13 @@
 /** `opengslb agents`: lists agents with their status, and cordons or revokes an agent on every node. */
 
 import type { Command } from 'commander';
+import { cordonAgent, forgetAgent, revokeAgent, uncordonAgent } from '../../../api/operations/agents/agent-changes.ts';
 import { replaceAgentToken } from '../../../api/operations/agents/tokens.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
-import {
-  type AgentChange,
-  agentOf,
-  agentsOf,
-  changeAgent,
-  type OneAgent,
-  type ShownAgent,
-  type ShownRejectedAgent,
-  tryChangeAgent,
-} from '../../client/agents.ts';
-import type { NodeClient } from '../../client/client.ts';
+import { agentOf, agentsOf, type OneAgent, type ShownAgent, type ShownRejectedAgent } from '../../client/agents.ts';
+import { type CommandOptions, type NodeClient, yes } from '../../client/client.ts';
 import { requestEach } from '../../client/many-nodes.ts';
+import type { DryRun } from '../../client/node-api.ts';
 import { withPeers } from '../../client/peers.ts';
 import type { DrainedServer } from '../../drains/drained-servers.ts';
 import { applyToNodes, type ChangeFlags, serviceName, withChangeFlags, withDryRunFlags, withWaitFlag } from '../../terminal/change.ts';
@@ -25,6 +18,20 @@ import { withIdleFlags } from '../../terminal/idle-wait.ts';
 import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { nodesOf, requestOne } from '../../terminal/node-selection.ts';
 import { ago, columns, momentOf, plain, seconds, style, styledStatus } from '../../terminal/table.ts';
+
+interface AgentChange {
+  readonly verb: 'revoke' | 'forget' | 'cordon' | 'uncordon';
+  readonly agent: string;
+  readonly reason: string;
+}
+
+const operations = { revoke: revokeAgent, forget: forgetAgent, cordon: cordonAgent, uncordon: uncordonAgent };
+
+const changeAgent = (client: NodeClient, { verb, agent, reason }: AgentChange, { key, force }: CommandOptions): Promise<unknown> =>
+  client.call(operations[verb], { params: { id: agent }, query: { force: yes(force) }, body: { reason }, key });
+
+const tryChangeAgent = (client: NodeClient, { verb, agent, reason }: AgentChange, force: boolean): Promise<DryRun> =>
+  client.preview(operations[verb], { params: { id: agent }, query: { force: yes(force) }, body: { reason } });
 
 interface AgentChangeFlags extends ChangeFlags {
   readonly reason: string;

@@ -5,8 +5,7 @@ import { applyConfiguration } from '../../../api/operations/configuration/apply.
 import { recordsText } from '../../../history/record-text.ts';
 import { sorted } from '../../../projections/configuration/configuration.ts';
 import { answerText } from '../../client/answer-text.ts';
-import type { Answer, NodeClient } from '../../client/client.ts';
-import { yes } from '../../client/node-api.ts';
+import { type Answer, type NodeClient, yes } from '../../client/client.ts';
 import { NodeError } from '../../client/node-error.ts';
 import { applyToNodes, type ChangeFlags, readinessLines, requireReason, shiftText, withChangeFlags } from '../../terminal/change.ts';
 import { commandWith, printJson, warn } from '../../terminal/node-flags.ts';

@@ -4,24 +4,21 @@
  */
 import { randomUUID } from 'node:crypto';
 import { type Command, InvalidArgumentError } from 'commander';
-import {
-  abortRotation,
-  confirmDs,
-  getDnssecStatus,
-  listDsRecords,
-  listZoneKeys,
-  removeZoneKeys,
-  rotateZoneKey,
-  syncZoneKeys,
-} from '../../../api/operations/dnssec.ts';
+import { getDnssecStatus, listDsRecords, listZoneKeys } from '../../../api/operations/dnssec.ts';
+import { abortRotation, confirmDs, removeZoneKeys, rotateZoneKey, syncZoneKeys } from '../../../api/operations/dnssec-changes.ts';
 import { durationMs, durationText } from '../../../base/values/duration.ts';
-import type { ChangedZone, ShownKey, ShownZone } from '../../client/dnssec.ts';
-import { yes } from '../../client/node-api.ts';
+import { type Answer, yes } from '../../client/client.ts';
 import { applyToNodes, idempotencyKey, serviceName } from '../../terminal/change.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, durationFlag, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
 import { ago, columns, minuteOf, plain, style } from '../../terminal/table.ts';
+
+type ShownKey = Answer<typeof listZoneKeys>['keys'][number];
+
+type ShownZone = Answer<typeof getDnssecStatus>['zones'][number];
+
+type ChangedZone = Answer<typeof rotateZoneKey>;
 
 interface ZoneFlags extends NodeFlags {
   readonly zone?: string;

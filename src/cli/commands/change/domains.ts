@@ -9,7 +9,7 @@ import { settingType, typedArgument } from '../../../events/settings/setting-typ
 import type { NodeClient } from '../../client/client.ts';
 import { changeItem, type ItemChange, itemOf, itemsOf, type ShownItem, type Subject, tryChangeItem } from '../../client/domains.ts';
 import { decaysIfAny, decayText } from '../../client/drain-decay.ts';
-import { drainsOf, type ShownDrain } from '../../client/traffic-moves.ts';
+import { drainsOf, type ShownDrain } from '../../client/moves.ts';
 import { applyToNodes, type ChangeFlags, requireReason, serviceName, withChangeFlags } from '../../terminal/change.ts';
 import { laterLines } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';

@@ -4,15 +4,26 @@
  */
 import { readFileSync } from 'node:fs';
 import type { Command } from 'commander';
+import { changeGossipKeys, listGossipKeys } from '../../../api/operations/agents/gossip-keys.ts';
 import { generateGossipKey } from '../../../cluster/gossip/host/gossip-keys.ts';
 import { keyErrorOf } from '../../../cluster/gossip/wire/key-ring.ts';
-import { changeGossipKey, gossipKeysOf } from '../../client/gossip-keys.ts';
+import { type Answer, type CommandOptions, type NodeClient, yes } from '../../client/client.ts';
 import { type AgentFlags, keysFromAgent } from '../../terminal/agent-socket.ts';
 import { applyToNodes, type ChangeFlags } from '../../terminal/change.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
 import { columns, plain, style } from '../../terminal/table.ts';
+
+const gossipKeysOf = async (client: NodeClient): Promise<Answer<typeof listGossipKeys>['keys']> => (await client.call(listGossipKeys)).keys;
+
+const changeGossipKey = (
+  client: NodeClient,
+  action: 'install' | 'use' | 'remove',
+  gossipKey: string,
+  { key, force }: CommandOptions,
+): Promise<Answer<typeof changeGossipKeys>> =>
+  client.call(changeGossipKeys, { body: { action, key: gossipKey }, key, query: { force: yes(force) } });
 
 type Action = 'install' | 'use' | 'remove';
 

@@ -4,7 +4,7 @@ import { listRecords, removeRecordSet, setRecordSet } from '../../../api/operati
 import type { RequestOf } from '../../../api/operations/operation.ts';
 import { recordType } from '../../../events/configuration/runtime-changes.ts';
 import { recordText } from '../../../history/record-text.ts';
-import { yes } from '../../client/node-api.ts';
+import { yes } from '../../client/client.ts';
 import { applyToNodes, type ChangeFlags, requireReason, serviceName, withChangeFlags } from '../../terminal/change.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';

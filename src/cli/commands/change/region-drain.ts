@@ -3,7 +3,6 @@ import type { Command } from 'commander';
 import { counted } from '../../../projections/problems/words.ts';
 import { answerText } from '../../client/answer-text.ts';
 import type { NodeClient } from '../../client/client.ts';
-import { NodeError } from '../../client/node-error.ts';
 import {
   type DrainEffect,
   type DrainPreview,
@@ -12,7 +11,8 @@ import {
   type RegionMove,
   type SomeNames,
   tryMoveRegion,
-} from '../../client/traffic-moves.ts';
+} from '../../client/move-changes.ts';
+import { NodeError } from '../../client/node-error.ts';
 import { applyToNodes, type ChangeFlags, requireReason, serviceName, withChangeFlags, withWaitFlag } from '../../terminal/change.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { completionWords, drainWords, type FollowedMove, type MoveView, notComplete, notSafe } from '../../terminal/follow-move.ts';

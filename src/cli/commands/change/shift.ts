@@ -2,7 +2,8 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { shiftTargetText } from '../../../projections/explain/traffic-moves.ts';
 import type { NodeClient } from '../../client/client.ts';
-import { moveName, type NameMove, type ShownShift, shiftsOf, tryMoveName } from '../../client/traffic-moves.ts';
+import { moveName, type NameMove, tryMoveName } from '../../client/move-changes.ts';
+import { type ShownShift, shiftsOf } from '../../client/moves.ts';
 import { applyToNodes, type ChangeFlags, requireReason, serviceName, withChangeFlags, withWaitFlag } from '../../terminal/change.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { completionWords, type FollowedMove, type MoveView, notComplete } from '../../terminal/follow-move.ts';

@@ -11,9 +11,9 @@ import { answerText, familiesText, textsByRegion, variantTexts } from '../../cli
 import { type AnswersCandidate, type AnswersClient, answersOf, type ServiceAnswers } from '../../client/answers.ts';
 import { decaysIfAny, decayText } from '../../client/drain-decay.ts';
 import { eventsAt } from '../../client/events.ts';
+import { type Moves, movesOf } from '../../client/moves.ts';
 import type { ShownEvent } from '../../client/node-api.ts';
 import { readResponse } from '../../client/read-response.ts';
-import { type Moves, movesOf } from '../../client/traffic-moves.ts';
 import { dnsNameLines, inactiveRegionsLines } from '../../terminal/answer-text.ts';
 import { serviceName } from '../../terminal/change.ts';
 import { causeText } from '../../terminal/event-text.ts';

@@ -9,11 +9,11 @@ import { causesOfNodes, linesOf, warningCount, withoutDrained } from '../../clie
 import type { NodeClient } from '../../client/client.ts';
 import { type NodeOutcome, noneReachable, requestEach } from '../../client/many-nodes.ts';
 import { activeMonitors } from '../../client/monitors.ts';
+import { type Moves, movesOf } from '../../client/moves.ts';
 import { readyStateOf, versionOf } from '../../client/node-api.ts';
 import { type NodeStatus, statusOf } from '../../client/node-status.ts';
 import { problemsOfOlderMonitor, problemsOfOlderOverwatch } from '../../client/older-node-problems.ts';
 import { countProblems, listedProblemsOf, type NodeProblems, problemsOfNodes, type SeenProblem } from '../../client/problems.ts';
-import { type Moves, movesOf } from '../../client/traffic-moves.ts';
 import { findingExitCode } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { drainLines, shiftLines } from '../../terminal/move-rows.ts';

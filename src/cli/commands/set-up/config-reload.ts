@@ -1,7 +1,7 @@
 /** `opengslb config reload`: every node of the context reads its own configuration files again. */
 import type { Command } from 'commander';
 import { reloadFile } from '../../../api/operations/configuration/reload.ts';
-import { yes } from '../../client/node-api.ts';
+import { yes } from '../../client/client.ts';
 import { applyToNodes, type ChangeFlags, idempotencyKey, requireReason } from '../../terminal/change.ts';
 import { commandWith, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 

@@ -1,6 +1,7 @@
 /** `opengslb peers`: lists the peers of an overwatch, and removes one for good. */
 import type { Command } from 'commander';
-import { listPeers, removePeer } from '../../../api/operations/peers/peers.ts';
+import { listPeers } from '../../../api/operations/peers/peers.ts';
+import { removePeer } from '../../../api/operations/peers/removal.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';

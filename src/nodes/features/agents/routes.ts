@@ -7,18 +7,14 @@ import { commandEnvelope, executeChange, executeDryRun } from '../../../api/exec
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
+import { cordonAgent, deleteAgent, forgetAgent, revokeAgent, uncordonAgent } from '../../../api/operations/agents/agent-changes.ts';
 import {
   type agentDetailsSchema,
   type agentSchema,
-  cordonAgent,
-  deleteAgent,
-  forgetAgent,
   getAgent,
   listAgents,
   listExpiringAgents,
-  revokeAgent,
   thresholdDefault,
-  uncordonAgent,
 } from '../../../api/operations/agents/agents.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve, withStatus } from '../../../api/serve.ts';

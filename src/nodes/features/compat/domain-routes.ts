@@ -1,4 +1,4 @@
-/** The servers of a domain with the paths and field names of the original OpenGSLB. They are the same servers as in `servers.ts`. */
+/** The servers of a domain with the paths and field names of the original OpenGSLB. They are those of `servers/routes.ts`. */
 import type { z } from 'zod';
 import { commandEnvelope, executeChange } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';

@@ -1,6 +1,6 @@
 /**
  * Server routes with the paths and field names of the original OpenGSLB, for existing tools. They use the same
- * servers and commands as `servers.ts`. Fields without effect in the original have none here; unknown values are
+ * servers and commands as `servers/routes.ts`. Fields without effect in the original have none here; unknown values are
  * null.
  */
 import type { z } from 'zod';

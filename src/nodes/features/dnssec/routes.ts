@@ -10,19 +10,15 @@ import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError, rejectionError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import {
-  abortRotation,
-  confirmDs,
   type dsSchema,
   getDnssecStatus,
   type keySchema,
   listDsRecords,
   listZoneKeys,
-  removeZoneKeys,
-  rotateZoneKey,
   type syncSchema,
-  syncZoneKeys,
   type zoneSchema,
 } from '../../../api/operations/dnssec.ts';
+import { abortRotation, confirmDs, removeZoneKeys, rotateZoneKey, syncZoneKeys } from '../../../api/operations/dnssec-changes.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { formatDeadline } from '../../../api/shown-values.ts';

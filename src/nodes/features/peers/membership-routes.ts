@@ -4,7 +4,7 @@ import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { cancelInvitations, createInvitations } from '../../../api/operations/peers/invitations.ts';
-import { removePeer } from '../../../api/operations/peers/peers.ts';
+import { removePeer } from '../../../api/operations/peers/removal.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { formatTime } from '../../../base/format-time.ts';

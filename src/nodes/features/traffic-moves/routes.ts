@@ -8,16 +8,13 @@ import type { Api } from '../../../api/http/server.ts';
 import { commandHeaders } from '../../../api/operations/command-fields.ts';
 import {
   drainRegion,
-  type drainSchema,
   endShift,
   getDrainProgress,
-  listDrains,
   listedNamesMax,
-  listShifts,
-  type shiftSchema,
   startShift,
   undrainRegion,
-} from '../../../api/operations/traffic-moves.ts';
+} from '../../../api/operations/traffic-move-changes.ts';
+import { type drainSchema, listDrains, listShifts, type shiftSchema } from '../../../api/operations/traffic-moves.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { formatDeadline } from '../../../api/shown-values.ts';

@@ -1,7 +1,8 @@
 /** What the preview and `--wait` make of the responses of a node. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { type RegionMove, tryMoveRegion } from '../../../../../src/cli/client/traffic-moves.ts';
+import { createClient } from '../../../../../src/cli/client/client.ts';
+import { type RegionMove, tryMoveRegion } from '../../../../../src/cli/client/move-changes.ts';
 import { previewText, resultText, viewOf } from '../../../../../src/cli/commands/change/region-drain.ts';
 import type { Configuration } from '../../../../../src/events/settings/configuration.ts';
 import { a, app, b, c, checked, failing, unchecked } from '../../../../support/given.ts';
@@ -10,16 +11,13 @@ import { other, threeRegions } from '../../../../support/traffic-moves.ts';
 import { until } from '../../../../support/until.ts';
 
 async function running(context: TestContext, configuration: Configuration) {
-  const { ask, engine } = await runApi(context, { configuration, intent: true });
-  const request = async ({ method = 'GET', path, query, body }: { method?: string; path: string; query: object; body?: object }) => {
-    const given = Object.entries(query).filter(([, value]) => value !== undefined);
-    return (await ask(method, `${path}?${new URLSearchParams(given)}`, { body })).body;
-  };
+  const { ask, engine, port } = await runApi(context, { configuration, intent: true });
+  const client = createClient({ endpoint: `http://127.0.0.1:${port}`, timeoutMs: 60_000 });
   const move = async (action: RegionMove['action']) => {
     const wanted = { action, region: 'eu', reason: 'power work' } as RegionMove;
-    const preview = previewText(wanted, await tryMoveRegion({ request } as never, wanted));
+    const preview = previewText(wanted, await tryMoveRegion(client, wanted));
     await (action === 'drain' ? ask('POST', '/regions/eu/drain', { body: { reason: 'power work' } }) : ask('DELETE', '/regions/eu/drain'));
-    return { preview: preview.split('\n')[1], problem: (await viewOf({ request } as never, wanted)).problem?.text };
+    return { preview: preview.split('\n')[1], problem: (await viewOf(client, wanted)).problem?.text };
   };
   return { engine, move };
 }

@@ -8,7 +8,7 @@ test('an undo says that the shift that it restores stays aborted', async () => {
     { service: 'b.example', aborted: null },
   ];
   const notes = (name: string) =>
-    abortNotes({ request: async () => ({ shifts }) } as never, { entries: [{ section: 'shift', name }] } as never);
+    abortNotes({ call: async () => ({ shifts }) } as never, { entries: [{ section: 'shift', name }] } as never);
   assert.match(String(await notes('a.example')), /^the shift of a.example stays aborted/);
   assert.deepEqual(await notes('b.example'), []);
 });

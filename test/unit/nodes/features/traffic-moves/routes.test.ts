@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { z } from 'zod';
-import type { drainPreview, drainProgress, drainResult, shiftResult } from '../../../../../src/api/operations/traffic-moves.ts';
+import type { drainPreview, drainProgress, drainResult, shiftResult } from '../../../../../src/api/operations/traffic-move-changes.ts';
 import { a, app, b, configurationOf, unchecked } from '../../../../support/given.ts';
 import { bearer, runApi } from '../../../../support/running-api.ts';
 import { other, threeRegions } from '../../../../support/traffic-moves.ts';

@@ -1,43 +1,15 @@
-/** The REST API about drains of regions and shifts of names. */
+/** Starts and ends drains of regions and shifts of names. */
 
 import type { RequestOf } from '../../api/operations/operation.ts';
-import {
-  drainRegion,
-  endShift,
-  getDrainProgress,
-  listDrains,
-  listShifts,
-  startShift,
-  undrainRegion,
-} from '../../api/operations/traffic-moves.ts';
-import { type Answer, type NodeClient, unlessUnknown } from './client.ts';
-import { type DryRun, yes } from './node-api.ts';
+import { drainRegion, endShift, getDrainProgress, startShift, undrainRegion } from '../../api/operations/traffic-move-changes.ts';
+import { type Answer, type NodeClient, yes } from './client.ts';
+import type { DryRun } from './node-api.ts';
 import type { Received } from './read-response.ts';
 
-export type ShownDrain = Answer<typeof listDrains>['drains'][number];
-export type ShownShift = Answer<typeof listShifts>['shifts'][number];
-export type ShownMove = ShownDrain | ShownShift;
 export type DrainProgress = Answer<typeof getDrainProgress>;
 export type DrainPreview = Received<typeof drainRegion.preview>;
 export type DrainEffect = Pick<DrainProgress, keyof DrainProgress & keyof DrainPreview>;
 export type SomeNames = DrainProgress['drained'];
-
-/** Both are empty also if the node has an older release, without these operations. */
-export const drainsOf = async (client: NodeClient): Promise<Answer<typeof listDrains>['drains']> =>
-  (await unlessUnknown(client.call(listDrains)))?.drains ?? [];
-
-export const shiftsOf = async (client: NodeClient): Promise<{ shifts: ShownShift[]; generated_at?: string }> =>
-  (await unlessUnknown(client.call(listShifts))) ?? { shifts: [] };
-
-export interface Moves {
-  readonly drains: readonly ShownDrain[];
-  readonly shifts: readonly ShownShift[];
-}
-
-export async function movesOf(client: NodeClient): Promise<Moves> {
-  const [drains, { shifts }] = await Promise.all([drainsOf(client), shiftsOf(client)]);
-  return { drains, shifts };
-}
 
 export interface RegionMove {
   readonly action: 'drain' | 'undrain';
