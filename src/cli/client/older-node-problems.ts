@@ -12,7 +12,7 @@ import { type NodeClient, unlessUnknown } from './client.ts';
 import { driftOf, emptiedWarning, type ShownDrift, suspendedNotes } from './drift.ts';
 import { checkDelaysOf, webhooksOf } from './node-api.ts';
 import type { NodeStatus } from './node-status.ts';
-import { listedMax, type NodeProblems, noProblems, type Problem } from './problems.ts';
+import { listedMax, type NodeProblems, noProblems, noteCodes, type Problem } from './problems.ts';
 import type { Received } from './read-response.ts';
 
 type Shown = Received<typeof overviewSchema>;
@@ -116,18 +116,17 @@ function peerProblems({ peers }: ShownDrift): readonly Problem[] {
   });
 }
 
-/** `status --all` selects its notes by the two codes. */
 function driftProblems(drift: ShownDrift): readonly Problem[] {
   const copied = drift.identity_problem;
   return [
-    ...(copied ? [{ code: 'node-copied', severity: 'critical', subject: 'identity', text: copied } as const] : []),
+    ...(copied ? [{ code: noteCodes.copied, severity: 'critical', subject: 'identity', text: copied } as const] : []),
     ...[...drift.emptied.map(emptiedWarning), ...suspendedNotes(drift)].map(({ subject, text, command }) =>
       warning(subject, text, command),
     ),
     ...drift.peers.flatMap(({ name, wrong_clock_ms: ms }) => {
       if (ms === null) return [];
       const offset = `${durationText(Math.round(Math.abs(ms) / 60_000) * 60_000)} ${ms > 0 ? 'ahead' : 'behind'}`;
-      return { code: 'peer-clock-wrong', ...warning(`peer ${name}`, `its clock is ${offset}; synchronize the clocks`) };
+      return { code: noteCodes.clock, ...warning(`peer ${name}`, `its clock is ${offset}; synchronize the clocks`) };
     }),
   ];
 }

@@ -51,6 +51,9 @@ export interface NodeProblems {
 /** Of services, and of causes. The worst come first, so these are enough for a screen. */
 export const listedMax = 200;
 
+/** The problems that `status --all` has among its notes. */
+export const noteCodes = { copied: 'node-copied', clock: 'peer-clock-wrong' } as const;
+
 const countsBy = (count: (severity: Severity) => number): Counts => ({
   critical: count('critical'),
   warning: count('warning'),

@@ -10,7 +10,7 @@ import { type NodeOutcome, noneReachable } from '../../client/many-nodes.ts';
 import type { NodeError } from '../../client/node-error.ts';
 import { answerTextsOf, type NodeStatus, statusOf } from '../../client/node-status.ts';
 import { problemsOfOlderOverwatch } from '../../client/older-node-problems.ts';
-import { countProblems, listedProblemsOf, type NodeProblems, problemsOfNodes } from '../../client/problems.ts';
+import { countProblems, listedProblemsOf, type NodeProblems, noteCodes, problemsOfNodes } from '../../client/problems.ts';
 import { differencesBetween } from '../../comparison/differences.ts';
 import { type EmptiedService, emptiedServices } from '../../comparison/emptied-services.ts';
 import { findingExitCode, restores } from '../../terminal/compatibility.ts';
@@ -214,8 +214,8 @@ function notesOf(nodes: readonly ReadNode[]): readonly Note[] {
       .map(({ name, error }) => ({ subject: `peer ${name}`, text: `running, but unreachable: ${error}`, command: 'opengslb peers list' }));
     const withCode = (wanted: string) =>
       problems.filter(({ code }) => code === wanted).map(({ subject, text, command }) => ({ subject, text, command }));
-    const copied = withCode('node-copied').map((note) => ({ severity: 'critical', ...note }));
-    const ofDrift = drift === undefined ? [] : [...copied, ...suspendedNotes(drift), ...withCode('peer-clock-wrong')];
+    const copied = withCode(noteCodes.copied).map((note) => ({ severity: 'critical', ...note }));
+    const ofDrift = drift === undefined ? [] : [...copied, ...suspendedNotes(drift), ...withCode(noteCodes.clock)];
     for (const note of [...ofDrift, ...cutOff, ...local]) {
       const key = JSON.stringify(note);
       notes.set(key, { ...note, nodes: [...(notes.get(key)?.nodes ?? []), status.endpoint] });

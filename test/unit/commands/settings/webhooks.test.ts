@@ -15,6 +15,8 @@ const given = (webhook: object, mode = 'monitor') =>
 
 for (const [name, webhook, expected, mode] of [
   ['matching selectors', { monitors: ['shop'], labels: { team: 'sales' } }, []],
+  ['problems on a monitor node', { problems: true }, ['error webhooks.0.problems']],
+  ['problems on an overwatch', { problems: true }, [], 'overwatch'],
   ['an unknown id', { monitors: ['shop', 'shpo'] }, ['warning webhooks.0.monitors.1']],
   ['labels of no monitor', { labels: { team: 'it' } }, ['warning webhooks.0.labels', 'warning monitor.monitors.0']],
   [

@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { createAssessor } from '../../../../../src/engine/readiness-assessor.ts';
+import { watchOverloads } from '../../../../../src/nodes/features/readiness/overloads.ts';
+import { virtualClock } from '../../../../../src/platform/clock.ts';
+import { a, app, at, b, checked, configurationOf, configured, stateOf } from '../../../../support/given.ts';
+
+function watching(capacity: object) {
+  const region = (name: string, address: string) => ({ name, weight: 100, servers: [{ service: app, address }], ...capacity });
+  const file = configurationOf({ regions: [region('eu', a), region('us', b)], domains: [{ name: app, regions: ['eu', 'us'] }] });
+  const state = stateOf(at(0, ...configured(file), checked(a, 'ok'), checked(b, 'ok')));
+  const clock = virtualClock(600_000);
+  const traffic = { queries: { eu: 900, us: 100 }, reads: 0 };
+  async function history() {
+    traffic.reads += 1;
+    return { steps: [{ recorded_seconds: 30, regions: traffic.queries, failed: 0 }] };
+  }
+  const node = { engine: { state }, world: { clock }, logger: { warn: ({ err }) => assert.ifError(err) }, onStart: (begin) => begin() };
+  const overloads = watchOverloads(
+    node,
+    createAssessor(state, clock, async () => undefined),
+    { history },
+  );
+  return { traffic, after: (ms: number) => clock.moveTo(clock.now() + ms).then(() => overloads().map((each) => each.region)) };
+}
+
+test('follows the queries of a region with a capacity', async () => {
+  const { traffic, after } = watching({ capacity: 120 });
+  assert.deepEqual(await after(25_000), ['eu']);
+  traffic.queries = { eu: 500, us: 500 };
+  assert.deepEqual(await after(25_000), []);
+});
+
+test('reads no traffic without a capacity', async () => {
+  const { traffic, after } = watching({});
+  assert.deepEqual([await after(25_000), traffic.reads], [[], 0]);
+});
