@@ -9,7 +9,7 @@ import { fileLimitRemedy } from '../inputs/health/scheduling/capacity.ts';
 import { type Delay, lateMsMin, reportedMs } from '../inputs/health/scheduling/lateness.ts';
 import { delayMetric } from '../outputs/metrics/check-delays.ts';
 import type { Clock } from '../platform/clock.ts';
-import type { FactSources } from './features/problems/fact-sources.ts';
+import type { FactSources } from './fact-sources.ts';
 import type { Node } from './node.ts';
 
 export interface LateChecksOptions {

@@ -58,7 +58,7 @@ import { uptimeRoutes } from '../../src/nodes/features/monitors/uptime-routes.ts
 import { unreadyReasons } from '../../src/nodes/features/node/routes.ts';
 import { changeRoutes } from '../../src/nodes/features/peers/change-routes.ts';
 import { membershipRoutes } from '../../src/nodes/features/peers/membership-routes.ts';
-import { openRelay } from '../../src/nodes/features/peers/relay.ts';
+import { openRelay } from '../../src/nodes/features/peers/relay-routes.ts';
 import { peerRoutes } from '../../src/nodes/features/peers/routes.ts';
 import { syncRoutes } from '../../src/nodes/features/peers/sync-routes.ts';
 import { type ProblemSource, problemRoutes } from '../../src/nodes/features/problems/routes.ts';

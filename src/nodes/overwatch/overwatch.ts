@@ -5,6 +5,7 @@
 
 import { resolve } from 'node:path';
 import { CodedError } from '../../base/program-error.ts';
+import { followCauses } from '../../cluster/peers/current-causes.ts';
 import { startSpareThreads } from '../../dns/server/spare-threads.ts';
 import { threadsFor } from '../../dns/server/table-server.ts';
 import { zoneSet } from '../../dns/zones/zones.ts';
@@ -27,7 +28,6 @@ import { setupLeases } from '../features/leases/setup.ts';
 import { unreadyReasons } from '../features/node/routes.ts';
 import { setupNotifications } from '../features/notifications/setup.ts';
 import { setupPeers } from '../features/peers/setup.ts';
-import { followCauses } from '../features/problems/causes.ts';
 import { type OverwatchFacts, setupProblems } from '../features/problems/setup.ts';
 import { openTraefik, setupPublishers, setupTraefik } from '../features/publishers/setup.ts';
 import { setupReadiness } from '../features/readiness/setup.ts';

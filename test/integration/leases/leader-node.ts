@@ -4,8 +4,8 @@
  */
 import { appendFileSync } from 'node:fs';
 import { pino } from 'pino';
+import { holdOverwatchLeases } from '../../../src/cluster/leases/overwatch-leases.ts';
 import { configuration } from '../../../src/events/settings/configuration.ts';
-import { holdOverwatchLeases } from '../../../src/nodes/features/leases/overwatch-leases.ts';
 import { systemClock } from '../../../src/platform/clock.ts';
 import type { ActiveConfiguration } from '../../../src/projections/configuration/configuration.ts';
 import { initialState } from '../../../src/projections/state.ts';

@@ -5,20 +5,20 @@ import { fingerprintOf } from '../../../cluster/gossip/host/gossip-keys.ts';
 import type { Agents } from '../../../inputs/agents/agents.ts';
 import { openAgents } from '../../../inputs/agents/agents.ts';
 import { openOverwatchKeys } from '../../../inputs/agents/overwatch-gossip.ts';
+import { announcePeers } from '../../../inputs/agents/peer-list.ts';
+import { followSharedKeys } from '../../../inputs/agents/shared-keys.ts';
 import { openTailscaleMembers } from '../../../inputs/discovery/tailscale-members.ts';
 import { gossipMetrics } from '../../../outputs/metrics/gossip.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
 import type { Facts } from '../../../projections/problems/facts.ts';
 import type { State } from '../../../projections/state.ts';
+import type { FactSources } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
 import type { NodePeers } from '../peers/setup.ts';
-import type { FactSources } from '../problems/fact-sources.ts';
 import { clusterRoutes } from './cluster-routes.ts';
 import { gossipKeyRoutes } from './gossip-key-routes.ts';
 import { agentMetrics } from './metrics.ts';
-import { announcePeers } from './peer-list.ts';
 import { agentRoutes, rejectedBackends } from './routes.ts';
-import { followSharedKeys } from './shared-keys.ts';
 import { agentTokenRoutes } from './token-routes.ts';
 
 interface NodeAgents {

@@ -3,9 +3,9 @@
 import { createCapacityWarning, loadOfScheduled } from '../../../inputs/health/scheduling/capacity.ts';
 import { afterServersChanged, createHealthReadiness, prepareChecks } from '../../../inputs/health/servers/checking.ts';
 import { concurrentChecksWithinFileLimit, openFilesLimit } from '../../../platform/file-limit.ts';
+import type { FactSources } from '../../fact-sources.ts';
 import { reportLateChecks } from '../../late-checks.ts';
 import type { Node } from '../../node.ts';
-import type { FactSources } from '../problems/fact-sources.ts';
 import { backendRoutes } from './backend-routes.ts';
 import { checkMetrics } from './metrics.ts';
 import { overrideMetrics } from './override-metrics.ts';

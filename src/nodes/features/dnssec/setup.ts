@@ -5,8 +5,8 @@ import type { Channel } from '../../../cluster/peers/channel.ts';
 import { openKeySync } from '../../../dns/dnssec/key-sync/key-sync.ts';
 import type { Signing } from '../../../dns/publication/signing.ts';
 import { openSigning } from '../../../dns/publication/signing.ts';
+import type { FactSources } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
-import type { FactSources } from '../problems/fact-sources.ts';
 import { keyMetrics } from './metrics.ts';
 import { dnssecRoutes, keyErrorOf } from './routes.ts';
 

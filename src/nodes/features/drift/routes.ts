@@ -15,10 +15,10 @@ import { serve } from '../../../api/serve.ts';
 import { formatTime } from '../../../base/format-time.ts';
 import { bucketCount, sectionNames } from '../../../base/values/vocabulary.ts';
 import type { Drift } from '../../../cluster/peers/drift.ts';
+import { compareInTime, wrongClockMsOf } from '../../../cluster/peers/peer-facts.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
 import { itemsIn } from '../../../projections/drift/digests.ts';
 import { emptiedNames } from '../../../projections/drift/emptied-names.ts';
-import { compareInTime, wrongClockMsOf } from './facts.ts';
 
 const changesMax = 5;
 

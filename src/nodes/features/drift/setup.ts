@@ -1,9 +1,9 @@
 /** Detects differences between overwatches in everything that decides their answers. */
 
 import { createDrift, type DriftParts } from '../../../cluster/peers/drift.ts';
+import { compareInTime, peerFactsOf } from '../../../cluster/peers/peer-facts.ts';
+import type { FactSources } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
-import type { FactSources } from '../problems/fact-sources.ts';
-import { compareInTime, peerFactsOf } from './facts.ts';
 import { driftMetrics } from './metrics.ts';
 import { driftRoutes } from './routes.ts';
 

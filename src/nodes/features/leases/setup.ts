@@ -1,10 +1,10 @@
 /** The leases of an overwatch, with their route and metrics. */
 
+import type { OverwatchLeases } from '../../../cluster/leases/overwatch-leases.ts';
+import { holdOverwatchLeases } from '../../../cluster/leases/overwatch-leases.ts';
+import type { FactSources } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
-import type { FactSources } from '../problems/fact-sources.ts';
 import { leaseMetrics } from './metrics.ts';
-import type { OverwatchLeases } from './overwatch-leases.ts';
-import { holdOverwatchLeases } from './overwatch-leases.ts';
 import { leaseRoutes } from './routes.ts';
 
 export function setupLeases(node: Node): Pick<OverwatchLeases, 'permission'> & { readonly facts: FactSources<'leases'> } {

@@ -6,7 +6,12 @@ import { openValueStore } from '../../../cluster/leases/open-lease-store.ts';
 import type { Configuration } from '../../../events/settings/configuration.ts';
 import type { UptimeHistory } from '../../../history/uptime/history.ts';
 import { createUptime } from '../../../history/uptime/monitor-uptime.ts';
+import type { DatabaseMonitors } from '../../../inputs/monitors/database-monitors.ts';
+import { followDatabaseMonitors } from '../../../inputs/monitors/database-monitors.ts';
+import type { DatacenterLease } from '../../../inputs/monitors/datacenter-lease.ts';
+import { holdDatacenterLease } from '../../../inputs/monitors/datacenter-lease.ts';
 import { createMaintenance } from '../../../inputs/monitors/maintenance.ts';
+import { prepareMonitoring } from '../../../inputs/monitors/monitoring.ts';
 import { sharePauses } from '../../../inputs/monitors/pauses.ts';
 import { sharePushMonitors } from '../../../inputs/monitors/push-monitors.ts';
 import type { Secrets } from '../../../inputs/monitors/scheduled-monitors.ts';
@@ -17,18 +22,13 @@ import { concurrentChecksWithinFileLimit } from '../../../platform/file-limit.ts
 import { reportLateChecks } from '../../late-checks.ts';
 import type { Node } from '../../node.ts';
 import type { MonitorFacts } from '../problems/setup.ts';
-import type { DatabaseMonitors } from './database-monitors.ts';
-import { followDatabaseMonitors } from './database-monitors.ts';
-import type { DatacenterLease } from './datacenter-lease.ts';
-import { holdDatacenterLease } from './datacenter-lease.ts';
 import { monitorMetrics, startDelayMetric } from './metrics.ts';
-import { prepareMonitoring } from './monitoring.ts';
-import { sendNotifications } from './notifications.ts';
+import { sendNotifications } from './notification-setup.ts';
 import type { MonitorAccess } from './routes.ts';
 import { monitorRoutes, unreachableStore } from './routes.ts';
-import { setupStatusPage } from './status-page.ts';
-import { followDatacenterUptime } from './uptime-history.ts';
+import { setupStatusPage } from './status-page-setup.ts';
 import { uptimeRoutes } from './uptime-routes.ts';
+import { followDatacenterUptime } from './uptime-setup.ts';
 
 type MonitorSection = NonNullable<Configuration['monitor']>;
 

@@ -8,9 +8,9 @@ import { type CauseNotifierOptions, createCauseNotifier } from '../../../outputs
 import { type StoredCauses, storedCauses } from '../../../outputs/notifications/cause-records.ts';
 import { parseJson } from '../../../platform/parse-json.ts';
 import { keepDamaged, replaceSynced } from '../../../platform/synced-files.ts';
+import type { FactSources } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
 import { webhookMetrics, webhookRoutes, webhooksOf } from '../../webhooks.ts';
-import type { FactSources } from '../problems/fact-sources.ts';
 
 /** A server that stays unknown delays recoveries after a start for at most this time. */
 const uninformedMsMax = 300_000;

@@ -17,7 +17,7 @@ import { inviterUrl, regionsFor } from '../../../commands/intent/join-rules.ts';
 import { removalEntries } from '../../../commands/intent/member-entries.ts';
 import { type Member, membersOf } from '../../../projections/intent/peers.ts';
 import { isSigned } from '../../../projections/keys/key-rotation.ts';
-import type { AdmissionParts } from './admission.ts';
+import type { AdmissionParts } from './admission-routes.ts';
 import { findPeer } from './routes.ts';
 
 const pendingMax = 1_000;

@@ -13,8 +13,8 @@ import type { Sharing } from '../../../cluster/peers/sharing.ts';
 import { isRaiseDue } from '../../../projections/intent/serials.ts';
 import type { Node } from '../../node.ts';
 import { changeRoutes } from './change-routes.ts';
-import { setupMembership } from './membership.ts';
-import { openRelay } from './relay.ts';
+import { setupMembership } from './membership-setup.ts';
+import { openRelay } from './relay-routes.ts';
 import { peerRoutes } from './routes.ts';
 import { syncRoutes } from './sync-routes.ts';
 

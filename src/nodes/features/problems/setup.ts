@@ -5,8 +5,8 @@ import type { Causes } from '../../../projections/causes/causes.ts';
 import type { Facts } from '../../../projections/problems/facts.ts';
 import { type Problems, problemsOf } from '../../../projections/problems/problems.ts';
 import { createRankings, type Rankings } from '../../../projections/problems/rankings.ts';
+import { type FactSources, readFacts } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
-import { type FactSources, readFacts } from './fact-sources.ts';
 import { problemMetrics } from './metrics.ts';
 
 type OwnFact = 'node' | 'isLogWritable' | 'clockOffsetSeconds';

@@ -3,8 +3,8 @@ import type { z } from 'zod';
 import type { Api } from '../../../api/http/server.ts';
 import { type changesAnswer, comparePublishedRecords, listPublishers, type zoneSchema } from '../../../api/operations/publishers.ts';
 import { serve } from '../../../api/serve.ts';
+import type { RecordPublishers } from '../../../outputs/publishers/record-publishers.ts';
 import type { Reconciler } from '../../../outputs/publishers/records/reconciler.ts';
-import type { RecordPublishers } from './record-publishers.ts';
 
 export function publisherRoutes(api: Api, publishers: Pick<RecordPublishers, 'status' | 'reconcilers'>): void {
   serve(api, listPublishers, () => ({

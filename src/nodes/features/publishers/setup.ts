@@ -1,14 +1,14 @@
 /** Publishes the answers in other systems: as records in zones of other providers, and as a document for Traefik. */
 
 import { join } from 'node:path';
+import type { RecordPublisherOptions } from '../../../outputs/publishers/record-publishers.ts';
+import { prepareRecordPublishers } from '../../../outputs/publishers/record-publishers.ts';
 import type { TraefikPublisher } from '../../../outputs/publishers/traefik/traefik-publisher.ts';
 import { openTraefikPublisher } from '../../../outputs/publishers/traefik/traefik-publisher.ts';
 import { systemClock } from '../../../platform/clock.ts';
+import type { FactSources } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
-import type { FactSources } from '../problems/fact-sources.ts';
 import { publisherMetrics } from './metrics.ts';
-import type { RecordPublisherOptions } from './record-publishers.ts';
-import { prepareRecordPublishers } from './record-publishers.ts';
 import { publisherRoutes } from './routes.ts';
 import { traefikMetrics } from './traefik-metrics.ts';
 

@@ -1,11 +1,11 @@
 /** Judges the loss of each region: on request, in previews, and every minute for the metrics. */
 import { type Assessor, createAssessor } from '../../../engine/readiness-assessor.ts';
 import type { RecordedTraffic } from '../../../history/traffic/all-overwatches.ts';
+import { watchOverloads } from '../../../history/traffic/overloads.ts';
 import type { RegionLoss } from '../../../projections/readiness/readiness.ts';
+import type { FactSources } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
-import type { FactSources } from '../problems/fact-sources.ts';
 import { readinessMetrics } from './metrics.ts';
-import { watchOverloads } from './overloads.ts';
 import { readinessRoute } from './routes.ts';
 
 /** Between the end of one computation and the next, and before the first. */

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { redactMonitors } from '../../../../src/inputs/configuration/secrets.ts';
+import { hadOtherHolder } from '../../../../src/inputs/monitors/datacenter-lease.ts';
 import { scheduledMonitors, targetOf } from '../../../../src/inputs/monitors/scheduled-monitors.ts';
-import { hadOtherHolder } from '../../../../src/nodes/features/monitors/datacenter-lease.ts';
 import { evolveMonitors } from '../../../../src/projections/monitors/monitors.ts';
 import { at, events, stateOf } from '../../../support/given.ts';
 import { monitor, monitorChecked, monitorDefined, monitorOutdated } from '../../../support/given-monitors.ts';

@@ -1,24 +1,24 @@
 /** Publishes the answers of an overwatch in DNS zones of other providers, as the active configuration requires. */
 
-import type { LeasePermission } from '../../../cluster/leases/lease-keeper.ts';
-import type { Listener } from '../../../engine/engine.ts';
+import type { LeasePermission } from '../../cluster/leases/lease-keeper.ts';
+import type { Listener } from '../../engine/engine.ts';
 import {
   type DnsProvider,
   type PublishedZone,
   publishedZones,
   type RecordSettings,
   type ZoneSettings,
-} from '../../../events/settings/publishers.ts';
-import { withSecrets } from '../../../inputs/configuration/secrets.ts';
-import { cloudflareTargets } from '../../../outputs/publishers/cloudflare/cloudflare-target.ts';
-import { createDnsUpdateTarget } from '../../../outputs/publishers/dns-update/dns-update-target.ts';
-import type { PublisherStatus } from '../../../outputs/publishers/publisher-status.ts';
-import { desiredRecords } from '../../../outputs/publishers/records/desired-records.ts';
-import { type Reconciler, type RecordStatistics, startReconciler } from '../../../outputs/publishers/records/reconciler.ts';
-import type { RecordTarget } from '../../../outputs/publishers/records/record-target.ts';
-import { mayChangeHosts } from '../../../projections/agents/agent-host.ts';
-import type { ServiceAnswer } from '../../../projections/answers/answers.ts';
-import type { Node } from '../../node.ts';
+} from '../../events/settings/publishers.ts';
+import { withSecrets } from '../../inputs/configuration/secrets.ts';
+import type { Node } from '../../nodes/node.ts';
+import { mayChangeHosts } from '../../projections/agents/agent-host.ts';
+import type { ServiceAnswer } from '../../projections/answers/answers.ts';
+import { cloudflareTargets } from './cloudflare/cloudflare-target.ts';
+import { createDnsUpdateTarget } from './dns-update/dns-update-target.ts';
+import type { PublisherStatus } from './publisher-status.ts';
+import { desiredRecords } from './records/desired-records.ts';
+import { type Reconciler, type RecordStatistics, startReconciler } from './records/reconciler.ts';
+import type { RecordTarget } from './records/record-target.ts';
 
 export interface RecordPublisherOptions extends Pick<Node, 'engine' | 'world' | 'secrets' | 'logger'> {
   /** The current answer of a service. */

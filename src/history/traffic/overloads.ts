@@ -1,12 +1,12 @@
 /** Compares the recent queries of all overwatches with the capacities of the regions. Without a capacity or queries it computes nothing. */
-import type { Assessor } from '../../../engine/readiness-assessor.ts';
-import { regionSummariesOf } from '../../../history/region-summaries.ts';
-import type { RecordedTraffic } from '../../../history/traffic/all-overwatches.ts';
-import { type Losses, overloadsOf } from '../../../history/traffic/region-load.ts';
-import { runInSlices } from '../../../platform/run-in-slices.ts';
-import type { Causes } from '../../../projections/causes/causes.ts';
-import type { Overload } from '../../../projections/problems/facts.ts';
-import type { Node } from '../../node.ts';
+import type { Assessor } from '../../engine/readiness-assessor.ts';
+import type { Node } from '../../nodes/node.ts';
+import { runInSlices } from '../../platform/run-in-slices.ts';
+import type { Causes } from '../../projections/causes/causes.ts';
+import type { Overload } from '../../projections/problems/facts.ts';
+import { regionSummariesOf } from '../region-summaries.ts';
+import type { RecordedTraffic } from './all-overwatches.ts';
+import { type Losses, overloadsOf } from './region-load.ts';
 
 const pauseMs = 10_000;
 /** The queries of this period are read, in steps of 10 s. */

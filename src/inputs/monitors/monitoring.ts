@@ -1,14 +1,14 @@
 /** Runs the checks of the monitors in the state, and updates their list when monitors change. */
 
-import type { Listener } from '../../../engine/engine.ts';
-import { createChecks } from '../../../inputs/health/checks/check-kinds.ts';
-import { createTlsContexts } from '../../../inputs/health/connection/tls-contexts.ts';
-import { createCapacityWarning, loadOfMonitors } from '../../../inputs/health/scheduling/capacity.ts';
-import { createRunner, type Runner } from '../../../inputs/monitors/runner.ts';
-import { type Secrets, scheduledMonitors, targetOf } from '../../../inputs/monitors/scheduled-monitors.ts';
-import { openFilesLimit } from '../../../platform/file-limit.ts';
-import type { Node } from '../../node.ts';
-import type { MonitorAccess } from './routes.ts';
+import type { Listener } from '../../engine/engine.ts';
+import type { MonitorAccess } from '../../nodes/features/monitors/routes.ts';
+import type { Node } from '../../nodes/node.ts';
+import { openFilesLimit } from '../../platform/file-limit.ts';
+import { createChecks } from '../health/checks/check-kinds.ts';
+import { createTlsContexts } from '../health/connection/tls-contexts.ts';
+import { createCapacityWarning, loadOfMonitors } from '../health/scheduling/capacity.ts';
+import { createRunner, type Runner } from './runner.ts';
+import { type Secrets, scheduledMonitors, targetOf } from './scheduled-monitors.ts';
 
 export interface Monitoring {
   readonly runner: Runner;

@@ -1,13 +1,13 @@
 /** The lease that allows one node of a datacenter at a time to run the monitors. */
 
-import type { LeaseKeeper, LeaseSource } from '../../../cluster/leases/lease-keeper.ts';
-import { datacenterLease, type LeaseAnswer } from '../../../cluster/leases/lease-store.ts';
-import { leaseStoreOf } from '../../../cluster/leases/open-lease-store.ts';
-import type { Configuration } from '../../../events/settings/configuration.ts';
-import type { RunnerTerm } from '../../../inputs/monitors/runner.ts';
-import { isOutdated } from '../../../projections/monitors/monitors.ts';
-import type { Node } from '../../node.ts';
-import { openNodeLeases } from '../leases/node-leases.ts';
+import type { LeaseKeeper, LeaseSource } from '../../cluster/leases/lease-keeper.ts';
+import { datacenterLease, type LeaseAnswer } from '../../cluster/leases/lease-store.ts';
+import { openNodeLeases } from '../../cluster/leases/node-leases.ts';
+import { leaseStoreOf } from '../../cluster/leases/open-lease-store.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import type { Node } from '../../nodes/node.ts';
+import { isOutdated } from '../../projections/monitors/monitors.ts';
+import type { RunnerTerm } from './runner.ts';
 
 export interface DatacenterLease extends LeaseKeeper {
   /** The note of a holder for its successors: see `LeaseStore`. */

@@ -1,12 +1,12 @@
 /** The leases of a node: one store for all, and an event for each term that begins or ends. */
 import { createHash } from 'node:crypto';
-import { durationMs } from '../../../base/values/duration.ts';
-import { type LeaseKeeper, type LeaseKeeperOptions, startLeaseKeeper } from '../../../cluster/leases/lease-keeper.ts';
-import type { LeaseStore, Term } from '../../../cluster/leases/lease-store.ts';
-import { type LeaseSettings, openLeaseStore } from '../../../cluster/leases/open-lease-store.ts';
-import type { Engine } from '../../../engine/engine.ts';
-import type { World } from '../../../engine/world.ts';
-import type { Node } from '../../node.ts';
+import { durationMs } from '../../base/values/duration.ts';
+import type { Engine } from '../../engine/engine.ts';
+import type { World } from '../../engine/world.ts';
+import type { Node } from '../../nodes/node.ts';
+import { type LeaseKeeper, type LeaseKeeperOptions, startLeaseKeeper } from './lease-keeper.ts';
+import type { LeaseStore, Term } from './lease-store.ts';
+import { type LeaseSettings, openLeaseStore } from './open-lease-store.ts';
 
 /** What leases need of a node. */
 export interface LeasingNode extends Pick<Node, 'configuration' | 'folder' | 'logger' | 'redactionKey' | 'onStop'> {

@@ -1,9 +1,10 @@
 /** The current causes of an overwatch, compared with what its peers reach. Computed in slices, and kept until an answer changes. */
-import type { Peers } from '../../../cluster/peers/operation.ts';
-import { shareReach } from '../../../cluster/peers/reach.ts';
-import { runInSlices } from '../../../platform/run-in-slices.ts';
-import { type Causes, causesOf } from '../../../projections/causes/causes.ts';
-import type { Node } from '../../node.ts';
+
+import type { Node } from '../../nodes/node.ts';
+import { runInSlices } from '../../platform/run-in-slices.ts';
+import { type Causes, causesOf } from '../../projections/causes/causes.ts';
+import type { Peers } from './operation.ts';
+import { shareReach } from './reach.ts';
 
 /** Causes also depend on results that change no answer. */
 const ageMsMax = 30_000;

@@ -18,7 +18,7 @@ import { isSame } from '../../../projections/configuration/configuration.ts';
 import { membersOf } from '../../../projections/intent/peers.ts';
 import { isSigned, keysOf } from '../../../projections/keys/key-rotation.ts';
 import type { Node } from '../../node.ts';
-import { type AdmissionParts, serveAdmission } from './admission.ts';
+import { type AdmissionParts, serveAdmission } from './admission-routes.ts';
 import { type MembershipParts, membershipRoutes } from './membership-routes.ts';
 
 const checkEveryMs = 2_000;

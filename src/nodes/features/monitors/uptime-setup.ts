@@ -9,6 +9,7 @@
 import { z } from 'zod';
 import { describeError } from '../../../base/program-error.ts';
 import { datacenterLease } from '../../../cluster/leases/lease-store.ts';
+import { holderName } from '../../../cluster/leases/node-leases.ts';
 import { leaseStoreOf } from '../../../cluster/leases/open-lease-store.ts';
 import type { Configuration } from '../../../events/settings/configuration.ts';
 import { followUptime, type UptimeHistory } from '../../../history/uptime/history.ts';
@@ -21,7 +22,6 @@ import type { Warn } from '../../../platform/logger.ts';
 import { openPostgres } from '../../../platform/postgres/postgres.ts';
 import type { PostgresError } from '../../../platform/postgres/postgres-error.ts';
 import type { Node } from '../../node.ts';
-import { holderName } from '../leases/node-leases.ts';
 
 const pollMs = 3_000;
 const timeoutMs = 5_000;

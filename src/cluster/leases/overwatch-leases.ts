@@ -3,20 +3,20 @@
  * wait for their store.
  */
 
-import { type Candidate, joinElection } from '../../../cluster/leases/election.ts';
-import { createLeaderHooks } from '../../../cluster/leases/leader-hooks.ts';
-import type { LeaseKeeper, LeasePermission, LeaseStatus } from '../../../cluster/leases/lease-keeper.ts';
-import { dnsWriterLease } from '../../../cluster/leases/lease-store.ts';
-import { type LeaseView, viewLease } from '../../../cluster/leases/lease-view.ts';
-import { leaseStoreOf } from '../../../cluster/leases/open-lease-store.ts';
-import { joinWriterElection, type WriterElectionOptions } from '../../../cluster/leases/writer-election.ts';
-import type { Configuration } from '../../../events/settings/configuration.ts';
-import { publishedZones } from '../../../events/settings/publishers.ts';
-import type { Clock } from '../../../platform/clock.ts';
-import type { Logger } from '../../../platform/logger.ts';
-import { hostOf } from '../../../projections/agents/agent-host.ts';
-import type { State } from '../../../projections/state.ts';
+import type { Configuration } from '../../events/settings/configuration.ts';
+import { publishedZones } from '../../events/settings/publishers.ts';
+import type { Clock } from '../../platform/clock.ts';
+import type { Logger } from '../../platform/logger.ts';
+import { hostOf } from '../../projections/agents/agent-host.ts';
+import type { State } from '../../projections/state.ts';
+import { type Candidate, joinElection } from './election.ts';
+import { createLeaderHooks } from './leader-hooks.ts';
+import type { LeaseKeeper, LeasePermission, LeaseStatus } from './lease-keeper.ts';
+import { dnsWriterLease } from './lease-store.ts';
+import { type LeaseView, viewLease } from './lease-view.ts';
 import { type LeasingNode, type NodeLeases, openNodeLeases } from './node-leases.ts';
+import { leaseStoreOf } from './open-lease-store.ts';
+import { joinWriterElection, type WriterElectionOptions } from './writer-election.ts';
 
 export interface OverwatchLeases {
   /** The right to write records; undefined: another node may write. */

@@ -4,17 +4,17 @@
  */
 import { join } from 'node:path';
 import { z } from 'zod';
-import { describeError } from '../../../base/program-error.ts';
-import type { KeyAction } from '../../../cluster/gossip/host/gossip-commands.ts';
-import { fingerprintOf, type StoredKeys } from '../../../cluster/gossip/host/gossip-keys.ts';
-import type { SharedSecrets } from '../../../cluster/peers/shared-secrets.ts';
-import type { Agents } from '../../../inputs/agents/agents.ts';
-import { parseJson } from '../../../platform/parse-json.ts';
-import { readPrivateFile } from '../../../platform/secrets-folder.ts';
-import { replaceSynced } from '../../../platform/synced-files.ts';
-import { changesSection } from '../../../projections/intent/intent.ts';
-import { keyChangesFor, type SharedKeyChange } from '../../../projections/keys/shared-keys.ts';
-import type { Node } from '../../node.ts';
+import { describeError } from '../../base/program-error.ts';
+import type { KeyAction } from '../../cluster/gossip/host/gossip-commands.ts';
+import { fingerprintOf, type StoredKeys } from '../../cluster/gossip/host/gossip-keys.ts';
+import type { SharedSecrets } from '../../cluster/peers/shared-secrets.ts';
+import type { Node } from '../../nodes/node.ts';
+import { parseJson } from '../../platform/parse-json.ts';
+import { readPrivateFile } from '../../platform/secrets-folder.ts';
+import { replaceSynced } from '../../platform/synced-files.ts';
+import { changesSection } from '../../projections/intent/intent.ts';
+import { keyChangesFor, type SharedKeyChange } from '../../projections/keys/shared-keys.ts';
+import type { Agents } from './agents.ts';
 
 const actions = { installed: 'install', used: 'use', removed: 'remove' } as const satisfies Record<string, KeyAction>;
 const fileBytesMax = 1_048_576;

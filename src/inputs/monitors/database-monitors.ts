@@ -5,20 +5,20 @@
 
 import { join } from 'node:path';
 import { z } from 'zod';
-import { secondRelease } from '../../../base/compatibility/mode.ts';
-import { describeError, ProgramError } from '../../../base/program-error.ts';
-import { isRejection } from '../../../commands/command.ts';
-import { redactedSecret } from '../../../events/settings/secret-paths.ts';
-import { withSecondMonitorDefaults } from '../../../inputs/configuration/compatibility.ts';
-import { redactMonitors } from '../../../inputs/configuration/secrets.ts';
-import { monitorsOfRows, type RowProblem } from '../../../inputs/monitors/database-rows.ts';
-import { monitorChannel, readMonitorRows, UnknownDatacenterError } from '../../../inputs/monitors/database-tables.ts';
-import { watchOldAgents } from '../../../inputs/monitors/old-agents.ts';
-import type { Logger } from '../../../platform/logger.ts';
-import { openPostgres } from '../../../platform/postgres/postgres.ts';
-import { readPrivateFile } from '../../../platform/secrets-folder.ts';
-import { keepDamaged, replaceSynced } from '../../../platform/synced-files.ts';
-import type { Node } from '../../node.ts';
+import { secondRelease } from '../../base/compatibility/mode.ts';
+import { describeError, ProgramError } from '../../base/program-error.ts';
+import { isRejection } from '../../commands/command.ts';
+import { redactedSecret } from '../../events/settings/secret-paths.ts';
+import type { Node } from '../../nodes/node.ts';
+import type { Logger } from '../../platform/logger.ts';
+import { openPostgres } from '../../platform/postgres/postgres.ts';
+import { readPrivateFile } from '../../platform/secrets-folder.ts';
+import { keepDamaged, replaceSynced } from '../../platform/synced-files.ts';
+import { withSecondMonitorDefaults } from '../configuration/compatibility.ts';
+import { redactMonitors } from '../configuration/secrets.ts';
+import { monitorsOfRows, type RowProblem } from './database-rows.ts';
+import { monitorChannel, readMonitorRows, UnknownDatacenterError } from './database-tables.ts';
+import { watchOldAgents } from './old-agents.ts';
 
 const timeoutMs = 5_000;
 /** Time from the first change to the reload: changes of several rows lead to one. Later changes do not delay it. */

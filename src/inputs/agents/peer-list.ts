@@ -1,12 +1,12 @@
 /** Asks each peer where its gossip listens, and announces the result to the agents. The channel has proven the certificates. */
 import { z } from 'zod';
-import { hostOf, joinHostPort } from '../../../base/values/host-port.ts';
-import { peerIdOf } from '../../../cluster/identity/agent-messages.ts';
-import { identityLimits } from '../../../cluster/identity/limits.ts';
-import { type Operation, type Peer, PeerError, type Peers } from '../../../cluster/peers/operation.ts';
-import type { Agents } from '../../../inputs/agents/agents.ts';
-import { changesSection, wholeEntry } from '../../../projections/intent/intent.ts';
-import type { Node } from '../../node.ts';
+import { hostOf, joinHostPort } from '../../base/values/host-port.ts';
+import { peerIdOf } from '../../cluster/identity/agent-messages.ts';
+import { identityLimits } from '../../cluster/identity/limits.ts';
+import { type Operation, type Peer, PeerError, type Peers } from '../../cluster/peers/operation.ts';
+import type { Node } from '../../nodes/node.ts';
+import { changesSection, wholeEntry } from '../../projections/intent/intent.ts';
+import type { Agents } from './agents.ts';
 
 const shortText = z
   .string()

@@ -1,9 +1,9 @@
 /** What an overwatch knows about its peers, for its problems and its route. */
 import { setTimeout } from 'node:timers/promises';
-import { sectionNames } from '../../../base/values/vocabulary.ts';
-import type { Drift, PeerDrift } from '../../../cluster/peers/drift.ts';
-import { exchangeLimits } from '../../../cluster/peers/intent-protocol.ts';
-import type { PeerFacts } from '../../../projections/problems/facts.ts';
+import { sectionNames } from '../../base/values/vocabulary.ts';
+import type { PeerFacts } from '../../projections/problems/facts.ts';
+import type { Drift, PeerDrift } from './drift.ts';
+import { exchangeLimits } from './intent-protocol.ts';
 
 /** After this time, a slow peer keeps its previous result. */
 const compareMsMax = 2_000;

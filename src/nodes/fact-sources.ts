@@ -1,5 +1,5 @@
 /** How a feature contributes to the problems of its node: its setup function returns a source for each of its facts. */
-import type { Facts } from '../../../projections/problems/facts.ts';
+import type { Facts } from '../projections/problems/facts.ts';
 
 /** Read for each request and each scrape, so a source returns what its feature knows, and sends no request. */
 export type FactSources<Name extends keyof Facts> = { readonly [Each in Name]: () => Facts[Each] | Promise<Facts[Each]> };
