@@ -4,6 +4,7 @@ import ts from 'typescript';
 import { type Complaint, lineOf, type Rule, walk } from './source.ts';
 
 const mostLines = 400;
+const mostFunctionLines = 150;
 const mostFiles = 30;
 
 /** Files that may be longer, each with the reason. */
@@ -40,6 +41,17 @@ export const filesAreShort: Rule = (sources) =>
     ];
   });
 
+export const functionsAreShort: Rule = (sources) =>
+  sources.flatMap((source) => {
+    const complaints: Complaint[] = [];
+    walk(source.tree, (node) => {
+      const lines = ts.isFunctionLike(node) ? node.getText(source.tree).split('\n').length : 0;
+      if (lines > mostFunctionLines)
+        complaints.push(`${source.path}:${lineOf(source, node)}: ${lines} lines are more than ${mostFunctionLines}; split the function`);
+    });
+    return complaints;
+  });
+
 export const foldersAreSmall: Rule = (sources) => {
   const counts = new Map<string, number>();
   for (const { path } of sources) counts.set(dirname(path), (counts.get(dirname(path)) ?? 0) + 1);
@@ -47,6 +59,11 @@ export const foldersAreSmall: Rule = (sources) => {
     .filter(([, count]) => count > mostFiles)
     .map(([folder, count]) => `${folder}/: ${count} files are more than ${mostFiles}; move a subject into a folder of its own`);
 };
+
+export const featuresOnlyConnect: Rule = (sources) =>
+  sources
+    .filter(({ path }) => path.startsWith('src/nodes/features/') && !/[/-](setup|routes|schemas|metrics)\.ts$/.test(path))
+    .map(({ path }) => `${path}:1: a feature has setup, routes and metrics only; move this to the folder of its subject`);
 
 function isDefaultExport(node: ts.Node): boolean {
   if (ts.isExportAssignment(node)) return true;

@@ -184,12 +184,8 @@ it('an overwatch that was stopped for long deletes old events, logs this, and ap
     for (const [index, days] of [10, 9, 5, 4].entries()) {
       const state = initialState();
       if (index > 0) for await (const { events } of log.read()) for (const event of events) evolve(state, event);
-      const facts =
-        index === 0
-          ? configured(oneDomain([a, b], {}, { log: { retention: '72h' } }))
-          : index === 2
-            ? [restated(state)]
-            : [checked(a, 'ok')];
+      const later = () => (index === 2 ? [restated(state)] : [checked(a, 'ok')]);
+      const facts = index === 0 ? configured(oneDomain([a, b], {}, { log: { retention: '72h' } })) : later();
       await log.append(facts, now - days * dayMs, { sync: true });
     }
   });

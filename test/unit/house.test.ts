@@ -10,10 +10,12 @@ import { pureFilesArePure } from '../house/purity.ts';
 import {
   errorsHaveOneForm,
   exportsHaveNames,
+  featuresOnlyConnect,
   filesAreNamedAfterWhatTheyHold,
   filesAreShort,
   filesOpenWithAComment,
   foldersAreSmall,
+  functionsAreShort,
   staleExceptions,
 } from '../house/shape.ts';
 import { filesBelow, parse, type Rule, read, repository, type Source, sourcesOfProject } from '../house/source.ts';
@@ -168,6 +170,19 @@ const house: Readonly<Record<string, House>> = {
     rule: foldersAreSmall,
     violations: [[emptyFiles('src/events', 31), /src\/events\/: 31 files are more than 30/]],
     valid: { ...emptyFiles('src/events', 30), ...emptyFiles('src/events/agents', 30) },
+  },
+  'functions are short': {
+    rule: functionsAreShort,
+    violations: [
+      [{ 'src/events/a.ts': `\nfunction a() {${'\n'.repeat(150)}}` }, /a\.ts:2: 151 lines are more than 150/],
+      [{ 'src/dashboard/a.tsx': `const a = () => (<p>${'\n'.repeat(150)}</p>);` }, /151 lines/],
+    ],
+    valid: { 'src/events/a.ts': `/** A. */\nfunction a() {${'\n'.repeat(149)}}` },
+  },
+  'features have setup, routes and metrics only': {
+    rule: featuresOnlyConnect,
+    violations: [[{ 'src/nodes/features/dns/answers.ts': '' }, /move this to the folder of its subject/]],
+    valid: { 'src/nodes/features/dns/setup.ts': '', 'src/nodes/features/dns/query-routes.ts': '', 'src/nodes/upgrade.ts': '' },
   },
   'exports are named': {
     rule: exportsHaveNames,

@@ -2,14 +2,14 @@
 import { createHash } from 'node:crypto';
 import { durationMs } from '../../base/values/duration.ts';
 import type { Engine } from '../../engine/engine.ts';
+import type { Runtime } from '../../engine/runtime.ts';
 import type { World } from '../../engine/world.ts';
-import type { Node } from '../../nodes/node.ts';
 import { type LeaseKeeper, type LeaseKeeperOptions, startLeaseKeeper } from './lease-keeper.ts';
 import type { LeaseStore, Term } from './lease-store.ts';
 import { type LeaseSettings, openLeaseStore } from './open-lease-store.ts';
 
 /** What leases need of a node. */
-export interface LeasingNode extends Pick<Node, 'configuration' | 'folder' | 'logger' | 'redactionKey' | 'onStop'> {
+export interface LeasingNode extends Pick<Runtime, 'configuration' | 'folder' | 'logger' | 'redactionKey' | 'onStop'> {
   readonly engine: Pick<Engine, 'state' | 'observe'>;
   readonly world: Pick<World, 'clock' | 'random'> & { readonly log: Pick<World['log'], 'node'> };
 }

@@ -1,6 +1,6 @@
 /** The current causes of an overwatch, compared with what its peers reach. Computed in slices, and kept until an answer changes. */
 
-import type { Node } from '../../nodes/node.ts';
+import type { Runtime } from '../../engine/runtime.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
 import { type Causes, causesOf } from '../../projections/causes/causes.ts';
 import type { Peers } from './operation.ts';
@@ -10,7 +10,7 @@ import { shareReach } from './reach.ts';
 const ageMsMax = 30_000;
 
 /** Call it before the port of peers opens. */
-export function followCauses(node: Node, channel: Peers): () => Promise<Causes> {
+export function followCauses(node: Runtime, channel: Peers): () => Promise<Causes> {
   const { engine, world } = node;
   const reachedByPeers = shareReach(engine.state, channel);
   let known: { readonly at: number; readonly view: string; readonly causes: Promise<Causes> } | undefined;

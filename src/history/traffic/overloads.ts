@@ -1,6 +1,6 @@
 /** Compares the recent queries of all overwatches with the capacities of the regions. Without a capacity or queries it computes nothing. */
 import type { Assessor } from '../../engine/readiness-assessor.ts';
-import type { Node } from '../../nodes/node.ts';
+import type { Runtime } from '../../engine/runtime.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
 import type { Causes } from '../../projections/causes/causes.ts';
 import type { Overload } from '../../projections/problems/facts.ts';
@@ -15,7 +15,7 @@ const readinessAgeMsMax = 60_000;
 const noCauses: Causes = { causes: [], keysOfNames: new Map(), keysOfRegions: new Map(), lasting: new Map() };
 
 export function watchOverloads(
-  node: Pick<Node, 'engine' | 'world' | 'logger' | 'onStart'>,
+  node: Pick<Runtime, 'engine' | 'world' | 'logger' | 'onStart'>,
   assessor: Pick<Assessor, 'assess' | 'recentDemand'>,
   traffic: Pick<RecordedTraffic, 'history'>,
 ): () => readonly Overload[] {

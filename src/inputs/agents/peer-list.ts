@@ -4,7 +4,7 @@ import { hostOf, joinHostPort } from '../../base/values/host-port.ts';
 import { peerIdOf } from '../../cluster/identity/agent-messages.ts';
 import { identityLimits } from '../../cluster/identity/limits.ts';
 import { type Operation, type Peer, PeerError, type Peers } from '../../cluster/peers/operation.ts';
-import type { Node } from '../../nodes/node.ts';
+import type { Runtime } from '../../engine/runtime.ts';
 import { changesSection, wholeEntry } from '../../projections/intent/intent.ts';
 import type { Agents } from './agents.ts';
 
@@ -29,7 +29,7 @@ const askEveryMs = 10_000;
 const responseMsMax = 5_000;
 
 /** `keys`: fingerprints of the gossip keys of this node. */
-export function announcePeers(node: Node, channel: Peers, agents: Agents, keys: () => readonly string[]): void {
+export function announcePeers(node: Runtime, channel: Peers, agents: Agents, keys: () => readonly string[]): void {
   const { state } = node.engine;
   const { clock, log } = node.world;
   const described = new WeakMap<Peer, Description>();

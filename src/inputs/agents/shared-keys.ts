@@ -8,7 +8,7 @@ import { describeError } from '../../base/program-error.ts';
 import type { KeyAction } from '../../cluster/gossip/host/gossip-commands.ts';
 import { fingerprintOf, type StoredKeys } from '../../cluster/gossip/host/gossip-keys.ts';
 import type { SharedSecrets } from '../../cluster/peers/shared-secrets.ts';
-import type { Node } from '../../nodes/node.ts';
+import type { Runtime } from '../../engine/runtime.ts';
 import { parseJson } from '../../platform/parse-json.ts';
 import { readPrivateFile } from '../../platform/secrets-folder.ts';
 import { replaceSynced } from '../../platform/synced-files.ts';
@@ -19,7 +19,7 @@ import type { Agents } from './agents.ts';
 const actions = { installed: 'install', used: 'use', removed: 'remove' } as const satisfies Record<string, KeyAction>;
 const fileBytesMax = 1_048_576;
 
-export function followSharedKeys(node: Node, secrets: SharedSecrets, agents: Agents, stored: StoredKeys): void {
+export function followSharedKeys(node: Runtime, secrets: SharedSecrets, agents: Agents, stored: StoredKeys): void {
   const { engine, logger } = node;
   const file = join(node.folder, 'secrets', 'gossip.keys.applied');
   const text = readPrivateFile(file, fileBytesMax)?.toString() ?? '';

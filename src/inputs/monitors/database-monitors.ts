@@ -8,8 +8,8 @@ import { z } from 'zod';
 import { secondRelease } from '../../base/compatibility/mode.ts';
 import { describeError, ProgramError } from '../../base/program-error.ts';
 import { isRejection } from '../../commands/command.ts';
+import type { Runtime } from '../../engine/runtime.ts';
 import { redactedSecret } from '../../events/settings/secret-paths.ts';
-import type { Node } from '../../nodes/node.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { openPostgres } from '../../platform/postgres/postgres.ts';
 import { readPrivateFile } from '../../platform/secrets-folder.ts';
@@ -52,7 +52,7 @@ export interface DatabaseMonitors {
  * Resolves after the first attempt. Rejects with a `PostgresError` if the URL is not valid, or if the database does not have the datacenter and
  * there are no last monitors.
  */
-export async function followDatabaseMonitors(node: Node, options: DatabaseMonitorsOptions): Promise<DatabaseMonitors> {
+export async function followDatabaseMonitors(node: Runtime, options: DatabaseMonitorsOptions): Promise<DatabaseMonitors> {
   const { url, datacenter, reloadMs, onNewSecrets } = options;
   const { engine, world, folder, logger } = node;
   const file = join(folder, 'secrets', 'database-monitors.json');

@@ -4,8 +4,8 @@ import type { LeaseKeeper, LeaseSource } from '../../cluster/leases/lease-keeper
 import { datacenterLease, type LeaseAnswer } from '../../cluster/leases/lease-store.ts';
 import { openNodeLeases } from '../../cluster/leases/node-leases.ts';
 import { leaseStoreOf } from '../../cluster/leases/open-lease-store.ts';
+import type { Runtime } from '../../engine/runtime.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
-import type { Node } from '../../nodes/node.ts';
 import { isOutdated } from '../../projections/monitors/monitors.ts';
 import type { RunnerTerm } from './runner.ts';
 
@@ -22,7 +22,7 @@ export function hadOtherHolder({ isHolder, term }: LeaseAnswer, lastToken: numbe
 
 /** Resolves after the first answer of the store, or when it is unreachable. `onTerm` is called when a term begins or ends. */
 export async function holdDatacenterLease(
-  node: Node,
+  node: Runtime,
   settings: NonNullable<Configuration['monitor']>,
   startedAt: number,
   onTerm: (term: RunnerTerm | undefined) => void,

@@ -1,9 +1,10 @@
 /** Runs the checks of the monitors in the state, and updates their list when monitors change. */
 
 import type { Listener } from '../../engine/engine.ts';
-import type { MonitorAccess } from '../../nodes/features/monitors/routes.ts';
-import type { Node } from '../../nodes/node.ts';
+import type { Runtime } from '../../engine/runtime.ts';
 import { openFilesLimit } from '../../platform/file-limit.ts';
+import type { MonitorState } from '../../projections/monitors/monitors.ts';
+import type { FullResult } from '../health/check.ts';
 import { createChecks } from '../health/checks/check-kinds.ts';
 import { createTlsContexts } from '../health/connection/tls-contexts.ts';
 import { createCapacityWarning, loadOfMonitors } from '../health/scheduling/capacity.ts';
@@ -12,7 +13,8 @@ import { type Secrets, scheduledMonitors, targetOf } from './scheduled-monitors.
 
 export interface Monitoring {
   readonly runner: Runner;
-  readonly runNow: MonitorAccess['runNow'];
+  /** Runs the check of a monitor once, without recording the result. Undefined: a secret of the monitor is unknown. */
+  readonly runNow: (monitor: MonitorState) => Promise<FullResult | undefined>;
   /** Uses the current monitors. Called by itself when events change them. */
   readonly assign: () => void;
 }
@@ -25,7 +27,7 @@ export interface MonitoringOptions {
 
 /** Runs nothing before the runner has a term. */
 export function prepareMonitoring(
-  { engine, world, onChange, onReload, configuration, logger }: Node,
+  { engine, world, onChange, onReload, configuration, logger }: Runtime,
   options: MonitoringOptions,
 ): Monitoring {
   const { maxConcurrent, secrets, checkStarted: started } = options;

@@ -2,6 +2,7 @@
 
 import type { LeasePermission } from '../../cluster/leases/lease-keeper.ts';
 import type { Listener } from '../../engine/engine.ts';
+import type { Runtime } from '../../engine/runtime.ts';
 import {
   type DnsProvider,
   type PublishedZone,
@@ -9,8 +10,8 @@ import {
   type RecordSettings,
   type ZoneSettings,
 } from '../../events/settings/publishers.ts';
+import type { ActiveSecrets } from '../../inputs/configuration/reload.ts';
 import { withSecrets } from '../../inputs/configuration/secrets.ts';
-import type { Node } from '../../nodes/node.ts';
 import { mayChangeHosts } from '../../projections/agents/agent-host.ts';
 import type { ServiceAnswer } from '../../projections/answers/answers.ts';
 import { cloudflareTargets } from './cloudflare/cloudflare-target.ts';
@@ -20,7 +21,8 @@ import { desiredRecords } from './records/desired-records.ts';
 import { type Reconciler, type RecordStatistics, startReconciler } from './records/reconciler.ts';
 import type { RecordTarget } from './records/record-target.ts';
 
-export interface RecordPublisherOptions extends Pick<Node, 'engine' | 'world' | 'secrets' | 'logger'> {
+export interface RecordPublisherOptions extends Pick<Runtime, 'engine' | 'world' | 'logger'> {
+  readonly secrets: ActiveSecrets;
   /** The current answer of a service. */
   readonly answerOf: (service: string) => ServiceAnswer | undefined;
   /** Whether answers depend on current health checks. Before, they may contain failed servers. */

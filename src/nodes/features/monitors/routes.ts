@@ -1,4 +1,5 @@
 /** The monitors of a monitor node: their statuses, their results, and a check on request. */
+
 import type { z } from 'zod';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError, shortened } from '../../../api/http/errors.ts';
@@ -22,7 +23,7 @@ import type { Event, EventOf } from '../../../events/event.ts';
 import { monitorSettings } from '../../../events/settings/monitor.ts';
 import { isPush } from '../../../events/settings/push-monitor.ts';
 import { firstPositionSince } from '../../../history/moments/find-position.ts';
-import type { FullResult } from '../../../inputs/health/check.ts';
+import type { Monitoring } from '../../../inputs/monitors/monitoring.ts';
 import type { NotifiedWebhook } from '../../../outputs/notifications/notifier.ts';
 import type { Outcome } from '../../../outputs/notifications/send-message.ts';
 import { evaluate, type MonitorState, monitorStatusOf } from '../../../projections/monitors/monitors.ts';
@@ -32,10 +33,8 @@ import { encodePause, type PauseAccess, pauseRoutes } from './pause-routes.ts';
 import { type PushAccess, pushRoutes } from './push-routes.ts';
 
 /** The parts of a monitor node that its routes use, besides the state. */
-export interface MonitorAccess extends PauseAccess, PushAccess {
+export interface MonitorAccess extends PauseAccess, PushAccess, Pick<Monitoring, 'runNow'> {
   readonly isInMaintenance: (monitor: MonitorState) => boolean;
-  /** Runs the check of a monitor once, without recording the result. Undefined: a secret of the monitor is unknown. */
-  readonly runNow: (monitor: MonitorState) => Promise<FullResult | undefined>;
   readonly webhooks: () => readonly NotifiedWebhook[];
   /** Sends a test message. Undefined: there is no such webhook. */
   readonly testWebhook: (name: string) => Promise<Outcome | undefined>;
