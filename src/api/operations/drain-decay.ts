@@ -6,7 +6,7 @@ import { operation } from './operation.ts';
 const leftAfter = (percent: number) =>
   z.int().nullable().describe(`Until ${percent} % of the clients had left; null: never reached, or too few connections to tell.`);
 
-export const drainDecayAnswer = z.strictObject({
+const drainDecayAnswer = z.strictObject({
   services: z
     .array(
       z.strictObject({

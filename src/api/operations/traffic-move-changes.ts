@@ -20,12 +20,12 @@ const services = z.array(serviceName).min(1).max(1_000);
 const expiresIn = period.optional().describe('Duration, such as 2h. Default: until it is ended.');
 const over = period.optional().describe('Duration, such as 10m, in which clients move in up to 20 steps. Default: at once.');
 
-export const moveQuery = z.strictObject({
+const moveQuery = z.strictObject({
   force: flag.describe('Skips the guards.'),
   dry_run: flag.describe('Returns the effect of the complete move without applying it.'),
 });
 
-export const drainBody = z
+const drainBody = z
   .strictObject({
     services: services.optional().describe('Default: all, also those that are added later.'),
     over,
@@ -37,7 +37,7 @@ export const drainBody = z
     message: 'expected more than over: the drain would expire before it is complete',
   });
 
-export const progressQuery = z.strictObject({
+const progressQuery = z.strictObject({
   services: z
     .string()
     .transform((text) => text.split(','))
@@ -46,7 +46,7 @@ export const progressQuery = z.strictObject({
     .describe('Separated by commas. Default: all.'),
 });
 
-export const undrainQuery = requireReasonWithForce(
+const undrainQuery = requireReasonWithForce(
   moveQuery.extend({
     ...progressQuery.shape,
     over,
@@ -56,7 +56,7 @@ export const undrainQuery = requireReasonWithForce(
 
 const percent = z.number().min(0.01, 'expected a percentage from 0.01 to 100').max(100, 'expected a percentage from 0.01 to 100');
 
-export const shiftBody = z
+const shiftBody = z
   .strictObject({
     to: textLine(255).describe('A region of the domain, or a server: its address, its `dns_name` or its agent.'),
     percent: percent.optional().describe('Share of the clients that the target receives.'),

@@ -41,8 +41,8 @@ export const shiftSchema = z.strictObject({
   ...common,
 });
 
-export const drainList = z.strictObject({ drains: z.array(drainSchema), generated_at: isoTime });
-export const shiftList = z.strictObject({ shifts: z.array(shiftSchema), generated_at: isoTime });
+const drainList = z.strictObject({ drains: z.array(drainSchema), generated_at: isoTime });
+const shiftList = z.strictObject({ shifts: z.array(shiftSchema), generated_at: isoTime });
 
 export const listDrains = operation({
   method: 'GET',

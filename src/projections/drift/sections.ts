@@ -35,7 +35,7 @@ export type Item = readonly [name: string, value: Value];
 /** Undefined is a step without an item. */
 type Items = Iterable<Item | undefined>;
 
-export const sections = {
+const sections = {
   configuration: (_state, active) => Object.entries(comparedSettings(active.configuration)),
   zone: zones,
   record: records,
