@@ -6,7 +6,7 @@
 
 import { claimOn } from '../projections/agents/claims.ts';
 import type { ServiceAnswer } from '../projections/answers/answers.ts';
-import { isValidationEnabled } from '../projections/health/checks.ts';
+import { isValidationEnabled } from '../projections/health/check-settings.ts';
 import { healthOf } from '../projections/health/health.ts';
 import { isPassing, withVotedChecks } from '../projections/health/votes.ts';
 import { observedStatusOf } from '../projections/servers/effective-status.ts';

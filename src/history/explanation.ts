@@ -23,7 +23,7 @@ import { clientLatencyOf } from '../projections/explain/client-latency.ts';
 import { explainStages } from '../projections/explain/routing-stages.ts';
 import { overruledClaimOf } from '../projections/explain/statuses.ts';
 import { type AnswerSet, type AnswerVariant, contentsOf, variantAt } from '../projections/routing/answer-variants.ts';
-import { variantForClient } from '../projections/routing/sticky.ts';
+import { variantForClient } from '../projections/routing/rendezvous-hashing.ts';
 import type { State } from '../projections/state.ts';
 import { locateClient, queryFrom } from './client-location.ts';
 import { decidingEvents } from './deciding-events.ts';

@@ -33,7 +33,7 @@ const files = {
   pins: 'test/unit/commands/agents/agents.test.ts',
   proxy: 'test/integration/api-behind-proxy.test.ts',
   reads: 'test/unit/api/http/rate-limit.test.ts',
-  reload: 'test/unit/commands/configuration/apply-configuration.test.ts',
+  reload: 'test/unit/commands/configuration/apply-own-configuration.test.ts',
   runtime: 'test/unit/commands/configuration/runtime-changes.test.ts',
   scans: 'test/unit/api/stream/log-scans.test.ts',
   secrets: 'test/e2e/secrets.test.ts',

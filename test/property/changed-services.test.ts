@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { runSteps } from '../../src/base/steps.ts';
 import { isRejection } from '../../src/commands/command.ts';
-import { applyConfiguration } from '../../src/commands/configuration/apply-configuration.ts';
+import { applyConfiguration } from '../../src/commands/configuration/apply-own-configuration.ts';
 import type { Event, NewEvent } from '../../src/events/event.ts';
 import { answerOf } from '../../src/projections/answers/answers.ts';
 import { evolve } from '../../src/projections/evolve.ts';

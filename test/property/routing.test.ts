@@ -7,7 +7,7 @@ import { answerOf } from '../../src/projections/answers/answers.ts';
 import { answerForRegion } from '../../src/projections/answers/client-answers.ts';
 import { advance } from '../../src/projections/evolve.ts';
 import { weightedAnswerSet } from '../../src/projections/routing/answer-variants.ts';
-import { variantForClient } from '../../src/projections/routing/sticky.ts';
+import { variantForClient } from '../../src/projections/routing/rendezvous-hashing.ts';
 import { app, at, configurationOf, configured, overridden, stateOf } from '../support/given.ts';
 import { algorithms, sharesOf } from '../support/routing.ts';
 import { tries } from '../support/tries.ts';

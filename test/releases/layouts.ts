@@ -16,7 +16,7 @@ import { monitorSettings } from '../../src/events/settings/monitor.ts';
 import { type EventVersion, openCatalogue } from '../../src/events/versions.ts';
 import { drainsSchema } from '../../src/nodes/agent/backends/drains.ts';
 import { pinsSchema } from '../../src/nodes/agent/state-folder.ts';
-import { note } from '../../src/outputs/notifications/note.ts';
+import { note } from '../../src/outputs/notifications/lease-note.ts';
 
 export type Layouts = Record<string, readonly string[]>;
 

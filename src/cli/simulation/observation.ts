@@ -2,7 +2,7 @@
 import type { SetOverride } from '../../commands/command.ts';
 import type { Family } from '../../projections/answers/address-family.ts';
 import type { FamilyAnswer, ServiceAnswer } from '../../projections/answers/answers.ts';
-import { checkSettingsOf, thresholdsOf } from '../../projections/health/checks.ts';
+import { checkSettingsOf, thresholdsOf } from '../../projections/health/check-settings.ts';
 import type { EffectiveStatus } from '../../projections/servers/effective-status.ts';
 import { endpointText, getOrCreate } from '../../projections/servers/endpoint.ts';
 import type { Server } from '../../projections/servers/registry.ts';

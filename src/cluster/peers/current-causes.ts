@@ -4,7 +4,7 @@ import type { Runtime } from '../../engine/runtime.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
 import { type Causes, causesOf } from '../../projections/causes/causes.ts';
 import type { Peers } from './operation.ts';
-import { shareReach } from './reach.ts';
+import { shareReach } from './reached-families.ts';
 
 /** Causes also depend on results that change no answer. */
 const ageMsMax = 30_000;

@@ -8,7 +8,7 @@ import { fileOnlySettings } from '../../events/settings/connection.ts';
 import type { HealthCheck } from '../../events/settings/health-check.ts';
 import { partLists } from '../../events/settings/secret-paths.ts';
 import { isSame } from '../../projections/configuration/configuration.ts';
-import { secretSettings } from '../../projections/health/checks.ts';
+import { secretSettings } from '../../projections/health/check-settings.ts';
 import { hasSecretPath, type Settings } from '../../projections/intent/intent-subjects.ts';
 import { type ChangeAtRunTime, isRejection, type Rejection } from '../command.ts';
 

@@ -13,7 +13,7 @@ import { settingsIn } from '../../projections/intent/intent-subjects.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import type { AppliedFile, ApplyFile, Rejection } from '../command.ts';
 import type { Configured } from '../intent/intent-values.ts';
-import { subjectsOfFile } from './apply-file.ts';
+import { subjectsOfFile } from './apply-shared-file.ts';
 
 const remedy = 'write it into the configuration file of each overwatch and reload, or remove it from this file';
 const local = (subject: string, what: string): Rejection => ({

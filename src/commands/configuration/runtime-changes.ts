@@ -25,7 +25,7 @@ import { serversIn } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 import { type ChangeAtRunTime, type Decision, isRejection, type Rejection } from '../command.ts';
 import { serversMax, tooManyServers } from '../servers/servers.ts';
-import { type ConsequenceType, domainConsequences } from './apply-configuration.ts';
+import { type ConsequenceType, domainConsequences } from './apply-own-configuration.ts';
 import { settingsAfter } from './changed-settings.ts';
 import { inconsistenciesOf } from './consistency.ts';
 import { unknownService } from './unknown-service.ts';

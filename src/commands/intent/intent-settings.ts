@@ -23,7 +23,7 @@ import { entriesOf, type Subject, subjectKey } from '../../projections/intent/in
 import { hasSecretPath, type Settings, settingsIn, withoutFileSecrets } from '../../projections/intent/intent-subjects.ts';
 import { copyOfServers, evolveRegistry } from '../../projections/servers/registry.ts';
 import { isRejection } from '../command.ts';
-import { domainConsequences } from '../configuration/apply-configuration.ts';
+import { domainConsequences } from '../configuration/apply-own-configuration.ts';
 import { settingsAfter } from '../configuration/changed-settings.ts';
 import { blamed, inconsistenciesOf } from '../configuration/consistency.ts';
 import { discoveredUnder } from '../configuration/discovered-domains.ts';

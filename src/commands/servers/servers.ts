@@ -27,7 +27,7 @@ import type { DataOf } from '../../events/event.ts';
 import type { HealthCheck } from '../../events/settings/health-check.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import { type AnyCheck, inheritedCheck, singleChecksOf } from '../../projections/health/check-parts.ts';
-import { type CheckedServer, checkSettingsOf, secretSettings } from '../../projections/health/checks.ts';
+import { type CheckedServer, checkSettingsOf, secretSettings } from '../../projections/health/check-settings.ts';
 import { hasSecretPath } from '../../projections/intent/intent-subjects.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import { type Server, serverOf, serversIn } from '../../projections/servers/registry.ts';

@@ -7,7 +7,7 @@ import { durationMs } from '../../base/values/duration.ts';
 import { parseEngineAddress } from '../../base/values/engine-address.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { isBelow } from '../../projections/configuration/wildcards.ts';
-import { secretSettings } from '../../projections/health/checks.ts';
+import { secretSettings } from '../../projections/health/check-settings.ts';
 import { peerSettings } from '../../projections/intent/peers.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import { type ConfigurationProblem, type ConfigurationRule, error, repeated, unknownDomain, warning } from './problem.ts';

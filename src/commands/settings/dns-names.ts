@@ -15,7 +15,7 @@ import type { Configuration } from '../../events/settings/configuration.ts';
 import { namesOf } from '../../projections/configuration/configuration.ts';
 import { wildcardsAbove } from '../../projections/configuration/wildcards.ts';
 import { inheritedCheck, singleChecksOf } from '../../projections/health/check-parts.ts';
-import { mayNamesGetSecrets, secretSettings } from '../../projections/health/checks.ts';
+import { mayNamesGetSecrets, secretSettings } from '../../projections/health/check-settings.ts';
 import { type ConfigurationProblem, error, warning } from './problem.ts';
 import { ownerOf } from './zones.ts';
 

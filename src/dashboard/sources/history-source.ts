@@ -9,11 +9,11 @@ import type { drainPreview } from '../../api/operations/traffic-move-changes.ts'
 import { ProgramError } from '../../base/program-error.ts';
 import type { Availability, Outages } from '../../history/availability/availability-shapes.ts';
 import type { Explanation } from '../../history/explanation.ts';
-import type { Features } from '../../history/features.ts';
 import type { Overview, OverviewOptions } from '../../history/overview.ts';
 import type { PastTimeline } from '../../history/past-timeline.ts';
 import type { ProblemList } from '../../history/problems/problem-shapes.ts';
 import type { RegionSummaries } from '../../history/region-summaries.ts';
+import type { Features } from '../../history/used-features.ts';
 import type { WhatIfResult } from '../../history/what-if/what-if-result.ts';
 import type { Call, ChangeRequest, ResponseTo } from './routes.ts';
 

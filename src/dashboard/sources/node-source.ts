@@ -3,8 +3,8 @@
 import type { AnyRequest } from '../../api/operations/operation.ts';
 import { compatibilityHeader, noCompatibility } from '../../base/compatibility/mode.ts';
 import type { Event } from '../../events/event.ts';
-import type { Features } from '../../history/features.ts';
 import type { PastTimeline } from '../../history/past-timeline.ts';
+import type { Features } from '../../history/used-features.ts';
 import { checksOf } from './checks.ts';
 import { type HistorySource, type LiveNode, RequestError } from './history-source.ts';
 import { type Call, type ChangeRequest, type Route, targetOf } from './routes.ts';

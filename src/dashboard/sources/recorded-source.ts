@@ -8,10 +8,10 @@ import { availabilityIn, outagesIn } from '../../history/availability/availabili
 import { type AvailabilityRecord, recordBetween } from '../../history/availability/availability-record.ts';
 import { openBundle } from '../../history/bundle.ts';
 import { networkOfClient } from '../../history/client-location.ts';
-import { featuresOf } from '../../history/features.ts';
 import { createHistoryQueries } from '../../history/history-queries.ts';
 import { isAfter, type Moment } from '../../history/moments/moment.ts';
 import { type StateSource, stateAt } from '../../history/past-state.ts';
+import { featuresOf } from '../../history/used-features.ts';
 import { evolve } from '../../projections/evolve.ts';
 import { decodeState, encodeState } from '../../projections/snapshot.ts';
 import { initialState } from '../../projections/state.ts';

@@ -1,7 +1,7 @@
 /** Which pages a source has, their tabs, and the view of each. */
 
 import { useEffect, useRef } from 'preact/hooks';
-import type { Features } from '../../history/features.ts';
+import type { Features } from '../../history/used-features.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, PageLink } from '../parts/elements.tsx';
 import { useLoaded } from '../parts/loaded.ts';

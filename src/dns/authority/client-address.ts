@@ -14,7 +14,7 @@
 import { type AddressBits, addressBits, bitsOf, clientPrefixes, isWithin, sharedBits, wordsOf } from '../../base/network-bits.ts';
 import type { ClientRegions } from '../../projections/clients/geo-mappings.ts';
 import { clientNetworkOf } from '../../projections/clients/latencies.ts';
-import { clientNumber } from '../../projections/routing/sticky.ts';
+import { clientNumber } from '../../projections/routing/rendezvous-hashing.ts';
 import { findRange } from '../geography/address-ranges.ts';
 import { type AddressLocation, type ClientMap, locate, restrictedRangesOf } from '../geography/client-map.ts';
 import { embeddingNetworks, isPlaceless } from '../geography/special-networks.ts';

@@ -7,7 +7,7 @@ import { assertNever } from '../../base/assert-never.ts';
 import type { RandomSource } from '../../platform/clock.ts';
 import type { Family } from '../../projections/answers/address-family.ts';
 import { type AnswerSet, type AnswerVariant, variantAt } from '../../projections/routing/answer-variants.ts';
-import { variantForClient } from '../../projections/routing/sticky.ts';
+import { variantForClient } from '../../projections/routing/rendezvous-hashing.ts';
 
 export interface VariantSelector {
   /** 0, 1, 2, ...: number of previous selections, counted separately for A and AAAA and for each client region. */

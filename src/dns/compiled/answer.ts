@@ -12,7 +12,7 @@
  * | another name, below a delegation or matched by a wildcard | the same, from the answers of its closest ancestor for names below |
  * | any other name                            | NXDOMAIN: the zone's SOA and the NSEC records that cover it  |
  */
-import { scoreOf } from '../../projections/routing/sticky.ts';
+import { scoreOf } from '../../projections/routing/rendezvous-hashing.ts';
 import { classIn, rcodes, types } from '../protocol/codes.ts';
 import { fullCookieBytes } from '../protocol/cookies.ts';
 import { encodeOpt } from '../protocol/edns.ts';
@@ -204,7 +204,7 @@ function selectVariant(table: TableReader, selector: TableVariantSelector, block
   return low;
 }
 
-/** `weightsAt`: see `cumulativeWeights` in layout.ts. As in projections/routing/sticky.ts. */
+/** `weightsAt`: see `cumulativeWeights` in layout.ts. As in projections/routing/rendezvous-hashing.ts. */
 function variantForClient(table: TableReader, weightsAt: number, variants: number): number {
   const { doubles } = table;
   table.lastSelection = table.clientNumber;

@@ -4,7 +4,7 @@
  */
 
 import type { AnswerSet } from '../../projections/routing/answer-variants.ts';
-import { candidateNumber } from '../../projections/routing/sticky.ts';
+import { candidateNumber } from '../../projections/routing/rendezvous-hashing.ts';
 import type { AddressRanges, RangesByLength } from '../geography/address-ranges.ts';
 import { rangeBits } from '../geography/client-map.ts';
 import type { Name } from '../protocol/names.ts';

@@ -1,7 +1,7 @@
 /** Selects the answer set for a client from the table, as dns/authority/client-answer-set.ts does. Allocates nothing. */
 
 import { exploredRegion } from '../../projections/routing/learned-latency.ts';
-import { clientNumber } from '../../projections/routing/sticky.ts';
+import { clientNumber } from '../../projections/routing/rendezvous-hashing.ts';
 import { rangeBits } from '../geography/client-map.ts';
 import { locateClient, readNetwork } from './client-address.ts';
 import { regionsOfClient } from './latency-block.ts';

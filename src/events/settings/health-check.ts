@@ -109,7 +109,7 @@ const groups = groupsOf(singlePart);
 
 /**
  * Health check settings of a server. Missing ones are taken from `overwatch.validation`, then from the defaults named here
- * (see `projections/health/checks.ts`).
+ * (see `projections/health/check-settings.ts`).
  */
 export const healthCheck = singleCheck.extend({
   /**

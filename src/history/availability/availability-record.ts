@@ -22,7 +22,7 @@ import { type Causes, causesOf } from '../../projections/causes/causes.ts';
 import { isManual } from '../../projections/causes/failed-servers.ts';
 import { servicesOf } from '../../projections/configuration/configuration.ts';
 import { advanceOnce, evolve, provesRunning } from '../../projections/evolve.ts';
-import { isValidationEnabled } from '../../projections/health/checks.ts';
+import { isValidationEnabled } from '../../projections/health/check-settings.ts';
 import { effectiveStatusOf, observedStatusOf } from '../../projections/servers/effective-status.ts';
 import { type Server, serversOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';

@@ -3,7 +3,7 @@ import type { Configuration } from '../../events/settings/configuration.ts';
 import type { HealthCheck } from '../../events/settings/health-check.ts';
 import { isSame, type LookupTables } from '../../projections/configuration/configuration.ts';
 import { activeChanges, listOfChanges } from '../../projections/configuration/runtime-changes.ts';
-import { type CheckSettings, checkSettingsOf, retrySettingsOf, thresholdsOf } from '../../projections/health/checks.ts';
+import { type CheckSettings, checkSettingsOf, retrySettingsOf, thresholdsOf } from '../../projections/health/check-settings.ts';
 import { type Subject, subjectKey } from '../../projections/intent/intent.ts';
 import { settingsIn } from '../../projections/intent/intent-subjects.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';

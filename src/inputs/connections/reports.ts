@@ -17,7 +17,7 @@ import type { MessageOf } from '../../cluster/identity/agent-messages.ts';
 import { identityLimits } from '../../cluster/identity/limits.ts';
 import { agentStatusOf } from '../../projections/agents/agent-status.ts';
 import { claimOn } from '../../projections/agents/claims.ts';
-import { checkSettingsOf, isValidationEnabled } from '../../projections/health/checks.ts';
+import { checkSettingsOf, isValidationEnabled } from '../../projections/health/check-settings.ts';
 import { type Endpoint, endpointText } from '../../projections/servers/endpoint.ts';
 import type { Server } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';

@@ -10,9 +10,9 @@
 
 import type { Clock } from '../../platform/clock.ts';
 import { backendKey } from '../../projections/agents/claims.ts';
-import { isValidationEnabled } from '../../projections/health/checks.ts';
+import { isValidationEnabled } from '../../projections/health/check-settings.ts';
+import { healthyServerOfName } from '../../projections/servers/inherited-state.ts';
 import { serverOf } from '../../projections/servers/registry.ts';
-import { healthyServerOfName } from '../../projections/servers/replaced-servers.ts';
 import type { State } from '../../projections/state.ts';
 import type { Checks } from '../health/checks/check-kinds.ts';
 import { createHealthChecker } from '../health/health-checker.ts';

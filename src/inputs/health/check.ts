@@ -2,7 +2,7 @@
 
 import type { CheckType } from '../../base/values/check-types.ts';
 import type { DataOf } from '../../events/event.ts';
-import type { Conditions, ConnectionSettings, Parts } from '../../projections/health/checks.ts';
+import type { Conditions, ConnectionSettings, Parts } from '../../projections/health/check-settings.ts';
 
 /** All settings of one check, with defaults applied. `monitorTarget` builds those of a monitor. */
 export interface CheckTarget extends ConnectionSettings, Conditions {

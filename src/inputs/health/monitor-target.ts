@@ -3,7 +3,7 @@
 import { durationMs } from '../../base/values/duration.ts';
 import { grpcServiceOf, parseMonitorUrl } from '../../base/values/monitor-url.ts';
 import type { MonitorSettings } from '../../events/settings/monitor.ts';
-import { conditionsIn, statusRange } from '../../projections/health/checks.ts';
+import { conditionsIn, statusRange } from '../../projections/health/check-settings.ts';
 import type { CheckTarget } from './check.ts';
 import { urlTarget } from './url-target.ts';
 

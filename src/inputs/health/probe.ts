@@ -10,7 +10,7 @@ import { isWithoutRoute } from '../../events/health/health.ts';
 import { nodeConnectionMask } from '../../events/settings/connection.ts';
 import { healthCheck } from '../../events/settings/health-check.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
-import { checkSettingsOf } from '../../projections/health/checks.ts';
+import { checkSettingsOf } from '../../projections/health/check-settings.ts';
 import { type CheckTarget, checkLimits, type FullResult } from './check.ts';
 import type { Checks } from './checks/check-kinds.ts';
 import { isWithoutResources } from './failure-reasons.ts';

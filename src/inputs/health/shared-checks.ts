@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../platform/clock.ts';
-import type { RetrySettings } from '../../projections/health/checks.ts';
+import type { RetrySettings } from '../../projections/health/check-settings.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import type { CheckResult, CheckTarget } from './check.ts';
 import type { Lane } from './scheduling/concurrency.ts';

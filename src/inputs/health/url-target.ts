@@ -3,7 +3,7 @@
 import { checkTypes } from '../../base/values/check-types.ts';
 import type { MonitorUrl } from '../../base/values/monitor-url.ts';
 import type { Connection } from '../../events/settings/connection.ts';
-import { type ConnectionSettings, connectionSettingsOf } from '../../projections/health/checks.ts';
+import { type ConnectionSettings, connectionSettingsOf } from '../../projections/health/check-settings.ts';
 import type { CheckTarget } from './check.ts';
 import { headerHost, serverName } from './connection/connection.ts';
 

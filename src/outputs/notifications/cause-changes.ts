@@ -12,7 +12,7 @@
  * The hold time doubles each time that the level of a cause falls, so a cause that flaps soon stays firing.
  */
 import type { Cause, Level } from '../../projections/causes/causes.ts';
-import { digestOf } from './changes.ts';
+import { digestOf } from './monitor-changes.ts';
 import { type SentCause, type SentCauses, sentLimits, shortened } from './sent-causes.ts';
 
 /** What a message tells about a cause. */

@@ -8,11 +8,11 @@ import type { Problems } from '../../projections/problems/problems.ts';
 import { type CauseChange, type NotifiableCause, recordOf } from './cause-changes.ts';
 import { type CauseRecipient, dueChanges, recordSightings, type Waits } from './cause-recipient.ts';
 import { type CauseRecords, type CauseRecordsOptions, openCauseRecords } from './cause-records.ts';
-import { digestOf } from './changes.ts';
+import { digestOf } from './monitor-changes.ts';
+import type { Notifier } from './monitor-notifier.ts';
+import { alertTiming } from './monitor-templates.ts';
 import { notifiedProblems } from './notified-problems.ts';
-import type { Notifier } from './notifier.ts';
 import { mergeSent } from './sent-causes.ts';
-import { alertTiming } from './templates.ts';
 import { createWebhook, finishSending, followWebhooks, type WebhookSettings, type WebhookWorld } from './webhook.ts';
 
 export interface CauseNotifierOptions extends Omit<WebhookWorld, 'signal'>, CauseRecordsOptions {

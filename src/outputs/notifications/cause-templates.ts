@@ -1,9 +1,9 @@
 /** Notifications about causes: the bodies for programs, and the summary for all other templates. */
 import { formatTime } from '../../base/format-time.ts';
 import type { CauseChange, NotifiedCause } from './cause-changes.ts';
-import { digestOf } from './changes.ts';
+import { digestOf } from './monitor-changes.ts';
+import { alertTiming } from './monitor-templates.ts';
 import { countedWords, endedSeverities, type Notice, outageText, type Summary, symbols } from './summary.ts';
-import { alertTiming } from './templates.ts';
 
 export interface CauseMessage {
   readonly overwatch: string;

@@ -4,7 +4,7 @@
  */
 import { formatTime } from '../../base/format-time.ts';
 import { truncateTextToBytes, truncateWithEllipsis } from '../../platform/truncate-text.ts';
-import { digestOf } from './changes.ts';
+import { digestOf } from './monitor-changes.ts';
 import type { Notice, Severity, Summary } from './summary.ts';
 
 /** Of one request. */

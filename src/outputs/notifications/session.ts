@@ -1,6 +1,6 @@
 /** The statuses that were sent to webhooks, during one term: read from the note of the lease, and stored in it after each change. */
 import type { Logger } from '../../platform/logger.ts';
-import { decodeNote, encodeNote, type SentStatuses } from './note.ts';
+import { decodeNote, encodeNote, type SentStatuses } from './lease-note.ts';
 
 /** The lease with which this node may notify. */
 export interface NotificationLease {

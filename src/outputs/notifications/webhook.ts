@@ -10,10 +10,10 @@ import type { Clock, RandomSource } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { type CauseMessage, causeTemplates } from './cause-templates.ts';
 import { type Content, discord, email, jsonContent, ntfy, pagerduty, slack, teams } from './formats.ts';
+import { type Message, templates } from './monitor-templates.ts';
 import { sendEmail } from './send-email.ts';
 import { type Outcome, sendMessage } from './send-message.ts';
 import type { Summary } from './summary.ts';
-import { type Message, templates } from './templates.ts';
 
 /** With its secrets. */
 export type WebhookSettings = Configuration['webhooks'][number];

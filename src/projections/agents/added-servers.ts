@@ -12,7 +12,7 @@
  */
 
 import { familyOf } from '../answers/address-family.ts';
-import { waitsForFirstCheck } from '../health/checks.ts';
+import { waitsForFirstCheck } from '../health/check-settings.ts';
 import { healthOf } from '../health/health.ts';
 import type { Server } from '../servers/registry.ts';
 import type { State } from '../state.ts';

@@ -8,7 +8,7 @@ import type { Domain } from '../../events/settings/domains.ts';
 import { clientViewsOf } from '../clients/client-views.ts';
 import { type ActiveConfiguration, fallbackPolicyOf, fileOrderIn } from '../configuration/configuration.ts';
 import { setDeadline } from '../deadlines.ts';
-import { checkSettingsOf, thresholdsOf } from '../health/checks.ts';
+import { checkSettingsOf, thresholdsOf } from '../health/check-settings.ts';
 import { type BackendHealth, healthOf } from '../health/health.ts';
 import { regionsWithIpv4 } from '../routing/available-regions.ts';
 import { observedStatusOf } from '../servers/effective-status.ts';

@@ -23,7 +23,7 @@ import { type Family, familyOf } from '../answers/address-family.ts';
 import { answerOf, type Candidate } from '../answers/answers.ts';
 import { unavailableRegionsOf } from '../answers/client-answers.ts';
 import { isSelected } from '../explain/candidates.ts';
-import { isValidationEnabled } from '../health/checks.ts';
+import { isValidationEnabled } from '../health/check-settings.ts';
 import { healthOf } from '../health/health.ts';
 import { decidingOverride } from '../overrides/overrides.ts';
 import { type EffectiveStatus, effectiveStatusOf, observedStatusOf } from '../servers/effective-status.ts';

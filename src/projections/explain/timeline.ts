@@ -9,7 +9,7 @@ import { answerOf, type Candidate, hasHealthyServer, type ServiceAnswer, type Ti
 import { regionAnswersOf, shownFamilies } from '../answers/client-answers.ts';
 import { servicesOf } from '../configuration/configuration.ts';
 import type { Deadline } from '../deadlines.ts';
-import { isValidationEnabled } from '../health/checks.ts';
+import { isValidationEnabled } from '../health/check-settings.ts';
 import { healthOf } from '../health/health.ts';
 import { isPassing, votesText } from '../health/votes.ts';
 import { type AnswerSet, contentsOf } from '../routing/answer-variants.ts';

@@ -11,7 +11,7 @@ import { latencyConfig } from '../../events/settings/domains.ts';
 import { type ClientView, viewKey } from '../clients/client-views.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { type Endpoint, endpointText, getOrCreate } from '../servers/endpoint.ts';
-import { isValidationEnabled } from './checks.ts';
+import { isValidationEnabled } from './check-settings.ts';
 
 interface Measured {
   readonly averageUs: number;

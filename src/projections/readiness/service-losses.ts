@@ -9,7 +9,7 @@ import { updateLatencySelection } from '../answers/latency-selection.ts';
 import { clientViewFor } from '../clients/client-views.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { noDeadlines } from '../deadlines.ts';
-import { checkSettingsOf, isValidationEnabled, retrySettingsOf, thresholdsOf } from '../health/checks.ts';
+import { checkSettingsOf, isValidationEnabled, retrySettingsOf, thresholdsOf } from '../health/check-settings.ts';
 import { type BackendHealth, evolveHealth } from '../health/health.ts';
 import { groupBy } from '../routing/group-by.ts';
 import { regionHealthOf } from '../routing/region-health.ts';

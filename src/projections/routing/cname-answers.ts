@@ -11,9 +11,9 @@
  */
 import { type AnswerSet, type AnswerVariant, mixedVariants } from './answer-variants.ts';
 import { leadersOf, totalWeight } from './available-regions.ts';
-import { answerSetOf, limited, noAddress, selectServers } from './pool-answers.ts';
 import type { Family, Pool, RoutedService, RoutingCandidate } from './routed-service.ts';
 import { isByLocation } from './select-regions.ts';
+import { answerSetOf, limited, noAddress, selectServers } from './select-servers.ts';
 
 const isAddress = ({ cname }: RoutingCandidate) => cname === undefined;
 

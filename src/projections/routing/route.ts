@@ -6,7 +6,7 @@
  *     the regions that are available     `available-regions.ts`
  *     order or weigh them; overflow      `select-regions.ts`
  *     drains and shifts                  `moved-shares.ts`
- *     the servers, for each family       `pool-answers.ts`, `cname-answers.ts`
+ *     the servers, for each family       `select-servers.ts`, `cname-answers.ts`
  *
  * This file runs them for each client region, and omits what clients get anyway: regions with the answer set of a neighbour, or with the
  * default one.

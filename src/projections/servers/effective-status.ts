@@ -36,7 +36,7 @@ import { labelledOn } from '../agents/container-labels.ts';
 import { isUnconfirmed } from '../agents/container-servers.ts';
 import { nameConflictOf, renamingOf } from '../agents/contested-names.ts';
 import { cordonText } from '../agents/cordons.ts';
-import { isValidationEnabled, thresholdsOf, waitsForFirstCheck } from '../health/checks.ts';
+import { isValidationEnabled, thresholdsOf, waitsForFirstCheck } from '../health/check-settings.ts';
 import { type BackendHealth, healthOf } from '../health/health.ts';
 import { isPassing, votesText, withVotedChecks } from '../health/votes.ts';
 import { type Entry, entriesOf, isShared, wholeEntry } from '../intent/intent.ts';

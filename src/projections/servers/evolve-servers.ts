@@ -8,8 +8,8 @@ import { forgetHealth } from '../health/health.ts';
 import { forgetServerLatency } from '../health/server-latencies.ts';
 import { endOverridesOfOthers } from '../overrides/overrides.ts';
 import type { State } from '../state.ts';
+import { replaceInFailoverState } from './inherited-state.ts';
 import { evolveRegistry, serverOf } from './registry.ts';
-import { replaceInFailoverState } from './replaced-servers.ts';
 
 const none: readonly string[] = [];
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { createNodeClock } from '../../../src/cli/simulation/node-clock.ts';
 import { createExchange, type Exchange } from '../../../src/cluster/peers/exchange.ts';
 import { exchangeLimits } from '../../../src/cluster/peers/intent-protocol.ts';
-import { createResumer } from '../../../src/cluster/peers/resume.ts';
+import { createResumer } from '../../../src/cluster/peers/resume-suspended.ts';
 import { type CommandEnvelope, isRejection } from '../../../src/commands/command.ts';
 import { createEngine, type Engine, type Listener, type Outcome } from '../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import { configurationProblems } from '../../../src/commands/settings/validate.ts';
 import { causeTemplates } from '../../../src/outputs/notifications/cause-templates.ts';
-import { templates } from '../../../src/outputs/notifications/templates.ts';
+import { templates } from '../../../src/outputs/notifications/monitor-templates.ts';
 import { read } from '../../house/source.ts';
 import { at, configurationOf, stateOf } from '../../support/given.ts';
 import { monitor, monitorChecked, monitorDefined, shop } from '../../support/given-monitors.ts';

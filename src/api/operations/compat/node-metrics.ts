@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { isoTime } from '../../../base/values/scalars.ts';
-import { figuresSchema, pastFiguresSchema } from '../../../history/figures.ts';
+import { figuresSchema, pastFiguresSchema } from '../../../history/counts-over-time.ts';
 import { momentText } from '../fields.ts';
 import { operation } from '../operation.ts';
 

@@ -2,8 +2,8 @@
 
 import { z } from 'zod';
 import { isoTime } from '../../../base/values/scalars.ts';
-import { featuresSchema } from '../../../history/features.ts';
 import { regionSummariesSchema } from '../../../history/region-summaries.ts';
+import { featuresSchema } from '../../../history/used-features.ts';
 import { flag, momentText } from '../fields.ts';
 import { operation } from '../operation.ts';
 

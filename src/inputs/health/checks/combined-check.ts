@@ -9,7 +9,7 @@
  */
 import { partsFailed } from '../../../events/health/health.ts';
 import { truncateWithEllipsis } from '../../../platform/truncate-text.ts';
-import type { Parts, RequestSettings } from '../../../projections/health/checks.ts';
+import type { Parts, RequestSettings } from '../../../projections/health/check-settings.ts';
 import type { Endpoint } from '../../../projections/servers/endpoint.ts';
 import { type CheckResult, type CheckTarget, checkLimits, type FullResult } from '../check.ts';
 import { isWithoutResources } from '../failure-reasons.ts';

@@ -12,7 +12,7 @@
  */
 import type { IncomingMessage } from 'node:http';
 import { parseMonitorUrl } from '../../../base/values/monitor-url.ts';
-import { publicHeader } from '../../../projections/health/checks.ts';
+import { publicHeader } from '../../../projections/health/check-settings.ts';
 import type { CheckTarget } from '../check.ts';
 import { hostHeader } from '../connection/connection.ts';
 

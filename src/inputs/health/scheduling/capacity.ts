@@ -12,7 +12,7 @@ import { isPush } from '../../../events/settings/push-monitor.ts';
 import { openFilesFor } from '../../../platform/file-limit.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import { type AnyCheck, inheritedCheck, singleChecksOf } from '../../../projections/health/check-parts.ts';
-import { type CheckTimes, checkDefaults, checkTimesOf, type RetrySettings } from '../../../projections/health/checks.ts';
+import { type CheckTimes, checkDefaults, checkTimesOf, type RetrySettings } from '../../../projections/health/check-settings.ts';
 import { intervalMsOf } from '../../../projections/monitors/schedule.ts';
 import { singleTargetsOf } from '../checks/combined-check.ts';
 import type { ScheduledCheck } from '../shared-checks.ts';

@@ -24,7 +24,7 @@
  *
  * It includes the servers whose last check succeeded, each at most once in 10 intervals.
  */
-import type { RetrySettings } from '../../../projections/health/checks.ts';
+import type { RetrySettings } from '../../../projections/health/check-settings.ts';
 import { applyThresholds, type SteadyStatus, type Thresholds } from '../../../projections/health/hysteresis.ts';
 import { getOrCreate } from '../../../projections/servers/endpoint.ts';
 

@@ -1,7 +1,7 @@
 /** Lists the health checks of an overwatch: every server of every service, with the active settings. */
 import { isDeepStrictEqual } from 'node:util';
 import type { ActiveConfiguration } from '../../../projections/configuration/configuration.ts';
-import { checkSettingsOf, isValidationEnabled, type RequestSettings, retrySettingsOf } from '../../../projections/health/checks.ts';
+import { checkSettingsOf, isValidationEnabled, type RequestSettings, retrySettingsOf } from '../../../projections/health/check-settings.ts';
 import { type Server, type ServersOfService, serversOf } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
 import { restoreSecrets } from '../../configuration/secrets.ts';

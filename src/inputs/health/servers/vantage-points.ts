@@ -12,7 +12,7 @@ import type { NewEventOf, Vote } from '../../../events/event.ts';
 import type { VantagePointSettings } from '../../../events/settings/vantage-points.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import type { Logger } from '../../../platform/logger.ts';
-import { publicHeader } from '../../../projections/health/checks.ts';
+import { publicHeader } from '../../../projections/health/check-settings.ts';
 import type { Endpoint } from '../../../projections/servers/endpoint.ts';
 import { hasPathSecret } from '../../configuration/secrets.ts';
 import type { CheckTarget } from '../check.ts';

@@ -14,7 +14,7 @@ import type { DiscardCause } from '../../../inputs/health/scheduling/discarded-r
 import type { ScheduledCheck, ServerCheckResult } from '../../../inputs/health/shared-checks.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import { type ActiveConfiguration, activeConfigurationOf } from '../../../projections/configuration/configuration.ts';
-import { type CheckedServer, checkSettingsOf, retrySettingsOf, thresholdsOf } from '../../../projections/health/checks.ts';
+import { type CheckedServer, checkSettingsOf, retrySettingsOf, thresholdsOf } from '../../../projections/health/check-settings.ts';
 import { evolveHealth, forgetHealth, type Health, healthOf } from '../../../projections/health/health.ts';
 import type { Thresholds } from '../../../projections/health/hysteresis.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';

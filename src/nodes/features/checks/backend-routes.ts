@@ -28,7 +28,7 @@ import type { HealthChecker } from '../../../inputs/health/health-checker.ts';
 import type { ScheduledCheck, ServerCheckResult } from '../../../inputs/health/shared-checks.ts';
 import { agentStatusOf } from '../../../projections/agents/agent-status.ts';
 import { claimOn } from '../../../projections/agents/claims.ts';
-import { isValidationEnabled } from '../../../projections/health/checks.ts';
+import { isValidationEnabled } from '../../../projections/health/check-settings.ts';
 import { healthOf } from '../../../projections/health/health.ts';
 import { decidingOverride } from '../../../projections/overrides/overrides.ts';
 import { isUnauthenticated } from '../../../projections/servers/effective-status.ts';

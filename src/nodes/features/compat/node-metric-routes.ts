@@ -5,7 +5,7 @@ import { readPeriod } from '../../../api/moment-parameter.ts';
 import { getMetricsHistory, getMetricsOverview } from '../../../api/operations/compat/node-metrics.ts';
 import type { OverwatchContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
-import { figuresOf } from '../../../history/figures.ts';
+import { figuresOf } from '../../../history/counts-over-time.ts';
 import { timeOf } from '../../../history/moments/find-position.ts';
 import { nodeFigures } from './node-routes.ts';
 

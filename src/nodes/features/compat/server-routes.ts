@@ -26,7 +26,7 @@ import { formatTime } from '../../../base/format-time.ts';
 import type { HealthCheckType } from '../../../base/values/check-types.ts';
 import { serviceName } from '../../../base/values/scalars.ts';
 import { claimOn } from '../../../projections/agents/claims.ts';
-import { checkSettingsOf, isValidationEnabled, thresholdsOf } from '../../../projections/health/checks.ts';
+import { checkSettingsOf, isValidationEnabled, thresholdsOf } from '../../../projections/health/check-settings.ts';
 import { healthOf } from '../../../projections/health/health.ts';
 import { type Endpoint, endpointText } from '../../../projections/servers/endpoint.ts';
 import { allServers, type Server } from '../../../projections/servers/registry.ts';

@@ -7,7 +7,7 @@ import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import type { Configuration } from '../../../events/settings/configuration.ts';
 import type { ActiveConfiguration } from '../../../projections/configuration/configuration.ts';
-import { thresholdsOf } from '../../../projections/health/checks.ts';
+import { thresholdsOf } from '../../../projections/health/check-settings.ts';
 
 type Subject = keyof typeof getSubjectSettings;
 

@@ -9,7 +9,7 @@ import type { OverwatchContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { type AppliedFile, isRejection } from '../../../commands/command.ts';
 import { appliedFileProblems } from '../../../commands/configuration/applied-file-problems.ts';
-import { planOf, servicesIn } from '../../../commands/configuration/apply-file.ts';
+import { planOf, servicesIn } from '../../../commands/configuration/apply-shared-file.ts';
 import { localSettings } from '../../../commands/configuration/local-settings.ts';
 import type { Configured } from '../../../commands/intent/intent-values.ts';
 import { pathText } from '../../../inputs/configuration/problem.ts';

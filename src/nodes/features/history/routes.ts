@@ -10,9 +10,9 @@ import { compareWhatIf } from '../../../api/operations/history/what-if.ts';
 import type { OverwatchContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { readMetadata } from '../../../cluster/identity/member-metadata.ts';
-import { featuresOf } from '../../../history/features.ts';
 import { overviewOf } from '../../../history/overview.ts';
 import { regionSummariesOf } from '../../../history/region-summaries.ts';
+import { featuresOf } from '../../../history/used-features.ts';
 import { SettingError } from '../../../history/what-if/policy-settings.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
 

@@ -1,7 +1,7 @@
 /** The notifications of a monitor node: connects the notifier with state, secrets and lease. */
 
 import type { DatacenterLease } from '../../../inputs/monitors/datacenter-lease.ts';
-import { type Notifier, type NotifierOptions, startNotifier } from '../../../outputs/notifications/notifier.ts';
+import { type Notifier, type NotifierOptions, startNotifier } from '../../../outputs/notifications/monitor-notifier.ts';
 import type { Node } from '../../node.ts';
 import { webhooksOf } from '../../webhooks.ts';
 

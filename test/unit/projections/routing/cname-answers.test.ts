@@ -7,7 +7,7 @@ import { answerForRegion } from '../../../../src/projections/answers/client-answ
 import { activeConfigurationOf, servicesChanged } from '../../../../src/projections/configuration/configuration.ts';
 import { answerProblems } from '../../../../src/projections/problems/service-problems.ts';
 import { type AnswerSet, contentsOf } from '../../../../src/projections/routing/answer-variants.ts';
-import { variantForClient } from '../../../../src/projections/routing/sticky.ts';
+import { variantForClient } from '../../../../src/projections/routing/rendezvous-hashing.ts';
 import { a, a6, app, applied, at, b, b6, c, configurationOf, overridden, registered, stateOf, unchecked } from '../../../support/given.ts';
 import { algorithms } from '../../../support/routing.ts';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { answerForRegion } from '../../../../src/projections/answers/client-answers.ts';
-import { variantForClient } from '../../../../src/projections/routing/sticky.ts';
+import { variantForClient } from '../../../../src/projections/routing/rendezvous-hashing.ts';
 import { routed, sharesOf } from '../../../support/routing.ts';
 
 function received(candidates, { client, ...settings }) {

@@ -8,7 +8,7 @@ import type { ScheduledCheck } from '../../../../../src/inputs/health/shared-che
 import { initialValidation } from '../../../../../src/nodes/install/overwatch-files.ts';
 import { virtualClock } from '../../../../../src/platform/clock.ts';
 import { activeConfigurationOf } from '../../../../../src/projections/configuration/configuration.ts';
-import { checkSettingsOf, retrySettingsOf } from '../../../../../src/projections/health/checks.ts';
+import { checkSettingsOf, retrySettingsOf } from '../../../../../src/projections/health/check-settings.ts';
 import type { SteadyStatus } from '../../../../../src/projections/health/hysteresis.ts';
 import { everyCheck } from '../../../../support/every-check.ts';
 

@@ -2,7 +2,13 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { NewEvent } from '../../../../src/events/event.ts';
-import { type CurrentStatus, changeOf, changesOf, reportedStatus, type SentStatus } from '../../../../src/outputs/notifications/changes.ts';
+import {
+  type CurrentStatus,
+  changeOf,
+  changesOf,
+  reportedStatus,
+  type SentStatus,
+} from '../../../../src/outputs/notifications/monitor-changes.ts';
 import type { MonitorState } from '../../../../src/projections/monitors/monitors.ts';
 import { at, stateOf } from '../../../support/given.ts';
 import { monitorChecked, monitorDefined, monitorMissed, shop } from '../../../support/given-monitors.ts';

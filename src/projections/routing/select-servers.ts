@@ -23,9 +23,9 @@ import {
 } from './answer-variants.ts';
 import { byRegion, leadersOf } from './available-regions.ts';
 import { groupBy } from './group-by.ts';
+import { stickyAnswerSet } from './rendezvous-hashing.ts';
 import type { Family, Pool, RoutedService, RoutingCandidate } from './routed-service.ts';
 import { isByLocation } from './select-regions.ts';
-import { stickyAnswerSet } from './sticky.ts';
 
 export function answerSetOf(service: RoutedService, pools: readonly Pool[], family: Family): AnswerSet {
   const algorithm = service.domain.routing_algorithm;

@@ -10,7 +10,7 @@
 import type { EventOf } from '../../events/event.ts';
 import { familyOf } from '../answers/address-family.ts';
 import { type Candidate, candidatesWithin } from '../answers/answers.ts';
-import { thresholdsOf } from '../health/checks.ts';
+import { thresholdsOf } from '../health/check-settings.ts';
 import { evolveHealth, healthOf } from '../health/health.ts';
 import type { FailoverMemory, State } from '../state.ts';
 import { endpointText } from './endpoint.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { type FirstMergeParts, openFirstMerge } from '../../../../src/cluster/peers/first-merge.ts';
+import { type FirstMergeParts, openFirstMerge } from '../../../../src/cluster/peers/upgrade-merge.ts';
 import { createEngine } from '../../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { createResumer } from '../../../../src/cluster/peers/resume.ts';
+import { createResumer } from '../../../../src/cluster/peers/resume-suspended.ts';
 import { createEngine, type Listener } from '../../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';

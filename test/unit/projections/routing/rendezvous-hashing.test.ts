@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { addressBits } from '../../../../src/base/network-bits.ts';
 import { clientNumberOf } from '../../../../src/dns/authority/client-address.ts';
-import { stickyAnswerSet, variantForClient } from '../../../../src/projections/routing/sticky.ts';
+import { stickyAnswerSet, variantForClient } from '../../../../src/projections/routing/rendezvous-hashing.ts';
 
 const candidates = (...weights: number[]) => weights.map((weight, index) => ({ address: `192.0.2.${index + 1}`, weight }));
 /** The selected address of 10,000 client networks. */

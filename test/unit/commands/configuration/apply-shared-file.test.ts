@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { statusesOf } from '../../../../src/cluster/peers/change-status.ts';
 import { isRejection } from '../../../../src/commands/command.ts';
-import { planOf } from '../../../../src/commands/configuration/apply-file.ts';
+import { planOf } from '../../../../src/commands/configuration/apply-shared-file.ts';
 import { beyondLimits } from '../../../../src/commands/configuration/runtime-changes.ts';
 import { decide } from '../../../../src/commands/decide.ts';
 import { zoneSet } from '../../../../src/dns/zones/zones.ts';

@@ -7,9 +7,9 @@
  */
 import type { MonitorState, Monitors } from '../../projections/monitors/monitors.ts';
 import { selectionOf } from '../../projections/monitors/webhook-routing.ts';
-import { type CurrentStatus, digestOf, nothingSent, reportedStatus } from './changes.ts';
-import type { SentStatuses } from './note.ts';
-import { createRecipient, type Recipient } from './recipient.ts';
+import type { SentStatuses } from './lease-note.ts';
+import { type CurrentStatus, digestOf, nothingSent, reportedStatus } from './monitor-changes.ts';
+import { createRecipient, type Recipient } from './monitor-recipient.ts';
 import type { Outcome } from './send-message.ts';
 import { type NotificationLease, restoreSession, type Session } from './session.ts';
 import { createWebhook, finishSending, followWebhooks, type WebhookSettings, type WebhookStatus, type WebhookWorld } from './webhook.ts';

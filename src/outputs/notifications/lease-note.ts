@@ -8,7 +8,7 @@
  * of the last message about each monitor. Release 075815ea ignores it.
  */
 import { z } from 'zod';
-import type { Notified, SentStatus } from './changes.ts';
+import type { Notified, SentStatus } from './monitor-changes.ts';
 
 /** Of one webhook, by id of the monitor. */
 export type SentStatuses = Map<string, SentStatus>;

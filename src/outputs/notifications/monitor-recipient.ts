@@ -2,6 +2,7 @@
 import type { Clock } from '../../platform/clock.ts';
 import type { Monitors } from '../../projections/monitors/monitors.ts';
 import { selectionOf } from '../../projections/monitors/webhook-routing.ts';
+import type { SentStatuses } from './lease-note.ts';
 import {
   type Change,
   type CurrentStatus,
@@ -10,10 +11,9 @@ import {
   remindersOf,
   reportedStatus,
   type SentStatus,
-} from './changes.ts';
-import type { SentStatuses } from './note.ts';
+} from './monitor-changes.ts';
+import { alertTiming, byImportance, type DescribedChange, type Message } from './monitor-templates.ts';
 import type { Session } from './session.ts';
-import { alertTiming, byImportance, type DescribedChange, type Message } from './templates.ts';
 import type { Webhook } from './webhook.ts';
 
 /** Maximum time that a change waits for others. */

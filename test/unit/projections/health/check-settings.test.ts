@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import type { Configuration } from '../../../../src/events/settings/configuration.ts';
 import type { HealthCheck } from '../../../../src/events/settings/health-check.ts';
 import type { ActiveConfiguration } from '../../../../src/projections/configuration/configuration.ts';
-import { checkSettingsOf, isValidationEnabled, thresholdsOf } from '../../../../src/projections/health/checks.ts';
+import { checkSettingsOf, isValidationEnabled, thresholdsOf } from '../../../../src/projections/health/check-settings.ts';
 import { type Server, serverOf } from '../../../../src/projections/servers/registry.ts';
 import { a, app, at, configurationOf, configured, oneDomain, stateOf, unchecked } from '../../../support/given.ts';
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { runSteps } from '../../../../src/base/steps.ts';
 import { isRejection } from '../../../../src/commands/command.ts';
-import { applyConfiguration } from '../../../../src/commands/configuration/apply-configuration.ts';
+import { applyConfiguration } from '../../../../src/commands/configuration/apply-own-configuration.ts';
 import type { AgentRejectionReason } from '../../../../src/events/agents/agents.ts';
 import type { NewEvent } from '../../../../src/events/event.ts';
 import type { Configuration } from '../../../../src/events/settings/configuration.ts';
