@@ -10,7 +10,7 @@ import type { DnsNames } from '../../projections/servers/dns-names.ts';
 import { serverOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 import type { Decision, RecordDnsNames } from '../command.ts';
-import { addResolved, eventsBetween, withAgent } from '../configuration/apply-own-configuration.ts';
+import { addResolved, eventsBetween, withAgent } from './static-servers.ts';
 
 /** The same addresses as before are not recorded. A name may not be in the configuration yet: a reload resolves new names first. */
 export function* recordDnsNames({ names, passed = [] }: RecordDnsNames, state: State): Steps<Decision> {

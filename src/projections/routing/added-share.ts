@@ -1,4 +1,4 @@
-/** Applies `max_share` of `../added-servers.ts` to an answer set. */
+/** Applies `max_share` of `projections/agents/added-servers.ts` to an answer set. */
 import type { AnswerSet, AnswerVariant } from './answer-variants.ts';
 
 /** Resolution of the share: a thousandth of a percent. */

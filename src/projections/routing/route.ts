@@ -2,7 +2,7 @@
  * Routes the clients of a service. Regions are selected first and once, so that A and AAAA lead to the same site:
  *
  *     stage                              file
- *     the regions that a client may use  `../client-views.ts`; the service here has only their servers
+ *     the regions that a client may use  `projections/clients/client-views.ts`; the service here has only their servers
  *     the regions that are available     `available-regions.ts`
  *     order or weigh them; overflow      `select-regions.ts`
  *     drains and shifts                  `moved-shares.ts`

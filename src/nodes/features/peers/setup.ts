@@ -1,10 +1,10 @@
 /** Shares the intent of operators with other overwatches, and gives other features the channel to them. */
+
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
-import { setTimeout } from 'node:timers/promises';
+import { startCatchUp } from '../../../cluster/peers/catch-up.ts';
 import { type Channel, openChannel } from '../../../cluster/peers/channel.ts';
 import { createExchange, type Exchange } from '../../../cluster/peers/exchange.ts';
-import { exchangeLimits } from '../../../cluster/peers/intent-protocol.ts';
 import { serveOutdatedPeers } from '../../../cluster/peers/outdated-peers.ts';
 import { createResumer } from '../../../cluster/peers/resume-suspended.ts';
 import { openSharedSecrets, type SharedSecrets } from '../../../cluster/peers/shared-secrets.ts';
@@ -24,10 +24,7 @@ export interface NodePeers extends Sharing {
   readonly secrets: SharedSecrets;
   /** With its remedy; null: none. */
   readonly identityProblem: () => string | null;
-  /**
-   * Opens the port, after all features have registered their operations. Returns when DNS may open: a node that was away should not answer
-   * with a server that was drained meanwhile, but silent peers must not keep it from answering.
-   */
+  /** Opens the port, after all features have registered their operations. Returns when DNS may open. */
   open(isPublished: () => boolean): Promise<void>;
 }
 
@@ -63,14 +60,7 @@ export async function setupPeers(node: Node, isUpgrade: boolean): Promise<NodePe
   if (isRaiseDue(state)) await raiseSerials();
   node.onChange(({ cause }) => void ('event' in cause && cause.event.type === 'configuration.applied' && raiseSerials()));
 
-  const { responded, merged } = exchange.start();
-  const after = (ms: number) => setTimeout(ms, undefined, { ref: false });
-  const caughtUp = Promise.race([merged, after(exchangeLimits.firstMergeMsMax)]);
-  const mayAnswer = Promise.race([responded.then(() => caughtUp), after(exchangeLimits.firstResponseMsMax).then(whileTransferring)]);
-  function whileTransferring(): Promise<void> | undefined {
-    return exchange.views().some(({ connection }) => connection === 'connected') ? caughtUp : undefined;
-  }
-
+  const { caughtUp, mayAnswer } = startCatchUp(exchange, isUpgrade);
   const sharing = { origin, caughtUp, confirm: exchange.confirm, isPublished: exchange.isPublished, channel, exchange };
   const peers: NodePeers = {
     ...sharing,
@@ -82,8 +72,7 @@ export async function setupPeers(node: Node, isUpgrade: boolean): Promise<NodePe
       // Peers found the port closed when they responded to the first comparison, and would not wait for this node until their next one.
       void exchange.syncNow();
       firstMerge.start();
-      // After an upgrade, merging begins only now.
-      await (isUpgrade ? Promise.race([merged, after(exchangeLimits.firstMergeMsMax)]) : mayAnswer);
+      await mayAnswer();
     },
   };
   node.routes((api, context) => peerRoutes(api, context, peers));
