@@ -18,7 +18,7 @@ import { type AgentMachines, type AgentPorts, loopbackMachines, type Machine } f
 import { isAnswer, isRequest } from '../src/cli/demo/client-log.ts';
 import { type DemoEnvironment, openEnvironment } from '../src/cli/demo/environment.ts';
 import { runLatencyDemo } from '../src/cli/demo/latency/demo.ts';
-import { type Observable, runSteps } from '../src/cli/demo/run-steps.ts';
+import { type Observable, runDemoSteps } from '../src/cli/demo/run-steps.ts';
 import { failures, type Step, sameMembers, served, warmUp } from '../src/cli/demo/scenario.ts';
 import { servers, service } from '../src/cli/demo/servers.ts';
 import { exportLines } from '../src/engine/log/export.ts';
@@ -136,7 +136,7 @@ function stepsWithWrongOverride(): readonly Step[] {
 
 async function play<On extends Played>(environment: On, steps: readonly Step<On>[]): Promise<void> {
   try {
-    const outcomes = await runSteps(steps, {
+    const outcomes = await runDemoSteps(steps, {
       environment,
       clock,
       signal,

@@ -95,8 +95,8 @@ export async function program(args: readonly string[] = []): Promise<Command> {
     .addHelpText('after', `${example}${exitCodesHelp}`)
     .action(async (options: { readonly mode?: string; readonly config?: string }) => {
       if (options.mode === undefined && options.config === undefined) root.help({ error: true });
-      const { runNode, defaultConfiguration } = await import('./commands/run/run-node.ts');
-      await runNode({ config: options.config ?? defaultConfiguration, mode: options.mode });
+      const { runConfiguredNode, defaultConfiguration } = await import('./commands/run/run-node.ts');
+      await runConfiguredNode({ config: options.config ?? defaultConfiguration, mode: options.mode });
     });
   const isNeeded = neededFor(args);
   for (const [heading, commands] of Object.entries(groups)) {

@@ -4,7 +4,7 @@ import { describeError } from '../base/program-error.ts';
 import { type Dashboard, DashboardContext } from './parts/dashboard-context.ts';
 import { Failure } from './parts/elements.tsx';
 import { usePeriod } from './parts/loaded.ts';
-import { addressText, type PageAddress, parseAddress } from './parts/page-address.ts';
+import { type PageAddress, pageAddressText, parseAddress } from './parts/page-address.ts';
 import { type HistorySource, RequestError } from './sources/history-source.ts';
 import { openNode } from './sources/node-source.ts';
 import { Entrance } from './views/entrance.tsx';
@@ -127,9 +127,9 @@ function useAddress(source: HistorySource): readonly [PageAddress, Dashboard['op
     current.current = { ...current.current, problem: undefined, ...changes };
     setAddress(current.current);
     clearTimeout(timer.current);
-    const write = () => history.replaceState(null, '', addressText(current.current));
+    const write = () => history.replaceState(null, '', pageAddressText(current.current));
     if (isPassing) timer.current = setTimeout(write, addressMs);
-    else history.pushState(null, '', addressText(current.current));
+    else history.pushState(null, '', pageAddressText(current.current));
   }, []);
   return [address, open];
 }

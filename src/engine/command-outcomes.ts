@@ -27,7 +27,7 @@ export const stopping: Rejection = {
   remedy: 'repeat it after the restart with the same idempotency key',
 };
 
-export function unavailable(error: LogError): Rejection {
+export function unavailableRejection(error: LogError): Rejection {
   return { rejected: 'log-unavailable', error: error.message, remedy: error.remedy };
 }
 

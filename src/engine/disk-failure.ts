@@ -18,7 +18,7 @@ import type { Event, NewEvent, NewEventOf } from '../events/event.ts';
 import { backoffMs } from '../platform/backoff.ts';
 import { isRepetition } from '../projections/health/repetition.ts';
 import type { State } from '../projections/state.ts';
-import { type Outcome, unavailable } from './command-outcomes.ts';
+import { type Outcome, unavailableRejection } from './command-outcomes.ts';
 import { LogError } from './log/log.ts';
 import type { World } from './world.ts';
 
@@ -109,7 +109,7 @@ export function createDiskFailure({ clock, log }: World, options: DiskFailureOpt
       if (isRejection(decision)) return decision;
       if (!('facts' in decision) || decision.facts.length === 0) return { events: [], repeated: false };
       const batch = log.buffer(decision.facts, state.at);
-      if (batch === undefined) return unavailable(failure as LogError);
+      if (batch === undefined) return unavailableRejection(failure as LogError);
       foldEvents(batch.events);
       return { events: batch.events, repeated: false };
     },

@@ -21,7 +21,7 @@ import type { Event, NewEvent, NewEventOf } from '../events/event.ts';
 import { runInSlices } from '../platform/run-in-slices.ts';
 import { changesNothing } from '../projections/health/repetition.ts';
 import { initialState, type State } from '../projections/state.ts';
-import { type Outcome, stopping, tooMany, unavailable } from './command-outcomes.ts';
+import { type Outcome, stopping, tooMany, unavailableRejection } from './command-outcomes.ts';
 import { type CommandQueue, createCommandQueue, queuedCommandsMax } from './command-queue.ts';
 import { createDiskFailure, type DiskFailure } from './disk-failure.ts';
 import { type DryRun, dryRunInSteps } from './dry-run.ts';
@@ -127,7 +127,7 @@ export function createEngine(
     flush,
     execute(envelope, { mayBuffer = false } = {}) {
       if (stopped) return Promise.resolve(stopping);
-      if (disk.error !== undefined && !mayBuffer) return Promise.resolve(unavailable(disk.error));
+      if (disk.error !== undefined && !mayBuffer) return Promise.resolve(unavailableRejection(disk.error));
       if (commands.length() >= queuedCommandsMax) return Promise.resolve(tooMany(queuedCommandsMax));
       observations.queueHeld();
       return new Promise((settle) => {

@@ -13,7 +13,7 @@ import { isRejection } from '../commands/command.ts';
 import { decide, decideInSteps, isObservation } from '../commands/decide.ts';
 import { runInSlices } from '../platform/run-in-slices.ts';
 import type { State } from '../projections/state.ts';
-import { repeatOf, unavailable } from './command-outcomes.ts';
+import { repeatOf, unavailableRejection } from './command-outcomes.ts';
 import type { CommandQueue, QueuedCommand } from './command-queue.ts';
 import type { DiskFailure } from './disk-failure.ts';
 import type { GroupCommit } from './group-commit.ts';
@@ -94,8 +94,8 @@ export function createTurns(world: World, options: TurnsOptions): Turns {
     take,
     hasWork: () => observations.length() + commands.length() > 0 || disk.reopenIsDue || (disk.error === undefined && commit.syncIsDue()),
     diskFailed(error) {
-      commit.rejectUnsettled(unavailable(error));
-      commands.rejectUnbuffered(unavailable(error));
+      commit.rejectUnsettled(unavailableRejection(error));
+      commands.rejectUnbuffered(unavailableRejection(error));
       disk.begin(error);
       onError(error);
     },

@@ -36,7 +36,7 @@ export function queryFrom(network: string): ClientAddress {
  * | no                             | yes                    | that region          |
  * | no                             | no                     | the default region   |
  */
-export function locateClient(
+export function clientLocationOf(
   state: State,
   geography: Pick<Geography, 'clients' | 'databases'>,
   network: string,

@@ -25,7 +25,7 @@ import { overruledClaimOf } from '../projections/explain/statuses.ts';
 import { type AnswerSet, type AnswerVariant, contentsOf, variantAt } from '../projections/routing/answer-variants.ts';
 import { variantForClient } from '../projections/routing/rendezvous-hashing.ts';
 import type { State } from '../projections/state.ts';
-import { locateClient, queryFrom } from './client-location.ts';
+import { clientLocationOf, queryFrom } from './client-location.ts';
 import { decidingEvents } from './deciding-events.ts';
 import { encodeFamilies, encodeStatus, encodeVariants } from './encode-answers.ts';
 import type { candidateSchema, clientFamily, clientSchema, explanationSchema } from './shapes/explanation.ts';
@@ -109,7 +109,7 @@ export function explainForClient(
   name = answer.service,
 ): ClientExplanation {
   const hasViews = families.some((family) => answer.families[family]?.views !== undefined);
-  const location = locateClient(state, geography, network, hasViews);
+  const location = clientLocationOf(state, geography, network, hasViews);
   const clientAddress = queryFrom(network);
   const { ip } = location;
   const shown = families.flatMap((family): [Family, z.output<typeof clientFamily>][] => {

@@ -120,7 +120,7 @@ const remedies = {
 } as const;
 
 /** One for each cause. Agents and answers count only without another, which often explains them. `arePeers`: the nodes share their keys. */
-export function remedyOf(
+export function remedyOfDifferences(
   differences: readonly Difference[],
   { hasSuspended, arePeers }: Record<'hasSuspended' | 'arePeers', boolean>,
 ): string {

@@ -20,14 +20,14 @@ const fieldsByType: Readonly<Record<string, readonly string[]>> = {
   SVCB: binding,
   HTTPS: binding,
 };
-export const fieldsOf = (type: string) => (Object.hasOwn(fieldsByType, type) && fieldsByType[type]) || ['data'];
+export const fieldsOfRecordType = (type: string) => (Object.hasOwn(fieldsByType, type) && fieldsByType[type]) || ['data'];
 
 export function recordText(type: string, record: Fields): string {
   const parameter = ([key, value]: [string, unknown]) => {
     if (value === false) return [];
     return value === true ? [key] : [`${key}=${value}`];
   };
-  const words = fieldsOf(type).flatMap((field) => {
+  const words = fieldsOfRecordType(type).flatMap((field) => {
     if (field === 'params') return Object.entries(record.params ?? {}).flatMap(parameter);
     return field === 'text' || field === 'value' ? [record[field]].flat().map((text) => JSON.stringify(text)) : [String(record[field])];
   });

@@ -31,7 +31,7 @@ export function peerAddressAt(peers: Uint8Array, slot: number): number {
 }
 
 /** Throws if it is not an IP address. */
-export function familyOf(host: string): UdpFamily {
+export function socketFamilyOf(host: string): UdpFamily {
   const family = isIP(host);
   if (family === 4 || family === 6) return family;
   throw new Error(`"${host}" is not an IP address; use one such as 127.0.0.1 or ::1`);
@@ -39,7 +39,7 @@ export function familyOf(host: string): UdpFamily {
 
 /** `host` may name its interface as in `fe80::1%eth0` or `fe80::1%2`. */
 export function kernelAddress(host: string, port: number): Uint8Array<ArrayBuffer> {
-  const family = familyOf(host);
+  const family = socketFamilyOf(host);
   const bytes = new Uint8Array(kernelAddressBytes[family]);
   const view = new DataView(bytes.buffer);
   view.setUint16(0, kernelFamily[family], true);

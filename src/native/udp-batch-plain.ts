@@ -5,7 +5,7 @@
  */
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
 import { once } from 'node:events';
-import { familyOf, kernelAddress, peerBytes } from './kernel-address.ts';
+import { kernelAddress, peerBytes, socketFamilyOf } from './kernel-address.ts';
 import {
   checkBatchOptions,
   checkReply,
@@ -32,7 +32,7 @@ export const plainUdp: Udp = { kind: 'plain', sharesPorts: false, openSockets, b
 /** Opens a socket to check the address and to find a free port, and closes it: the serving thread opens its own. */
 async function openSockets({ host, port, receiveBufferBytes }: UdpSocketOptions, count: number): Promise<readonly UdpSocket[]> {
   if (count !== 1) throw new RangeError(`node:dgram has one socket on a port, not ${count}`);
-  const family = familyOf(host);
+  const family = socketFamilyOf(host);
   const requested: PlainHandle = { kind: 'plain', host, port, receiveBufferBytes };
   const socket = unboundSocket(requested);
   let boundPort: number;
@@ -50,10 +50,10 @@ async function openSockets({ host, port, receiveBufferBytes }: UdpSocketOptions,
 /** The result of `bind` is an event, `listening` or `error`, which may be emitted before `bind` returns. */
 function unboundSocket({ host, receiveBufferBytes }: PlainHandle): Socket {
   return createSocket({
-    ...(familyOf(host) === 4 ? { type: 'udp4' } : { type: 'udp6', ipv6Only: true }),
+    ...(socketFamilyOf(host) === 4 ? { type: 'udp4' } : { type: 'udp6', ipv6Only: true }),
     recvBufferSize: receiveBufferBytes,
     // Hosts are always addresses here; the default resolver would cost a turn of the event loop for each datagram.
-    lookup: (address, _options, found) => found(null, address, familyOf(address)),
+    lookup: (address, _options, found) => found(null, address, socketFamilyOf(address)),
   });
 }
 

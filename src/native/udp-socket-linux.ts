@@ -5,7 +5,7 @@
  */
 import { getSystemErrorMap } from 'node:util';
 import koffi from 'koffi';
-import { familyOf, kernelAddress, kernelFamily } from './kernel-address.ts';
+import { kernelAddress, kernelFamily, socketFamilyOf } from './kernel-address.ts';
 import type { UdpFamily, UdpSocket, UdpSocketOptions } from './udp-batch.ts';
 
 export async function openSockets(request: UdpSocketOptions, count: number): Promise<readonly UdpSocket[]> {
@@ -27,7 +27,7 @@ export async function openSockets(request: UdpSocketOptions, count: number): Pro
 
 function openSocket(request: UdpSocketOptions, isShared: boolean): UdpSocket {
   const { host, receiveBufferBytes } = request;
-  const family = familyOf(host);
+  const family = socketFamilyOf(host);
   const address = kernelAddress(host, request.port);
   const descriptor = socket(kernelFamily[family], datagramClosedOnExec, 0);
   if (descriptor < 0) throw callFailed('socket', request);

@@ -9,7 +9,7 @@ import { availableParallelism } from 'node:os';
 export type ReadText = (path: string) => string | undefined;
 
 /** Reads a file; a missing one is normal, because the kernel or the group does not provide it. */
-export function readText(path: string): string | undefined {
+export function readControlFile(path: string): string | undefined {
   try {
     return readFileSync(path, 'utf8');
   } catch {
@@ -18,7 +18,7 @@ export function readText(path: string): string | undefined {
 }
 
 /** Processors that this process can use, at least one: those of the machine, or fewer if a group has a CPU quota. */
-export function usableProcessors(read: ReadText = readText, ofMachine: number = availableParallelism()): number {
+export function usableProcessors(read: ReadText = readControlFile, ofMachine: number = availableParallelism()): number {
   const groups = groupFolders('cpu', read('/proc/self/cgroup') ?? '', read('/proc/self/mountinfo') ?? '');
   const limits = (groups?.folders ?? []).map((folder) => processorLimit(read, groups?.version, folder) ?? ofMachine);
   return Math.max(1, Math.floor(Math.min(ofMachine, ...limits)));
@@ -37,7 +37,7 @@ function quotaOfVersion2(read: ReadText, folder: string): number | undefined {
 
 /** A quota of -1 is no limit. */
 function quotaOfVersion1(read: ReadText, folder: string): number | undefined {
-  return processorsOf(wholeNumber(read(`${folder}/cpu.cfs_quota_us`)), wholeNumber(read(`${folder}/cpu.cfs_period_us`)));
+  return processorsOf(controlNumber(read(`${folder}/cpu.cfs_quota_us`)), controlNumber(read(`${folder}/cpu.cfs_period_us`)));
 }
 
 function processorsOf(quotaUs: number | undefined, periodUs: number | undefined): number | undefined {
@@ -46,7 +46,7 @@ function processorsOf(quotaUs: number | undefined, periodUs: number | undefined)
 }
 
 /** Undefined: not a number, such as `max`. */
-export function wholeNumber(text: string | undefined): number | undefined {
+export function controlNumber(text: string | undefined): number | undefined {
   const trimmed = text?.trim() ?? '';
   return /^-?\d+$/.test(trimmed) ? Number(trimmed) : undefined;
 }

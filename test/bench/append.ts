@@ -16,7 +16,7 @@ import { type CommandEnvelope, isRejection } from '../../src/commands/command.ts
 import { createEngine, type Listener } from '../../src/engine/engine.ts';
 import { syncWithinMs } from '../../src/engine/group-commit.ts';
 import { openLevelLog, openLevelStore } from '../../src/engine/log/level-log.ts';
-import { keyOf } from '../../src/engine/log/level-records.ts';
+import { keyOfPosition } from '../../src/engine/log/level-records.ts';
 import type { NewEvent } from '../../src/events/event.ts';
 import { configuration } from '../../src/events/settings/configuration.ts';
 import { systemClock } from '../../src/platform/clock.ts';
@@ -142,7 +142,8 @@ const openDatabase = async (directory: string) => {
 async function bare(from: string, to: string, first: number, syncEveryMs: number): Promise<number> {
   const { store } = await openLevelStore({ directory: from, createIfMissing: false });
   const records: { readonly key: Buffer; readonly bytes: Uint8Array }[] = [];
-  for await (const chunk of store.read(first)) for (const batch of chunk) records.push({ key: keyOf(batch.first), bytes: batch.bytes });
+  for await (const chunk of store.read(first))
+    for (const batch of chunk) records.push({ key: keyOfPosition(batch.first), bytes: batch.bytes });
   await store.close();
   const target = await openDatabase(to);
   const began = performance.now();
@@ -152,7 +153,7 @@ async function bare(from: string, to: string, first: number, syncEveryMs: number
     await target.batch().put(key, bytes).write({ sync });
     if (sync) syncedAt = performance.now();
   }
-  await target.batch().put(Buffer.of(0xff), keyOf(first)).write({ sync: true });
+  await target.batch().put(Buffer.of(0xff), keyOfPosition(first)).write({ sync: true });
   const ms = performance.now() - began;
   await target.close();
   return ms;

@@ -2,12 +2,13 @@
 import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { dayMs } from '../../src/base/values/duration.ts';
 import { openMemoryLog } from '../../src/engine/log/memory-log.ts';
 import { followUptime } from '../../src/history/uptime/history.ts';
 import { createUptime } from '../../src/history/uptime/monitor-uptime.ts';
 import { openSummaryFiles } from '../../src/history/uptime/summary-files.ts';
-import { dayMs, type Timeline } from '../../src/history/uptime/timeline.ts';
-import { addResult, noTimings } from '../../src/history/uptime/timings.ts';
+import { type Timeline } from '../../src/history/uptime/timeline.ts';
+import { addResultTimings, noTimings } from '../../src/history/uptime/timings.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
 import { monitorChecked } from '../support/given-monitors.ts';
 
@@ -17,7 +18,7 @@ const ids = Array.from({ length: 1_000 }, (_, index) => `monitor-${index}`);
 const { data: result } = monitorChecked('ok');
 const timings = new Map(ids.map((id) => [id, noTimings()]));
 for (const one of timings.values())
-  for (let check = 0; check < 1_440; check++) addResult(one, Object.assign(result, { totalUs: 20_000 / (1.1 - Math.random()) }));
+  for (let check = 0; check < 1_440; check++) addResultTimings(one, Object.assign(result, { totalUs: 20_000 / (1.1 - Math.random()) }));
 const files = openSummaryFiles(folder, console.error);
 for (let day = end - 365 * dayMs; day < end; day += dayMs) {
   const timelineOf = (index: number): Timeline => {

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { after, before, describe, test } from 'node:test';
-import { createClient } from '../../src/cli/demo/client.ts';
+import { createDemoClient } from '../../src/cli/demo/client.ts';
 import { createClientLog, isRequest } from '../../src/cli/demo/client-log.ts';
 import { requestAgentStatus } from '../../src/nodes/agent/control/control-socket.ts';
 import { systemClock } from '../../src/platform/clock.ts';
@@ -74,7 +74,7 @@ describe('agents', () => {
   async function noRequestFails(action: () => Promise<void>): Promise<void> {
     const log = createClientLog();
     const dns = { address: '127.0.0.1', port: stage.dnsPort };
-    const client = createClient({ service, port: stage.webPort, dns, clock: systemClock(), log, witness: false });
+    const client = createDemoClient({ service, port: stage.webPort, dns, clock: systemClock(), log, witness: false });
     client.start();
     try {
       await until('the client receives responses', () => log.entries.filter(isRequest).length >= 20);

@@ -6,7 +6,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Lookup } from '../../src/cli/demo/latency/clients.ts';
-import { serversOf } from '../../src/cli/demo/latency/configurations.ts';
+import { siteServersOf } from '../../src/cli/demo/latency/configurations.ts';
 import type { Site } from '../../src/cli/demo/latency/delaying-router.ts';
 import { type MeasuredLatencies, openLatencyEnvironment } from '../../src/cli/demo/latency/environment.ts';
 import { type Place, pathOfMap, places, type RegionName, regionNames, regions } from '../../src/cli/demo/latency/places.ts';
@@ -52,7 +52,7 @@ const answers = new Map<string, RegionName[]>();
 const keyOf = (place: Place, family: 4 | 6, client: number) => `${place.name} ${family} ${client}`;
 const onLookups = (place: Place, lookups: readonly Lookup[]) => {
   for (const { family, client, address } of lookups) {
-    const region = regions.find((each) => serversOf(each).includes(address ?? ''));
+    const region = regions.find((each) => siteServersOf(each).includes(address ?? ''));
     if (region === undefined) continue;
     if (place === london && lastOfLondon.push(region.name) > answersOfLondon) lastOfLondon.shift();
     const key = keyOf(place, family, client);

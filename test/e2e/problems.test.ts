@@ -9,9 +9,9 @@ import type { Browser, Page } from 'playwright-core';
 import { builtDashboard } from '../../src/api/http/dashboard-pages.ts';
 import { runSteps } from '../../src/base/steps.ts';
 import { createClient } from '../../src/cli/client/client.ts';
-import { statusOf } from '../../src/cli/client/node-status.ts';
+import { fetchStatus } from '../../src/cli/client/node-status.ts';
 import { problemsOfOlderOverwatch } from '../../src/cli/client/older-node-problems.ts';
-import { listedProblemsOf } from '../../src/cli/client/problems.ts';
+import { fetchListedProblems } from '../../src/cli/client/problems.ts';
 import { problemMetrics } from '../../src/nodes/features/problems/metrics.ts';
 import { createExposition } from '../../src/outputs/metrics/exposition.ts';
 import { problemCodes, problemsOf } from '../../src/projections/problems/problems.ts';
@@ -94,7 +94,7 @@ describe('problems', withBrowser, () => {
     const client = createClient({ endpoint: url, timeoutMs: 30_000 });
     const texts = ({ problems }) =>
       problems.flatMap(({ subject, text, command }) => (/checks are .* late/.test(text) ? [] : `${subject}: ${text} (${command})`)).sort();
-    assert.deepEqual(texts(await listedProblemsOf(client)), texts(await problemsOfOlderOverwatch(client, await statusOf(client))));
+    assert.deepEqual(texts(await fetchListedProblems(client)), texts(await problemsOfOlderOverwatch(client, await fetchStatus(client))));
   }
 
   describe('of each code', () => {

@@ -9,7 +9,7 @@ import { type TestContext, test } from 'node:test';
 import { commandCheckFails } from '../../src/events/agents/heartbeats.ts';
 import { createChecks } from '../../src/inputs/health/checks/check-kinds.ts';
 import { watchBackends } from '../../src/nodes/agent/backends/watched-backends.ts';
-import { agentStatusOf, createAgentReport } from '../../src/nodes/agent/reports/agent-report.ts';
+import { createAgentReport, ownStatusOf } from '../../src/nodes/agent/reports/agent-report.ts';
 import { systemClock } from '../../src/platform/clock.ts';
 import { app, configurationOf } from '../support/given.ts';
 import { until } from '../support/until.ts';
@@ -128,7 +128,7 @@ for (const [check, draining] of [
     assert.equal(report.claims().backends[0]?.draining, draining);
     const none = { status: () => [] };
     const drains = { reasonOf: () => null, list: () => [] };
-    const { backends } = agentStatusOf({ report, drains, links: none, containers: none, overwatches: none, latency() {} } as never);
+    const { backends } = ownStatusOf({ report, drains, links: none, containers: none, overwatches: none, latency() {} } as never);
     assert.equal(backends[0]?.draining, null);
     if (draining !== null) assert.deepEqual([backends[0]?.healthy, backends[0]?.error], [false, 'command ended with code 1']);
   });

@@ -11,7 +11,7 @@ import {
   type AgentMessage,
   type Claims,
   type Decoded,
-  decode,
+  decodeAgentMessage,
   encodeAuthenticated,
   encodePlain,
   isAuthentic,
@@ -84,7 +84,7 @@ export async function handDrivenAgent(test: TestContext, options: HandOptions): 
     listeners: {
       messages: (batch) => {
         for (const { bytes } of batch) {
-          const message = decode(bytes);
+          const message = decodeAgentMessage(bytes);
           decoded.push(message);
           if ('message' in message) heard.push(message.message);
         }

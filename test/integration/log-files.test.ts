@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { ClassicLevel } from 'classic-level';
-import { type ExportOptions, exportLines, isComplete } from '../../src/engine/log/export.ts';
+import { type ExportOptions, exportLines, isWholeLog } from '../../src/engine/log/export.ts';
 import type { StoredRecord } from '../../src/engine/log/hash-chain.ts';
 import { importLog } from '../../src/engine/log/import.ts';
 import { openLevelLog } from '../../src/engine/log/level-log.ts';
-import { keyOf } from '../../src/engine/log/level-records.ts';
+import { keyOfPosition } from '../../src/engine/log/level-records.ts';
 import { openReplaySource, withStoppedLog } from '../../src/engine/log/offline-log.ts';
 import { unpack } from '../../src/engine/log/packed-records.ts';
 import { writeChecked } from '../../src/engine/log/read-back.ts';
@@ -204,7 +204,7 @@ describe('partial export', () => {
     ];
     for (const [options, positions] of rows) {
       const part = await exported(options);
-      assert.equal(isComplete(options), false);
+      assert.equal(isWholeLog(options), false);
       assert.deepEqual(
         events(part).map(({ position }) => position),
         positions,
@@ -323,10 +323,10 @@ describe('log directory', () => {
     const copy = join(folder, 'damaged');
     await importLog(await file(text), copy);
     const database = new ClassicLevel<Buffer, Buffer>(copy, { keyEncoding: 'buffer', valueEncoding: 'buffer' });
-    const record = (await database.get(keyOf(1))) as Buffer;
+    const record = (await database.get(keyOfPosition(1))) as Buffer;
     const { bytes } = [...unpack({ first: 1, bytes: record })].find(({ first }) => first === 5) as StoredRecord;
     bytes[bytes.length - 1] = (bytes.at(-1) as number) ^ 1;
-    await database.put(keyOf(1), record);
+    await database.put(keyOfPosition(1), record);
     await database.close();
     const { problem, position } = await verifyLog(copy);
     assert.equal(problem?.code, 'log-broken');

@@ -13,7 +13,7 @@ import { readConfiguration } from '../../src/inputs/configuration/read.ts';
 import { readTailnet } from '../../src/inputs/discovery/tailscale.ts';
 import { type Agent, startAgent } from '../../src/nodes/agent/agent.ts';
 import { type Overwatch, startOverwatch } from '../../src/nodes/overwatch/overwatch.ts';
-import { hostOf } from '../../src/projections/agents/agent-host.ts';
+import { agentHostOf } from '../../src/projections/agents/agent-host.ts';
 import { freePort } from '../e2e/overwatch-process.ts';
 import { configurationOf } from '../support/given.ts';
 import { startTailscaled, type Tailscaled, tailscaleStatus } from '../support/tailscaled.ts';
@@ -135,7 +135,7 @@ describe('two overwatches and an agent in a tailnet', () => {
       [own, false],
       [`127.0.0.2:${port}`, true],
     ]);
-    const description = () => hostOf((overwatches[0] as Overwatch).engine.state, 'web-1');
+    const description = () => agentHostOf((overwatches[0] as Overwatch).engine.state, 'web-1');
     const described = await until('the overwatch has the claims', description);
     assert.deepEqual([described.privateAddress, described.capabilities], ['127.0.0.1', ['gpu']]);
 

@@ -6,7 +6,7 @@ import { canonicalAddress } from '../../src/base/values/addresses.ts';
 import { agentRejectionReasons } from '../../src/base/values/vocabulary.ts';
 import {
   type AgentMessage,
-  decode,
+  decodeAgentMessage,
   encodeAuthenticated,
   encodePlain,
   isAuthentic,
@@ -159,7 +159,7 @@ describe('messages between agents and overwatches', () => {
   it('are restored exactly', () => {
     fc.assert(
       fc.property(message, (sent) => {
-        const decoded = decode(encoded(sent));
+        const decoded = decodeAgentMessage(encoded(sent));
         assert.ok('message' in decoded, JSON.stringify(decoded));
         assert.deepEqual(normal(decoded.message), normal(sent));
         assert.equal(isAuthentic(decoded, key), isAuthenticated[sent.type]);
@@ -176,7 +176,7 @@ describe('messages between agents and overwatches', () => {
         const flipped = encoded(sent);
         const bit = place % (flipped.length * 8);
         flipped[bit >> 3] = (flipped[bit >> 3] ?? 0) ^ (1 << (bit & 7));
-        const decoded = decode(flipped);
+        const decoded = decodeAgentMessage(flipped);
         if (!('message' in decoded)) return;
         read += 1;
         assert.ok(!isAuthentic(decoded, key));
@@ -196,7 +196,7 @@ describe('messages between agents and overwatches', () => {
     });
     fc.assert(
       fc.property(fc.oneof(anything, likely, mutated), (given) => {
-        const decoded = decode(given);
+        const decoded = decodeAgentMessage(given);
         if ('message' in decoded) assert.ok(!isAuthentic(decoded, new Uint8Array(32)));
         else assert.ok((agentRejectionReasons as readonly string[]).includes(decoded.rejected));
         readCertificate(given);

@@ -5,12 +5,12 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import fc from 'fast-check';
-import { decode, encodeAuthenticated } from '../../src/cluster/identity/agent-messages.ts';
+import { decodeAgentMessage, encodeAuthenticated } from '../../src/cluster/identity/agent-messages.ts';
 import { makeCertificate } from '../../src/cluster/identity/certificate.ts';
 import { deriveSharedKey } from '../../src/cluster/identity/proofs.ts';
 import type { Event, NewEvent } from '../../src/events/event.ts';
 import { createAgentMessenger } from '../../src/inputs/agents/agent-messenger.ts';
-import { createCommandQueue } from '../../src/inputs/agents/command-queue.ts';
+import { createAgentCommandQueue } from '../../src/inputs/agents/command-queue.ts';
 import { createHeartbeatBatcher, createHeartbeatReceiver } from '../../src/inputs/agents/heartbeats.ts';
 import { createLogBudget } from '../../src/inputs/agents/limits.ts';
 import { createRejectionLog } from '../../src/inputs/agents/rejection-log.ts';
@@ -52,7 +52,7 @@ function receivingOverwatch() {
     overwatch: 'ow',
     received: () => {},
     sessions: createSessions(state, overwatch),
-    commands: createCommandQueue(() => assert.fail('a report is no command')),
+    commands: createAgentCommandQueue(() => assert.fail('a report is no command')),
     budget: createLogBudget(clock),
     batcher: createHeartbeatBatcher(clock, observe),
     rejections: createRejectionLog({ clock, isPinned: () => true, observe: () => {} }),
@@ -69,7 +69,7 @@ function receivingOverwatch() {
         sequence,
         networks: networks.map((network) => ({ network, rttUs, samples: 5 })),
       } as const;
-      const decoded = decode(encodeAuthenticated(message, key));
+      const decoded = decodeAgentMessage(encodeAuthenticated(message, key));
       assert.ok('message' in decoded && decoded.message.type === 'latency');
       receiver.receive({ message: decoded.message, mac: decoded.mac }, { address: '192.0.2.9', port: 7946 });
     },

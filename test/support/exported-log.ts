@@ -9,7 +9,7 @@ import type { EventLog } from '../../src/engine/log/log.ts';
 import type { NewEventOf } from '../../src/events/event.ts';
 import { migrateTables } from '../../src/inputs/monitors/database-tables.ts';
 import type { Gap } from '../../src/outputs/exporters/export-target.ts';
-import { followLog, type LogFollower } from '../../src/outputs/exporters/log-follower.ts';
+import { type LogFollower, startLogExport } from '../../src/outputs/exporters/log-follower.ts';
 import { openLogId } from '../../src/outputs/exporters/log-id.ts';
 import { createPartitions } from '../../src/outputs/exporters/partitions.ts';
 import { createEventsTable, eventsTable } from '../../src/outputs/exporters/postgres-events.ts';
@@ -98,7 +98,7 @@ export function startExport(test: Pick<TestContext, 'after'>, options: ExportOpt
       }),
   };
   const target = openPostgresTarget({ url, logId: openLogId(folder), node: log.node, table: tables[kind]!(), timeoutMs });
-  const follower = followLog({ log, target, clock: systemClock(), random: Math.random, logger, onGap: (gap) => gaps.push(gap) });
+  const follower = startLogExport({ log, target, clock: systemClock(), random: Math.random, logger, onGap: (gap) => gaps.push(gap) });
   let stopping: Promise<void> | undefined;
   const stop = () => (stopping ??= follower.stop());
   test.after(stop);

@@ -2,7 +2,13 @@
 import { randomBytes } from 'node:crypto';
 import type { Gossip } from '../../src/cluster/gossip/host/gossip.ts';
 import { startGossip } from '../../src/cluster/gossip/host/start-gossip.ts';
-import { decode, encodeAuthenticated, encodePlain, type MessageOf, type MessageType } from '../../src/cluster/identity/agent-messages.ts';
+import {
+  decodeAgentMessage,
+  encodeAuthenticated,
+  encodePlain,
+  type MessageOf,
+  type MessageType,
+} from '../../src/cluster/identity/agent-messages.ts';
 import { makeCertificate, readCertificate } from '../../src/cluster/identity/certificate.ts';
 import { createChallenge, type OverwatchIdentity } from '../../src/cluster/identity/handshake.ts';
 import { memberNameOf, writeMetadata } from '../../src/cluster/identity/member-metadata.ts';
@@ -55,7 +61,7 @@ export async function startFalseOverwatch(key: string, prove: (proof: Uint8Array
     listeners: {
       messages(batch) {
         for (const { bytes } of batch) {
-          const decoded = decode(bytes);
+          const decoded = decodeAgentMessage(bytes);
           if ('rejected' in decoded) continue;
           const { message } = decoded;
           if (message.type === 'hello') say(message.agent, encodePlain(createChallenge(self, message, Date.now())));

@@ -13,7 +13,7 @@ import { encodeDatagram, encodeStream } from '../../src/cluster/gossip/wire/wire
 import {
   type Claims,
   type Decoded,
-  decode,
+  decodeAgentMessage,
   encodeAuthenticated,
   encodePlain,
   type Mark,
@@ -131,7 +131,7 @@ export async function startHostilePeer(
     member.gossip.send({ address: '127.0.0.1', port: overwatch.gossipPort }, bytes, { reliable });
   const heard = <T extends MessageType>(type: T) =>
     member.messages.flatMap(({ bytes }) => {
-      const decoded = decode(bytes);
+      const decoded = decodeAgentMessage(bytes);
       if ('rejected' in decoded || decoded.message.type !== type) return [];
       return [{ message: decoded.message as unknown as MessageOf<T>, decoded }];
     });

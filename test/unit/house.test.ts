@@ -9,6 +9,7 @@ import { bundledRooms, importsPointDown, noCircles, packagesKeepToTheirRooms, ro
 import { pureFilesArePure } from '../house/purity.ts';
 import {
   errorsHaveOneForm,
+  exportedFunctionsHaveOwnNames,
   exportsHaveNames,
   featuresOnlyConnect,
   filesAreNamedAfterWhatTheyHold,
@@ -183,6 +184,11 @@ const house: Readonly<Record<string, House>> = {
     rule: featuresOnlyConnect,
     violations: [[{ 'src/nodes/features/dns/answers.ts': '' }, /move this to the folder of its subject/]],
     valid: { 'src/nodes/features/dns/setup.ts': '', 'src/nodes/features/dns/query-routes.ts': '', 'src/nodes/upgrade.ts': '' },
+  },
+  'exported functions have names of their own': {
+    rule: exportedFunctionsHaveOwnNames,
+    violations: [[{ 'src/dns/a.ts': 'export function one() {}', 'src/api/b.ts': 'export const one = () => 1;' }, /a\.ts exports one too/]],
+    valid: { 'src/dns/a.ts': 'export function one(): void;\nexport function one() {}', 'src/api/b.ts': 'function one() {}' },
   },
   'exports are named': {
     rule: exportsHaveNames,

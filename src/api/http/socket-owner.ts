@@ -30,7 +30,7 @@ export async function isServiceAccount({
 }: Connection): Promise<boolean> {
   const tables = await readTables();
   if (tables === '') return false;
-  return isServiceUser(ownerIn(tables, [remoteAddress, remotePort], [localAddress, localPort]), process.getuid?.());
+  return isServiceUser(socketOwnerIn(tables, [remoteAddress, remotePort], [localAddress, localPort]), process.getuid?.());
 }
 
 /** All rows of the table above except the last. `own`: this node's user. */
@@ -67,7 +67,7 @@ type End = readonly [address: string, port: number];
  * The user that owns the socket between these two ends; undefined if there is none. A socket without an inode no
  * longer has an owner.
  */
-export function ownerIn(tables: string, from: End, to: End): number | undefined {
+export function socketOwnerIn(tables: string, from: End, to: End): number | undefined {
   for (const isMapped of [false, true]) {
     const ends = `${endText(from, isMapped)} ${endText(to, isMapped)} `;
     const at = tables.indexOf(ends);

@@ -25,7 +25,7 @@ export function createLogScans(): LogScans {
   const scans: LogScans = {
     slices,
     begin(identity, socket) {
-      const client = clientOf(identity);
+      const client = scanOwnerOf(identity);
       const ofClient = [...running.values()].filter((other) => other === client).length;
       if (running.size >= apiLimits.scansMax || ofClient >= apiLimits.scansPerClientMax) throw tooManyScans(running.size, ofClient);
       const scan = Symbol(client);
@@ -72,7 +72,7 @@ async function* beginningWith(first: string, others: AsyncIterable<string>): Asy
 }
 
 /** Clients with a token are told apart by its name, because they may share an address. */
-export function clientOf({ actor, byToken }: Identity): string {
+export function scanOwnerOf({ actor, byToken }: Identity): string {
   return byToken ? `token ${actor.name}` : `address ${actor.address}`;
 }
 

@@ -5,7 +5,7 @@
 import type { Event } from '../../events/event.ts';
 import { eventToLine } from '../../events/ndjson.ts';
 import { type ChangeFrame, createPastChanges, follows, type PastChanges, type RecentChanges } from './changes.ts';
-import { isWanted, type StreamQuery } from './stream-query.ts';
+import { matchesQuery, type StreamQuery } from './stream-query.ts';
 
 export interface CursorOptions {
   /** The position of the first event. */
@@ -77,7 +77,7 @@ export function createStreamCursor({ first, query, recent, send, isOpen, onGap }
     if (past === undefined) sendRecent(event.position - 1);
     else sendChanges(past.before);
     if (!isOpen()) return;
-    if (isWanted(event, query)) send(line ?? eventToLine(event));
+    if (matchesQuery(event, query)) send(line ?? eventToLine(event));
     next = event.position + 1;
     if (past === undefined) sendRecent(event.position);
     else {

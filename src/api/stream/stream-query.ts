@@ -38,7 +38,7 @@ export function parseStreamQuery(parameters: unknown): StreamQuery | { readonly 
 }
 
 /** Changes have no event type, so the `type` filter does not apply to them. */
-export function isWanted(event: Event, { type, service }: StreamQuery): boolean {
+export function matchesQuery(event: Event, { type, service }: StreamQuery): boolean {
   if (type !== undefined && event.type !== type) return false;
   return service === undefined || isAbout(event, service);
 }

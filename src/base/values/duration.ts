@@ -63,3 +63,10 @@ export function durationText(ms: number): string {
   }
   return text;
 }
+
+export const minuteMs = 60_000;
+export const hourMs = 60 * minuteMs;
+export const dayMs = 24 * hourMs;
+
+/** The beginning of the minute, hour or day in UTC. */
+export const floorTo = (time: number, stepMs: number): number => Math.floor(time / stepMs) * stepMs;

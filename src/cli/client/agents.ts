@@ -7,6 +7,6 @@ export type ShownAgent = Answer<typeof listAgents>['agents'][number];
 export type ShownRejectedAgent = Answer<typeof listAgents>['rejected'][number];
 export type OneAgent = Answer<typeof getAgent>;
 
-export const agentsOf = (client: NodeClient): Promise<Answer<typeof listAgents>> => client.call(listAgents);
+export const fetchAgents = (client: NodeClient): Promise<Answer<typeof listAgents>> => client.call(listAgents);
 
-export const agentOf = (client: NodeClient, id: string): Promise<Answer<typeof getAgent>> => client.call(getAgent, { params: { id } });
+export const fetchAgent = (client: NodeClient, id: string): Promise<Answer<typeof getAgent>> => client.call(getAgent, { params: { id } });

@@ -2,7 +2,7 @@
 import type { Families, ServiceSummary } from './node-api.ts';
 
 /** `127.0.0.21 127.0.0.22`, with weights where they differ, and the tier where it is not the healthy one. */
-export function answerText(families: Families | null): string {
+export function answerLine(families: Families | null): string {
   return families === null ? 'not served' : textOfRegions(textsByRegion(families, familiesText));
 }
 
@@ -72,7 +72,7 @@ export function variantTexts(addresses: readonly string[], cname: string | undef
 }
 
 /** A sentence for each DNS name that cannot be resolved, or only in part. */
-export function dnsNameProblems(names: ServiceSummary['dns_names']): readonly string[] {
+export function unresolvedNameTexts(names: ServiceSummary['dns_names']): readonly string[] {
   return names.flatMap(({ name, addresses, problem }) => {
     const inUse = addresses.length === 0 ? 'no address is known' : 'the last known addresses are in use';
     return problem === undefined ? [] : [`cannot resolve ${name}: ${problem}; ${inUse}`];

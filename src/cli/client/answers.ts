@@ -17,7 +17,7 @@ export interface AnswersQuery {
   readonly selection?: number | undefined;
 }
 
-export async function answersOf(client: NodeClient, service: string, query: AnswersQuery = {}): Promise<ServiceAnswers> {
+export async function fetchExplanation(client: NodeClient, service: string, query: AnswersQuery = {}): Promise<ServiceAnswers> {
   // Its schema is large, and many commands need it only to follow a drain.
   const { getAnswers } = await import('../../api/operations/answers.ts');
   return client.call(getAnswers, { params: { service }, query });

@@ -11,11 +11,12 @@ export type Confirmation = Answer<typeof getChange>['overwatches'][number];
 export type ShownChange = Answer<typeof listChanges>['changes'][number];
 
 /** Newest first. */
-export const changesOf = async (client: NodeClient, limit: number): Promise<Answer<typeof listChanges>['changes']> =>
+export const fetchChanges = async (client: NodeClient, limit: number): Promise<Answer<typeof listChanges>['changes']> =>
   (await client.call(listChanges, { query: { limit } })).changes;
 
 /** The node asks each of its peers. */
-export const changeOf = (client: NodeClient, id: string): Promise<Answer<typeof getChange>> => client.call(getChange, { params: { id } });
+export const fetchChange = (client: NodeClient, id: string): Promise<Answer<typeof getChange>> =>
+  client.call(getChange, { params: { id } });
 
 /** What the response to a command contains about its change. */
 export interface Receipt {

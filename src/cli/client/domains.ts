@@ -33,7 +33,7 @@ interface Options extends Partial<CommandOptions> {
 export type ShownItem = Answer<typeof getRegion>['region'];
 
 /** `removed`: names in the configuration file that were removed at run time. `suspended`: changes that do not fit to the file. */
-export async function itemsOf(
+export async function fetchItems(
   client: NodeClient,
   subject: Subject,
 ): Promise<{ readonly items: readonly ShownItem[] } & Pick<Answer<typeof listRegions>, 'removed' | 'suspended'>> {
@@ -41,7 +41,7 @@ export async function itemsOf(
   return client.call(listRegions).then((list) => ({ ...list, items: list.regions }));
 }
 
-export async function itemOf(client: NodeClient, subject: Subject, name: string): Promise<ShownItem> {
+export async function fetchItem(client: NodeClient, subject: Subject, name: string): Promise<ShownItem> {
   const request = { params: { name } };
   return subject === 'domain' ? (await client.call(getDomain, request)).domain : (await client.call(getRegion, request)).region;
 }
@@ -78,5 +78,5 @@ export function tryChangeItem(
     : client.preview(operations[subject][action], request);
 }
 
-export const exportOf = (client: NodeClient, changed: boolean): Promise<Answer<typeof exportConfiguration>> =>
+export const fetchExport = (client: NodeClient, changed: boolean): Promise<Answer<typeof exportConfiguration>> =>
   client.call(exportConfiguration, { query: { changed: yes(changed) } });

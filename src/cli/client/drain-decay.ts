@@ -8,13 +8,13 @@ export type ShownDecay = Answer<typeof getDrainDecay>['services'][number];
 
 type DecayFilter = { readonly service?: string | undefined; readonly region?: string | undefined };
 
-export async function decaysOf(client: NodeClient, query: DecayFilter): Promise<readonly ShownDecay[]> {
+export async function fetchDecays(client: NodeClient, query: DecayFilter): Promise<readonly ShownDecay[]> {
   return (await client.call(getDrainDecay, { query })).services;
 }
 
 /** For output that is complete without them: none if the node has an older release, or fails. */
 export function decaysIfAny(client: NodeClient, query: DecayFilter): Promise<readonly ShownDecay[]> {
-  return decaysOf(client, query).catch((error: unknown) => (error instanceof NodeError ? [] : Promise.reject(error)));
+  return fetchDecays(client, query).catch((error: unknown) => (error instanceof NodeError ? [] : Promise.reject(error)));
 }
 
 /** For 50, 95 and 99 %; undefined: too few connections to tell. */

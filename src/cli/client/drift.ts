@@ -9,9 +9,9 @@ export type ShownDrift = Answer<typeof getDrift>;
 type ShownSection = Answer<typeof listSections>['sections'][number];
 
 /** Undefined: the node has an earlier release. */
-export const driftOf = (client: NodeClient): Promise<ShownDrift | undefined> => unlessUnknown(client.call(getDrift));
+export const fetchDrift = (client: NodeClient): Promise<ShownDrift | undefined> => unlessUnknown(client.call(getDrift));
 
-export const sectionsOf = async (client: NodeClient): Promise<ShownSection[] | undefined> =>
+export const fetchSections = async (client: NodeClient): Promise<ShownSection[] | undefined> =>
   (await unlessUnknown(client.call(listSections)))?.sections;
 
 export const emptiedWarning = ({ service, changes }: ShownDrift['emptied'][number]) => ({

@@ -1,7 +1,7 @@
 /** Reads events of a node through its API: a range in pages, or single events by position. */
 import type { NodeClient } from './client.ts';
 import { clientLimits } from './limits.ts';
-import { type EventsPage, type EventsQuery, eventsOf, type ShownEvent } from './node-api.ts';
+import { type EventsPage, type EventsQuery, fetchEvents, type ShownEvent } from './node-api.ts';
 import { NodeError } from './node-error.ts';
 
 export interface EventRange {
@@ -19,7 +19,7 @@ export async function* eventPages(
   let next: number | undefined = from;
   let end = to;
   do {
-    const page = await eventsOf(client, { from: next, limit: clientLimits.eventsPerPage });
+    const page = await fetchEvents(client, { from: next, limit: clientLimits.eventsPerPage });
     end = Math.min(end ?? page.last, page.last);
     const events = page.events.filter(({ position }) => position <= (end as number));
     if (next !== undefined && next !== from) assertConsecutive(client, next, events);
@@ -38,13 +38,13 @@ export async function latestEvents(
   count: number,
   { until, ...filters }: Pick<EventsQuery, 'type' | 'service' | 'until'>,
 ): Promise<EventsPage> {
-  const { oldest, last } = await eventsOf(client, { from: -1, limit: 1, until });
+  const { oldest, last } = await fetchEvents(client, { from: -1, limit: 1, until });
   let events: EventsPage['events'] = [];
   for (let end = last, size = firstWindow; end >= (oldest ?? 1) && events.length < count; size = Math.min(size * 10, windowMax)) {
     const start = Math.max(end - size + 1, oldest ?? 1);
     let found: EventsPage['events'] = [];
     for (let next = start; next <= end; ) {
-      const page = await eventsOf(client, { ...filters, from: next, limit: clientLimits.eventsPerPage });
+      const page = await fetchEvents(client, { ...filters, from: next, limit: clientLimits.eventsPerPage });
       if (page.next <= next) throw missingEvent(client, next);
       found = [...found, ...page.events.filter(({ position }) => position <= end)].slice(-count);
       next = page.next;
@@ -75,7 +75,7 @@ export async function eventsAt(client: NodeClient, positions: readonly number[])
     return await fetchEventsAt(client, positions);
   } catch (error) {
     if (!isDropped(error)) throw error;
-    const { oldest } = await eventsOf(client, { limit: 1 });
+    const { oldest } = await fetchEvents(client, { limit: 1 });
     return fetchEventsAt(
       client,
       positions.filter((position) => position >= (oldest ?? 1)),
@@ -92,7 +92,7 @@ async function fetchEventsAt(client: NodeClient, positions: readonly number[]): 
   const found = new Map<number, ShownEvent>();
   const wanted = new Set(positions);
   for (const { first, last } of spans([...wanted].sort((a, b) => a - b))) {
-    const { events } = await eventsOf(client, { from: first, limit: last - first + 1 });
+    const { events } = await fetchEvents(client, { from: first, limit: last - first + 1 });
     for (const event of events) if (wanted.has(event.position)) found.set(event.position, event);
   }
   return found;

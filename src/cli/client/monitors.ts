@@ -19,7 +19,7 @@ export function idOf(word: string, { monitors }: Pick<ShownMonitors, 'monitors'>
 }
 
 /** All results since a time, page by page. */
-export async function resultsOf(client: NodeClient, id: string, from: string): Promise<RecordedResults> {
+export async function fetchResults(client: NodeClient, id: string, from: string): Promise<RecordedResults> {
   const all: RecordedResults = { results: [], missed: [] };
   let after: number | undefined;
   for (;;) {
@@ -46,7 +46,7 @@ export async function activeMonitors(
   return found;
 }
 
-export const monitorOf = (client: NodeClient, id: string): Promise<Answer<typeof getMonitor>> =>
+export const fetchMonitor = (client: NodeClient, id: string): Promise<Answer<typeof getMonitor>> =>
   client.call(getMonitor, { params: { id } });
 
 /** Without a body: resumes the monitor. */

@@ -10,10 +10,10 @@ export type ShownShift = Answer<typeof listShifts>['shifts'][number];
 export type ShownMove = ShownDrain | ShownShift;
 
 /** Both are empty also if the node has an older release, without these operations. */
-export const drainsOf = async (client: NodeClient): Promise<Answer<typeof listDrains>['drains']> =>
+export const fetchDrains = async (client: NodeClient): Promise<Answer<typeof listDrains>['drains']> =>
   (await unlessUnknown(client.call(listDrains)))?.drains ?? [];
 
-export const shiftsOf = async (client: NodeClient): Promise<{ shifts: ShownShift[]; generated_at?: string }> =>
+export const fetchShifts = async (client: NodeClient): Promise<{ shifts: ShownShift[]; generated_at?: string }> =>
   (await unlessUnknown(client.call(listShifts))) ?? { shifts: [] };
 
 export interface Moves {
@@ -21,7 +21,7 @@ export interface Moves {
   readonly shifts: readonly ShownShift[];
 }
 
-export async function movesOf(client: NodeClient): Promise<Moves> {
-  const [drains, { shifts }] = await Promise.all([drainsOf(client), shiftsOf(client)]);
+export async function fetchMoves(client: NodeClient): Promise<Moves> {
+  const [drains, { shifts }] = await Promise.all([fetchDrains(client), fetchShifts(client)]);
   return { drains, shifts };
 }

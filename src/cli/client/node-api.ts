@@ -25,32 +25,32 @@ export type ShownDelay = Answer<typeof listCheckDelays>['delays'][number];
 export type ShownWebhook = Answer<typeof listWebhooks>['webhooks'][number];
 export type ShownLease = Answer<typeof listLeases>['leases'][number];
 
-export const versionOf = (client: NodeClient): Promise<Answer<typeof getVersion>> => client.call(getVersion);
+export const fetchVersion = (client: NodeClient): Promise<Answer<typeof getVersion>> => client.call(getVersion);
 
 /** The fields that overwatches and monitor nodes have in common. */
 const readyState = getReadyState.responses[200].pick({ ready: true, message: true });
 const getReadyStateOfAnyNode = { ...getReadyState, responses: { 200: readyState, 503: readyState } };
 
-export const readyStateOf = (client: NodeClient): Promise<Answer<typeof getReadyStateOfAnyNode>> => client.call(getReadyStateOfAnyNode);
+export const fetchReadyState = (client: NodeClient): Promise<Answer<typeof getReadyStateOfAnyNode>> => client.call(getReadyStateOfAnyNode);
 
-export const vantagePointsOf = async (client: NodeClient): Promise<Answer<typeof listVantagePoints>['vantage_points']> =>
+export const fetchVantagePoints = async (client: NodeClient): Promise<Answer<typeof listVantagePoints>['vantage_points']> =>
   (await unlessUnknown(client.call(listVantagePoints)))?.vantage_points ?? [];
 
-export const checkDelaysOf = async (client: NodeClient): Promise<Answer<typeof listCheckDelays>['delays']> =>
+export const fetchCheckDelays = async (client: NodeClient): Promise<Answer<typeof listCheckDelays>['delays']> =>
   (await unlessUnknown(client.call(listCheckDelays)))?.delays ?? [];
 
-export const webhooksOf = async (client: NodeClient): Promise<Answer<typeof listWebhooks>['webhooks']> =>
+export const fetchWebhooks = async (client: NodeClient): Promise<Answer<typeof listWebhooks>['webhooks']> =>
   (await unlessUnknown(client.call(listWebhooks)))?.webhooks ?? [];
 
-export const leasesOf = async (client: NodeClient): Promise<Answer<typeof listLeases>['leases']> =>
+export const fetchLeases = async (client: NodeClient): Promise<Answer<typeof listLeases>['leases']> =>
   (await unlessUnknown(client.call(listLeases)))?.leases ?? [];
 
-export const dnssecOf = (client: NodeClient): Promise<Answer<typeof getDnssecStatus>> => client.call(getDnssecStatus);
+export const fetchDnssec = (client: NodeClient): Promise<Answer<typeof getDnssecStatus>> => client.call(getDnssecStatus);
 
-export const servicesOf = async (client: NodeClient): Promise<Answer<typeof listServices>['services']> =>
+export const fetchServices = async (client: NodeClient): Promise<Answer<typeof listServices>['services']> =>
   (await client.call(listServices)).services;
 
-export const overridesOf = async (client: NodeClient): Promise<Answer<typeof listOverrides>['overrides']> =>
+export const fetchOverrides = async (client: NodeClient): Promise<Answer<typeof listOverrides>['overrides']> =>
   (await client.call(listOverrides)).overrides;
 
 export interface EventsQuery {
@@ -64,7 +64,8 @@ export interface EventsQuery {
   readonly service?: string | undefined;
 }
 
-export const eventsOf = (client: NodeClient, query: EventsQuery): Promise<Answer<typeof listEvents>> => client.call(listEvents, { query });
+export const fetchEvents = (client: NodeClient, query: EventsQuery): Promise<Answer<typeof listEvents>> =>
+  client.call(listEvents, { query });
 
 /** The target of an override: a service, and an address with or without a port. */
 export interface OverrideTarget {

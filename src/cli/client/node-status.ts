@@ -1,29 +1,29 @@
 /** Collects the status of a node from its API: version, log position, services and overrides. */
 
 import { listServices } from '../../api/operations/services.ts';
-import { agentsOf, type ShownAgent, type ShownRejectedAgent } from './agents.ts';
-import { answerText } from './answer-text.ts';
-import { answersOf } from './answers.ts';
+import { fetchAgents, type ShownAgent, type ShownRejectedAgent } from './agents.ts';
+import { answerLine } from './answer-text.ts';
+import { fetchExplanation } from './answers.ts';
 import type { NodeClient } from './client.ts';
 import { clientLimits } from './limits.ts';
 import {
-  checkDelaysOf,
-  dnssecOf,
-  eventsOf,
-  leasesOf,
-  overridesOf,
-  readyStateOf,
+  fetchCheckDelays,
+  fetchDnssec,
+  fetchEvents,
+  fetchLeases,
+  fetchOverrides,
+  fetchReadyState,
+  fetchServices,
+  fetchVantagePoints,
+  fetchVersion,
   type ServiceSummary,
   type ShownDelay,
   type ShownLease,
   type ShownOverride,
   type ShownVantagePoint,
-  servicesOf,
-  vantagePointsOf,
-  versionOf,
 } from './node-api.ts';
 import { NodeError } from './node-error.ts';
-import { publishersOf, type ShownPublishers } from './publishers.ts';
+import { fetchPublishers, type ShownPublishers } from './publishers.ts';
 
 export interface NodeStatus {
   readonly endpoint: string;
@@ -56,7 +56,7 @@ export interface NodeStatus {
   readonly delays: readonly ShownDelay[];
 }
 
-export async function statusOf(client: NodeClient): Promise<NodeStatus> {
+export async function fetchStatus(client: NodeClient): Promise<NodeStatus> {
   const [
     { version, event_time_offset_seconds: eventTimeOffset },
     { ready, message },
@@ -70,17 +70,17 @@ export async function statusOf(client: NodeClient): Promise<NodeStatus> {
     leases,
     delays,
   ] = await Promise.all([
-    versionOf(client),
-    readyStateOf(client),
-    dnssecOf(client),
-    eventsOf(client, { from: -1, limit: 1 }),
-    servicesOf(client),
-    overridesOf(client),
-    agentsOf(client),
-    vantagePointsOf(client),
-    publishersOf(client),
-    leasesOf(client),
-    checkDelaysOf(client),
+    fetchVersion(client),
+    fetchReadyState(client),
+    fetchDnssec(client),
+    fetchEvents(client, { from: -1, limit: 1 }),
+    fetchServices(client),
+    fetchOverrides(client),
+    fetchAgents(client),
+    fetchVantagePoints(client),
+    fetchPublishers(client),
+    fetchLeases(client),
+    fetchCheckDelays(client),
   ]);
   const node = events[0]?.node ?? null;
   const unsigned = dnssec.message ?? (dnssec.enabled ? null : 'DNS answers are not signed');
@@ -107,10 +107,10 @@ export async function statusOf(client: NodeClient): Promise<NodeStatus> {
 }
 
 /** The answers of all services of a node, by name, as text. In one request, because a node limits their rate. */
-export async function answerTextsOf(client: NodeClient, services: readonly ServiceSummary[]): Promise<ReadonlyMap<string, string>> {
+export async function fetchAnswerTexts(client: NodeClient, services: readonly ServiceSummary[]): Promise<ReadonlyMap<string, string>> {
   try {
     const listed = await client.call(listServices, { query: { answers: true } });
-    return new Map(listed.services.map(({ name, families }) => [name, answerText(families ?? {})]));
+    return new Map(listed.services.map(({ name, families }) => [name, answerLine(families ?? {})]));
   } catch (error) {
     // An earlier release does not know the parameter.
     if (!(error instanceof NodeError) || error.reason !== 'request-invalid') throw error;
@@ -123,7 +123,7 @@ async function answerTextsOneByOne(client: NodeClient, services: readonly Servic
   const left = services.map(({ name }) => name);
   const fetchAnswers = async () => {
     for (let name = left.shift(); name !== undefined; name = left.shift()) {
-      texts.set(name, answerText((await answersOf(client, name)).families));
+      texts.set(name, answerLine((await fetchExplanation(client, name)).families));
     }
   };
   await Promise.all(Array.from({ length: clientLimits.concurrentRequestsMax }, fetchAnswers));

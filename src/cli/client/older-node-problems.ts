@@ -7,10 +7,10 @@ import type { overviewSchema } from '../../history/shapes/overview.ts';
 import type { Severity } from '../../projections/problems/severities.ts';
 import { onlyRepeatDrains } from '../../projections/problems/severities.ts';
 import { counted, firstOf } from '../../projections/problems/words.ts';
-import { dnsNameProblems } from './answer-text.ts';
+import { unresolvedNameTexts } from './answer-text.ts';
 import { type NodeClient, unlessUnknown } from './client.ts';
-import { driftOf, emptiedWarning, type ShownDrift, suspendedNotes } from './drift.ts';
-import { checkDelaysOf, webhooksOf } from './node-api.ts';
+import { emptiedWarning, fetchDrift, type ShownDrift, suspendedNotes } from './drift.ts';
+import { fetchCheckDelays, fetchWebhooks } from './node-api.ts';
 import type { NodeStatus } from './node-status.ts';
 import { listedMax, type NodeProblems, noProblems, noteCodes, type Problem } from './problems.ts';
 import type { Received } from './read-response.ts';
@@ -35,7 +35,7 @@ export interface OlderNode {
 }
 
 export async function problemsOfOlderOverwatch(client: NodeClient, status: NodeStatus): Promise<NodeProblems> {
-  const [overview, drift, webhooks] = await Promise.all([olderOverviewOf(client), driftOf(client), webhooksOf(client)]);
+  const [overview, drift, webhooks] = await Promise.all([olderOverviewOf(client), fetchDrift(client), fetchWebhooks(client)]);
   return judgeOlderNode({ status, overview, drift, webhooks });
 }
 
@@ -47,7 +47,7 @@ async function olderOverviewOf(client: NodeClient): Promise<Overview> {
 }
 
 export async function problemsOfOlderMonitor(client: NodeClient): Promise<NodeProblems> {
-  return { ...noProblems(client.endpoint), problems: delayProblems(client.endpoint, await checkDelaysOf(client)) };
+  return { ...noProblems(client.endpoint), problems: delayProblems(client.endpoint, await fetchCheckDelays(client)) };
 }
 
 export function judgeOlderNode(node: OlderNode): NodeProblems {
@@ -136,7 +136,7 @@ function dependencyProblems({
   webhooks = [],
 }: OlderNode): readonly Problem[] {
   const problems: Problem[] = [];
-  for (const { name, dns_names: names } of services) for (const text of dnsNameProblems(names)) problems.push(warning(name, text));
+  for (const { name, dns_names: names } of services) for (const text of unresolvedNameTexts(names)) problems.push(warning(name, text));
   for (const { name, error } of vantagePoints) if (error !== null) problems.push(warning(`vantage point ${name} unreachable`, error));
   for (const { name, problems: found } of publishers)
     if (found.length > 0) problems.push(warning(`publisher ${name}`, counted(found.length, 'problem'), 'opengslb publishers list'));

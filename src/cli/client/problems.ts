@@ -77,7 +77,7 @@ export function noProblems(endpoint: string): NodeProblems {
 }
 
 /** Undefined: the node has an older release; see `older-node-problems.ts`. */
-export async function listedProblemsOf(client: NodeClient): Promise<NodeProblems | undefined> {
+export async function fetchListedProblems(client: NodeClient): Promise<NodeProblems | undefined> {
   const list = await unlessUnknown(client.call(listProblems, { query: { limit: listedMax, compare_peers: true } }));
   return list && readProblemList(client.endpoint, list as ProblemList);
 }

@@ -6,5 +6,5 @@ import { type Answer, type NodeClient, unlessUnknown } from './client.ts';
 export type ShownPublishers = Answer<typeof listPublishers>;
 
 /** None if the node has an earlier release. */
-export const publishersOf = async (client: NodeClient): Promise<ShownPublishers> =>
+export const fetchPublishers = async (client: NodeClient): Promise<ShownPublishers> =>
   (await unlessUnknown(client.call(listPublishers))) ?? { publishers: [] };

@@ -9,8 +9,10 @@
  *     text, number, literal             any value of that JSON type
  *     marked `exact`                    only what the schema accepts
  */
+
 import type { z } from 'zod';
 import type { Marks } from '../../base/compatibility/response-marks.ts';
+import { ProgramError } from '../../base/program-error.ts';
 
 type Part<D, Name extends string> = D extends Record<Name, infer P> ? P : never;
 type IsOptional<S> = S extends { hasFallback: true } ? false : S extends { mayBeMissing: true } | z.core.$ZodOptional ? true : false;
@@ -33,11 +35,11 @@ export type Received<S> = S extends { def: { type: infer T extends keyof Receive
   ? ReceivedByType<S>[T]
   : z.output<S>;
 
-export class Mismatch extends Error {
+export class Mismatch extends ProgramError<undefined> {
   /** From the response to the field. */
   readonly path: PropertyKey[];
   constructor(message: string, path: readonly PropertyKey[] = []) {
-    super(message);
+    super(message, undefined);
     this.path = [...path];
   }
 }

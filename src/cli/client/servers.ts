@@ -6,7 +6,7 @@ import type { DryRun, OverrideTarget } from './node-api.ts';
 
 export type ShownServer = Answer<typeof listServers>['servers'][number];
 
-export const serversOf = async (client: NodeClient, service: string): Promise<Answer<typeof listServers>['servers']> =>
+export const fetchServers = async (client: NodeClient, service: string): Promise<Answer<typeof listServers>['servers']> =>
   (await client.call(listServers, { params: { service } })).servers;
 
 /** A change of a server: omitted fields stay unchanged, or get the node's default. */

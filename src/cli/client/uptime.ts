@@ -14,11 +14,11 @@ export function unlessRejected<T>(response: Promise<T>): Promise<T | undefined> 
 
 export type ShownUptime = Answer<typeof getUptime>;
 
-export const uptimeOf = (client: NodeClient, id: string, query: PeriodQuery): Promise<Answer<typeof getUptime>> =>
+export const fetchUptime = (client: NodeClient, id: string, query: PeriodQuery): Promise<Answer<typeof getUptime>> =>
   client.call(getUptime, { params: { id }, query });
 
-export const incidentsOf = (client: NodeClient, id: string, query: PeriodQuery): Promise<Answer<typeof listIncidents>> =>
+export const fetchIncidents = (client: NodeClient, id: string, query: PeriodQuery): Promise<Answer<typeof listIncidents>> =>
   client.call(listIncidents, { params: { id }, query });
 
-export const stripsOf = (client: NodeClient, query: PeriodQuery, steps = 1): Promise<Answer<typeof listUptime>> =>
+export const fetchStrips = (client: NodeClient, query: PeriodQuery, steps = 1): Promise<Answer<typeof listUptime>> =>
   client.call(listUptime, { query: { ...query, steps } });

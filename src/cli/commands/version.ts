@@ -19,9 +19,9 @@ export function versionCommand(): Command {
 
 /** The node client is loaded only when a node is named, so that the local version is printed immediately. */
 async function remoteVersion(flags: NodeFlags) {
-  const [{ requestOne }, { versionOf }] = await Promise.all([import('../terminal/node-selection.ts'), import('../client/node-api.ts')]);
+  const [{ requestOne }, { fetchVersion }] = await Promise.all([import('../terminal/node-selection.ts'), import('../client/node-api.ts')]);
   return requestOne(flags, async (client) => {
-    const { version: its, node_version: node, platform } = await versionOf(client);
+    const { version: its, node_version: node, platform } = await fetchVersion(client);
     return { endpoint: client.endpoint, version: its, node, platform };
   });
 }

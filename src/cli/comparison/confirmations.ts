@@ -2,7 +2,7 @@
  * Which overwatches have applied a command that was sent to several nodes. Each node reports itself and its peers. Of several reports about
  * one overwatch, its own counts first, then that of a node that reached it.
  */
-import { type Confirmation, changeOf, type Receipt } from '../client/changes.ts';
+import { type Confirmation, fetchChange, type Receipt } from '../client/changes.ts';
 import type { NodeClient } from '../client/client.ts';
 import { requestEach } from '../client/many-nodes.ts';
 import { type PeerList, peersOfAnyRelease } from '../client/peers.ts';
@@ -23,7 +23,7 @@ export function confirmationReader(accepted: readonly Acceptance[]): () => Promi
   async function reportOf(client: NodeClient): Promise<Report> {
     const receipt = receipts.get(client);
     if (receipt !== undefined) {
-      const statuses = (isFirst && receipt.overwatches) || (await changeOf(client, receipt.id)).overwatches;
+      const statuses = (isFirst && receipt.overwatches) || (await fetchChange(client, receipt.id)).overwatches;
       return { statuses, list: accepted.length === 1 ? undefined : await peersOfAnyRelease(client) };
     }
     const list = await peersOfAnyRelease(client);

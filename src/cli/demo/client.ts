@@ -34,7 +34,7 @@ export interface Client {
   stop(): Promise<void>;
 }
 
-export function createClient({ service, port, dns, otherDns = [], clock, log, witness, keepAlive = true }: ClientOptions): Client {
+export function createDemoClient({ service, port, dns, otherDns = [], clock, log, witness, keepAlive = true }: ClientOptions): Client {
   const resolverOptions = { server: dns, alternatives: otherDns, name: service, clock, onResult: log.add };
   const resolver = createResolver({ ...resolverOptions, by: 'client' });
   const witnessResolver = createResolver({ ...resolverOptions, by: 'witness' });

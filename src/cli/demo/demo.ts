@@ -8,10 +8,10 @@ import { DemoError } from './demo-error.ts';
 import { type DemoEnvironment, type ObservedOverwatch, openEnvironment } from './environment.ts';
 import type { ServerStatus } from './overwatch-api.ts';
 import { pollStatuses } from './poll-statuses.ts';
-import { runSteps, type StepOutcome, type StepRun } from './run-steps.ts';
+import { runDemoSteps, type StepOutcome, type StepRun } from './run-steps.ts';
 import { failures, type Step, warmUp } from './scenario.ts';
 import { service } from './servers.ts';
-import { type DemoSummary, readReplay, summarize } from './summary.ts';
+import { type DemoSummary, readReplay, summarizeDemo } from './summary.ts';
 
 export type DemoEvent =
   | { readonly kind: 'environment-ready'; readonly environment: DemoEnvironment }
@@ -38,21 +38,21 @@ export interface DemoOptions {
 /** Runs the scenario. Rejects with a `DemoError` if it cannot run. Removes all processes and files in any case. */
 export async function runDemo(options: DemoOptions): Promise<DemoSummary> {
   return withEnvironment(options, async (environment, run) => {
-    const outcomes = await runSteps([warmUp, ...failures], run);
+    const outcomes = await runDemoSteps([warmUp, ...failures], run);
     await environment.client.stop();
-    if (!outcomes.every(({ ok }) => ok)) return summarize(environment.log.entries, outcomes, null);
+    if (!outcomes.every(({ ok }) => ok)) return summarizeDemo(environment.log.entries, outcomes, null);
     options.report({ kind: 'stopping' });
     await environment.stopOverwatch();
     const [output, json] = await Promise.all([environment.run('replay', 'data'), environment.run('replay', 'data', '--json')]);
     options.report({ kind: 'replayed', output });
-    return summarize(environment.log.entries, outcomes, readReplay(json));
+    return summarizeDemo(environment.log.entries, outcomes, readReplay(json));
   });
 }
 
 /** Runs only the environment until the signal. `onReady` is called when all three servers respond. */
 export async function keepDemo(options: DemoOptions, onReady: (environment: DemoEnvironment) => void): Promise<void> {
   await withEnvironment(options, async (environment, run) => {
-    const [outcome] = await runSteps([warmUp], run);
+    const [outcome] = await runDemoSteps([warmUp], run);
     if (outcome?.missing) throw new DemoError('child-failed', outcome.missing, 'run the demo again');
     onReady(environment);
     if (!options.signal.aborted) await new Promise((resolve) => options.signal.addEventListener('abort', resolve));

@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import type { Clock } from '../../platform/clock.ts';
 import type { Child, ChildEnd } from './child.ts';
-import { type Client, createClient } from './client.ts';
+import { type Client, createDemoClient } from './client.ts';
 import { type ClientLog, createClientLog } from './client-log.ts';
 import { configurationText } from './configuration.ts';
 import { type OverwatchApi, overwatchApi } from './overwatch-api.ts';
@@ -53,7 +53,7 @@ export async function openEnvironment({ program, clock, withProbe, signal }: Env
   const ports = { web, ...(await freePorts(['dns', 'api'], [overwatchAddress])) };
   const log = createClientLog();
   const dns = { address: overwatchAddress, port: ports.dns };
-  const client = createClient({ service, port: web, dns, clock, log, witness: withProbe });
+  const client = createDemoClient({ service, port: web, dns, clock, log, witness: withProbe });
   const api = overwatchApi(`http://${overwatchAddress}:${ports.api}`);
   const folder = await createFolder();
   const children = createProcessGroup(folder);

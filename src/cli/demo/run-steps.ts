@@ -30,7 +30,7 @@ export interface StepRun<On extends Observable = DemoEnvironment> {
 }
 
 /** Stops after the first failed step. Rejects if an action fails or the signal is sent. */
-export async function runSteps<On extends Observable>(steps: readonly Step<On>[], run: StepRun<On>): Promise<readonly StepOutcome[]> {
+export async function runDemoSteps<On extends Observable>(steps: readonly Step<On>[], run: StepRun<On>): Promise<readonly StepOutcome[]> {
   const outcomes: StepOutcome[] = [];
   for (const step of steps) {
     throwIfInterrupted(run.signal);

@@ -35,7 +35,7 @@ export interface DemoSummary extends ClientSummary {
   readonly replay: { readonly events: number; readonly answered: readonly (readonly string[])[]; readonly agrees: boolean } | null;
 }
 
-export function summarize(entries: readonly ClientEntry[], outcomes: readonly StepOutcome[], replayed: Replayed | null): DemoSummary {
+export function summarizeDemo(entries: readonly ClientEntry[], outcomes: readonly StepOutcome[], replayed: Replayed | null): DemoSummary {
   const client = summarizeClient(entries, outcomes);
   const replay = replayed && { ...replayed, agrees: isSubsequence(client.seen, replayed.answered) };
   return { ok: outcomes.every(({ ok }) => ok) && replay?.agrees === true, ...client, replay };

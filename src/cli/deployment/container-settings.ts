@@ -13,7 +13,7 @@ export const descriptionLabel = 'opengslb-deployment-description';
 /** Settings by name, as text. */
 export type Description = Readonly<Record<string, string>>;
 
-export function describeService(service: DefinedService): Description {
+export function describeContainer(service: DefinedService): Description {
   const { image, command, environment, ports, volumes, labels, health, restart, networks } = service;
   const entries = (prefix: string, values: Readonly<Record<string, string>>, textOf = (value: string, _name: string) => value) =>
     Object.entries(values).map(([name, value]) => [`${prefix} ${name}`, textOf(value, name)] as const);
@@ -73,7 +73,7 @@ export function containerSettings(
       ...labels,
       [deploymentLabel]: name,
       [deployedServiceLabel]: service.name,
-      [descriptionLabel]: JSON.stringify(describeService(service)),
+      [descriptionLabel]: JSON.stringify(describeContainer(service)),
     },
     ...(health !== undefined && {
       Healthcheck: {

@@ -15,8 +15,8 @@
  */
 import { posix } from 'node:path';
 import { ProgramError } from '../../base/program-error.ts';
-import { isSelected, replacedSuffix } from '../../inputs/discovery/docker/container-backends.ts';
-import { type Description, describeService, type MountedVolume } from './container-settings.ts';
+import { isEnabledByLabels, replacedSuffix } from '../../inputs/discovery/docker/container-backends.ts';
+import { type Description, describeContainer, type MountedVolume } from './container-settings.ts';
 import type { DefinedDeployment, DefinedService, NetworkSettings } from './definition.ts';
 
 export interface ExistingContainer {
@@ -128,7 +128,7 @@ function serviceStep(
     const owner = container.deployment === undefined ? 'was not created by opengslb' : `belongs to the deployment ${container.deployment}`;
     throw new ProgramError(`the container ${name} ${owner}`, `rename the service, or remove the container: docker rm --force ${name}`);
   }
-  const changes = [...changesBetween(container.description, describeService(service))];
+  const changes = [...changesBetween(container.description, describeContainer(service))];
   const imageId = images.get(image);
   if (changes.every(({ setting }) => setting !== 'image') && imageId !== undefined && imageId !== container.imageId)
     changes.unshift({ setting: 'image', before: `${image} (older version)`, after: image });
@@ -136,7 +136,7 @@ function serviceStep(
     const keptVolumes = volumesToKeep(service, container);
     const [kept] = container.isRunning ? keptVolumes : [];
     const stopsFirst = reasonToStop(service, container) ?? (kept === undefined ? null : `both write to ${kept.target}`);
-    const drainMs = stopsFirst === null && container.isRunning && isSelected(service) ? service.drain : 0;
+    const drainMs = stopsFirst === null && container.isRunning && isEnabledByLabels(service) ? service.drain : 0;
     return { kind: 'replace', name, service, container, changes, keptVolumes, stopsFirst, drainMs };
   }
   return container.isRunning ? undefined : { kind: 'start', name, container };

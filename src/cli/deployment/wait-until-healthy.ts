@@ -51,7 +51,7 @@ export async function waitUntilHealthy(
   const startedAt = performance.now();
   while (!signal.aborted) {
     const state = await engine.request({ path: `/containers/${id}/json` }, inspected);
-    const result = healthOf(state, performance.now() - startedAt);
+    const result = containerHealthOf(state, performance.now() - startedAt);
     if (result === 'healthy') return null;
     if (result !== 'wait') return `${result}${await lastOutput(engine, id, state)}`;
     await sleep(pollMs);
@@ -60,7 +60,7 @@ export async function waitUntilHealthy(
 }
 
 /** `healthy`, `wait`, or a problem. */
-export function healthOf({ RestartCount: restarts, State: state, Config: config }: InspectedContainer, waitedMs: number): string {
+export function containerHealthOf({ RestartCount: restarts, State: state, Config: config }: InspectedContainer, waitedMs: number): string {
   if (!state.Running || state.Restarting === true || (restarts ?? 0) > 0) return `ended with exit code ${state.ExitCode ?? 'unknown'}`;
   // Without a health check, Podman 4 sends an empty status.
   const status = state.Health?.Status || 'none';

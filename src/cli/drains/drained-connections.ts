@@ -5,7 +5,7 @@
 
 import { listConnections } from '../../api/operations/connections.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
-import { answersOf } from '../client/answers.ts';
+import { fetchExplanation } from '../client/answers.ts';
 import type { Answer, NodeClient } from '../client/client.ts';
 import { requestEach } from '../client/many-nodes.ts';
 import type { NodeError } from '../client/node-error.ts';
@@ -94,7 +94,7 @@ export async function firstAnswered(
 ): Promise<{ readonly server?: ServerConnections; readonly ttlSeconds: number }> {
   let ttlSeconds = 0;
   for (const server of servers) {
-    const { candidates, ttl, cached_seconds: cached = ttl } = await answersOf(client, server.service);
+    const { candidates, ttl, cached_seconds: cached = ttl } = await fetchExplanation(client, server.service);
     if (candidates.some(({ address, answers }) => answers && address === server.address)) return { server, ttlSeconds };
     ttlSeconds = Math.max(ttlSeconds, cached);
   }

@@ -8,7 +8,7 @@
  *     any        another                 unsafe: the drain ended or has not arrived, or another status has precedence
  */
 
-import { answersOf, type ServiceAnswers } from '../client/answers.ts';
+import { fetchExplanation, type ServiceAnswers } from '../client/answers.ts';
 import type { NodeClient } from '../client/client.ts';
 
 export interface DrainedServer {
@@ -29,7 +29,7 @@ export async function drainViewOf(client: NodeClient, servers: readonly DrainedS
   let ttlSeconds = 0;
   let unsafe: string | undefined;
   for (const service of new Set(servers.map((server) => server.service))) {
-    const answers = await answersOf(client, service);
+    const answers = await fetchExplanation(client, service);
     ttlSeconds = Math.max(ttlSeconds, answers.cached_seconds ?? answers.ttl);
     for (const server of servers) if (server.service === service) unsafe ??= unsafeReason(answers, server);
   }

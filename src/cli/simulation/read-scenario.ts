@@ -10,7 +10,7 @@ import { folderOf, readArgumentFile } from '../../inputs/configuration/source-fi
 import { locationAt, type MapTree } from '../../inputs/configuration/tree.ts';
 import { publishingParties } from './published-zone.ts';
 import { anyServer, otherServers, overwatchNames, type Scenario, type Step, scenario as schema } from './scenario.ts';
-import { actionOf, endpointsOf, selectServers } from './steps.ts';
+import { actionOf, serversOfStep, simulatedEndpointsOf } from './steps.ts';
 
 const shippedFolder = fileURLToPath(new URL('../../../config/scenarios/', import.meta.url));
 
@@ -65,7 +65,7 @@ export function readScenario(source: string): ReadScenario {
 }
 
 function* unknownNames(scenario: Scenario, configuration: Configuration, tree: MapTree): Generator<Problem> {
-  const endpoints = endpointsOf(configuration, scenario);
+  const endpoints = simulatedEndpointsOf(configuration, scenario);
   const addresses = [...new Set(endpoints.map(({ address }) => address))];
   const overwatches = overwatchNames(scenario);
   const agents = scenario.agents.map(({ name }) => name);
@@ -87,14 +87,14 @@ function* unknownNames(scenario: Scenario, configuration: Configuration, tree: M
     const action = actionOf(step);
     const path = ['steps', index, action];
     const server = serverOf(step);
-    if (server !== undefined && server !== otherServers && selectServers(server, endpoints, endpoints[0]).length === 0)
+    if (server !== undefined && server !== otherServers && serversOfStep(server, endpoints, endpoints[0]).length === 0)
       yield unknown(path, server, 'server', [...addresses, 'all', anyServer, otherServers]);
     if (step.crash !== undefined && !nodes.includes(step.crash)) yield unknown(path, step.crash, 'node', nodes);
     if (step.drain !== undefined && !agents.includes(step.drain)) yield unknown(path, step.drain, 'agent', agents);
     const node = step.disk_full ?? step.clock_step?.node ?? step.late_updates;
     if (node !== undefined && !overwatches.includes(node)) yield unknown(path, node, 'overwatch', overwatches);
     for (const party of step.partition ?? [])
-      if (!parties.includes(party) && selectServers(party, endpoints, undefined).length === 0)
+      if (!parties.includes(party) && serversOfStep(party, endpoints, undefined).length === 0)
         yield unknown(path, party, 'party', [...parties, ...addresses]);
   }
 }

@@ -28,7 +28,7 @@ import { randomSteps } from './random-steps.ts';
 import { overwatchNames, type Scenario, type Step } from './scenario.ts';
 import { seededRandom } from './seeded-random.ts';
 import { createServers } from './servers.ts';
-import { createSteps, endpointsOf } from './steps.ts';
+import { createSteps, simulatedEndpointsOf } from './steps.ts';
 
 /** The first health checks fill the answers. The timeline begins with the result. */
 const startMs = 1_000;
@@ -68,7 +68,7 @@ export async function simulate({ scenario, seed, onSecond = () => {}, ...options
   const end = beginning + scenario.duration;
   const settings = configuration.configuration;
   const services = settings.domains.map(({ name }) => name);
-  const endpoints = endpointsOf(settings, scenario);
+  const endpoints = simulatedEndpointsOf(settings, scenario);
   const network = createNetwork();
   const all = new Map(endpoints.map(({ address, port }) => [`${address} ${port}`, { address, port }]));
   const servers = createServers([...all.values()], seededRandom(seed, 'servers'));

@@ -45,7 +45,7 @@ export function actionOf(step: Step): ActionName {
 }
 
 /** The servers that a step names. `any`: the seed's selection. */
-export function selectServers<E extends Endpoint>(text: string, endpoints: readonly E[], any: Endpoint | undefined): readonly E[] {
+export function serversOfStep<E extends Endpoint>(text: string, endpoints: readonly E[], any: Endpoint | undefined): readonly E[] {
   if (text === allServers) return endpoints;
   const isAny = ({ address, port }: Endpoint) => address === any?.address && port === any.port;
   if (text === anyServer) return endpoints.filter(isAny);
@@ -56,7 +56,7 @@ export function selectServers<E extends Endpoint>(text: string, endpoints: reado
 export function createSteps({ clock, overwatches, agents, servers, endpoints, network, zone, observer, random }: StepsOptions): Steps {
   const running = new Map<Step, End>();
   const any = servers.all[Math.floor(servers.all.length * random())];
-  const select = (text: string) => selectServers(text, servers.all, any);
+  const select = (text: string) => serversOfStep(text, servers.all, any);
   const overwatchOf = (name: string) => overwatches.find((overwatch) => overwatch.name === name) as SimulatedOverwatch;
   const disturb = (text: string, disturbance: Disturbance) => servers.disturb(select(text), disturbance);
 
@@ -69,7 +69,7 @@ export function createSteps({ clock, overwatches, agents, servers, endpoints, ne
 
   async function override({ server, action, service, by, reason, expires_in: expires }: NonNullable<Step['override']>): Promise<End> {
     const actor = { kind: 'human', name: by } as const;
-    const targets = selectServers(server, endpoints, any).filter((target) => service === undefined || target.service === service);
+    const targets = serversOfStep(server, endpoints, any).filter((target) => service === undefined || target.service === service);
     for (const { service, address, port } of targets) {
       const command: SetOverride = {
         kind: 'setOverride',
@@ -157,7 +157,7 @@ export function createSteps({ clock, overwatches, agents, servers, endpoints, ne
 }
 
 /** The servers of all services: those of the configuration, and those that agents add. */
-export function endpointsOf({ regions }: Configuration, { agents }: Pick<Scenario, 'agents'>): readonly ServiceEndpoint[] {
+export function simulatedEndpointsOf({ regions }: Configuration, { agents }: Pick<Scenario, 'agents'>): readonly ServiceEndpoint[] {
   const ofRegions = regions.flatMap(({ servers }) => servers);
   // The addresses of DNS names are not known here.
   const configured = ofRegions.flatMap(({ service, address, port }) => (address === undefined ? [] : [{ service, address, port }]));

@@ -1,6 +1,6 @@
 /** Answers as text for tables. */
 import type { ShownAnswer, ShownFamily, TimelineEntry } from '../../projections/explain/timeline.ts';
-import { dnsNameProblems, textOfRegions, textsByRegion, unavailableText } from '../client/answer-text.ts';
+import { textOfRegions, textsByRegion, unavailableText, unresolvedNameTexts } from '../client/answer-text.ts';
 import type { ServiceSummary } from '../client/node-api.ts';
 import { plain, style } from './table.ts';
 
@@ -40,7 +40,7 @@ function familyText({ tier, nodata, nodata_share: empty, addresses: listed }: Sh
 
 /** A line for each DNS name of a service that cannot be resolved, or only in part. */
 export function dnsNameLines({ name: service, dns_names: names }: Pick<ServiceSummary, 'name' | 'dns_names'>): readonly string[] {
-  return dnsNameProblems(names).map((text) => style.bad(plain(`${service}: ${text}`)));
+  return unresolvedNameTexts(names).map((text) => style.bad(plain(`${service}: ${text}`)));
 }
 
 /** A line for regions of a service without an active server, and one for regions whose clients receive no address. */

@@ -10,7 +10,7 @@ import { type Command, InvalidArgumentError } from 'commander';
 import { parseTarget } from '../../api/operations/targets.ts';
 import { serviceName as serviceNameSchema } from '../../base/values/scalars.ts';
 import { getOrCreate, targetText } from '../../projections/servers/endpoint.ts';
-import { answerText } from '../client/answer-text.ts';
+import { answerLine } from '../client/answer-text.ts';
 import { type Receipt, withReceipts } from '../client/changes.ts';
 import type { NodeClient } from '../client/client.ts';
 import { type NodeOutcome, noneReachable, requestEach } from '../client/many-nodes.ts';
@@ -199,7 +199,7 @@ function showPreview<Preview extends DryRun>(
     });
   else {
     const shifts = outcomes.flatMap((outcome) =>
-      outcome.ok && outcome.value.shift ? [`${outcome.endpoint} ${shiftText(outcome.value.shift)}`] : [],
+      outcome.ok && outcome.value.shift ? [`${outcome.endpoint} ${movedQueriesText(outcome.value.shift)}`] : [],
     );
     const table =
       previewText === undefined
@@ -225,11 +225,11 @@ function previewRows(outcome: NodeOutcome<DryRun>): string[][] {
   const { events, changes } = outcome.value;
   const eventTypes = events.length === 0 ? 'none' : events.map(({ type }) => plain(type)).join(', ');
   if (changes.length === 0) return [[endpoint, eventTypes, 'unchanged', '']];
-  return changes.map(({ service, before, after }) => [endpoint, eventTypes, `${plain(service)}: ${answerText(before)}`, answerText(after)]);
+  return changes.map(({ service, before, after }) => [endpoint, eventTypes, `${plain(service)}: ${answerLine(before)}`, answerLine(after)]);
 }
 
 /** Each node counts its own queries. */
-export function shiftText({ moved, moved_at_least: least, queries, seconds: period }: NonNullable<DryRun['shift']>): string {
+export function movedQueriesText({ moved, moved_at_least: least, queries, seconds: period }: NonNullable<DryRun['shift']>): string {
   const during = `the last ${period < 90 ? `${period} seconds` : `${Math.round(period / 60)} minutes`}`;
   if (queries === 0) return `answered no queries in ${during}`;
   const percent = (share: number) => Math.round(100 * share);

@@ -6,7 +6,7 @@ import { canonicalMoment, type Edge, fixedMoment, parseTime, restorePlus } from 
 import { CommandFailure, exitCodes } from './failure.ts';
 
 /** Checks a moment and returns it unchanged: what "now" is depends on the node or recording. */
-export function momentText(text: string): string {
+export function momentArgument(text: string): string {
   const moment = fixedMoment(text);
   if (moment === undefined || !('problem' in moment)) return text;
   throw new InvalidArgumentError(`${moment.problem.replace(/^./, (first) => first.toUpperCase())}.`);

@@ -6,7 +6,7 @@
  *     clears an override that had replaced a drain or down override   the server is live again
  */
 import { z } from 'zod';
-import { changesOf, type ShownChange } from '../client/changes.ts';
+import { fetchChanges, type ShownChange } from '../client/changes.ts';
 import type { NodeClient } from '../client/client.ts';
 
 const searchedMax = 200;
@@ -15,7 +15,7 @@ const override = z.object({ action: z.string(), reason: z.string() });
 const overrideIn = (value: unknown) => override.safeParse(value).data;
 
 export async function overrideNotes(client: NodeClient, id: string): Promise<readonly string[]> {
-  return notesAbout(id, await changesOf(client, searchedMax));
+  return notesAbout(id, await fetchChanges(client, searchedMax));
 }
 
 /** `changes`: newest first. */

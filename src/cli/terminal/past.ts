@@ -101,7 +101,7 @@ export async function askPast<T>(
   const line = progress();
   try {
     const { source, log } = opened;
-    const pause = () => void line.show(() => `reading ${opened.name}${shareText(opened.progress())}`);
+    const pause = () => void line.show(() => `reading ${opened.name}${readShareText(opened.progress())}`);
     const restore = log && restoreIn(flags.log, log);
     const past = createHistoryQueries(source, { pause, version, ...(restore !== undefined && { restore }) });
     return { origin: opened.name, found: await ofLog({ ...past, source, moment: (text, edge) => knownMoment(text, opened, edge) }) };
@@ -145,7 +145,7 @@ export async function openRecordedLog(path: string, options: { readonly skipBad:
   return openPostgresSource(withCanonicalTimes(path), options);
 }
 
-export function shareText(bytes: { readonly read: number; readonly all: number } | undefined): string {
+export function readShareText(bytes: { readonly read: number; readonly all: number } | undefined): string {
   return bytes === undefined ? '' : ` (${Math.floor((100 * bytes.read) / Math.max(1, bytes.all))} %)`;
 }
 

@@ -1,5 +1,5 @@
 /** Reads the data of a static record, written as in a zone file, into the fields of the configuration. */
-import { type Fields, fieldsOf } from '../../history/record-text.ts';
+import { type Fields, fieldsOfRecordType } from '../../history/record-text.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 
 const textFields: ReadonlySet<string> = new Set(['address', 'target', 'tag', 'digest', 'certificate', 'data']);
@@ -7,7 +7,7 @@ const textFields: ReadonlySet<string> = new Set(['address', 'target', 'tag', 'di
 /** The text of a TXT record is taken as it is. The node validates the fields. */
 export function recordFields(type: string, text: string): Fields {
   if (type === 'TXT') return { text: characterStrings(text) };
-  const fields = fieldsOf(type);
+  const fields = fieldsOfRecordType(type);
   const record: Record<string, unknown> = {};
   let rest = text.trim();
   for (const field of fields) {

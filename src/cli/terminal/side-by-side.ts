@@ -36,7 +36,7 @@ export function beforeLog({ endpoint }: NodeClient): NodeError {
   return new NodeError('rejected', endpoint, 'its log does not reach back to that moment', 'select a later moment');
 }
 
-export function failureOf({ endpoint, kind, message, remedy }: NodeError) {
+export function nodeFailureOf({ endpoint, kind, message, remedy }: NodeError) {
   return { endpoint, error: { kind, message, remedy } };
 }
 

@@ -42,10 +42,10 @@ import {
   oneOf,
   optional,
   type RecordOf,
-  recordOf,
   service,
   text,
   type ValueOf,
+  wireRecord,
 } from './wire-fields.ts';
 
 const { agentBytesMax, overwatchBytesMax, labelBytesMax, reasonBytesMax, certificateBytesMax, servicesMax, backendsMax } = identityLimits;
@@ -55,18 +55,18 @@ const overwatch = text(1, overwatchBytesMax);
 const label = text(0, labelBytesMax);
 const nonce = bytes(nonceBytes);
 const certificate = bytes(1, certificateBytesMax);
-const proofs = listOf(recordOf({ service, proof: bytes(proofBytes) }), servicesMax);
+const proofs = listOf(wireRecord({ service, proof: bytes(proofBytes) }), servicesMax);
 /** The previous certificate, and the signature (ECDSA in DER) of its key over the present one. */
-const rotation = nullable(recordOf({ previousCertificate: certificate, signature: bytes(1, 80) }));
+const rotation = nullable(wireRecord({ previousCertificate: certificate, signature: bytes(1, 80) }));
 const count = integer(0, Number.MAX_SAFE_INTEGER);
 /** A percentage, or a rate. */
 const amount = decimal(1e9);
 const durationMs = integer(0, identityLimits.intervalMsMax);
 
 /** Weight reduction starts at `threshold`, takes `bleedMs`, and ends at `leave` or below. */
-const bleeding = recordOf({ threshold: amount, leave: amount, bleedMs: durationMs });
+const bleeding = wireRecord({ threshold: amount, leave: amount, bleedMs: durationMs });
 
-const backend = recordOf(
+const backend = wireRecord(
   {
     service,
     address,
@@ -79,18 +79,18 @@ const backend = recordOf(
   /** Only for an overwatch that `readsLabels`. See `labelledBackend` in `events/agents/heartbeats.ts`. */
   {
     labels: optional(listOf(text(1, containerLabelsMax.bytes), containerLabelsMax.count)),
-    derived: optional(recordOf({ name: service, project: nullable(text(1, 255)) })),
+    derived: optional(wireRecord({ name: service, project: nullable(text(1, 255)) })),
   },
 );
 
-const restart = recordOf({
+const restart = wireRecord({
   container: text(1, 128),
   reason: text(1, reasonBytesMax),
   at: integer(0, Number.MAX_SAFE_INTEGER),
 });
 
 /** See `hostDescription` in `events/agents/heartbeats.ts`. */
-const host = recordOf({
+const host = wireRecord({
   publicAddresses: listOf(address, hostDescriptionMax.addresses),
   privateAddress: nullable(address),
   priority: integer(0, 100),
@@ -99,11 +99,11 @@ const host = recordOf({
 });
 
 /** Complete claims of the agent about its backends; a backend that is missing is no longer claimed. */
-const claims = recordOf(
+const claims = wireRecord(
   {
     missedThreshold: integer(1, 1_000),
     /** Null: signals do not reduce weights. */
-    predictive: nullable(recordOf({ cpu: bleeding, memory: bleeding, errorRate: bleeding })),
+    predictive: nullable(wireRecord({ cpu: bleeding, memory: bleeding, errorRate: bleeding })),
     backends: listOf(backend, backendsMax),
   },
   /** Null: the agent does not describe its host. */
@@ -111,10 +111,10 @@ const claims = recordOf(
 );
 
 /** In percent, percent, and failures of backends per minute; null: not measurable. */
-const signals = recordOf({ cpu: nullable(amount), memory: nullable(amount), errorRate: nullable(amount) });
+const signals = wireRecord({ cpu: nullable(amount), memory: nullable(amount), errorRate: nullable(amount) });
 
 /** Average round-trip time in microseconds, and the number of measurements. */
-const networkLatency = recordOf({ network, rttUs: integer(0, 60_000_000), samples: integer(1, Number.MAX_SAFE_INTEGER) });
+const networkLatency = wireRecord({ network, rttUs: integer(0, 60_000_000), samples: integer(1, Number.MAX_SAFE_INTEGER) });
 
 /** The first 16 hex digits of a digest. */
 const shortDigest = text(16, 16);
@@ -122,9 +122,9 @@ const shortDigest = text(16, 16);
 export const peerIdOf = (fingerprint: string): string => fingerprint.slice(0, 16);
 
 /** `address`: host and port of its gossip. `overwatch`: null: it has not responded since the start of the sender. */
-const peer = recordOf({
+const peer = wireRecord({
   id: shortDigest,
-  overwatch: nullable(recordOf({ name: overwatch, address: text(3, 300), fingerprint: bytes(32) })),
+  overwatch: nullable(wireRecord({ name: overwatch, address: text(3, 300), fingerprint: bytes(32) })),
 });
 
 export const unservedMax = 32;
@@ -148,7 +148,7 @@ const layouts = {
     overwatch,
     agentNonce: nonce,
     accepted: proofs,
-    declined: listOf(recordOf({ service, reason: oneOf(agentRejectionReasons) }), servicesMax),
+    declined: listOf(wireRecord({ service, reason: oneOf(agentRejectionReasons) }), servicesMax),
   },
   reject: { overwatch, agentNonce: nonce, reason: oneOf(agentRejectionReasons) },
   heartbeat: {
@@ -180,7 +180,10 @@ const layouts = {
     overwatch,
     boot: count,
     sequence: count,
-    backends: listOf(recordOf({ service, address, port: integer(1, 65_535), reason: text(1, 2_000), remedy: text(1, 2_000) }), unservedMax),
+    backends: listOf(
+      wireRecord({ service, address, port: integer(1, 65_535), reason: text(1, 2_000), remedy: text(1, 2_000) }),
+      unservedMax,
+    ),
   },
   /** Only for an overwatch that `readsConnections`. */
   connections: { agent, boot: count, sequence: count, endpoints: listOf(measuredEndpoint, backendsMax) },
@@ -194,7 +197,7 @@ const added = {
   accept: { readsLabels: optional(boolean), readsConnections: optional(boolean) },
   ack: {
     /** The first backend whose claim has no effect, and why. */
-    rejected: nullable(recordOf({ reason: oneOf(agentRejectionReasons), service, address })),
+    rejected: nullable(wireRecord({ reason: oneOf(agentRejectionReasons), service, address })),
     /** Derived names of the agent that another application has too. */
     contested: optional(listOf(service, backendsMax)),
   },
@@ -272,7 +275,7 @@ const directions: Readonly<Record<MessageType, Direction>> = {
 const types = Object.keys(layouts) as MessageType[];
 const typeOf = new Map(types.map((type) => [codes[type], type]));
 const fieldsOf = Object.fromEntries(
-  types.map((type) => [type, recordOf(layouts[type], type === 'ack' || type === 'accept' ? added[type] : undefined)]),
+  types.map((type) => [type, wireRecord(layouts[type], type === 'ack' || type === 'accept' ? added[type] : undefined)]),
 ) as unknown as Record<MessageType, Field<Record<string, unknown>>>;
 const encoder = new Encoder();
 const decoder = new Decoder({ useBigInt64: false });
@@ -328,7 +331,7 @@ export type Decoded =
  *     invalid fields, or trailing bytes         malformed
  *     anything else                             a message, with its MAC if it has one
  */
-export function decode(received: Uint8Array): Decoded {
+export function decodeAgentMessage(received: Uint8Array): Decoded {
   if (received.length > identityLimits.messageBytesMax) return { rejected: 'too-large' };
   if (received.length <= headBytes || received[0] !== firstByte) return { rejected: 'malformed' };
   if (received[1] !== version) return { rejected: 'unknown-version' };

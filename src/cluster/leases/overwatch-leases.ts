@@ -7,7 +7,7 @@ import type { Configuration } from '../../events/settings/configuration.ts';
 import { publishedZones } from '../../events/settings/publishers.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
-import { hostOf } from '../../projections/agents/agent-host.ts';
+import { agentHostOf } from '../../projections/agents/agent-host.ts';
 import type { State } from '../../projections/state.ts';
 import { type Candidate, joinElection } from './election.ts';
 import { createLeaderHooks } from './leader-hooks.ts';
@@ -122,7 +122,7 @@ function holdLeadership(leases: NodeLeases, settings: LeaderSettings, { state, i
   };
   const candidate = (): Candidate => ({
     condition: condition(),
-    priority: hostOf(state, agent)?.priority ?? defaultPriority,
+    priority: agentHostOf(state, agent)?.priority ?? defaultPriority,
   });
   const lastTerm = leases.lastTerm(lease);
   const election = joinElection({ store: leases.store, candidate, lastTerm, onOther: () => hooks.decide('standby'), clock });

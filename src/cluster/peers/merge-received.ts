@@ -4,7 +4,7 @@ import type { Engine } from '../../engine/engine.ts';
 import type { IntentChange } from '../../events/intent/intent.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
-import { timeOf } from '../../projections/intent/intent.ts';
+import { timeOfVersion } from '../../projections/intent/intent.ts';
 import { statusesOf } from './change-status.ts';
 import { exchangeLimits, fromWire } from './intent-protocol.ts';
 import { PeerError } from './operation.ts';
@@ -35,7 +35,7 @@ function logMerge({ engine, clock, logger }: MergeParts, peer: string, merged: r
   if (entries > exchangeLimits.smallEntriesMax) logger.info({ peer, entries }, 'many changes of a peer merged');
   const suspended = statusesOf(engine.state, merged).filter(({ status }) => status === 'suspended');
   if (suspended.length > 0) logger.warn({ peer, changes: suspended.length, reason: suspended[0]?.reason }, 'change of a peer suspended');
-  const ahead = merged.find(({ version }) => timeOf(version) > clock.systemNow() + exchangeLimits.clockOffsetMsMax);
+  const ahead = merged.find(({ version }) => timeOfVersion(version) > clock.systemNow() + exchangeLimits.clockOffsetMsMax);
   if (ahead !== undefined)
     logger.warn({ change: ahead.id, origin: ahead.node, remedy: 'synchronize the clocks' }, 'change from the future merged');
 }

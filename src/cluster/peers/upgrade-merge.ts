@@ -17,7 +17,7 @@ import type { IntentChange } from '../../events/intent/intent.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
-import { entriesOf, subjectKey, timeOf, wholeEntry } from '../../projections/intent/intent.ts';
+import { entriesOf, subjectKey, timeOfVersion, wholeEntry } from '../../projections/intent/intent.ts';
 import { exchangeLimits } from './intent-protocol.ts';
 import { isUnsupported, type Peer, PeerError, type Peers } from './operation.ts';
 import { commandsOf } from './outdated-peers.ts';
@@ -121,7 +121,7 @@ export async function openFirstMerge(parts: FirstMergeParts, isUpgrade: boolean)
 
   channel.serve(listExecutions, async () => {
     const own = (await scanned)?.flatMap(({ request, at }) => (request === undefined ? [] : [{ key: request.key, at }])) ?? [];
-    const held = keyedChanges(state).map(({ key, change }) => ({ key, at: change.at, time: timeOf(change.version) }));
+    const held = keyedChanges(state).map(({ key, change }) => ({ key, at: change.at, time: timeOfVersion(change.version) }));
     return { executions: [...own, ...held].map(({ at, ...execution }) => ({ ...execution, age_ms: clock.now() - at })) };
   });
 

@@ -17,7 +17,14 @@ import type { Region } from '../../events/settings/regions.ts';
 import { isSame } from '../../projections/configuration/configuration.ts';
 import { closestZoneName, ownerOfSet, recordSetsIn } from '../../projections/configuration/record-sets.ts';
 import { entriesOf, type Subject, subjectKey } from '../../projections/intent/intent.ts';
-import { type Settings, serverName, settingsIn, targetIn, toJson, withoutFileSecrets } from '../../projections/intent/intent-subjects.ts';
+import {
+  type Settings,
+  serverName,
+  settingsIn,
+  targetOfName,
+  toJson,
+  withoutFileSecrets,
+} from '../../projections/intent/intent-subjects.ts';
 import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import { allServers, serversOf } from '../../projections/servers/registry.ts';
 import { inAnswerOrder } from '../../projections/servers/server-order.ts';
@@ -108,7 +115,9 @@ export function servicesIn(differences: readonly Difference[], { configuration }
     differences.flatMap(({ section, name, action }) => (section === wanted && action !== 'left' && action !== 'shared' ? [name] : []));
   const regions = new Set(names('region'));
   const inRegions = [...configuration.domains.values()].filter((domain) => domain.regions.some((region) => regions.has(region)));
-  return [...new Set([...names('domain'), ...names('server').map((name) => targetIn(name).service), ...inRegions.map(({ name }) => name)])];
+  return [
+    ...new Set([...names('domain'), ...names('server').map((name) => targetOfName(name).service), ...inRegions.map(({ name }) => name)]),
+  ];
 }
 
 /** Undefined: it does not exist, or an agent added the domain. */
@@ -146,7 +155,7 @@ function movedServers(subjects: readonly FileSubject[], state: Configured): Read
   const byService = new Map<string, Map<unknown, string[]>>();
   for (const { section, name, settings } of subjects) {
     if (section !== 'server' || serverNamed(state, name)?.region !== settings.region) continue;
-    const byRegion = getOrCreate(byService, targetIn(name).service, () => new Map<unknown, string[]>());
+    const byRegion = getOrCreate(byService, targetOfName(name).service, () => new Map<unknown, string[]>());
     getOrCreate(byRegion, settings.region, () => []).push(name);
   }
   const moves = new Map<string, { before: number; after: number }>();

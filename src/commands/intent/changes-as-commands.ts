@@ -6,7 +6,7 @@ import type { IntentChange, IntentEntry } from '../../events/intent/intent.ts';
 import { type CommandPage, type OperatorCommand, operatorEvent, operatorEventsMax } from '../../events/intent/operator-events.ts';
 import { rememberedMs } from '../../projections/executed-commands.ts';
 import { allEntries, changesOf, entriesOf, isRequested, isShared, isVoid, subjectKey } from '../../projections/intent/intent.ts';
-import { type Settings, settingsIn, targetIn, withoutFileSecrets } from '../../projections/intent/intent-subjects.ts';
+import { type Settings, settingsIn, targetOfName, withoutFileSecrets } from '../../projections/intent/intent-subjects.ts';
 import { serverOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';
 import { isOfEarlierRelease, keyOfVersion } from './commands-as-changes.ts';
@@ -141,8 +141,8 @@ export function eventsOfEntry(
   const one = (type: string, data: object) => [{ type, data }];
   const given = Object(value);
   if (section === 'override') {
-    if (value === null) return one('override.cleared', { ...targetIn(name), reason: reason ?? null });
-    return one('override.set', { ...targetIn(name), ...given, until: until ?? null });
+    if (value === null) return one('override.cleared', { ...targetOfName(name), reason: reason ?? null });
+    return one('override.set', { ...targetOfName(name), ...given, until: until ?? null });
   }
   if (section === 'cordon')
     return one(value === null ? 'agent.uncordoned' : 'agent.cordoned', { agent: name, reason: reason || 'uncordoned', ...given });
@@ -154,7 +154,7 @@ export function eventsOfEntry(
     return one(`${section}.changed`, { name, settings: after ?? null });
   }
   if (section !== 'server') return [];
-  const { service, address, port } = targetIn(name);
+  const { service, address, port } = targetOfName(name);
   if (after === undefined) return one('server.deregistered', { service, address, port });
   const isNew = setting === undefined && (previous?.value ?? null) === null && given.position === undefined;
   return one(isNew ? 'server.registered' : 'server.updated', { service, address, port, ...(isNew && { source: 'api' }), ...after });

@@ -4,7 +4,7 @@ import type { NewEvent } from '../../events/event.ts';
 import type { IntentChange, IntentEntry } from '../../events/intent/intent.ts';
 import type { OperatorCommand } from '../../events/intent/operator-events.ts';
 import { isSame } from '../../projections/configuration/configuration.ts';
-import { entriesOf, type Subject, timeOf, versionOf } from '../../projections/intent/intent.ts';
+import { entriesOf, type Subject, timeOfVersion, versionOf } from '../../projections/intent/intent.ts';
 import {
   overrideName,
   type Settings,
@@ -20,7 +20,7 @@ import { agentServerMs, type Configured, fileOf, serverNamed } from './intent-va
 export const keyOfVersion = (version: string): string => `change-${version}`;
 
 export function timeInKey(key: string | undefined): number | undefined {
-  return /^change-\d{15}-/.test(key ?? '') ? timeOf(String(key).slice(keyOfVersion('').length)) : undefined;
+  return /^change-\d{15}-/.test(key ?? '') ? timeOfVersion(String(key).slice(keyOfVersion('').length)) : undefined;
 }
 
 const earlierOrigin = '000000';
@@ -48,13 +48,13 @@ export function changeOfCommand(command: OperatorCommand, node: string, state: C
     .flatMap((event) => entriesOfEvent(event, command.at, state))
     .map((entry) => (entry.until === undefined ? entry : { ...entry, until: Math.max(0, entry.until - command.at + at) }));
   const rivals = entries.flatMap((entry) => entriesOf(state.intent, entry)).map(({ change }) => change);
-  const before = rivals.reduce((time, rival) => (rival.at > at ? Math.min(time, timeOf(rival.version) - 1) : time), at);
-  const between = rivals.reduce((time, rival) => (rival.at <= at ? Math.max(time, timeOf(rival.version) + 1) : time), before);
-  const change = { node, at, ...(actor && { actor }), ...reasonOf(events), request: { key, digest }, entries };
+  const before = rivals.reduce((time, rival) => (rival.at > at ? Math.min(time, timeOfVersion(rival.version) - 1) : time), at);
+  const between = rivals.reduce((time, rival) => (rival.at <= at ? Math.max(time, timeOfVersion(rival.version) + 1) : time), before);
+  const change = { node, at, ...(actor && { actor }), ...reasonOfEvents(events), request: { key, digest }, entries };
   return withVersion(change, (timeInKey(key) ?? between + 1) - 1);
 }
 
-export function reasonOf([event]: readonly NewEvent[]): Pick<IntentChange, 'reason'> {
+export function reasonOfEvents([event]: readonly NewEvent[]): Pick<IntentChange, 'reason'> {
   return event !== undefined && 'reason' in event.data && event.data.reason ? { reason: event.data.reason } : {};
 }
 

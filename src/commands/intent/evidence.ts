@@ -26,7 +26,7 @@ import {
   wholeEntry,
 } from '../../projections/intent/intent.ts';
 import { getOrCreate } from '../../projections/servers/endpoint.ts';
-import { entriesOfEvent, reasonOf, timeInKey, type Unversioned, withVersion } from './commands-as-changes.ts';
+import { entriesOfEvent, reasonOfEvents, timeInKey, type Unversioned, withVersion } from './commands-as-changes.ts';
 import { withChanges } from './intent.ts';
 import { effectsOf } from './intent-effects.ts';
 import { type Configured, serverNamed } from './intent-values.ts';
@@ -61,7 +61,7 @@ export function commandsIn(evidence: Evidence, node: string, state: Configured):
   for (const event of [...evidence.values()].flat().sort((a, b) => a.position - b.position)) {
     const { at, actor, request, position } = event;
     const key = request === undefined ? String(position) : `${at} ${request.key}`;
-    const first = () => ({ node, at, ...(actor && { actor }), ...reasonOf([event]), ...(request && { request }), entries: [] });
+    const first = () => ({ node, at, ...(actor && { actor }), ...reasonOfEvents([event]), ...(request && { request }), entries: [] });
     getOrCreate(commands, key, (): Unversioned => first()).entries.push(...entriesOfEvent(event, at, state));
   }
   return [...commands.values()];

@@ -13,7 +13,7 @@ import { overrideCleared, overrideSet } from '../../events/overrides/overrides.t
 import { claimedServers } from '../../projections/agents/claims.ts';
 import { trusted } from '../../projections/agents/trust.ts';
 import { type Entry, entriesOf, type Intent, type Section, type Subject, subjectKey, wholeEntry } from '../../projections/intent/intent.ts';
-import { targetIn } from '../../projections/intent/intent-subjects.ts';
+import { targetOfName } from '../../projections/intent/intent-subjects.ts';
 import { decidingEntry, isOnlyHere } from '../../projections/overrides/override-origin.ts';
 import { overrideOn } from '../../projections/overrides/overrides.ts';
 import { serversOf } from '../../projections/servers/registry.ts';
@@ -123,13 +123,13 @@ function byAuthor(event: NewEvent, state: Configured, subject: Subject): NewEven
 function overrideEffects(name: string, state: Configured, isNew: boolean): ReturnType<Rule> {
   const entry = decidingEntry(state, name);
   if (entry === undefined) return [];
-  const cleared = overrideCleared.data.safeParse({ ...targetIn(name), reason: entry.change.reason ?? null }).data;
+  const cleared = overrideCleared.data.safeParse({ ...targetOfName(name), reason: entry.change.reason ?? null }).data;
   if (cleared === undefined) return invalid;
   const known = overrideOn(state.overrides, cleared.authority, cleared.service, cleared.address, cleared.port);
   if (entry.value === null || isExpired(entry, state.at)) {
     return known === undefined ? [] : [{ type: 'override.cleared', data: cleared, cause: known.position }];
   }
-  const data = overrideSet.data.safeParse({ ...fieldsOf(entry.value), ...targetIn(name), until: entry.until ?? null }).data;
+  const data = overrideSet.data.safeParse({ ...fieldsOf(entry.value), ...targetOfName(name), until: entry.until ?? null }).data;
   if (data === undefined) return invalid;
   if (known?.action === data.action && known.reason === data.reason && known.until === data.until) return [];
   return known === undefined && data.action === 'up' && !isNew && mayHaveEnded(entry, state) ? [] : [{ type: 'override.set', data }];
@@ -139,7 +139,7 @@ function overrideEffects(name: string, state: Configured, isNew: boolean): Retur
 function mayHaveEnded({ name, change }: Entry, { intent, registry }: Configured): boolean {
   const local = wholeEntry(entriesOf(intent, { section: 'local-override', name }));
   if (local === undefined || local.change.version <= change.version) return true;
-  const { service, address } = targetIn(name);
+  const { service, address } = targetOfName(name);
   return [...serversOf(registry, service)].some(
     (each) => each.address === address && each.agent !== undefined && each.updatedAt > change.at,
   );

@@ -14,7 +14,7 @@ import { serverDeregistered, serverUpdated } from '../../events/servers/servers.
 import { isSame } from '../../projections/configuration/configuration.ts';
 import { secretPathsOf } from '../../projections/health/check-parts.ts';
 import { type Entry, entriesOf, wholeEntry } from '../../projections/intent/intent.ts';
-import { type Settings, settingsIn, targetIn, withoutFileSecrets } from '../../projections/intent/intent-subjects.ts';
+import { type Settings, settingsIn, targetOfName, withoutFileSecrets } from '../../projections/intent/intent-subjects.ts';
 import { isRejection, type Rejection } from '../command.ts';
 import { withFileSecrets } from '../configuration/changed-settings.ts';
 import { serverProblem } from '../servers/servers.ts';
@@ -27,7 +27,7 @@ export function serverEffects(name: string, state: Configured): readonly NewEven
   const entries = liveEntries(entriesOf(state.intent, subject), state.at);
   if (unexpired.length === 0) return [];
   const { configuration: active } = state;
-  const { service, address, port } = targetIn(name);
+  const { service, address, port } = targetOfName(name);
   const backend = serverDeregistered.data.safeParse({ service, address, port }).data;
   if (backend === undefined) return 'its name is invalid';
   const known = serverNamed(state, name);

@@ -27,7 +27,14 @@ import { z } from 'zod';
 import type { IntentEntry, Json } from '../../events/intent/intent.ts';
 import { type ActiveConfiguration, isSame } from '../../projections/configuration/configuration.ts';
 import { type Entry, entriesOf, isVoid, type Subject, wholeEntry } from '../../projections/intent/intent.ts';
-import { fileDigestOf, type Settings, settingsIn, targetIn, toJson, withoutFileSecrets } from '../../projections/intent/intent-subjects.ts';
+import {
+  fileDigestOf,
+  type Settings,
+  settingsIn,
+  targetOfName,
+  toJson,
+  withoutFileSecrets,
+} from '../../projections/intent/intent-subjects.ts';
 import { type Server, serverOf } from '../../projections/servers/registry.ts';
 import { appliedPosition, serverOrder } from '../../projections/servers/server-order.ts';
 import type { State } from '../../projections/state.ts';
@@ -75,7 +82,7 @@ function withSetting(settings: Settings, { setting, value }: Pick<Entry, 'settin
 }
 
 export function serverNamed({ registry }: Pick<State, 'registry'>, name: string): Server | undefined {
-  const { service, address, port } = targetIn(name);
+  const { service, address, port } = targetOfName(name);
   return port === null ? undefined : serverOf(registry, service, address, port);
 }
 

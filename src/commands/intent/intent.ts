@@ -26,7 +26,7 @@ import {
   wins,
   withEntry,
 } from '../../projections/intent/intent.ts';
-import { fileDigestOf, sectionsOfFile, serverName, targetIn } from '../../projections/intent/intent-subjects.ts';
+import { fileDigestOf, sectionsOfFile, serverName, targetOfName } from '../../projections/intent/intent-subjects.ts';
 import { allZones, nextSerial } from '../../projections/intent/serials.ts';
 import { decidingEntry, isSet } from '../../projections/overrides/override-origin.ts';
 import type { CommandEnvelope, Decision, MergeIntent, Origin, Rejection, UndoChange } from '../command.ts';
@@ -92,7 +92,7 @@ function zoneOf(name: string, zones: ActiveConfiguration['zones']): string {
 function zonesChangedBy({ section, name }: Subject, { domains, zones }: ActiveConfiguration): readonly string[] {
   if (ofNoZone.has(section)) return [];
   if (section === 'record' || section === 'challenge') return [zoneOf(ownerOfSet(name), zones)];
-  const domain = ofService.has(section) ? domains.get(targetIn(name).service) : undefined;
+  const domain = ofService.has(section) ? domains.get(targetOfName(name).service) : undefined;
   return domain === undefined ? [allZones] : namesOf(domain).map((each) => zoneOf(each, zones));
 }
 
@@ -189,7 +189,10 @@ export function undoEntries({ id, authority }: UndoChange, state: Configured): r
   }
   const aborted = entries.map((entry) => abortedVersion(entry, state)).find(Boolean);
   if (aborted !== undefined) return aborted;
-  if (authority === 'tool' && entries.some(({ section, name }) => section.endsWith('override') && targetIn(name).authority === 'human')) {
+  if (
+    authority === 'tool' &&
+    entries.some(({ section, name }) => section.endsWith('override') && targetOfName(name).authority === 'human')
+  ) {
     return { rejected: 'outranked', error: `change ${id} is an override of a person`, remedy: 'undo it with a token of kind human' };
   }
   return entries.map(({ section, name, setting, value, until, previous, file }) => {

@@ -32,7 +32,7 @@ export function entriesUntil({ timeline }: Pick<Period, 'timeline'>, at: number 
 const groupedMin = 10;
 
 /** The newest first. Each large one of `groups` is one cause, and so is each whose entries were omitted. */
-export function causesOf(entries: readonly Entry[], groups: readonly ChangeGroup[] = []): readonly Cause[] {
+export function timelineCausesOf(entries: readonly Entry[], groups: readonly ChangeGroup[] = []): readonly Cause[] {
   const causes = new Map<string, Cause & { by: string | undefined; effects: AnswerEntry[] }>();
   // A check that services share is one event for each of them.
   const causeAt = (at: string, text: string, key = `${at} ${text}`) =>
@@ -58,7 +58,7 @@ export function causesOf(entries: readonly Entry[], groups: readonly ChangeGroup
 /** Those of all services until a moment. */
 export function causesUntil(period: Pick<Period, 'timeline'>, at: number | undefined): readonly Cause[] {
   const groups = period.timeline?.groups?.filter(({ from }) => at === undefined || Date.parse(from) <= at);
-  return causesOf(entriesUntil(period, at), groups);
+  return timelineCausesOf(entriesUntil(period, at), groups);
 }
 
 const kindTexts: Readonly<Record<string, string>> = {

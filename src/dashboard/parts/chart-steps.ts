@@ -35,7 +35,7 @@ export function stackedPoints(steps: readonly ChartStep[], layers: number): { ti
   return { times, edges };
 }
 
-export function stepAt(steps: readonly ChartStep[], at: number): ChartStep | undefined {
+export function chartStepAt(steps: readonly ChartStep[], at: number): ChartStep | undefined {
   return steps.find(({ from, to }) => from <= at && at < to);
 }
 

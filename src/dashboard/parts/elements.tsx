@@ -2,7 +2,7 @@
 import { type ComponentChildren, Fragment } from 'preact';
 import type { RequestError } from '../sources/history-source.ts';
 import { useDashboard } from './dashboard-context.ts';
-import { addressText, type PageAddress } from './page-address.ts';
+import { type PageAddress, pageAddressText } from './page-address.ts';
 
 /** A link to another page at the same moment. */
 export function PageLink({
@@ -16,7 +16,7 @@ export function PageLink({
 }) {
   const { address } = useDashboard();
   return (
-    <a href={addressText({ at: address.at, ...to })} aria-current={isCurrent ? 'page' : undefined}>
+    <a href={pageAddressText({ at: address.at, ...to })} aria-current={isCurrent ? 'page' : undefined}>
       {text}
     </a>
   );

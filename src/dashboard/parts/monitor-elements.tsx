@@ -3,7 +3,7 @@ import { stripHeight, stripRuns } from '../../history/uptime/uptime-strip.ts';
 import { useDashboard } from './dashboard-context.ts';
 import { type Mark, StatusMark } from './marks.tsx';
 import type { Condition, Lease, Monitor } from './monitor-list.ts';
-import { clockText, dayText, durationText, momentText } from './time-text.ts';
+import { clockText, dayText, momentText, roundedDurationText } from './time-text.ts';
 
 /** With the number of steps, each of which is a round duration. */
 const periods = { '1h': 60, '24h': 48, '7d': 56, '30d': 60, '90d': 45, '365d': 73 } as const;
@@ -54,7 +54,7 @@ export function conditionText({ since, status, reason, pause, last }: Monitor, c
     return `Paused${pause.by === null ? '' : ` by ${pause.by}`} until ${momentText(Date.parse(pause.until), now)}: ${pause.reason}`;
   if (condition === 'maintenance') return `In maintenance, without notifications: ${reason}`;
   if (condition === 'failing') return capitalized(reason);
-  const lasting = `${capitalized(status)} for ${durationText(Math.max(1_000, now - Date.parse(since)))}`;
+  const lasting = `${capitalized(status)} for ${roundedDurationText(Math.max(1_000, now - Date.parse(since)))}`;
   return status === 'up' ? lasting : `${lasting}: ${reason.replace(/^checks (?:failed:|succeed, but) /, '')}`;
 }
 

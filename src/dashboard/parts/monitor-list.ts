@@ -54,7 +54,7 @@ export interface Section {
 const { compare } = new Intl.Collator('en', { numeric: true });
 
 /** Problems of all groups, then each group, then monitors without one. Only monitors that match every word of `search`. */
-export function sectionsOf(monitors: readonly Monitor[], isCurrent: boolean, search: string): readonly Section[] {
+export function monitorSectionsOf(monitors: readonly Monitor[], isCurrent: boolean, search: string): readonly Section[] {
   const words = search.toLowerCase().split(/\s+/);
   const found = monitors.filter((monitor) => {
     const { id, name, url, group, labels } = monitor;

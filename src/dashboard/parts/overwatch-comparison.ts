@@ -1,10 +1,10 @@
 /** Reads this overwatch and its peers, and groups their differences by what an operator has to do about them. */
 
 import type { AnyRequest } from '../../api/operations/operation.ts';
-import { compareSections, type Difference, differing, type NodeSections, remedyOf } from '../../history/node-differences.ts';
+import { compareSections, type Difference, differing, type NodeSections, remedyOfDifferences } from '../../history/node-differences.ts';
 import type { RegionSummaries } from '../../history/region-summaries.ts';
 import type { LiveNode } from '../sources/history-source.ts';
-import { type Call, type ResponseTo, targetOf } from '../sources/routes.ts';
+import { type Call, type ResponseTo, requestTargetOf } from '../sources/routes.ts';
 
 export type Peer = ResponseTo<'GET /peers'>['peers'][number];
 
@@ -38,7 +38,7 @@ export const peersOf = async (node: LiveNode): Promise<readonly Peer[]> => (awai
 /** Returns a function that reads the API of a peer through the node. */
 export function readerOf(node: LiveNode, { fingerprint }: Pick<Peer, 'fingerprint'>): Call {
   return (route, ...[request]) => {
-    const { path } = targetOf(route, request as AnyRequest);
+    const { path } = requestTargetOf(route, request as AnyRequest);
     return node.call('GET /peers/:peer/read', { params: { peer: fingerprint }, query: { path } }) as Promise<ResponseTo<typeof route>>;
   };
 }
@@ -51,7 +51,7 @@ export async function compareOverwatches(node: LiveNode, name: string): Promise<
     ...peers.map((peer) => readOverwatch(peer.name, readerOf(node, peer)).catch(({ message }) => void failed.set(peer.name, message))),
   ]);
   const read = all.filter((each) => each !== undefined);
-  return { at: node.now(), read, failed, findings: findingsOf(read, await compareSections(read)) };
+  return { at: node.now(), read, failed, findings: disagreementsOf(read, await compareSections(read)) };
 }
 
 /** One request after the other: those to a peer that has just failed take long, and a browser has few connections. */
@@ -70,7 +70,7 @@ const healthRemedy =
   'Their health checks or agents give other results. Check the route from the overwatch to these hosts. Vantage points prevent that one failed path removes a server.';
 
 /** Causes first: answers follow from the others. `differences`: of the sections. */
-export function findingsOf(
+export function disagreementsOf(
   nodes: readonly Pick<ReadOverwatch, 'endpoint' | 'drift' | 'regions'>[],
   differences: readonly Difference[],
 ): readonly Finding[] {
@@ -88,7 +88,7 @@ export function findingsOf(
   const ofSettings = (topic: Finding['topic'], own: readonly Difference[]) => {
     const kinds = new Set(own.map(({ kind }) => kind));
     const times = found.flatMap(([section, since]) => (kinds.has(section) ? Date.parse(since) : []));
-    return finding(topic, own, times, sentence(remedyOf(own, circumstances)));
+    return finding(topic, own, times, sentence(remedyOfDifferences(own, circumstances)));
   };
   const answers = differences.filter(({ kind }) => kind === 'answer');
   const settings = differences.filter(({ kind }) => kind !== 'answer');
@@ -101,7 +101,7 @@ export function findingsOf(
     ...ofSettings('changes', settings.filter(isOfChange)),
     ...finding('health', health, healthTimes, healthRemedy),
   ];
-  const remedy = causes.length > 0 ? 'Solve the differences above first.' : sentence(remedyOf(answers, circumstances));
+  const remedy = causes.length > 0 ? 'Solve the differences above first.' : sentence(remedyOfDifferences(answers, circumstances));
   return [...causes, ...finding('answers', answers, [], remedy)];
 }
 

@@ -63,7 +63,7 @@ export function parseAddress(fragment: string, now: number): PageAddress {
   return { page: pages.find((page) => page === first) ?? 'overview', ...shared };
 }
 
-export function addressText(address: PageAddress): string {
+export function pageAddressText(address: PageAddress): string {
   const { page, service = '', monitor, region, at, client } = address;
   const pagePath = page === 'overview' ? '' : page;
   const path = page === 'service' ? `services/${encodeURIComponent(service)}` : pagePath;

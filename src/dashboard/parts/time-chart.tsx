@@ -2,7 +2,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
-import { type ChartStep, stackedPoints, stepAt } from './chart-steps.ts';
+import { type ChartStep, chartStepAt, stackedPoints } from './chart-steps.ts';
 import { clockText, dayText } from './time-text.ts';
 
 export interface Layer {
@@ -72,7 +72,7 @@ export function TimeChart(props: TimeChartProps) {
 }
 
 function Tooltip({ layers, steps, valueText, at, leftPx, widthPx }: TimeChartProps & Record<'at' | 'leftPx' | 'widthPx', number>) {
-  const step = stepAt(steps, at);
+  const step = chartStepAt(steps, at);
   const values = step?.values ?? [];
   const rows = values.flatMap((value, index) => (layers[index] === undefined ? [] : [{ ...layers[index], value }])).reverse();
   return (

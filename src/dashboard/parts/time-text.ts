@@ -20,7 +20,7 @@ export function momentText(at: number, now: number): string {
 }
 
 /** The two largest units: `4 min 12 s`. */
-export function durationText(ms: number): string {
+export function roundedDurationText(ms: number): string {
   if (ms < 1_000) return `${Math.max(0, Math.round(ms))} ms`;
   const units: readonly (readonly [string, number])[] = [
     ['d', dayMs],

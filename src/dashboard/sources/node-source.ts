@@ -7,7 +7,7 @@ import type { PastTimeline } from '../../history/past-timeline.ts';
 import type { Features } from '../../history/used-features.ts';
 import { checksOf } from './checks.ts';
 import { type HistorySource, type LiveNode, RequestError } from './history-source.ts';
-import { type Call, type ChangeRequest, type Route, targetOf } from './routes.ts';
+import { type Call, type ChangeRequest, type Route, requestTargetOf } from './routes.ts';
 
 const prefix = '/api/v1';
 /** Delay before the stream connects again, doubled after each failure. */
@@ -28,7 +28,7 @@ export async function openNode(token: string | undefined): Promise<HistorySource
   const now = () => Date.now() + clockOffsetMs;
 
   async function send(route: Route, request: AnyRequest = {}, key?: string): Promise<Response> {
-    const { method, path } = targetOf(route, request);
+    const { method, path } = requestTargetOf(route, request);
     const body = request.body as object | undefined;
     const all = { ...headers, ...(body && { 'content-type': 'application/json' }), ...(key !== undefined && { 'idempotency-key': key }) };
     const sentAt = now();

@@ -62,7 +62,7 @@ export type ChangeRequest = {
 }[Route];
 
 /** `path`: after `/api/v1`, with the query. */
-export function targetOf(route: Route, { params, query }: AnyRequest = {}): { readonly method: string; readonly path: string } {
+export function requestTargetOf(route: Route, { params, query }: AnyRequest = {}): { readonly method: string; readonly path: string } {
   const [method, path] = route.split(' ') as [string, string];
   return { method, path: `${filledPath(path, params)}${queryText(query)}` };
 }

@@ -8,7 +8,7 @@ import { Failure, Name, PageLink } from '../parts/elements.tsx';
 import { useLoaded } from '../parts/loaded.ts';
 import { amountText, Filters, Headline, matches, Pending, Pill, useOperator, useRows } from '../parts/page-elements.tsx';
 import { useTick } from '../parts/tick.ts';
-import { countText, durationText } from '../parts/time-text.ts';
+import { countText, roundedDurationText } from '../parts/time-text.ts';
 import type { LiveNode } from '../sources/history-source.ts';
 import { ChangeDialog, Field } from './dialogs/change-dialog.tsx';
 import { Confirmations } from './server-table.tsx';
@@ -204,5 +204,5 @@ function CordonDialog({ node, agent: { name, isCordoned }, onClose }: CordonDial
 }
 
 function ageText(ms: number): string {
-  return ms < 1_000 ? 'just now' : `${durationText(ms)} ago`;
+  return ms < 1_000 ? 'just now' : `${roundedDurationText(ms)} ago`;
 }

@@ -5,8 +5,8 @@ import { type AnswerEntry, type Cause, markOfCause, markOfEffect } from '../part
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { ServiceLink } from '../parts/elements.tsx';
 import { StatusMark } from '../parts/marks.tsx';
-import { addressText } from '../parts/page-address.ts';
-import { countText, durationText, momentText } from '../parts/time-text.ts';
+import { pageAddressText } from '../parts/page-address.ts';
+import { countText, momentText, roundedDurationText } from '../parts/time-text.ts';
 
 /** Services and addresses that are listed; the others are counted. */
 const effectsMax = 5;
@@ -23,7 +23,7 @@ export function ChangeList({ causes, withService }: { readonly causes: readonly 
         const { key, at, text, effects, group } = cause;
         return (
           <li key={key} class={`${mark}${at === address.at ? ' shown' : ''}`}>
-            <a href={addressText({ ...address, at })} title="Show this moment">
+            <a href={pageAddressText({ ...address, at })} title="Show this moment">
               <time dateTime={new Date(at).toISOString()}>{momentText(at, period.to)}</time>
             </a>
             <StatusMark of={mark} label={label} />
@@ -53,7 +53,7 @@ function Group({ group, effects }: { readonly group: ChangeGroup; readonly effec
         {outages > 0 && <span class="pill critical">{countText(outages, 'service outage')}</span>}
         <span class="pill">
           {countText(changes, 'changed answer')}
-          {to > from && ` in ${durationText(to - from)}`}
+          {to > from && ` in ${roundedDurationText(to - from)}`}
         </span>
         {to > (address.at ?? to) && <small>including those after this moment</small>}
         {mixed && <small>First: {text}</small>}

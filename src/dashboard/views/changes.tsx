@@ -4,7 +4,7 @@ import { entryText, reversed } from '../../history/change-text.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, PageLink } from '../parts/elements.tsx';
 import { useLoaded } from '../parts/loaded.ts';
-import { addressText } from '../parts/page-address.ts';
+import { pageAddressText } from '../parts/page-address.ts';
 import { Filters, Headline, matches, Pending, Pill, useOperator, useRows } from '../parts/page-elements.tsx';
 import { useTick } from '../parts/tick.ts';
 import { countText, momentText } from '../parts/time-text.ts';
@@ -107,7 +107,7 @@ function Row({ change, status, onUndo }: RowProps) {
   return (
     <tr>
       <th scope="row">
-        <a href={addressText({ page: 'overview', at: Date.parse(at) })} title="Show this moment">
+        <a href={pageAddressText({ page: 'overview', at: Date.parse(at) })} title="Show this moment">
           <time dateTime={at}>{timeOf(at)}</time>
         </a>
         <small>

@@ -15,7 +15,7 @@ import {
 } from '../parts/overwatch-comparison.ts';
 import { Headline, OnlyNow, Pending, Pill, type Tone } from '../parts/page-elements.tsx';
 import { useTick } from '../parts/tick.ts';
-import { clockText, countText, durationText, momentText } from '../parts/time-text.ts';
+import { clockText, countText, momentText, roundedDurationText } from '../parts/time-text.ts';
 import type { LiveNode } from '../sources/history-source.ts';
 
 const differencesMax = 6;
@@ -131,7 +131,7 @@ function describeCompared(name: string, place: string, comparison: Comparison | 
     drift.suspended_count > 0 ? `${countText(drift.suspended_count, 'change')} cannot apply there. Its page Changes has the reasons.` : [],
     offsetMs === null
       ? []
-      : `Its clock is ${durationText(Math.abs(offsetMs))} ${offsetMs > 0 ? 'ahead' : 'behind'}. Synchronize the clocks.`,
+      : `Its clock is ${roundedDurationText(Math.abs(offsetMs))} ${offsetMs > 0 ? 'ahead' : 'behind'}. Synchronize the clocks.`,
     drift.peers.flatMap((peer) => (peer.connection === 'unreachable' && isRead(peer.name) ? `It cannot reach ${peer.name}.` : [])),
   ].flat();
   const rows = [

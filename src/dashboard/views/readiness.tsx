@@ -6,7 +6,7 @@ import { useLoaded } from '../parts/loaded.ts';
 import { amountText, Headline, LoadMeter, loadText, Meter, OnlyNow, Pending, Pill } from '../parts/page-elements.tsx';
 import { regionColor } from '../parts/region-color.ts';
 import { useTick } from '../parts/tick.ts';
-import { countText, durationText, momentText, shareText } from '../parts/time-text.ts';
+import { countText, momentText, roundedDurationText, shareText } from '../parts/time-text.ts';
 import type { LiveNode } from '../sources/history-source.ts';
 
 const tones = { not_ready: 'critical', unknown: 'warning', ready: 'fine' } as const;
@@ -86,7 +86,7 @@ function Sentences({ title, texts }: { readonly title: string; readonly texts: r
 
 function Loss({ loss, all }: { readonly loss: RegionLossAnswer; readonly all: readonly string[] }) {
   const { region, result, regions, share_unserved: unserved, move_seconds: move, without_allowed_region: excluded } = loss;
-  const secondsText = (seconds: number) => durationText(seconds * 1_000);
+  const secondsText = (seconds: number) => roundedDurationText(seconds * 1_000);
   return (
     <article class={`card loss ${tones[result]}`}>
       <header class="section">

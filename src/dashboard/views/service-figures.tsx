@@ -5,11 +5,11 @@ import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure } from '../parts/elements.tsx';
 import { useCurrent } from '../parts/loaded.ts';
 import { Legend } from '../parts/time-chart.tsx';
-import { countText, durationText, momentText } from '../parts/time-text.ts';
+import { countText, momentText, roundedDurationText } from '../parts/time-text.ts';
 
 const stripSteps = 90;
 
-const secondsText = (seconds: number) => (seconds === 0 ? '0 s' : durationText(seconds * 1_000));
+const secondsText = (seconds: number) => (seconds === 0 ? '0 s' : roundedDurationText(seconds * 1_000));
 
 function Stat({ name, value, tone = '' }: { readonly name: string; readonly value: string; readonly tone?: string }) {
   return (

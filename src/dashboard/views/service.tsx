@@ -5,7 +5,7 @@ import type { Overview } from '../../history/overview.ts';
 import type { Severity } from '../../projections/problems/severities.ts';
 import { Answer } from '../parts/answer.tsx';
 import { regionSharesOf, sharesOf } from '../parts/answer-shares.ts';
-import { causesOf, entriesUntil } from '../parts/causes.ts';
+import { entriesUntil, timelineCausesOf } from '../parts/causes.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, Name, PageLink } from '../parts/elements.tsx';
 import { titleOf } from '../parts/findings.ts';
@@ -62,7 +62,7 @@ export function ServicePage({ name }: { readonly name: string }) {
         {period.timeline === undefined ? (
           <p class="loading">Loading</p>
         ) : (
-          <ChangeList causes={causesOf(entriesUntil(period, at, explanation.name)).slice(0, changesMax)} withService={false} />
+          <ChangeList causes={timelineCausesOf(entriesUntil(period, at, explanation.name)).slice(0, changesMax)} withService={false} />
         )}
       </section>
     </>

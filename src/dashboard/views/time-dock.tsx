@@ -7,7 +7,7 @@ import type { Entry } from '../parts/causes.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { useLoaded } from '../parts/loaded.ts';
 import { SituationContext } from '../parts/situation.ts';
-import { clockText, countText, dayText, durationText, momentText } from '../parts/time-text.ts';
+import { clockText, countText, dayText, momentText, roundedDurationText } from '../parts/time-text.ts';
 
 const minuteMs = 60_000;
 /** Lengths of the period that the slider covers. */
@@ -129,7 +129,7 @@ export function TimeDock() {
  */
 function placeText(at: number, to: number, isNode: boolean): string {
   if (at === to && !isNode) return 'end of the recording';
-  return `${dayText(at)}, ${durationText(to - at)} ${isNode ? 'ago' : 'before the end'}`;
+  return `${dayText(at)}, ${roundedDurationText(to - at)} ${isNode ? 'ago' : 'before the end'}`;
 }
 
 function Step({ text, sign, at }: { readonly text: string; readonly sign: string; readonly at: number | undefined }) {

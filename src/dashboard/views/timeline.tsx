@@ -5,7 +5,7 @@ import { type Cause, causesUntil, hasText, markOfCause } from '../parts/causes.t
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, ServiceLink } from '../parts/elements.tsx';
 import { Recomputed } from '../parts/recomputed.tsx';
-import { clockText, countText, durationText, momentText } from '../parts/time-text.ts';
+import { clockText, countText, momentText, roundedDurationText } from '../parts/time-text.ts';
 import { ChangeList } from './change-list.tsx';
 
 const rowsAtOnce = 50;
@@ -35,7 +35,7 @@ export function TimelinePage() {
       ))}
       <section class="history-title">
         <h1>
-          {countText(causes.length, 'change')} in {durationText(until - period.from)}
+          {countText(causes.length, 'change')} in {roundedDurationText(until - period.from)}
         </h1>
         <p>
           Changed answers with their causes, from {momentText(period.from, until)} to {clockText(until)} UTC. Choose a time to see that
@@ -89,7 +89,7 @@ function Figures({ timeline: { services } }: { readonly timeline: PastTimeline }
           <div class="stat">
             <dt>Most time without one</dt>
             <dd>
-              {durationText(longest.without_healthy_ms)}{' '}
+              {roundedDurationText(longest.without_healthy_ms)}{' '}
               <small>
                 <ServiceLink name={longest.service} />
               </small>

@@ -2,7 +2,7 @@
 import { useContext, useMemo } from 'preact/hooks';
 import type { TrafficHistory } from '../../history/traffic/shapes.ts';
 import { unrecordedText } from '../../history/traffic/unrecorded-text.ts';
-import { rateText, stepAt, trafficSteps } from '../parts/chart-steps.ts';
+import { chartStepAt, rateText, trafficSteps } from '../parts/chart-steps.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure } from '../parts/elements.tsx';
 import { useLoaded } from '../parts/loaded.ts';
@@ -82,7 +82,7 @@ function Rates({ traffic, regions, region }: RatesProps) {
   // A failed query has no region.
   const failed = region === undefined ? [{ name: 'failed', color: 'var(--down)' }] : [];
   const layers = [...names.map((name) => ({ name, color: regionColor(regions, name) })), ...failed];
-  const { values } = (address.at === undefined ? steps.at(-1) : stepAt(steps, address.at)) ?? {};
+  const { values } = (address.at === undefined ? steps.at(-1) : chartStepAt(steps, address.at)) ?? {};
   const entries = layers.map((layer, index) => ({ ...layer, value: values === undefined ? 'no data' : rateText(values[index] ?? 0) }));
   return (
     <>

@@ -3,10 +3,10 @@ import { useState } from 'preact/hooks';
 import type { WhatIfResult } from '../../history/what-if/what-if-result.ts';
 import { Answer } from '../parts/answer.tsx';
 import { largestChangesFirst, sharesOf } from '../parts/answer-shares.ts';
-import { causesOf } from '../parts/causes.ts';
+import { timelineCausesOf } from '../parts/causes.ts';
 import { useDashboard } from '../parts/dashboard-context.ts';
 import { Failure, Name, PageLink, ServiceLink } from '../parts/elements.tsx';
-import { clockText, countText, durationText, momentText } from '../parts/time-text.ts';
+import { clockText, countText, momentText, roundedDurationText } from '../parts/time-text.ts';
 import type { RequestError } from '../sources/history-source.ts';
 import { ChangeList } from './change-list.tsx';
 
@@ -167,11 +167,11 @@ function Compared({ measure: { title, rangeOf }, policies }: { readonly measure:
 /** Policies often differ by less than a second. */
 const timeText = (ms: number): string => {
   if (ms === 0) return '0 s';
-  return ms < 60_000 ? `${(ms / 1_000).toFixed(ms < 100 ? 3 : 1)} s` : durationText(ms);
+  return ms < 60_000 ? `${(ms / 1_000).toFixed(ms < 100 ? 3 : 1)} s` : roundedDurationText(ms);
 };
 
 function Changes({ title, policy: { timeline, omitted, groups } }: { readonly title: string; readonly policy: Policy }) {
-  const causes = causesOf(timeline, groups);
+  const causes = timelineCausesOf(timeline, groups);
   return (
     <div class="card">
       <header class="section">

@@ -13,7 +13,7 @@ import { type Name, nameOfWire, parentOf } from '../protocol/names.ts';
 import { type Decision, emptyReply, encodeReply, type Reply, type RRset, replyBytesMax, type Unavailable } from '../protocol/reply.ts';
 import type { Transport } from '../protocol/statistics.ts';
 import { type Heading, parsePacket, type Question } from '../protocol/wire.ts';
-import { addressesOf, closestEncloser, closestZone, cutAbove, hostsOf, matchingNode, soaOf, type Zone } from '../zones/zone.ts';
+import { addressesOf, closestEncloser, closestZone, cutAbove, matchingNode, nameserverHostsOf, soaOf, type Zone } from '../zones/zone.ts';
 import type { ClientAddress } from './client-address.ts';
 import type { AnswerSource } from './records-at.ts';
 import { type ExistingName, fixedRecords, recordsAt, signatureRecords } from './records-at.ts';
@@ -192,7 +192,7 @@ function follow(question: Question, { source, clientAddress, selector, dnssecOk,
     const found = isSynthesized ? { ...atOwner, owner: name, wildcard: owner } : atOwner;
     const answer = [...chain, ...signed(zone, found)];
     if (!isFollowed || question.type === types.ANY) {
-      const hosts = found.type === types.NS ? hostsOf(found) : [];
+      const hosts = found.type === types.NS ? nameserverHostsOf(found) : [];
       return answered({ answer, additional: hosts.flatMap((host) => signedAddresses(host, zones, signed)) });
     }
     // A CNAME loop or a chain that is too long ends with the records so far; the resolver may continue from there.
@@ -254,7 +254,7 @@ function addressesFor(
   zones: ReadonlyMap<Name, Zone>,
   signed: (zone: Zone, rrset: RRset) => RRset[],
 ): Pick<Reply, 'additional' | 'additionalNeeded'> {
-  const hosts = hostsOf(delegation);
+  const hosts = nameserverHostsOf(delegation);
   const additional = hosts.flatMap((host) => signedAddresses(host, zones, signed));
   if (!additional.some(({ type }) => type === types.RRSIG)) return { additional, additionalNeeded: true };
   const glue = hosts.filter((host) => isGlue(zones, host)).flatMap((host) => addressesOf(zones, host));

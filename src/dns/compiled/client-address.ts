@@ -10,7 +10,7 @@ const { placeless } = rangeBits;
 const { 32: ipv4Prefix, 128: ipv6Prefix } = clientPrefixes;
 
 /** The `rangeBits` of the client; extends the scope. */
-export function locateClient(table: TableReader, isSubnet: boolean, hasViews: boolean): number {
+export function locateClientInTable(table: TableReader, isSubnet: boolean, hasViews: boolean): number {
   if (isSubnet) {
     const addressWords = readSubnet(table);
     const first = findClient(table, addressWords, true);

@@ -3,7 +3,7 @@
 import { exploredRegion } from '../../projections/routing/learned-latency.ts';
 import { clientNumber } from '../../projections/routing/rendezvous-hashing.ts';
 import { rangeBits } from '../geography/client-map.ts';
-import { locateClient, readNetwork } from './client-address.ts';
+import { locateClientInTable, readNetwork } from './client-address.ts';
 import { regionsOfClient } from './latency-block.ts';
 import { answerSetPart, clientLayersMax, regionsPart, selectionKind, usesLatency, usesSubnet } from './layout.ts';
 import type { TableReader } from './table-reader.ts';
@@ -20,11 +20,11 @@ export function answerSetForClient(table: TableReader, selector: TableVariantSel
   table.clientNumber = 0;
   const views = words[regionsAt + regionsPart.views]!;
   if (views === 0) return answerSetInView(table, selector, block, at, -1, isSubnet);
-  const found = locateClient(table, isSubnet, true);
+  const found = locateClientInTable(table, isSubnet, true);
   if ((found & undetermined) !== 0) return 0;
   table.lastClient = found & regionBits;
   const firstView = words[regionsAt + regionsPart.regions]! + words[regionsAt + regionsPart.substitutes]!;
-  const view = answerSetOf(words, regionsAt, firstView, views, found & regionBits);
+  const view = compiledAnswerSetOf(words, regionsAt, firstView, views, found & regionBits);
   return answerSetInView(table, selector, block, view === 0 ? at : block + view, found & regionBits, isSubnet);
 }
 
@@ -51,9 +51,9 @@ function answerSetInView(
   const addressWords = (words[regionsAt + regionsPart.flags]! & usesLatency) === 0 ? 0 : readNetwork(table, isSubnet);
   let found = addressWords === 0 ? 0 : nearestAnswerSet(table, regionsAt, addressWords === 1);
   if (found === 0) {
-    const region = located === -1 ? locateClient(table, isSubnet, false) & regionBits : located;
+    const region = located === -1 ? locateClientInTable(table, isSubnet, false) & regionBits : located;
     table.lastClient = region;
-    found = answerSetOf(words, regionsAt, 0, regions + words[regionsAt + regionsPart.substitutes]!, region);
+    found = compiledAnswerSetOf(words, regionsAt, 0, regions + words[regionsAt + regionsPart.substitutes]!, region);
   }
   if (explored !== undefined) {
     found = words[regionsAt + regionsPart.first + regionsPart.words * explored + 1]!;
@@ -63,7 +63,7 @@ function answerSetInView(
 }
 
 /** The answer set of a region among `count` pairs from the pair `first` on, relative to the block; 0: it has none. */
-export function answerSetOf(words: Int32Array, regionsAt: number, first: number, count: number, region: number): number {
+export function compiledAnswerSetOf(words: Int32Array, regionsAt: number, first: number, count: number, region: number): number {
   if (region === 0) return 0;
   const begin = regionsAt + regionsPart.first + regionsPart.words * first;
   const end = begin + regionsPart.words * count;
@@ -79,7 +79,7 @@ function nearestAnswerSet(table: TableReader, regionsAt: number, isIpv4: boolean
   if (at === 0) return 0;
   for (let index = 0; index < 4; index += 1) {
     const region = (words[at + (index >> 1)]! >>> (16 * (index & 1))) & 0xffff;
-    const found = answerSetOf(words, regionsAt, 0, words[regionsAt + regionsPart.regions]!, region);
+    const found = compiledAnswerSetOf(words, regionsAt, 0, words[regionsAt + regionsPart.regions]!, region);
     if (found !== 0) table.lastClient = region;
     if (found !== 0 || region === 0) return found;
   }

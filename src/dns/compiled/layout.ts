@@ -234,7 +234,7 @@ export function hashAt(view: DataView, start: number, end: number): number {
   return hashEnd(hash, view.getInt32(start, true), end - start);
 }
 
-export function hashOf(name: Uint8Array): number {
+export function hashOfName(name: Uint8Array): number {
   const padded = Buffer.concat([name], name.length + 4);
   return hashAt(new DataView(padded.buffer, padded.byteOffset, padded.length), 0, name.length);
 }

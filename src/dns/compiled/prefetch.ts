@@ -7,7 +7,7 @@ import { rangeBits } from '../geography/client-map.ts';
 import { headerBytes } from '../protocol/wire.ts';
 import { answerSetAt } from './answer.ts';
 import { slotOf } from './client-ranges.ts';
-import { answerSetOf } from './client-regions.ts';
+import { compiledAnswerSetOf } from './client-regions.ts';
 import {
   answerSetPart,
   answersPart,
@@ -152,7 +152,7 @@ export function createPrefetch(table: TableReader, options: PrefetchOptions): Pr
     for (let at = 0; at < count; at += 1) {
       const slot = slots[at]!;
       const regionsAt = blocks[slot]! + words[answerSets[slot]! + answerSetPart.regions]!;
-      const found = answerSetOf(words, regionsAt, 0, words[regionsAt + regionsPart.regions]!, regions[at]!);
+      const found = compiledAnswerSetOf(words, regionsAt, 0, words[regionsAt + regionsPart.regions]!, regions[at]!);
       if (found !== 0) answerSets[slot] = blocks[slot]! + found;
       positions[at] = answerSets[slot]!;
     }

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import type { Name } from '../protocol/names.ts';
 import type { BlockBuilder } from './block-buffer.ts';
-import { firstEntry, hashOf, header, indexEntryWords, nameBlock, tableFormat, zoneEntry } from './layout.ts';
+import { firstEntry, hashOfName, header, indexEntryWords, nameBlock, tableFormat, zoneEntry } from './layout.ts';
 
 export interface TableMemory {
   readonly buffer: SharedArrayBuffer;
@@ -51,7 +51,7 @@ const even = (words: number) => words + (words & 1);
 /** The index entry of the name, or the free one where it would be stored. */
 function entryOf({ words, bytes }: TableMemory, name: Name): { readonly at: number; readonly hash: number } {
   const wire = Buffer.from(name, 'latin1');
-  const hash = hashOf(wire);
+  const hash = hashOfName(wire);
   const mask = words[header.indexMask]!;
   for (let entry = firstEntry(hash, mask); ; entry = (entry + 1) & mask) {
     const at = words[header.indexAt]! + indexEntryWords * entry;

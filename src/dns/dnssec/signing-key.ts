@@ -28,7 +28,7 @@ export function signingKey(privateKey: KeyObject): SigningKey {
 }
 
 /** The hash is determined by the algorithm. */
-export function hashOf(algorithm: SigningAlgorithm): Curve['hash'] {
+export function hashAlgorithmOf(algorithm: SigningAlgorithm): Curve['hash'] {
   return algorithm === 13 ? 'sha256' : 'sha384';
 }
 

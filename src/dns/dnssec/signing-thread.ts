@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { parentPort } from 'node:worker_threads';
 import type { SignedChunk, SigningChunk } from './sign-many.ts';
-import { hashOf, signatureBytes, signData } from './signing-key.ts';
+import { hashAlgorithmOf, signatureBytes, signData } from './signing-key.ts';
 
 assert(parentPort !== null, 'this file runs in a worker thread');
 const port = parentPort;
@@ -21,7 +21,7 @@ function signChunk({ keys, keyOf, ends, data }: SigningChunk): Uint8Array {
   let [start, at] = [0, 0];
   ends.forEach((end, index) => {
     const { privateKey, algorithm } = keys[keyOf[index] ?? 0] as SigningChunk['keys'][number];
-    signatures.set(signData(privateKey, hashOf(algorithm), data.subarray(start, end)), at);
+    signatures.set(signData(privateKey, hashAlgorithmOf(algorithm), data.subarray(start, end)), at);
     start = end;
     at += signatureBytes[algorithm];
   });

@@ -9,7 +9,7 @@ import type { AddressLength } from '../../base/network-bits.ts';
 import { CodedError } from '../../base/program-error.ts';
 import type { DatabaseSetting } from '../../projections/clients/geo-mappings.ts';
 import { asnsOf, createPlaceNumbers, type DatabasePlaces } from './database-places.ts';
-import { isEmpty, type NetworkList, networkListOf } from './search-tree.ts';
+import { hasNoNetworks, type NetworkList, networkListOf } from './search-tree.ts';
 
 export interface CountryDatabase extends DatabasePlaces {
   /** The name in the file, such as `GeoLite2-Country`. */
@@ -55,7 +55,7 @@ export function readCountryDatabase(
     throw new CountryDatabaseError('country-database-without-asns', `${path} (${type}) contains no autonomous systems`);
   }
   const isForIpv6 = setting === 'ipv6_database_path';
-  if (areas.length > 1 && !(isForIpv6 && isEmpty(lists[128]))) return database;
+  if (areas.length > 1 && !(isForIpv6 && hasNoNetworks(lists[128]))) return database;
   throw new CountryDatabaseError(
     'country-database-without-countries',
     `${path} (${type}) contains no countries${isForIpv6 ? ' for IPv6' : ''}`,

@@ -6,7 +6,7 @@ import type { Place } from '../../projections/clients/client-places.ts';
 import { type DatabaseSetting, databaseSettings, databaseSettingsOf } from '../../projections/clients/geo-mappings.ts';
 import type { CountryDatabase } from './country-database.ts';
 import { asnsOf, placeAt } from './database-places.ts';
-import { isEmpty, numberInList } from './search-tree.ts';
+import { hasNoNetworks, numberInList } from './search-tree.ts';
 
 /** By the setting that names their file. Replaced and never changed in place. */
 export type Databases = Readonly<Partial<Record<DatabaseSetting, CountryDatabase>>>;
@@ -82,7 +82,7 @@ export function missingFamilies(configuration: Configuration, databases: Databas
   return ([32, 128] as const).flatMap((length) => {
     const setting = placesSettingOf(databaseSettingsOf(configuration), length);
     const list = databases[setting]?.lists[length];
-    if (list === undefined || !isEmpty(list)) return [];
+    if (list === undefined || !hasNoNetworks(list)) return [];
     const message = `the database has no ${length === 32 ? 'IPv4' : 'IPv6'} addresses, so such clients belong to the default region`;
     const remedy = 'use a file with both address families, or that of IPv4 as database_path and that of IPv6 as ipv6_database_path';
     return { path: ['overwatch', 'geolocation', setting], message, remedy };

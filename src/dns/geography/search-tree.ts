@@ -117,7 +117,7 @@ function rangesBy(length: AddressLength, networks: Uint32Array, numberAt: (at: n
 }
 
 /** Whether no address has a place. */
-export const isEmpty = ({ networks }: NetworkList): boolean => networks.length === 1 && networks[0] === 0;
+export const hasNoNetworks = ({ networks }: NetworkList): boolean => networks.length === 1 && networks[0] === 0;
 
 /** What the address belongs to; 0: nothing. */
 export function numberInList({ networks, index }: NetworkList, address: AddressBits): number {

@@ -41,7 +41,7 @@ export interface RateLimiter {
 }
 
 /** `seed`: a random integer, so that attackers cannot aim at the entries of other networks. */
-export function createRateLimiter(seed: number): RateLimiter {
+export function createResponseLimiter(seed: number): RateLimiter {
   const entries = new Int32Array(sets * setWords);
   let unsampled = 0;
 

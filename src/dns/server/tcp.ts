@@ -45,7 +45,7 @@ export function createTcpServer(options: TcpOptions): TcpServer {
   const accept = (socket: Socket): void => {
     const client = clientNetwork(socket.remoteAddress ?? '');
     makeRoom(client);
-    connections.set(socket, { client, socket, connection: openConnection(socket, options) });
+    connections.set(socket, { client, socket, connection: serveConnection(socket, options) });
     socket.on('close', () => connections.delete(socket));
   };
   /** Where a limit is reached, the longest-idle connection that counts for it is closed: of the client, or of all. */
@@ -116,7 +116,7 @@ export interface Connection {
   finish(): void;
 }
 
-export function openConnection(socket: Socket, { answer, onCount, limits, clock }: TcpOptions): Connection {
+export function serveConnection(socket: Socket, { answer, onCount, limits, clock }: TcpOptions): Connection {
   const client: Client = { address: plainAddress(socket.remoteAddress ?? ''), port: socket.remotePort ?? 0, transport: 'tcp' };
   let unread: Buffer = Buffer.alloc(0);
   let isWaitingForTurn = false;

@@ -7,7 +7,7 @@ import type { UdpBatch } from '../../native/udp-batch.ts';
 import { parseListenAddress } from '../../platform/listen.ts';
 import { dnsLimits } from '../protocol/limits.ts';
 import { isUpdate } from '../protocol/wire.ts';
-import { authenticate, counted, createUpdateCounts, type UpdateService } from '../update/received-update.ts';
+import { authenticate, countUpdateResponse, createUpdateCounts, type UpdateService } from '../update/received-update.ts';
 import type { TsigKey } from '../update/tsig.ts';
 import { peerText } from './query-log.ts';
 
@@ -72,7 +72,7 @@ export function createUpdateRelay(port: MessagePort, batch: UdpBatch): UpdateRel
       readPort();
       const result = authenticate(packet, keys);
       if (Buffer.isBuffer(result)) {
-        batch.bytes.set(counted(counts, result), start);
+        batch.bytes.set(countUpdateResponse(counts, result), start);
         batch.reply(slot, result.length);
       } else if (waiting.size < dnsLimits.updatesWaitingMax) {
         lastId += 1;

@@ -18,7 +18,7 @@ import { workerLimits } from '../protocol/limits.ts';
 import { createTap, type TapSettings } from './dnstap-tap.ts';
 import { peerText, type QuerySample, sampleOf, sampling } from './query-log.ts';
 import { createQueryProcessor, type TableUpdate } from './query-processor.ts';
-import { createRateLimiter, type LimitedResponse, limitedResponse } from './rate-limit.ts';
+import { createResponseLimiter, type LimitedResponse, limitedResponse } from './rate-limit.ts';
 import { monotonicSeconds, type ReaderCounts, serviceQueries, words } from './reader-counts.ts';
 import { createUpdateRelay } from './update-relay.ts';
 
@@ -67,7 +67,7 @@ const answers = createQueryProcessor({
   transport: 'udp' as const,
   selector,
   keepsUpdates: updatePort !== undefined,
-  rateLimiter: createRateLimiter(randomInt(2 ** 32)),
+  rateLimiter: createResponseLimiter(randomInt(2 ** 32)),
   onLimited: reportLimited,
   receive: () => receiveMessageOnPort(port)?.message as TableUpdate | undefined,
   onError(error) {

@@ -37,7 +37,7 @@ export interface UpdateService {
 export const createUpdateCounts = (): Uint32Array => new Uint32Array(new SharedArrayBuffer(16 * Uint32Array.BYTES_PER_ELEMENT));
 
 /** Returns the response. */
-export function counted(counts: Uint32Array, response: Buffer): Buffer {
+export function countUpdateResponse(counts: Uint32Array, response: Buffer): Buffer {
   Atomics.add(counts, response.readUInt8(3) & 0xf, 1);
   return response;
 }

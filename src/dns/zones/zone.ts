@@ -110,7 +110,7 @@ export function cutAbove(zone: Zone, name: Name): Name | undefined {
 }
 
 /** The hosts of an NS RRset. */
-export function hostsOf(nameservers: RRset): Name[] {
+export function nameserverHostsOf(nameservers: RRset): Name[] {
   return nameservers.rdata.map((rdata) => nameOfWire(Buffer.from(rdata)));
 }
 

@@ -13,7 +13,7 @@ import { dnsLimits } from '../protocol/limits.ts';
 import { isWildcard, type Name, nameOf, parentOf, suffixesOf, textOf } from '../protocol/names.ts';
 import { encodeRdata } from '../protocol/rdata.ts';
 import type { RRset } from '../protocol/reply.ts';
-import { closestZone, cutAbove, hostsOf, type Zone, type ZoneNode, type ZoneSet } from './zone.ts';
+import { closestZone, cutAbove, nameserverHostsOf, type Zone, type ZoneNode, type ZoneSet } from './zone.ts';
 import { type ZoneRecord, zoneRecord } from './zone-records.ts';
 
 interface NodeDraft {
@@ -215,7 +215,7 @@ function fillNonTerminals(zone: ZoneDraft): void {
 
 function warnOfMissingGlue(zone: Zone, diagnostics: Diagnostics): void {
   const nameservers = zone.nodes.get(zone.apex)?.rrsets.get(types.NS);
-  for (const host of nameservers === undefined ? [] : hostsOf(nameservers)) {
+  for (const host of nameservers === undefined ? [] : nameserverHostsOf(nameservers)) {
     if (!contains(zone, host) || cutAbove(zone, host) !== undefined) continue;
     const node = zone.nodes.get(host);
     if (node?.rrsets.has(types.A) || node?.rrsets.has(types.AAAA)) continue;

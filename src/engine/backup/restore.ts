@@ -10,7 +10,7 @@ import { makeSyncedFolder, renameSynced, syncFolder, timeInName, writeSynced } f
 import { type LevelLogWriter, openLevelLog, writeLevelLog } from '../log/level-log.ts';
 import { openLiveCopy } from '../log/live-copy.ts';
 import type { LogError } from '../log/log.ts';
-import { bytesOf, kindOfInput, rejectUrl } from '../log/ndjson-source.ts';
+import { fileChunks, kindOfInput, rejectUrl } from '../log/ndjson-source.ts';
 import { BackupError } from './backup-file.ts';
 import { type BackupContents, keyFolder, readBackup, startOf } from './read-backup.ts';
 import { changeState, completeRestores, endRestore, previousDataOf, restoredFolders, type StagedRestore } from './staged-restore.ts';
@@ -97,7 +97,7 @@ async function unpackTo(path: string, file: string, { folder, force, onProgress 
   for (const name of restoredFolders) mkdirSync(join(path, name), { mode: 0o700 });
   let writer: LevelLogWriter | undefined;
   try {
-    return await readBackup(bytesOf(file), file, {
+    return await readBackup(fileChunks(file), file, {
       async onHeader(header) {
         if (!force) await rejectAnotherNode(folder, header.node);
         writer = await writeLevelLog(join(path, 'log'), header.node, startOf(header));

@@ -12,7 +12,7 @@ import {
   type Database,
   directoryFormat,
   formatKey,
-  keyOf,
+  keyOfPosition,
   nodeKey,
   readChainPosition,
   recordOf,
@@ -66,7 +66,7 @@ export async function openDamagedStore(directory: string): Promise<DamagedStore>
     synced: inFile > noted.position ? { position: inFile, hash: noHash } : noted,
     lastFirst: last?.length === 8 ? Number(last.readBigUInt64BE()) : 0,
     // Events before the beginning were deleted, perhaps not completely.
-    read: () => readableLinks(database, keyOf(start?.position ?? 0)),
+    read: () => readableLinks(database, keyOfPosition(start?.position ?? 0)),
     close: () => database.close(),
   };
 }

@@ -155,11 +155,11 @@ export function misplaced(event: Event, before: Event | undefined, gapsAllowed: 
 const lineEnd = 0x0a;
 
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
-export const textOf = (bytes: Uint8Array): string => decoder.decode(bytes);
+export const utf8Text = (bytes: Uint8Array): string => decoder.decode(bytes);
 
 /** The texts of whole lines; undefined: a line that is not encoded as UTF-8. */
 function linesOf(bytes: Uint8Array): (string | undefined)[] {
-  const lines = textOf(bytes).slice(0, -1).split('\n');
+  const lines = utf8Text(bytes).slice(0, -1).split('\n');
   let end = -1;
   return lines.map((text) => {
     const start = end + 1;

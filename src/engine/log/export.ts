@@ -29,13 +29,13 @@ export interface ExportOptions {
 }
 
 /** Whether an export with these options can be verified. */
-export function isComplete({ redact = false, ...filters }: ExportOptions): boolean {
+export function isWholeLog({ redact = false, ...filters }: ExportOptions): boolean {
   return !redact && Object.values(filters).every((filter) => filter === undefined);
 }
 
 /** Yields the lines of one batch at a time, without line ends. Without `statesEnd`, an export has the form of version 0.1. */
 export async function* exportLines(log: EventLog, options: ExportOptions, { statesEnd = true } = {}): AsyncGenerator<readonly string[]> {
-  const whole = isComplete(options);
+  const whole = isWholeLog(options);
   const redact = options.redact ? createRedactor() : (event: Envelope) => event;
   rejectDeletedRange(log, options);
   const { position: begin } = log.oldest;

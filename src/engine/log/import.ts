@@ -12,7 +12,7 @@ import { incompleteness } from './event-lines.ts';
 import { hashOf, type StoredRecord, sameHash } from './hash-chain.ts';
 import { type LevelLogWriter, writeLevelLog } from './level-log.ts';
 import { type LogEnd, LogError, noHash } from './log.ts';
-import { bytesOf, linesByChunk, rejectUrl } from './ndjson-source.ts';
+import { fileChunks, linesByChunk, rejectUrl } from './ndjson-source.ts';
 import { type StagedLog, stageLog } from './staged-log.ts';
 
 export interface Imported {
@@ -95,7 +95,7 @@ function emptyExport(file: string): LogError {
 }
 
 export function readWholeExport(file: string): AsyncGenerator<ExportedBatch> {
-  return verifiedBatches(linesByChunk(bytesOf(file), file), file);
+  return verifiedBatches(linesByChunk(fileChunks(file), file), file);
 }
 
 /** Throws `log-broken` at the first invalid line, and `log-closed` if the file is empty or not a complete export. */

@@ -1,14 +1,14 @@
 /** Errors of the log on disk, with their remedies. */
-import { broken, LogError, reasonOf } from './log.ts';
+import { broken, LogError, logFailureText } from './log.ts';
 
 /** Converts a LevelDB error by its code, or by the code of its cause. */
 export function errorFor(directory: string, error: unknown): LogError {
   if (error instanceof LogError) return error;
   const codes = codesOf(error);
   if (codes.includes('LEVEL_LOCKED')) return inUse(directory, error);
-  if (codes.includes('LEVEL_CORRUPTION')) return broken(`directory ${directory}`, reasonOf(error), error);
+  if (codes.includes('LEVEL_CORRUPTION')) return broken(`directory ${directory}`, logFailureText(error), error);
   const remedy = 'Check the disk, its free space, and the permissions of the directory.';
-  return new LogError('log-unavailable', `The log in ${directory} cannot be used: ${reasonOf(error)}.`, remedy, error);
+  return new LogError('log-unavailable', `The log in ${directory} cannot be used: ${logFailureText(error)}.`, remedy, error);
 }
 
 export function inUse(directory: string, cause: unknown): LogError {

@@ -25,7 +25,7 @@ export function isLogFile(name: string): boolean {
 
 export const isTable = (name: string): boolean => /^\d+\.(?:ldb|sst)$/.test(name);
 export const isWriteAhead = (name: string): boolean => /^\d+\.log$/.test(name);
-export const numberOf = (name: string): number => Number.parseInt(name, 10);
+export const fileNumberOf = (name: string): number => Number.parseInt(name, 10);
 
 export interface LogFiles {
   /** Tables that the manifest does not list. */
@@ -43,15 +43,15 @@ export async function inspectFiles(directory: string): Promise<LogFiles | undefi
     if (tables.length + writeAhead.length + (await readSyncedPosition(directory)) === 0) return undefined;
     throw damagedFiles(directory, manifest);
   }
-  const byNumber = new Map(tables.map((name) => [numberOf(name), name]));
+  const byNumber = new Map(tables.map((name) => [fileNumberOf(name), name]));
   for (const [number, bytes] of manifest.tables) {
     const name = byNumber.get(number);
     if (name === undefined) throw damagedFiles(directory, `table ${number} of ${manifest.name} is missing`);
     const { size } = await stat(join(directory, name));
     if (size < bytes) throw damagedFiles(directory, `${name} has ${size} bytes instead of ${bytes}`);
   }
-  const unlisted = tables.filter((name) => !manifest.tables.has(numberOf(name)));
-  if (unlisted.length > 0 && !writeAhead.map(numberOf).includes(manifest.writeAhead))
+  const unlisted = tables.filter((name) => !manifest.tables.has(fileNumberOf(name)));
+  if (unlisted.length > 0 && !writeAhead.map(fileNumberOf).includes(manifest.writeAhead))
     throw damagedFiles(directory, `${manifest.name} is outdated: it does not list ${unlisted[0]}`);
   const torn: string[] = [];
   for (const name of writeAhead) {

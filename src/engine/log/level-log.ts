@@ -29,7 +29,7 @@ import {
   encodeChainPosition,
   formatKey,
   formatValue,
-  keyOf,
+  keyOfPosition,
   nodeKey,
   readChainPosition,
   recordFor,
@@ -110,7 +110,7 @@ export async function writeLevelLog(directory: string, node: string, start: Chai
   /** All of them end at `end`. */
   async function writeRecords(records: readonly StoredRecord[], end: LogEnd, isLast: boolean): Promise<void> {
     const { first, bytes } = recordFor(records);
-    waiting.put(keyOf(first), bytes);
+    waiting.put(keyOfPosition(first), bytes);
     waitingBytes += bytes.length;
     if (waitingBytes < chunkBytesMax && !isLast) return;
     await waiting.put(syncedKey, encodeChainPosition(end)).write({ sync: true });
@@ -229,7 +229,7 @@ async function checkSynced(database: Database, synced: LogEnd, isOurs: (hash: Ui
 /** Finds the beginning of the log, after checking that the recorded first batch exists and may begin a log. */
 async function findStart(database: Database, store: BatchStore, end: LogEnd, codec: Codec, node: string): Promise<Beginning> {
   const { position, hash: previousHash } = await readChainPosition(database, beginsKey, { position: 1, hash: noHash });
-  const [entry] = await database.iterator({ gte: keyOf(position), lt: batchesEnd, limit: 1 }).all();
+  const [entry] = await database.iterator({ gte: keyOfPosition(position), lt: batchesEnd, limit: 1 }).all();
   if (entry === undefined && position === 1) return { position, at: 0, previousHash };
   const [first] = entry === undefined ? [] : batchesOf(entry);
   const link = first && linkOf(first);
@@ -273,7 +273,7 @@ function levelStore(opened: Database, openAgain: () => Promise<Database>, writeB
   return {
     async write(record, end, sync) {
       // The chained form of a batch is several times faster than the array form.
-      const batch = database.batch().put(keyOf(record.first), record.bytes);
+      const batch = database.batch().put(keyOfPosition(record.first), record.bytes);
       const single = packer.add(record);
       const packedBytes = single === undefined || single.length === 1 ? 0 : replaceByPacked(batch, single);
       const isSynced = sync || mayFillBuffer(record.bytes.length + packedBytes);
@@ -295,11 +295,11 @@ function levelStore(opened: Database, openAgain: () => Promise<Database>, writeB
       await checkSynced(database, synced, isOurs);
       packer = createPacker();
       const batch = database.batch();
-      for await (const key of database.keys({ gt: keyOf(synced.position), lt: batchesEnd })) batch.del(key);
+      for await (const key of database.keys({ gt: keyOfPosition(synced.position), lt: batchesEnd })) batch.del(key);
       // The record of the last synced batch may also contain later ones.
-      const [entry] = await database.iterator({ lte: keyOf(synced.position), reverse: true, limit: 1 }).all();
+      const [entry] = await database.iterator({ lte: keyOfPosition(synced.position), reverse: true, limit: 1 }).all();
       if (entry !== undefined) batch.put(entry[0], recordFor(batchesOf(entry).filter(({ first }) => first <= synced.position)).bytes);
-      for (const { first, bytes } of recordsFor(records)) batch.put(keyOf(first), bytes);
+      for (const { first, bytes } of recordsFor(records)) batch.put(keyOfPosition(first), bytes);
       await batch.put(formatKey, formatValue).put(syncedKey, encodeChainPosition(end)).write({ sync: true });
       syncedPositionFile.write(end.position);
     },
@@ -308,9 +308,9 @@ function levelStore(opened: Database, openAgain: () => Promise<Database>, writeB
       try {
         // Batches may be packed between two reads.
         snapshot = database.snapshot();
-        const [start] = await database.keys({ lte: keyOf(from), reverse: true, limit: 1, snapshot }).all();
+        const [start] = await database.keys({ lte: keyOfPosition(from), reverse: true, limit: 1, snapshot }).all();
         let isFirst = true;
-        for await (const chunk of chunks(database, start ?? keyOf(0), snapshot)) {
+        for await (const chunk of chunks(database, start ?? keyOfPosition(0), snapshot)) {
           const before = isFirst ? chunk.findLastIndex(({ first }) => first <= from) : 0;
           yield before > 0 ? chunk.slice(before) : chunk;
           isFirst = false;
@@ -322,15 +322,15 @@ function levelStore(opened: Database, openAgain: () => Promise<Database>, writeB
       }
     },
     async recordStart({ position, previousHash }) {
-      const [entry] = await database.keys({ gte: keyOf(position), limit: 1 }).all();
-      assert(entry?.equals(keyOf(position)), `no record begins at position ${position}`);
+      const [entry] = await database.keys({ gte: keyOfPosition(position), limit: 1 }).all();
+      assert(entry?.equals(keyOfPosition(position)), `no record begins at position ${position}`);
       await database
         .batch()
         .put(beginsKey, encodeChainPosition({ position, hash: previousHash }))
         .write({ sync: true });
     },
     async remove(from, before) {
-      const keys = await database.keys({ gte: keyOf(from), lt: keyOf(before), limit: removedAtOnce }).all();
+      const keys = await database.keys({ gte: keyOfPosition(from), lt: keyOfPosition(before), limit: removedAtOnce }).all();
       if (keys.length === 0) return undefined;
       // `clear` would write without a sync, and could leave an incomplete file of LevelDB's log.
       const batch = database.batch();
@@ -341,13 +341,13 @@ function levelStore(opened: Database, openAgain: () => Promise<Database>, writeB
     async reclaim(from, before) {
       try {
         // Compaction begins with a new file of LevelDB's log, so concurrent writes must sync.
-        await database.compactRange(keyOf(from), keyOf(before));
+        await database.compactRange(keyOfPosition(from), keyOfPosition(before));
       } catch (error) {
         throw errorFor(database.location, error);
       }
     },
     async size(from) {
-      const inTables = await database.approximateSize(keyOf(from), batchesEnd);
+      const inTables = await database.approximateSize(keyOfPosition(from), batchesEnd);
       return inTables + Number(database.getProperty('leveldb.approximate-memory-usage'));
     },
     async close() {

@@ -20,7 +20,7 @@ export const syncedKey = textKey('synced');
 /** Upper bound of the batch keys. */
 export const batchesEnd = Buffer.of(0xff);
 
-export function keyOf(position: number): Buffer {
+export function keyOfPosition(position: number): Buffer {
   const key = Buffer.alloc(8);
   key.writeBigUInt64BE(BigInt(position));
   return key;
@@ -50,7 +50,7 @@ export function batchesOf(entry: readonly [Buffer, Uint8Array]): readonly Stored
 
 /** The batch that contains the position, or the last one before it. Default: the last one. */
 export async function batchAt(database: Database, position = Number.POSITIVE_INFINITY): Promise<StoredRecord | undefined> {
-  const range = Number.isFinite(position) ? { lte: keyOf(position) } : { lt: batchesEnd };
+  const range = Number.isFinite(position) ? { lte: keyOfPosition(position) } : { lt: batchesEnd };
   const [entry] = await database.iterator({ ...range, reverse: true, limit: 1 }).all();
   return entry && batchesOf(entry).findLast(({ first }) => first <= position);
 }
@@ -67,7 +67,7 @@ export async function readChainPosition(database: Database, key: Buffer, none: C
 }
 
 export function encodeChainPosition({ position, hash }: ChainPosition): Buffer {
-  return Buffer.concat([keyOf(position), hash]);
+  return Buffer.concat([keyOfPosition(position), hash]);
 }
 
 export type ChainPosition = Pick<LogEnd, 'position' | 'hash'>;
@@ -121,7 +121,7 @@ const deletionBytes = 64;
 /** Replaces the records of single batches by a packed one. Returns the approximate size of these changes. */
 export function replaceByPacked(batch: ReturnType<Database['batch']>, records: readonly StoredRecord[]): number {
   const { first, bytes } = pack(records);
-  for (const record of records.slice(1)) batch.del(keyOf(record.first));
-  batch.put(keyOf(first), bytes).put(formatKey, formatValue);
+  for (const record of records.slice(1)) batch.del(keyOfPosition(record.first));
+  batch.put(keyOfPosition(first), bytes).put(formatKey, formatValue);
   return bytes.length + records.length * deletionBytes;
 }

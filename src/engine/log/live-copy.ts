@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { removeAtExit } from '../../platform/remove-at-exit.ts';
 import { errorFor, noLog } from './level-errors.ts';
-import { inspectFiles, isTable, isWriteAhead, numberOf, readManifest, unlessMissing } from './level-files.ts';
+import { fileNumberOf, inspectFiles, isTable, isWriteAhead, readManifest, unlessMissing } from './level-files.ts';
 import { syncedPositionFileName } from './level-integrity.ts';
 import { openLevelLog } from './level-log.ts';
 import { type EventLog, LogError } from './log.ts';
@@ -63,9 +63,9 @@ async function copyFiles(directory: string, path: string): Promise<boolean> {
     return false;
   }
   const names = await readdir(directory);
-  const writeAhead = names.filter((name) => isWriteAhead(name) && numberOf(name) >= manifest.writeAhead);
-  const tables = names.filter((name) => isTable(name) && manifest.tables.has(numberOf(name)));
-  if (tables.length < manifest.tables.size || !writeAhead.map(numberOf).includes(manifest.writeAhead)) {
+  const writeAhead = names.filter((name) => isWriteAhead(name) && fileNumberOf(name) >= manifest.writeAhead);
+  const tables = names.filter((name) => isTable(name) && manifest.tables.has(fileNumberOf(name)));
+  if (tables.length < manifest.tables.size || !writeAhead.map(fileNumberOf).includes(manifest.writeAhead)) {
     const later = await readManifest(directory);
     if (typeof later === 'string' || !later.bytes.equals(manifest.bytes)) return false;
     await inspectFiles(directory);

@@ -164,7 +164,7 @@ export function unknownLayout(position: number, problem: string): LogError {
 
 export function unavailable(cause: unknown): LogError {
   const remedy = 'Free disk space or repair the disk; the node retries automatically.';
-  return new LogError('log-unavailable', `The log cannot be written: ${reasonOf(cause)}.`, remedy, cause);
+  return new LogError('log-unavailable', `The log cannot be written: ${logFailureText(cause)}.`, remedy, cause);
 }
 
 export function closedLog(): LogError {
@@ -183,7 +183,7 @@ export function deletedEvents(requested: string, { position, at }: LogStart): Lo
 }
 
 /** The message of an error, and that of its innermost cause. */
-export function reasonOf(error: unknown): string {
+export function logFailureText(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  return error.cause instanceof Error ? reasonOf(error.cause) : error.message;
+  return error.cause instanceof Error ? logFailureText(error.cause) : error.message;
 }

@@ -6,7 +6,7 @@ import { pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { ProgramError } from '../../base/program-error.ts';
 import { readLine } from '../../events/ndjson.ts';
-import { type EventLines, eventLines, textOf, wholeLines, withFirstBytes } from './event-lines.ts';
+import { type EventLines, eventLines, utf8Text, wholeLines, withFirstBytes } from './event-lines.ts';
 import { LogError } from './log.ts';
 
 const chunkBytes = 1 << 18;
@@ -28,13 +28,13 @@ interface NdjsonOptions {
 }
 
 export function ndjsonSource(file: string, { skipBad, name = file, onBytes }: NdjsonOptions): EventLines {
-  return eventLines(() => decompressed(bytesOf(file, onBytes), name), { name, skipBad });
+  return eventLines(() => decompressed(fileChunks(file, onBytes), name), { name, skipBad });
 }
 
 /** Returns the lines of each chunk as an array: single lines would cost more than applying them. */
 export async function* linesByChunk(bytes: AsyncIterable<Uint8Array>, name: string): AsyncGenerator<readonly string[]> {
   for await (const lines of wholeLines(decompressed(bytes, name)))
-    yield textOf(lines)
+    yield utf8Text(lines)
       .slice(0, -1)
       .split('\n')
       .map((line) => line.trim());
@@ -44,7 +44,7 @@ export async function* linesByChunk(bytes: AsyncIterable<Uint8Array>, name: stri
 export async function lastEventIn(file: string, name: string): Promise<LogEnd> {
   let last: readonly string[] = [];
   let stated: readonly string[] = [];
-  for await (const lines of linesByChunk(bytesOf(file), name)) {
+  for await (const lines of linesByChunk(fileChunks(file), name)) {
     last = [...last, ...lines].slice(-linesAtEnd);
     stated = [...stated, ...lines.filter((line) => line.startsWith('{"end"'))].slice(-1);
   }
@@ -75,7 +75,7 @@ export async function kindOfInput(path: string): Promise<'file' | 'pipe' | 'othe
 }
 
 /** The content of a file or a pipe; `-` is standard input. */
-export async function* bytesOf(path: string, onBytes: (bytes: number) => void = () => {}): AsyncGenerator<Uint8Array> {
+export async function* fileChunks(path: string, onBytes: (bytes: number) => void = () => {}): AsyncGenerator<Uint8Array> {
   rejectUrl(path);
   let bytes = 0;
   for await (const chunk of isStandardInput(path) ? process.stdin : createReadStream(path, { highWaterMark: chunkBytes })) {

@@ -13,7 +13,7 @@ import type { BadLines, BundleLines } from './event-lines.ts';
 import { inspectFiles, isLogFile, isTable } from './level-files.ts';
 import { syncedPositionFileName } from './level-integrity.ts';
 import { type EventLog, type EventSource, LogError } from './log.ts';
-import { bytesOf, kindOfInput, type LogEnd, lastEventIn, ndjsonSource, rejectUrl } from './ndjson-source.ts';
+import { fileChunks, kindOfInput, type LogEnd, lastEventIn, ndjsonSource, rejectUrl } from './ndjson-source.ts';
 import { openThreadedLog } from './threaded-log.ts';
 
 /** `path` is the data folder of a node, or the log directory in it. */
@@ -218,7 +218,7 @@ export async function openReplaySource(path: string, options: { readonly skipBad
     // An input is read more than once.
     const folder = mkdtempSync(join(tmpdir(), 'opengslb-input-'));
     const remove = removeAtExit(folder);
-    await writeFile(join(folder, 'input'), bytesOf(path));
+    await writeFile(join(folder, 'input'), fileChunks(path));
     return openFile(join(folder, 'input'), path, options, remove);
   }
   if (!existsSync(path)) throw new ProgramError(`${path} does not exist`, sourceRemedy);

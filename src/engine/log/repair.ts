@@ -17,7 +17,7 @@ import { codec } from './batch-codec.ts';
 import { type DamagedStore, openDamagedStore } from './damaged-store.ts';
 import { type ChainStart, type Link, type StoredRecord, sameHash, wholeChain } from './hash-chain.ts';
 import { openLevelLog, writeLevelLog } from './level-log.ts';
-import { LogError, noHash, reasonOf, unknownLayout } from './log.ts';
+import { LogError, logFailureText, noHash, unknownLayout } from './log.ts';
 import { copyForReading, logDirectory } from './offline-log.ts';
 import { type VerificationReport, verifyLog } from './verify.ts';
 
@@ -145,7 +145,7 @@ function canBeDecoded({ bytes, first, hash }: Link, { node = '' }: DamagedStore,
     codec.decodeStored(bytes, first, node, hash);
     return true;
   } catch (error) {
-    if (isConfirmed) throw error instanceof LogError && error.code === 'log-too-new' ? error : unknownLayout(first, reasonOf(error));
+    if (isConfirmed) throw error instanceof LogError && error.code === 'log-too-new' ? error : unknownLayout(first, logFailureText(error));
     return false;
   }
 }

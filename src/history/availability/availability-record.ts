@@ -68,7 +68,7 @@ export interface Recorder {
 }
 
 /** Begins at `from`, with the services of the state as it is. */
-export function createRecorder(state: State, from: number): Recorder {
+export function createAvailabilityRecorder(state: State, from: number): Recorder {
   const record: AvailabilityRecord = { from, to: Number.POSITIVE_INFINITY, grades: new Map(), outages: new Set(), gaps: [] };
   const outages = followOutages(record.outages);
   const lastGradeOf = (service: string) => record.grades.get(service)?.at(-1)?.grade ?? '-';
@@ -158,7 +158,7 @@ function gradeOf(state: State, service: string, before: Grade): Grade {
 /** Rejects with `log-dropped` if the events at the beginning were deleted. */
 export async function recordBetween(source: StateSource, from: number, to: number, options: PastStateOptions): Promise<AvailabilityRecord> {
   const state = await stateAt(source, { at: from }, options);
-  const recorder = createRecorder(state, from);
+  const recorder = createAvailabilityRecorder(state, from);
   function settle(now: number, isForced = false): void {
     if (isForced || now > recorder.gradesDueAt) runSteps(recorder.grade());
     if (now <= recorder.causesDueAt && !(isForced && recorder.isBehind)) return;

@@ -6,7 +6,7 @@ import type { Clock } from '../../platform/clock.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
 import type { Causes } from '../../projections/causes/causes.ts';
 import type { State } from '../../projections/state.ts';
-import { type AvailabilityRecord, createRecorder } from './availability-record.ts';
+import { type AvailabilityRecord, createAvailabilityRecorder } from './availability-record.ts';
 
 /** Grades and outages of one record, beyond one for each service. Then a new record begins, and all but the last one are dropped. */
 const recordSizeMax = 200_000;
@@ -34,7 +34,7 @@ export interface LiveAvailabilityOptions {
 }
 
 export function followAvailability({ state, clock, causes, oldestAt, onError }: LiveAvailabilityOptions): LiveAvailability {
-  let recorder = createRecorder(state, clock.now());
+  let recorder = createAvailabilityRecorder(state, clock.now());
   let earlier: readonly AvailabilityRecord[] = [];
   let settling = Promise.resolve();
   let reading: Promise<unknown> = Promise.resolve();
@@ -47,7 +47,7 @@ export function followAvailability({ state, clock, causes, oldestAt, onError }: 
       if (recorder.size > recordSizeMax + recorder.record.grades.size) {
         recorder.record.to = clock.now();
         earlier = [recorder.record];
-        recorder = createRecorder(state, recorder.record.to);
+        recorder = createAvailabilityRecorder(state, recorder.record.to);
       }
       await runInSlices(recorder.grade());
       const now = clock.now();

@@ -5,6 +5,7 @@
 import { z } from 'zod';
 import { formatTime } from '../../base/format-time.ts';
 import type { Steps } from '../../base/steps.ts';
+import { floorTo, minuteMs } from '../../base/values/duration.ts';
 import { isUnsupported, type Operation, type Peer, PeerError, type Peers } from '../../cluster/peers/operation.ts';
 import type { PeerView } from '../../cluster/peers/peer-links.ts';
 import type { Clock } from '../../platform/clock.ts';
@@ -13,19 +14,7 @@ import { runInSlices } from '../../platform/run-in-slices.ts';
 import type { Demand, ServiceDemand } from '../../projections/readiness/demand.ts';
 import { countsIn, type HistoryRequest, historyOf, loadsOf, type MinuteLoad, type NodeHistory, stepFor, stepsBetween } from './queries.ts';
 import type { Recorder } from './recorder.ts';
-import {
-  type ByService,
-  byRegion,
-  columns,
-  demandIn,
-  finestStepMs,
-  floorTo,
-  minuteMs,
-  ofRegion,
-  type Period,
-  seriesOf,
-  sumOf,
-} from './series.ts';
+import { type ByService, columns, countsByRegion, demandIn, finestStepMs, ofRegion, type Period, seriesOf, sumOfCounts } from './series.ts';
 import { stepsMax, type TrafficHistory, type TrafficStep } from './shapes.ts';
 
 export interface HistoryQuery {
@@ -172,7 +161,7 @@ function sumOfStep(histories: readonly (NodeHistory & { readonly name: string })
   const all = histories.map(({ series }) => series);
   const countsOf = (column: string) => all.map((series) => series[column]?.[step] ?? 0);
   const total = (column: string) => countsOf(column).reduce((sum, each) => sum + each, 0);
-  const regions = new Map(all.flatMap((series) => byRegion(series, ofRegion.answered, step)));
+  const regions = new Map(all.flatMap((series) => countsByRegion(series, ofRegion.answered, step)));
   // The empty name stands for answers without the address of a server.
   regions.delete('');
   const recordedMs = countsOf(columns.recordedMs);
@@ -218,8 +207,8 @@ function* demandOf(responses: readonly (readonly string[])[]): Steps<Map<string,
   }
   const services = new Map<string, ServiceDemand>();
   for (const [service, sum] of sums) {
-    const [located, connections] = [byRegion(sum, ofRegion.located, 0), byRegion(sum, ofRegion.connections, 0)];
-    const unlocated = Math.round(1_000 * (demandIn(sum, 0) - sumOf(located))) / 1_000;
+    const [located, connections] = [countsByRegion(sum, ofRegion.located, 0), countsByRegion(sum, ofRegion.connections, 0)];
+    const unlocated = Math.round(1_000 * (demandIn(sum, 0) - sumOfCounts(located))) / 1_000;
     const queries = [...located, ...(unlocated > 0 ? [[null, unlocated] as const] : [])].map(([client, count]) => ({ client, count }));
     services.set(service, { queries, ...(connections.length > 0 && { connections: new Map(connections) }) });
     sums.delete(service);

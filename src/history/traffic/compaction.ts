@@ -3,7 +3,8 @@
  * after a crash. The files of an hour or day are deleted together, and only when it has a file of its own.
  */
 import type { Steps } from '../../base/steps.ts';
-import { addSeries, type ByService, columns, demandIn, floorTo, minuteMs, type Series, seriesOf } from './series.ts';
+import { floorTo, minuteMs } from '../../base/values/duration.ts';
+import { addSeries, type ByService, columns, demandIn, type Series, seriesOf } from './series.ts';
 import { type Chunk, type Contents, days, type Level, levels, stepsOf, type Totals, type TrafficFiles } from './traffic-files.ts';
 
 /** Merged minutes, and merged hours, are deleted early if they take more than this. */

@@ -1,7 +1,8 @@
 /** Reads the recorded traffic of one node, from the finest chunks that are needed. */
 import type { Steps } from '../../base/steps.ts';
+import { dayMs, floorTo, minuteMs } from '../../base/values/duration.ts';
 import { minutesOf } from './compaction.ts';
-import { addSeries, ceilTo, columns, dayMs, demandIn, finestStepMs, floorTo, minuteMs, type Period, type Series } from './series.ts';
+import { addSeries, ceilTo, columns, demandIn, finestStepMs, type Period, type Series } from './series.ts';
 import { type Chunk, type Level, minutes } from './traffic-files.ts';
 
 /** Each divides the next, so that every step consists of whole stored steps. */

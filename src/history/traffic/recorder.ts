@@ -4,11 +4,12 @@
  */
 
 import type { Steps } from '../../base/steps.ts';
+import { floorTo, minuteMs } from '../../base/values/duration.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Warn } from '../../platform/logger.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
 import { compact } from './compaction.ts';
-import { addCount, type ByService, columns, finestStepMs, floorTo, minuteMs, seriesOf } from './series.ts';
+import { addCount, type ByService, columns, finestStepMs, seriesOf } from './series.ts';
 import { type Chunk, type Contents, minutes, openTrafficFiles, stepsOf } from './traffic-files.ts';
 
 /** `service`: undefined: the count is only part of the totals. */

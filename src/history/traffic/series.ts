@@ -3,12 +3,8 @@ import { getOrCreate } from '../../projections/servers/endpoint.ts';
 
 export type Period = readonly [from: number, to: number];
 
-export const minuteMs = 60_000;
-export const hourMs = 60 * minuteMs;
-export const dayMs = 24 * hourMs;
 export const finestStepMs = 10_000;
 
-export const floorTo = (time: number, unitMs: number): number => Math.floor(time / unitMs) * unitMs;
 export const ceilTo = (time: number, unitMs: number): number => Math.ceil(time / unitMs) * unitMs;
 
 /** Names of columns, as they are stored. Those in `ofRegion` are followed by the name of a region. */
@@ -38,15 +34,15 @@ export function addSeries(target: Series, steps: number, source: Series, stepOf:
 export const seriesOf = (services: ByService, service: string): Series => getOrCreate(services, service, () => ({}));
 
 /** The counts of one step in the columns with this prefix, by region. */
-export function byRegion(series: Series, prefix: string, step: number): [region: string, count: number][] {
+export function countsByRegion(series: Series, prefix: string, step: number): [region: string, count: number][] {
   return Object.entries(series).flatMap(([column, counts]): [string, number][] =>
     column.startsWith(prefix) && counts[step] ? [[column.slice(prefix.length), counts[step]]] : [],
   );
 }
 
-export const sumOf = (counts: readonly (readonly [unknown, number])[]): number => counts.reduce((sum, [, count]) => sum + count, 0);
+export const sumOfCounts = (counts: readonly (readonly [unknown, number])[]): number => counts.reduce((sum, [, count]) => sum + count, 0);
 
 /** The answered and failed queries of one step. */
 export function demandIn(series: Series, step: number): number {
-  return sumOf(byRegion(series, ofRegion.answered, step)) + (series[columns.failed]?.[step] ?? 0);
+  return sumOfCounts(countsByRegion(series, ofRegion.answered, step)) + (series[columns.failed]?.[step] ?? 0);
 }

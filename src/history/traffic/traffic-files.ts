@@ -11,11 +11,12 @@ import { join } from 'node:path';
 import { formatTime } from '../../base/format-time.ts';
 import { ProgramError } from '../../base/program-error.ts';
 import type { Steps } from '../../base/steps.ts';
+import { dayMs, hourMs, minuteMs } from '../../base/values/duration.ts';
 import { encodeKeyedFile, readKeyedFile } from '../../platform/keyed-file.ts';
 import type { Warn } from '../../platform/logger.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
 import { replaceInBackground } from '../../platform/synced-files.ts';
-import { type ByService, dayMs, finestStepMs, hourMs, minuteMs, type Series } from './series.ts';
+import { type ByService, finestStepMs, type Series } from './series.ts';
 
 export interface Level {
   readonly name: string;

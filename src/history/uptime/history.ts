@@ -4,6 +4,7 @@
  * counts twice.
  */
 
+import { dayMs, floorTo, hourMs } from '../../base/values/duration.ts';
 import type { EventLog } from '../../engine/log/log.ts';
 import type { Event } from '../../events/event.ts';
 import type { Clock } from '../../platform/clock.ts';
@@ -12,7 +13,7 @@ import { runInSlices } from '../../platform/run-in-slices.ts';
 import type { Holders } from './holders.ts';
 import { closeBefore, endResults, evolveOpenHours, graceMs, type OpenHours, timelinesBefore } from './open-hours.ts';
 import { openSummaryFiles, type Progress, type Summary, type SummaryFiles } from './summary-files.ts';
-import { copyPeriod, dayMs, floorTo, hourMs, type Period } from './timeline.ts';
+import { copyPeriod, type Period } from './timeline.ts';
 import { addTimings, noTimings } from './timings.ts';
 
 export interface UptimeHistory {

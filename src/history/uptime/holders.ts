@@ -4,9 +4,9 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { hourMs } from '../../base/values/duration.ts';
 import type { Warn } from '../../platform/logger.ts';
 import { keepDamaged, makeSyncedFolder, replaceSynced } from '../../platform/synced-files.ts';
-import { hourMs } from './timeline.ts';
 
 export interface KnownTerm {
   readonly token: number;

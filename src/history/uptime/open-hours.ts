@@ -10,14 +10,14 @@
  * Thresholds do not apply. A result also ends with the next result, a missed check, a new URL, the removal of its monitor, and a takeover.
  */
 
-import { durationMs } from '../../base/values/duration.ts';
+import { durationMs, floorTo, hourMs } from '../../base/values/duration.ts';
 import type { Event, EventOf } from '../../events/event.ts';
 import type { MonitorSettings } from '../../events/settings/monitor.ts';
 import { graceMsOf, isPush } from '../../events/settings/push-monitor.ts';
 import { evaluate, type MonitorResult } from '../../projections/monitors/monitors.ts';
 import { cronSchedule, intervalMsOf, type Schedule, scheduleOf } from '../../projections/monitors/schedule.ts';
-import { changeFrom, copyPeriod, floorTo, hourMs, type Period, type Timeline, withMaintenance } from './timeline.ts';
-import { addResult, noTimings, type Timings } from './timings.ts';
+import { changeFrom, copyPeriod, type Period, type Timeline, withMaintenance } from './timeline.ts';
+import { addResultTimings, noTimings, type Timings } from './timings.ts';
 
 /** The open hours of one monitor. Stored as JSON. */
 export interface Track {
@@ -132,7 +132,7 @@ function checked({ from }: OpenHours, track: Track, settings: MonitorSettings, d
   const hour = Math.max(from, floorTo(scheduledAt, hourMs));
   const timings = track.timings.find((entry) => entry[0] === hour)?.[1] ?? noTimings();
   if (timings.bins.length === 0) track.timings.push([hour, timings]);
-  addResult(timings, data);
+  addResultTimings(timings, data);
 }
 
 const schedules = new WeakMap<MonitorSettings, Schedule>();

@@ -7,6 +7,8 @@
  *     was replaced                              up to the takeover
  *     was replaced, and exports more later      again, from the hour of the first late one
  */
+
+import { dayMs, floorTo, hourMs } from '../../base/values/duration.ts';
 import type { DataOf } from '../../events/event.ts';
 import type { MonitorSettings } from '../../events/settings/monitor.ts';
 import type { Warn } from '../../platform/logger.ts';
@@ -16,7 +18,7 @@ import { hoursKeptMs, removeExpiredHours, storeHoursBefore, type UptimeHistory }
 import type { Holders, Tenure } from './holders.ts';
 import { addCheck, defineAll, endResults, graceMs, type OpenHours } from './open-hours.ts';
 import { openSummaryFiles } from './summary-files.ts';
-import { dayMs, floorTo, hourMs, type Period } from './timeline.ts';
+import { type Period } from './timeline.ts';
 
 export type ExportedResult = Omit<DataOf<'monitor.checked'>, 'response'>;
 

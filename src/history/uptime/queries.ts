@@ -4,10 +4,12 @@
  *
  * While another node held the lease, its history replaces that of this node, except for maintenance.
  */
+
+import { dayMs, floorTo, hourMs } from '../../base/values/duration.ts';
 import { hoursKeptMs, type UptimeHistory } from './history.ts';
 import type { Holders } from './holders.ts';
 import { timelinesBefore } from './open-hours.ts';
-import { copyPeriod, dayMs, floorTo, hourMs, type Period, type Timeline, withMaintenance } from './timeline.ts';
+import { copyPeriod, type Period, type Timeline, withMaintenance } from './timeline.ts';
 import { addTimings, noTimings, type Timings } from './timings.ts';
 
 type OneHistory = Pick<UptimeHistory, 'open' | 'files'>;

@@ -13,12 +13,13 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { gunzipSync, gzip } from 'node:zlib';
 import { formatTime } from '../../base/format-time.ts';
+import { dayMs, hourMs } from '../../base/values/duration.ts';
 import { encodeKeyedFile, readKeyedFile } from '../../platform/keyed-file.ts';
 import type { Warn } from '../../platform/logger.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
 import { keepDamaged, replaceInBackground } from '../../platform/synced-files.ts';
 import type { OpenHours, Track } from './open-hours.ts';
-import { dayMs, hourMs, type Period, type Timeline } from './timeline.ts';
+import { type Period, type Timeline } from './timeline.ts';
 import type { Timings } from './timings.ts';
 
 interface Parts {

@@ -12,12 +12,6 @@ export type Timeline = Change[];
 /** Contains `from`, but not `to`. */
 export type Period = readonly [from: number, to: number];
 
-export const hourMs = 3_600_000;
-export const dayMs = 24 * hourMs;
-
-/** The beginning of the hour or day in UTC. */
-export const floorTo = (time: number, unitMs: number): number => Math.floor(time / unitMs) * unitMs;
-
 /** Replaces everything from the time of the change on. */
 export function changeFrom(timeline: Timeline, change: Change): void {
   while ((timeline.at(-1)?.[0] ?? -Infinity) >= change[0]) timeline.pop();

@@ -27,7 +27,7 @@ function addToBin(bins: number[], bin: number, count: number): void {
   else bins.splice(2 * low, 0, bin, count);
 }
 
-export function addResult({ bins, phases }: Timings, result: MonitorResult): void {
+export function addResultTimings({ bins, phases }: Timings, result: MonitorResult): void {
   addToBin(bins, Math.ceil(Math.log(Math.max(1, result.totalUs)) / Math.log(growth)), 1);
   for (let index = 0; index < phaseFields.length; index++) {
     const us = result[phaseFields[index]!];

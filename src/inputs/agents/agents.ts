@@ -24,7 +24,7 @@ import { createRejoin, createStaleAgentRemoval } from './absent-agents.ts';
 import { createAgentLog, type RejectedAgent } from './agent-log.ts';
 import { createAgentMessenger } from './agent-messenger.ts';
 import { type Announcer, createAnnouncer } from './announcer.ts';
-import { createCommandQueue } from './command-queue.ts';
+import { createAgentCommandQueue } from './command-queue.ts';
 import { type ConnectionMessages, createConnectionMessages } from './connection-messages.ts';
 import { createEnrollmentHandler, type EnrollmentCounts } from './enrollment.ts';
 import { createHeartbeatBatcher, createHeartbeatReceiver } from './heartbeats.ts';
@@ -97,7 +97,7 @@ export async function openAgents(options: AgentsOptions): Promise<Agents> {
   const self = currentIdentity(options, identity);
   const sessions = createSessions(state, identity.certificate);
   const budget = createLogBudget(clock);
-  const commands = createCommandQueue(executeOnBudget(budget, engine.execute));
+  const commands = createAgentCommandQueue(executeOnBudget(budget, engine.execute));
   const batcher = createHeartbeatBatcher(clock, engine.observe);
   const messenger = createAgentMessenger(() => gossip?.current());
   const isPinned = (agent: string) => state.trust.has(agent);

@@ -26,7 +26,7 @@ interface QueuedCommand {
   readonly settled: (outcome: Outcome) => void;
 }
 
-export function createCommandQueue(execute: (envelope: CommandEnvelope) => Promise<Outcome>): CommandQueue {
+export function createAgentCommandQueue(execute: (envelope: CommandEnvelope) => Promise<Outcome>): CommandQueue {
   const running = new Set<string>();
   const waiting = new Map<string, QueuedCommand>();
   let dropped = 0;

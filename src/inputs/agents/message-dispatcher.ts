@@ -6,7 +6,7 @@
 
 import { assertNever } from '../../base/assert-never.ts';
 import type { UserMessage } from '../../cluster/gossip/host/gossip.ts';
-import { decode, isAgentMessage, type MessageType } from '../../cluster/identity/agent-messages.ts';
+import { decodeAgentMessage, isAgentMessage, type MessageType } from '../../cluster/identity/agent-messages.ts';
 import { addressText } from './agent-messenger.ts';
 import type { Announcer } from './announcer.ts';
 import type { ConnectionMessages } from './connection-messages.ts';
@@ -73,7 +73,7 @@ export function createMessageDispatcher(options: MessageDispatcherOptions): Mess
 
   function dispatch({ from, bytes }: UserMessage) {
     if (!isAgentMessage(bytes)) return legacy.receive(bytes, from);
-    const decoded = decode(bytes);
+    const decoded = decodeAgentMessage(bytes);
     if ('rejected' in decoded) return rejections.record(unknownAgent, decoded.rejected, addressText(from));
     const { message, mac } = decoded;
     counts.set(message.type, (counts.get(message.type) ?? 0) + 1);

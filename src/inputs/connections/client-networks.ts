@@ -4,7 +4,7 @@ import { canonicalNetwork } from '../../base/values/addresses.ts';
 import { type ConnectionCounts, connectionNetworksMax } from '../../events/agents/connections.ts';
 import type { AddressWords } from '../../native/socket-watch.ts';
 
-export function wordsOf(address: string): AddressWords {
+export function addressWordsOf(address: string): AddressWords {
   const bytes = Buffer.from(ipaddr.parse(address).toByteArray());
   const word = (index: number) => bytes.readUInt32BE(4 * index);
   return bytes.length === 4 ? [0, 0, 0xffff, word(0)] : [word(0), word(1), word(2), word(3)];
@@ -28,7 +28,7 @@ export function networkMatcher(networks: readonly string[]): (address: AddressWo
     const [address = '', length] = network.split('/');
     const bits = Number(length) + (address.includes(':') ? 0 : 96);
     const masks = [0, 32, 64, 96].map((start) => (bits <= start ? 0 : -1 << Math.max(0, start + 32 - bits)));
-    return { words: wordsOf(address), masks };
+    return { words: addressWordsOf(address), masks };
   });
   return (address) => prefixes.some(({ words, masks }) => masks.every((mask, at) => ((words[at]! ^ address[at]!) & mask) === 0));
 }

@@ -19,7 +19,7 @@ import type { AddressWords, SocketProblem, SocketWatch, WatchedSocket } from '..
 import type { Clock } from '../../platform/clock.ts';
 import { groupBy } from '../../projections/routing/group-by.ts';
 import { type Endpoint, endpointText } from '../../projections/servers/endpoint.ts';
-import { isSameAddress, isUnspecified, networkMatcher, receivesAt, wordsOf } from './client-networks.ts';
+import { addressWordsOf, isSameAddress, isUnspecified, networkMatcher, receivesAt } from './client-networks.ts';
 import { counterLimits } from './counter-limits.ts';
 import { createEndpointCounter, type EndpointCounter } from './endpoint-counter.ts';
 
@@ -205,7 +205,7 @@ function watchedOf({ address, port }: Endpoint, now: number): Watched {
   return {
     address,
     port,
-    words: wordsOf(address),
+    words: addressWordsOf(address),
     counter: createEndpointCounter(now),
     listener: 'none',
     foundListener: 'none',

@@ -11,7 +11,7 @@ import type { Socket } from 'node:net';
 import { durationText } from '../../base/values/duration.ts';
 import { noAnswer, stageWords } from '../../events/health/health.ts';
 import { type CheckTarget, checkLimits, type FullResult } from './check.ts';
-import { printable, reasonOf } from './failure-reasons.ts';
+import { printableReason, reasonOf } from './failure-reasons.ts';
 
 type Stage = keyof typeof stageWords;
 
@@ -61,7 +61,7 @@ export function attempt(target: CheckTarget, signal: AbortSignal, open: (attempt
       ended = true;
       for (const release of releases) release();
       const isStalled = timeout.stop();
-      const error = reason === null ? null : printable(reason);
+      const error = reason === null ? null : printableReason(reason);
       const result = { ok: error === null, error, ...findings, ...stopwatch.stop(atUs), ...(isStalled && { isStalled }) };
       const closed = () => {
         signal.removeEventListener('abort', cancel);

@@ -114,17 +114,17 @@ export function reasonOfCode(code: string): string {
   const known = sentences[code];
   if (known !== undefined) return known;
   const family = families.find(([prefix]) => code.startsWith(prefix));
-  return printable(`${family?.[1] ?? 'the check failed'} (${code})`);
+  return printableReason(`${family?.[1] ?? 'the check failed'} (${code})`);
 }
 
 /** Text from the configuration, quoted and truncated. */
-export function quoted(text: string): string {
+export function quotedReply(text: string): string {
   const shown = [...text].slice(0, checkLimits.quotedCharactersMax).join('');
   return `"${shown === text ? text : `${truncateText(text, shown.length)}…`}"`;
 }
 
 /** One printable line: no control characters, invisible characters or lone surrogates, within the length limit of an event. */
-export function printable(text: string): string {
+export function printableReason(text: string): string {
   const line = text.replace(/[\p{C}\p{Zl}\p{Zp}]/gu, '?');
   if (line.length <= checkLimits.errorCharactersMax) return line;
   return `${truncateText(line, checkLimits.errorCharactersMax - 1)}…`;

@@ -5,7 +5,7 @@ import type { MonitorUrl } from '../../base/values/monitor-url.ts';
 import type { Connection } from '../../events/settings/connection.ts';
 import { type ConnectionSettings, connectionSettingsOf } from '../../projections/health/check-settings.ts';
 import type { CheckTarget } from './check.ts';
-import { headerHost, serverName } from './connection/connection.ts';
+import { headerHost, tlsServerName } from './connection/connection.ts';
 
 type UrlTarget = ConnectionSettings & Pick<CheckTarget, 'type' | 'address' | 'port' | 'path' | 'verifyTls'>;
 
@@ -19,7 +19,7 @@ export function urlTarget({ scheme, host, port, path }: MonitorUrl, connection: 
     port,
     path,
     verifyTls: connection.verify_tls ?? true,
-    ...(named !== undefined && { serverName: serverName(named) }),
+    ...(named !== undefined && { serverName: tlsServerName(named) }),
     ...connectionSettingsOf({ ...connection, proxy }),
   };
 }

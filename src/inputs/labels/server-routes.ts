@@ -63,7 +63,7 @@ function definitionIn(labels: readonly string[], kind: string, name: string): Op
   return 'sections' in result ? result.sections.get(kind)?.get(name) : undefined;
 }
 
-export function serverRoutes(state: State, server: Server, settings: TraefikSettings): ServerRoutes {
+export function labelledRoutesOf(state: State, server: Server, settings: TraefikSettings): ServerRoutes {
   const { service } = server;
   const labels = labelsOn(state.labels, server) ?? [];
   if (onlyDefine(labels)) return { routes: [{ route: undefined, port: server.port }] };
@@ -208,7 +208,7 @@ export function unservedBackends(state: State, agent: string): readonly (LabelPr
   const settings = state.configuration?.configuration.publishers.traefik;
   return [...(state.labels.get(agent)?.values() ?? [])].flatMap(({ service, address, port }) => {
     const server = serverOf(state.registry, service, address, port);
-    const problem = settings && server?.agent === agent ? serverRoutes(state, server, settings).problem : undefined;
+    const problem = settings && server?.agent === agent ? labelledRoutesOf(state, server, settings).problem : undefined;
     return problem === undefined ? [] : [{ service, address, port, ...problem }];
   });
 }

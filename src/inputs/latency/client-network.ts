@@ -41,7 +41,7 @@ export function isLocal(words: Uint32Array, at: number): boolean {
 }
 
 /** The network as text, such as `192.0.2.0/24`. */
-export function networkText(high: number, low: number, { ipv4, ipv6 }: PrefixLengths): string {
+export function clientNetworkText(high: number, low: number, { ipv4, ipv6 }: PrefixLengths): string {
   if (high === ipv4Marker) return `${[24, 16, 8, 0].map((shift) => (low >>> shift) & 0xff).join('.')}/${ipv4}`;
   const groups = [high >>> 16, high & 0xffff, low >>> 16, low & 0xffff].map((group) => group.toString(16));
   return canonicalNetwork(`${groups.join(':')}::/${ipv6}`)!;

@@ -8,7 +8,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { createKeyTable } from '../../native/key-table.ts';
 import type { TcpSamples } from '../../native/tcp-info.ts';
 import type { RandomSource } from '../../platform/clock.ts';
-import { isLocal, networkKeys, networkText, type PrefixLengths } from './client-network.ts';
+import { clientNetworkText, isLocal, networkKeys, type PrefixLengths } from './client-network.ts';
 
 export interface SubnetLatency {
   /** Such as `192.0.2.0/24`. */
@@ -139,7 +139,7 @@ export function createSubnetLatencies(options: SubnetLatencyOptions): SubnetLate
   };
 
   const latencyOf = (entry: number): SubnetLatency => ({
-    subnet: networkText(table.highOf(entry), table.lowOf(entry), prefixes),
+    subnet: clientNetworkText(table.highOf(entry), table.lowOf(entry), prefixes),
     rttUs: Math.round(rttUs[entry]!),
     loss: sent[entry] === 0 ? 0 : Math.min(1, retransmitted[entry]! / sent[entry]!),
     samples: sampleCount[entry]!,

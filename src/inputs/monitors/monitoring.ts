@@ -9,7 +9,7 @@ import { createChecks } from '../health/checks/check-kinds.ts';
 import { createTlsContexts } from '../health/connection/tls-contexts.ts';
 import { createCapacityWarning, loadOfMonitors } from '../health/scheduling/capacity.ts';
 import { createRunner, type Runner } from './runner.ts';
-import { type Secrets, scheduledMonitors, targetOf } from './scheduled-monitors.ts';
+import { checkTargetOfMonitor, type Secrets, scheduledMonitors } from './scheduled-monitors.ts';
 
 export interface Monitoring {
   readonly runner: Runner;
@@ -47,7 +47,7 @@ export function prepareMonitoring(
     runner,
     assign,
     async runNow({ settings }) {
-      const target = targetOf(settings, secrets);
+      const target = checkTargetOfMonitor(settings, secrets);
       return target && checks[target.type](target, new AbortController().signal);
     },
   };

@@ -34,7 +34,7 @@ export function scheduledMonitors(monitors: Monitors, secrets: Secrets): () => r
         now.set(id, known);
         continue;
       }
-      const target = targetOf(settings, secrets);
+      const target = checkTargetOfMonitor(settings, secrets);
       const timing = {
         schedule: schedules(settings),
         intervalMs: intervalMsOf(settings),
@@ -66,7 +66,7 @@ function createSchedules(): (settings: MonitorSettings) => Schedule {
 }
 
 /** Undefined: a secret is unknown. This happens after a restart while the database is unreachable and its copy was deleted. */
-export function targetOf(settings: MonitorSettings, secrets: Secrets): CheckTarget | undefined {
+export function checkTargetOfMonitor(settings: MonitorSettings, secrets: Secrets): CheckTarget | undefined {
   let isComplete = true;
   const get = (digest: string) => {
     const secret = secrets.get(digest);

@@ -26,7 +26,7 @@ import { createLinkLog } from './links/link.ts';
 import type { OverwatchAddresses } from './links/overwatch-addresses.ts';
 import type { OverwatchLinks } from './links/overwatch-links.ts';
 import { openActiveReport } from './reports/active-report.ts';
-import { type AgentReport, agentStatusOf } from './reports/agent-report.ts';
+import { type AgentReport, ownStatusOf } from './reports/agent-report.ts';
 import { createClaimPublisher } from './reports/claim-publisher.ts';
 import { startConnectionReports } from './reports/connection-reports.ts';
 import { startLatencyReports } from './reports/latency-reports.ts';
@@ -143,7 +143,7 @@ export function createAgentCore(options: AgentCoreOptions): AgentCore {
 
   function status(): AgentStatus {
     const parts = { drains, links, connections, containers, overwatches };
-    return agentStatusOf({ agent: name, version, boot, report: report(), latency: () => latency.status(), ...parts });
+    return ownStatusOf({ agent: name, version, boot, report: report(), latency: () => latency.status(), ...parts });
   }
 
   function onEvent(event: LinkEvent): void {

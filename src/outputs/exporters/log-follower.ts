@@ -52,7 +52,7 @@ export interface LogFollowerOptions {
   readonly onGap: (gap: Gap) => void;
 }
 
-export function followLog({ log, target, clock, random, logger, onGap }: LogFollowerOptions): LogFollower {
+export function startLogExport({ log, target, clock, random, logger, onGap }: LogFollowerOptions): LogFollower {
   const cursor = createExportCursor({ log, target, logger, onAdvanced, onGap });
   const pauses = createPauses(clock);
   const aborting = new AbortController();

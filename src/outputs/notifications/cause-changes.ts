@@ -12,8 +12,8 @@
  * The hold time doubles each time that the level of a cause falls, so a cause that flaps soon stays firing.
  */
 import type { Cause, Level } from '../../projections/causes/causes.ts';
-import { digestOf } from './monitor-changes.ts';
-import { type SentCause, type SentCauses, sentLimits, shortened } from './sent-causes.ts';
+import { digestOfParts } from './monitor-changes.ts';
+import { type SentCause, type SentCauses, sentLimits, shortenedCause } from './sent-causes.ts';
 
 /** What a message tells about a cause. */
 export type NotifiedCause = Pick<SentCause, 'key' | 'kind' | 'event' | 'subject' | 'text' | 'level' | 'outage'> &
@@ -52,7 +52,7 @@ export function notifiedCauses(sent: SentCauses, causes: readonly NotifiableCaus
   const others: NotifiedCause[] = [];
   for (const { event, since, text, ...cause } of causes) {
     if (event === null) continue;
-    const own = { ...cause, event, text: shortened(text), outage: since };
+    const own = { ...cause, event, text: shortenedCause(text), outage: since };
     if ((sent.get(cause.key)?.level ?? 0) > 0 || room-- > 0) notified.set(cause.key, own);
     else others.push(own);
   }
@@ -83,7 +83,7 @@ export function causeRemindersOf(sent: SentCauses, current: ReadonlyMap<string, 
   return [...current.values()].flatMap((cause) => {
     const before = sent.get(cause.key);
     if (before?.level !== cause.level || before.isUnclear || (before.remindedAt ?? before.sentAt) > dueAt) return [];
-    return [{ ...changeOf(cause, before), id: digestOf([cause.key, String(before.version)]), isReminder: true }];
+    return [{ ...changeOf(cause, before), id: digestOfParts([cause.key, String(before.version)]), isReminder: true }];
   });
 }
 
@@ -95,11 +95,11 @@ function heldLevel({ level, flaps, seen, seenCritical }: SentCause, { now, holdM
 
 function changeOf(cause: NotifiedCause, before: SentCause | undefined): CauseChange {
   const outage = before !== undefined && before.level > 0 ? before.outage : cause.outage;
-  return { ...cause, outage, before, id: digestOf([cause.key, cause.level, outage, before?.flaps ?? 0].map(String)) };
+  return { ...cause, outage, before, id: digestOfParts([cause.key, cause.level, outage, before?.flaps ?? 0].map(String)) };
 }
 
 /** The record after a message that arrived, or may have. */
-export function recordOf(
+export function sentRecordOf(
   { key, kind, event, subject, text, outage, level, before, isReminder }: CauseChange,
   isUnclear: boolean,
   now: number,

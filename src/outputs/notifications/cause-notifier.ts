@@ -5,10 +5,10 @@
  */
 import type { Causes } from '../../projections/causes/causes.ts';
 import type { Problems } from '../../projections/problems/problems.ts';
-import { type CauseChange, type NotifiableCause, recordOf } from './cause-changes.ts';
+import { type CauseChange, type NotifiableCause, sentRecordOf } from './cause-changes.ts';
 import { type CauseRecipient, dueChanges, recordSightings, type Waits } from './cause-recipient.ts';
 import { type CauseRecords, type CauseRecordsOptions, openCauseRecords } from './cause-records.ts';
-import { digestOf } from './monitor-changes.ts';
+import { digestOfParts } from './monitor-changes.ts';
 import type { Notifier } from './monitor-notifier.ts';
 import { alertTiming } from './monitor-templates.ts';
 import { notifiedProblems } from './notified-problems.ts';
@@ -72,7 +72,7 @@ export function createCauseNotifier(options: CauseNotifierOptions): CauseNotifie
       updateRecipients();
       const now = clock.now();
       const words = { key: 'test', kind: 'test', event: 'test', subject: 'test', text: 'an operator requested this message' };
-      const cause = { ...words, id: digestOf([node, 'test', String(now)]), level: 1, outage: now, before: undefined } as const;
+      const cause = { ...words, id: digestOfParts([node, 'test', String(now)]), level: 1, outage: now, before: undefined } as const;
       return recipients.get(name)?.webhook.test({ overwatch: node, sentAt: now, causes: [cause] });
     },
     async stop() {
@@ -128,7 +128,7 @@ async function send(
 ): Promise<void> {
   const { kind } = await webhook.send({ overwatch: node, sentAt: clock.now(), causes }, () => true);
   if (kind !== 'accepted' && kind !== 'unclear') return;
-  const delivered = causes.map((change) => recordOf(change, kind === 'unclear', clock.now()));
+  const delivered = causes.map((change) => sentRecordOf(change, kind === 'unclear', clock.now()));
   mergeSent(sent, delivered, clock.now());
   records.store();
   await records.share();

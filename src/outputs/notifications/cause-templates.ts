@@ -1,7 +1,7 @@
 /** Notifications about causes: the bodies for programs, and the summary for all other templates. */
 import { formatTime } from '../../base/format-time.ts';
 import type { CauseChange, NotifiedCause } from './cause-changes.ts';
-import { digestOf } from './monitor-changes.ts';
+import { digestOfParts } from './monitor-changes.ts';
 import { alertTiming } from './monitor-templates.ts';
 import { countedWords, endedSeverities, type Notice, outageText, type Summary, symbols } from './summary.ts';
 
@@ -36,7 +36,7 @@ function json(message: CauseMessage): object {
   const { overwatch, sentAt, causes } = message;
   return {
     version: 1,
-    id: digestOf(causes.map(({ id }) => id)),
+    id: digestOfParts(causes.map(({ id }) => id)),
     overwatch,
     sent_at: formatTime(sentAt),
     causes: causes.map((change) => {

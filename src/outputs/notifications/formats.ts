@@ -4,7 +4,7 @@
  */
 import { formatTime } from '../../base/format-time.ts';
 import { truncateTextToBytes, truncateWithEllipsis } from '../../platform/truncate-text.ts';
-import { digestOf } from './monitor-changes.ts';
+import { digestOfParts } from './monitor-changes.ts';
 import type { Notice, Severity, Summary } from './summary.ts';
 
 /** Of one request. */
@@ -97,7 +97,7 @@ export function ntfy({ title, notices }: Summary): Content {
 export function pagerduty({ source, notices }: Summary, routingKey: string | undefined): readonly Content[] {
   return notices.flatMap(({ key, severity, ended, text, since, link }) => {
     const event = (action: 'trigger' | 'resolve', of: Severity, fields = {}) =>
-      jsonContent({ routing_key: routingKey, event_action: action, dedup_key: `opengslb-${digestOf(key)}-${of}`, ...fields });
+      jsonContent({ routing_key: routingKey, event_action: action, dedup_key: `opengslb-${digestOfParts(key)}-${of}`, ...fields });
     const resolved = ended.map((each) => event('resolve', each));
     if (severity === undefined) return resolved;
     const payload = { summary: oneLine(text, 1_024), source, severity, timestamp: formatTime(since) };

@@ -100,11 +100,11 @@ export function changeOf(datacenter: string, monitor: string, before: SentStatus
   const { tooEarlyAfter = [], ...now } = current;
   if (tooEarlyAfter.some((status) => status === before.status || status === unconfirmed?.status)) return undefined;
   const since = unconfirmed?.status === current.status ? unconfirmed.since : current.since;
-  return { ...now, since, id: digestOf([datacenter, monitor, current.status, String(since)]), monitor, before };
+  return { ...now, since, id: digestOfParts([datacenter, monitor, current.status, String(since)]), monitor, before };
 }
 
 /** All changes of one webhook. `statuses`: those that may be reported. `monitors`: all that exist. */
-export function changesOf(
+export function monitorChangesOf(
   datacenter: string,
   sent: ReadonlyMap<string, SentStatus>,
   statuses: ReadonlyMap<string, CurrentStatus>,
@@ -127,13 +127,13 @@ export function remindersOf(
     const { status, since, unconfirmed, sentAt = since } = before;
     const current = statuses.get(monitor);
     if (sentAt > dueAt || unconfirmed !== undefined || current?.status !== status) return [];
-    const id = digestOf([datacenter, monitor, status, String(since), String(sentAt)]);
+    const id = digestOfParts([datacenter, monitor, status, String(since), String(sentAt)]);
     return [{ id, monitor, status, since, reason: current.reason, before, isReminder: true }];
   });
 }
 
 const removal = { status: 'removed', reason: 'the monitor was removed' } as const;
 
-export function digestOf(parts: readonly string[]): string {
+export function digestOfParts(parts: readonly string[]): string {
   return createHash('sha256').update(JSON.stringify(parts)).digest('hex').slice(0, 32);
 }

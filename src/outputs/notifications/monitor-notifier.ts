@@ -8,7 +8,7 @@
 import type { MonitorState, Monitors } from '../../projections/monitors/monitors.ts';
 import { selectionOf } from '../../projections/monitors/webhook-routing.ts';
 import type { SentStatuses } from './lease-note.ts';
-import { type CurrentStatus, digestOf, nothingSent, reportedStatus } from './monitor-changes.ts';
+import { type CurrentStatus, digestOfParts, nothingSent, reportedStatus } from './monitor-changes.ts';
 import { createRecipient, type Recipient } from './monitor-recipient.ts';
 import type { Outcome } from './send-message.ts';
 import { type NotificationLease, restoreSession, type Session } from './session.ts';
@@ -112,7 +112,7 @@ export function startNotifier(options: NotifierOptions): Notifier {
     async test(name) {
       updateRecipients();
       const now = clock.now();
-      const change = { id: digestOf([datacenter, 'test', String(now)]), monitor: 'test', status: 'test', since: now } as const;
+      const change = { id: digestOfParts([datacenter, 'test', String(now)]), monitor: 'test', status: 'test', since: now } as const;
       const words = { reason: 'an operator requested this message', before: nothingSent, state: undefined };
       return recipients.get(name)?.webhook.test({ datacenter, sentAt: now, changes: [{ ...change, ...words }] });
     },

@@ -6,7 +6,7 @@ import type { SentStatuses } from './lease-note.ts';
 import {
   type Change,
   type CurrentStatus,
-  changesOf,
+  monitorChangesOf,
   type NotifiedStatus,
   remindersOf,
   reportedStatus,
@@ -96,7 +96,7 @@ export function createRecipient({ webhook, datacenter, monitors, clock }: Recipi
       const monitor = monitors.get(id);
       return monitor !== undefined && receives(monitor.settings);
     };
-    return changesOf(datacenter, sent, new Map([...statuses].filter(([id]) => has(id))), { has }, clock.now()).map((change) =>
+    return monitorChangesOf(datacenter, sent, new Map([...statuses].filter(([id]) => has(id))), { has }, clock.now()).map((change) =>
       change.status === 'removed' && monitors.has(change.monitor) ? { ...change, reason: 'this webhook no longer selects it' } : change,
     );
   }

@@ -1,7 +1,7 @@
 /** Notifications about monitors: the bodies for programs, and the summary for all other templates. */
 import { formatTime } from '../../base/format-time.ts';
 import type { MonitorState } from '../../projections/monitors/monitors.ts';
-import { type Change, digestOf, type NotifiedStatus } from './monitor-changes.ts';
+import { type Change, digestOfParts, type NotifiedStatus } from './monitor-changes.ts';
 import { countedWords, endedSeverities, type Notice, outageText, type Summary, symbols } from './summary.ts';
 
 /** A change with what the message tells about the monitor. `test`: a test message, about no monitor. */
@@ -40,7 +40,7 @@ function json(message: Message): object {
   const { datacenter, sentAt, changes } = message;
   return {
     version: 1,
-    id: digestOf(changes.map(({ id }) => id)),
+    id: digestOfParts(changes.map(({ id }) => id)),
     datacenter,
     sent_at: formatTime(sentAt),
     changes: changes.map((change) => {

@@ -5,7 +5,7 @@
 import type { ProblemCode, Problems } from '../../projections/problems/problems.ts';
 import { thisNode } from '../../projections/problems/words.ts';
 import type { NotifiableCause } from './cause-changes.ts';
-import { shortened } from './sent-causes.ts';
+import { shortenedCause } from './sent-causes.ts';
 
 export function notifiedProblems({ problems, counts }: Problems, node: string, now: number): readonly NotifiableCause[] {
   const byCode = new Map<ProblemCode, NotifiableCause>();
@@ -17,7 +17,7 @@ export function notifiedProblems({ problems, counts }: Problems, node: string, n
       key: `problem:${code}`,
       kind: 'problem',
       event: 'problem',
-      subject: shortened(title),
+      subject: shortenedCause(title),
       text: others === 0 ? sentence : `${sentence}, and ${others} more`,
       level: severity === 'critical' ? 2 : 1,
       since,

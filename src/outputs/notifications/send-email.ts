@@ -13,9 +13,9 @@ import { parseMonitorUrl } from '../../base/values/monitor-url.ts';
 import type { Connection } from '../../events/settings/connection.ts';
 import { type Attempt, attempt } from '../../inputs/health/attempt.ts';
 import type { CheckTarget } from '../../inputs/health/check.ts';
-import { openConnection, serverName } from '../../inputs/health/connection/connection.ts';
+import { openConnection, tlsServerName } from '../../inputs/health/connection/connection.ts';
 import { createTlsContexts } from '../../inputs/health/connection/tls-contexts.ts';
-import { printable, reasonOfCode } from '../../inputs/health/failure-reasons.ts';
+import { printableReason, reasonOfCode } from '../../inputs/health/failure-reasons.ts';
 import { urlTarget } from '../../inputs/health/url-target.ts';
 import type { Outcome, SendOptions } from './send-message.ts';
 
@@ -61,7 +61,7 @@ export async function sendEmail(email: Email, { timeoutMs, signal, mayStillSend 
 
   const converse = (attempt: Attempt, socket: Socket) => {
     attempt.enter('firstByte');
-    const host = target.serverName ?? serverName(target.address);
+    const host = target.serverName ?? tlsServerName(target.address);
     const { secureContext } = tlsContexts.get(target);
     const tls = { secureContext, rejectUnauthorized: target.verifyTls, ...(isIP(host) === 0 && { servername: host }) };
     const hasLogin = url.username !== '';
@@ -106,6 +106,6 @@ function smtpReasonOf({ code, command, responseCode, message }: SmtpError): stri
   if (responseCode !== undefined) return `the mail server answered ${responseCode}`;
   // The library replaces the codes of TLS errors.
   if (/altnames/.test(message)) return reasonOfCode('ERR_TLS_CERT_ALTNAME_INVALID');
-  if (code === 'ESOCKET' && /certificate/.test(message)) return printable(`TLS failed: ${message.split(/[;\n]/)[0]}`);
+  if (code === 'ESOCKET' && /certificate/.test(message)) return printableReason(`TLS failed: ${message.split(/[;\n]/)[0]}`);
   return code === 'EPROTOCOL' ? 'the answer is not SMTP' : 'the connection to the mail server failed';
 }

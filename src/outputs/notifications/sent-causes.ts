@@ -49,7 +49,7 @@ export const sentLimits = {
 export const sentLists = z.array(z.object({ webhook: z.string().max(100), causes: z.array(sentCause).max(sentLimits.recordsMax) }));
 export type SentLists = z.output<typeof sentLists>;
 
-export const shortened = (text: string): string => truncateWithEllipsis(text, 600);
+export const shortenedCause = (text: string): string => truncateWithEllipsis(text, 600);
 
 export function shifted(record: SentCause, ms: number): SentCause {
   const { sentAt, remindedAt, seen, seenCritical } = record;

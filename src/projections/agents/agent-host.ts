@@ -5,7 +5,7 @@ import type { Event } from '../../events/event.ts';
 import type { State } from '../state.ts';
 
 /** The newest description, also of an agent that is stale. Undefined: there is none. */
-export function hostOf({ claims }: Pick<State, 'claims'>, agent: string): HostDescription | undefined {
+export function agentHostOf({ claims }: Pick<State, 'claims'>, agent: string): HostDescription | undefined {
   return claims.get(agent)?.host;
 }
 

@@ -6,7 +6,7 @@
 import type { Steps } from '../../base/steps.ts';
 import { answerOf, hasHealthyServer } from '../answers/answers.ts';
 import { type Entry, isVoid } from '../intent/intent.ts';
-import { targetIn } from '../intent/intent-subjects.ts';
+import { targetOfName } from '../intent/intent-subjects.ts';
 import { isSet } from '../overrides/override-origin.ts';
 import { getOrCreate } from '../servers/endpoint.ts';
 import { serverOf } from '../servers/registry.ts';
@@ -53,7 +53,7 @@ function servicesReducedBy(entry: Entry, state: State): readonly string[] {
     const counts = isSet(entry, at) && (section === 'cordon' || isRecent);
     return counts ? (trust.get(name.split(' ')[0] ?? '')?.services ?? []) : [];
   }
-  const { service, address, port } = targetIn(name);
+  const { service, address, port } = targetOfName(name);
   if (section === 'override') return isSet(entry, at) && Object(value).action !== 'up' ? [service] : [];
   const server = serverOf(registry, service, address, port ?? 0);
   if (server === undefined) return isRecent && (value === null || value === 'removed') ? [service] : [];

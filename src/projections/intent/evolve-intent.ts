@@ -3,7 +3,7 @@ import type { EventOf } from '../../events/event.ts';
 import { evolveExecutedCommands, rememberedMs } from '../executed-commands.ts';
 import type { State } from '../state.ts';
 import { changesIn, changesSection, historyAfter, mergeInto } from './intent.ts';
-import { targetIn } from './intent-subjects.ts';
+import { targetOfName } from './intent-subjects.ts';
 
 /** Returns the services whose servers may be in another order, or under other terms. */
 export function evolveIntent(state: State, event: EventOf<'intent.changed' | 'intent.merged'>): readonly string[] {
@@ -17,5 +17,5 @@ export function evolveIntent(state: State, event: EventOf<'intent.changed' | 'in
   }
   if (changesSection(event, 'agent-token')) return [...state.registry.keys()];
   const servers = changes.flatMap(({ entries }) => entries.filter(({ section, setting }) => section === 'server' && setting === undefined));
-  return [...new Set(servers.map(({ name }) => targetIn(name).service))].filter((service) => state.registry.has(service));
+  return [...new Set(servers.map(({ name }) => targetOfName(name).service))].filter((service) => state.registry.has(service));
 }

@@ -39,7 +39,7 @@ export function overrideName({ service, authority, address, port }: OverrideTarg
 }
 
 /** The parts of the name of a server or an override, not validated. */
-export function targetIn(name: string): { service: string; address: string; port: number | null; authority: string | undefined } {
+export function targetOfName(name: string): { service: string; address: string; port: number | null; authority: string | undefined } {
   const [service = '', target = '', authority] = name.split(' ');
   const { host: address, port = null } = splitHostPort(target);
   return { service, address, port, authority };

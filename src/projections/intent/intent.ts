@@ -91,7 +91,7 @@ export const isShared = ({ section }: Subject): boolean => section !== 'local-ov
 /** Whether an operator requested the entry; serials only follow from others. */
 export const isRequested = ({ section }: Subject): boolean => section !== 'serial' && section !== 'upgrade';
 
-export const timeOf = (version: string): number => Number(version.slice(0, version.indexOf('-')));
+export const timeOfVersion = (version: string): number => Number(version.slice(0, version.indexOf('-')));
 
 export const versionOf = (time: number, origin: string): string => `${String(time).padStart(15, '0')}-${origin}`;
 
@@ -162,7 +162,7 @@ export function isNewTo({ changes }: ChangeHistory): (change: IntentChange) => b
 }
 
 export function historyAfter(history: ChangeHistory, changes: readonly IntentChange[], position: number): ChangeHistory {
-  const clock = changes.reduce((latest, { version }) => Math.max(latest, timeOf(version)), history.clock);
+  const clock = changes.reduce((latest, { version }) => Math.max(latest, timeOfVersion(version)), history.clock);
   const added = changes.filter(isNewTo(history)).map(({ entries, ...change }): ListedChange => {
     const requested = entries.filter(isRequested);
     return { ...change, entries: requested.slice(0, listedEntriesMax), count: requested.length, position };

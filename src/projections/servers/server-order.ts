@@ -3,7 +3,7 @@ import type { NewEvent } from '../../events/event.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import { type ActiveConfiguration, fileOrderIn } from '../configuration/configuration.ts';
 import { entriesOf, type Intent, wholeEntry } from '../intent/intent.ts';
-import { type Backend, serverName, targetIn } from '../intent/intent-subjects.ts';
+import { type Backend, serverName, targetOfName } from '../intent/intent-subjects.ts';
 import type { Server } from './registry.ts';
 
 /** Lower comes first; undefined: the intent does not order the server. */
@@ -21,7 +21,7 @@ export function positionedServices({ type, data }: NewEvent): readonly string[] 
   const entries = type === 'intent.changed' ? data.change.entries : [];
   const hasPosition = (value: unknown) => Object(value).position !== undefined;
   return entries.flatMap(({ section, name, value, previous }) =>
-    section === 'server' && (hasPosition(value) || hasPosition(previous?.value)) ? [targetIn(name).service] : [],
+    section === 'server' && (hasPosition(value) || hasPosition(previous?.value)) ? [targetOfName(name).service] : [],
   );
 }
 

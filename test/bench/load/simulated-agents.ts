@@ -11,7 +11,7 @@ import type { GossipListeners } from '../../../src/cluster/gossip/host/gossip.ts
 import { startGossip } from '../../../src/cluster/gossip/host/start-gossip.ts';
 import { keyRing, nonceBytes, parseKey } from '../../../src/cluster/gossip/wire/key-ring.ts';
 import { decodeDatagram, encodeDatagram } from '../../../src/cluster/gossip/wire/wire.ts';
-import { type Claims, decode, encodeAuthenticated, encodePlain } from '../../../src/cluster/identity/agent-messages.ts';
+import { type Claims, decodeAgentMessage, encodeAuthenticated, encodePlain } from '../../../src/cluster/identity/agent-messages.ts';
 import { makeCertificate } from '../../../src/cluster/identity/certificate.ts';
 import {
   type AgentIdentity,
@@ -75,7 +75,7 @@ export async function startSimulatedAgents({ agents, key, gossipPort, token }: S
   const unacknowledged = new Map<number, Life>();
 
   function receive(bytes: Uint8Array): void {
-    const decoded = decode(bytes);
+    const decoded = decodeAgentMessage(bytes);
     if ('rejected' in decoded) return;
     const { message } = decoded;
     const life = 'agentNonce' in message ? byNonce.get(nonceText(message.agentNonce)) : undefined;
@@ -109,7 +109,7 @@ export async function startSimulatedAgents({ agents, key, gossipPort, token }: S
   await once(socket, 'listening');
   socket.on('message', (datagram) => {
     for (const message of decodeDatagram(datagram, ring).messages) {
-      const decoded = message.type === 'user' ? decode(message.bytes) : undefined;
+      const decoded = message.type === 'user' ? decodeAgentMessage(message.bytes) : undefined;
       if (decoded === undefined || 'rejected' in decoded || decoded.message.type !== 'ack') continue;
       const life = unacknowledged.get(decoded.message.sequence);
       if (life !== undefined) life.isRegistered = true;

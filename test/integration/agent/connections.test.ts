@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { pino } from 'pino';
 import type { ConnectionsAnswer } from '../../../src/api/operations/connections.ts';
-import { wordsOf } from '../../../src/inputs/connections/client-networks.ts';
+import { addressWordsOf } from '../../../src/inputs/connections/client-networks.ts';
 import type { ServerConnections } from '../../../src/inputs/connections/server-connections.ts';
 import { selectSocketWatch } from '../../../src/native/select-tcp-info.ts';
 import type { SocketWatch } from '../../../src/native/socket-watch.ts';
@@ -123,5 +123,5 @@ test('follows ports that are added later, and finds UDP listeners', onLinux, asy
   (await connectTo(second)).end();
   await until('the connection is reported', () => destroyed.includes(second));
   const listener = (await watch.udpListeners()).find(({ localPort }) => localPort === udp.address().port);
-  assert.deepEqual(listener?.local, wordsOf('127.0.0.3'));
+  assert.deepEqual(listener?.local, addressWordsOf('127.0.0.3'));
 });

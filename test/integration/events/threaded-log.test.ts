@@ -7,7 +7,7 @@ import { after, before, test } from 'node:test';
 import type { Worker } from 'node:worker_threads';
 import { ClassicLevel } from 'classic-level';
 import { openLevelLog } from '../../../src/engine/log/level-log.ts';
-import { keyOf } from '../../../src/engine/log/level-records.ts';
+import { keyOfPosition } from '../../../src/engine/log/level-records.ts';
 import { type EventLog, LogError } from '../../../src/engine/log/log.ts';
 import { openThreadedLog } from '../../../src/engine/log/threaded-log.ts';
 import type { Event } from '../../../src/events/event.ts';
@@ -77,13 +77,13 @@ test('can be read from any position, by several readers, and closed before their
 
 test('is rejected with the complete error if it is damaged', async () => {
   const database = new ClassicLevel<Buffer, Buffer>(directory, { keyEncoding: 'buffer', valueEncoding: 'buffer' });
-  const [[key, record] = []] = await database.iterator({ lte: keyOf(batches), reverse: true, limit: 1 }).all();
+  const [[key, record] = []] = await database.iterator({ lte: keyOfPosition(batches), reverse: true, limit: 1 }).all();
   assert.ok(key !== undefined && record !== undefined);
   await database.put(key, Buffer.from(record).fill(0, record.length - 1));
   await database.close();
   await assert.rejects(contentOf(await openThreadedLog(directory, threadAfter)), isBroken);
   const again = new ClassicLevel<Buffer, Buffer>(directory, { keyEncoding: 'buffer', valueEncoding: 'buffer' });
-  await again.put(keyOf(2 * batches - 1), Buffer.from('no batch'));
+  await again.put(keyOfPosition(2 * batches - 1), Buffer.from('no batch'));
   await again.close();
   await assert.rejects(openThreadedLog(directory, threadAfter), isBroken);
 });

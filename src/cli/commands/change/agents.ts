@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import { cordonAgent, forgetAgent, revokeAgent, uncordonAgent } from '../../../api/operations/agents/agent-changes.ts';
 import { replaceAgentToken } from '../../../api/operations/agents/tokens.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
-import { agentOf, agentsOf, type OneAgent, type ShownAgent, type ShownRejectedAgent } from '../../client/agents.ts';
+import { fetchAgent, fetchAgents, type OneAgent, type ShownAgent, type ShownRejectedAgent } from '../../client/agents.ts';
 import { type CommandOptions, type NodeClient, yes } from '../../client/client.ts';
 import { requestEach } from '../../client/many-nodes.ts';
 import type { DryRun } from '../../client/node-api.ts';
@@ -51,7 +51,7 @@ export function agentsCommand(): Command {
 function listCommand(): Command {
   const command = commandWith('list', 'List agents', 'opengslb agents list');
   return withNodeFlags(command).action(async (flags: NodeFlags) => {
-    const { agents, rejected } = await requestOne(flags, agentsOf);
+    const { agents, rejected } = await requestOne(flags, fetchAgents);
     if (flags.json) return printJson({ agents, rejected });
     process.stdout.write(`${[agents.length === 0 ? 'no agents' : agentRows(agents), ...rejected.map(rejectedAgentText)].join('\n')}\n`);
   });
@@ -104,7 +104,7 @@ function showCommand(): Command {
   return withNodeFlags(command)
     .argument('<agent>', 'agent name')
     .action(async (name: string, flags: NodeFlags) => {
-      const agent = await requestOne(flags, (client) => agentOf(client, name));
+      const agent = await requestOne(flags, (client) => fetchAgent(client, name));
       if (flags.json) printJson(agent);
       else process.stdout.write(`${agentDetails(agent)}\n`);
     });
@@ -205,7 +205,7 @@ async function cordonedServers(
 ): Promise<readonly DrainedServer[]> {
   const servers = new Map<string, DrainedServer>();
   const notDrained: string[] = [];
-  for (const outcome of await requestEach(clients, (client) => agentOf(client, agent))) {
+  for (const outcome of await requestEach(clients, (client) => fetchAgent(client, agent))) {
     // The agent need not have enrolled at every peer.
     if (!outcome.ok && isComplete && outcome.error.reason !== 'unknown-agent') throw outcome.error;
     for (const { service, address, port, accepted, rejected, effective_status: status } of outcome.ok ? outcome.value.backends : []) {

@@ -4,10 +4,10 @@ import type { Command } from 'commander';
 import { applyConfiguration } from '../../../api/operations/configuration/apply.ts';
 import { recordsText } from '../../../history/record-text.ts';
 import { sorted } from '../../../projections/configuration/configuration.ts';
-import { answerText } from '../../client/answer-text.ts';
+import { answerLine } from '../../client/answer-text.ts';
 import { type Answer, type NodeClient, yes } from '../../client/client.ts';
 import { NodeError } from '../../client/node-error.ts';
-import { applyToNodes, type ChangeFlags, readinessLines, requireReason, shiftText, withChangeFlags } from '../../terminal/change.ts';
+import { applyToNodes, type ChangeFlags, movedQueriesText, readinessLines, requireReason, withChangeFlags } from '../../terminal/change.ts';
 import { commandWith, printJson, warn } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
 import { plain, style } from '../../terminal/table.ts';
@@ -110,14 +110,14 @@ function planText({ differences, notes, changes, shift, readiness }: Plan): stri
   const counts = ['added', 'changed', 'removed'].filter(count).map((action) => `${count(action)} ${action}`);
   const shared = count('shared') === 0 ? [] : [`${count('shared')} as on this node, and new as shared settings of all overwatches`];
   const answers = changes.flatMap(({ service, before, after }) => {
-    const [old, now] = [answerText(before), answerText(after)];
+    const [old, now] = [answerLine(before), answerLine(after)];
     return old === now ? [] : [`  ${plain(service)}: ${old} -> ${now}`];
   });
   return [
     ...differences.filter(({ action }) => action !== 'left' || count('left') <= leftShownMax).flatMap(linesOf),
     ...notes.map((note) => style.dim(plain(note))),
     ...(answers.length === 0 ? [] : ['changed addresses in answers:', ...answers]),
-    ...(shift === undefined || shift.moved === 0 ? [] : [shiftText(shift)]),
+    ...(shift === undefined || shift.moved === 0 ? [] : [movedQueriesText(shift)]),
     ...readinessLines({ ...(readiness && { readiness }) }),
     [...counts, ...shared].join(', ') || 'nothing to change',
     ...(count('left') === 0

@@ -1,6 +1,6 @@
 /** `opengslb domains decay`: how long clients took to leave in past drains, beside the TTL. */
 import type { Command } from 'commander';
-import { decaysOf, figureTexts, type ShownDecay, secondsBeyondTtl } from '../../client/drain-decay.ts';
+import { fetchDecays, figureTexts, type ShownDecay, secondsBeyondTtl } from '../../client/drain-decay.ts';
 import { serviceName } from '../../terminal/change.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
@@ -10,7 +10,7 @@ export function domainDecayCommand(): Command {
   return withNodeFlags(commandWith('decay', 'Show how fast clients left past drains', 'opengslb domains decay'))
     .argument('[name]', 'domain name; default: all with a measured drain', serviceName)
     .action(async (service: string | undefined, flags: NodeFlags) => {
-      const services = await requestOne(flags, (client) => decaysOf(client, { service }));
+      const services = await requestOne(flags, (client) => fetchDecays(client, { service }));
       if (flags.json) return printJson({ services });
       const none =
         'no measurement of a drain is complete. One may still be running: it ends up to 5 minutes after the last connection, also after --idle.\n' +

@@ -7,9 +7,9 @@ import type { Command } from 'commander';
 import { domainSettings, regionSettings } from '../../../events/configuration/runtime-changes.ts';
 import { settingType, typedArgument } from '../../../events/settings/setting-type.ts';
 import type { NodeClient } from '../../client/client.ts';
-import { changeItem, type ItemChange, itemOf, itemsOf, type ShownItem, type Subject, tryChangeItem } from '../../client/domains.ts';
+import { changeItem, fetchItem, fetchItems, type ItemChange, type ShownItem, type Subject, tryChangeItem } from '../../client/domains.ts';
 import { decaysIfAny, decayText } from '../../client/drain-decay.ts';
-import { drainsOf, type ShownDrain } from '../../client/moves.ts';
+import { fetchDrains, type ShownDrain } from '../../client/moves.ts';
 import { applyToNodes, type ChangeFlags, requireReason, serviceName, withChangeFlags } from '../../terminal/change.ts';
 import { laterLines } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
@@ -63,13 +63,13 @@ const nameIn = (example: string) => example.slice(0, example.indexOf(' '));
 
 /** Undefined for domains. */
 const drainsFor = async (client: NodeClient, subject: Subject): Promise<readonly ShownDrain[] | undefined> =>
-  subject === 'region' ? drainsOf(client) : undefined;
+  subject === 'region' ? fetchDrains(client) : undefined;
 
 function listCommand({ subject, columns }: SubjectWords): Command {
   return withNodeFlags(commandWith('list', `List ${subject}s with their source`, `opengslb ${subject}s list`)).action(
     async (flags: NodeFlags) => {
       const [{ items, removed, suspended }, drains] = await requestOne(flags, (client) =>
-        Promise.all([itemsOf(client, subject), drainsFor(client, subject)]),
+        Promise.all([fetchItems(client, subject), drainsFor(client, subject)]),
       );
       if (flags.json) {
         printJson({ [`${subject}s`]: items, removed, suspended, drains });
@@ -91,7 +91,7 @@ function showCommand({ subject, name, examples }: SubjectWords): Command {
     .action(async (wanted: string, flags: NodeFlags) => {
       const [item, all, [decay]] = await requestOne(flags, (client) =>
         Promise.all([
-          itemOf(client, subject, wanted),
+          fetchItem(client, subject, wanted),
           drainsFor(client, subject),
           subject === 'domain' ? decaysIfAny(client, { service: wanted }) : [],
         ]),

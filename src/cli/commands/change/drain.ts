@@ -6,7 +6,7 @@ import type { Command } from 'commander';
 import { clearOverride } from '../../../api/operations/override-changes.ts';
 import { targetText } from '../../../projections/servers/endpoint.ts';
 import type { NodeClient } from '../../client/client.ts';
-import { overridesOf } from '../../client/node-api.ts';
+import { fetchOverrides } from '../../client/node-api.ts';
 import { NodeError } from '../../client/node-error.ts';
 import { clearingRequest } from '../../client/overrides.ts';
 import {
@@ -84,7 +84,7 @@ function endDrain(target: Target, flags: DrainFlags): Promise<void> {
  * a repeated command.
  */
 async function assertDrain(client: NodeClient, { service, target }: Target): Promise<void> {
-  const covered = (await overridesOf(client)).filter((override) => {
+  const covered = (await fetchOverrides(client)).filter((override) => {
     return override.service === service && [override.address, targetText(override.address, override.port)].includes(target);
   });
   const other = covered.find(({ action }) => action !== 'drain');

@@ -2,7 +2,7 @@
 import { Argument, type Command } from 'commander';
 import { clearOverride, setOverride } from '../../../api/operations/override-changes.ts';
 import { parseTarget } from '../../../api/operations/targets.ts';
-import { overridesOf } from '../../client/node-api.ts';
+import { fetchOverrides } from '../../client/node-api.ts';
 import { clearingRequest, type OverrideRequest, settingRequest } from '../../client/overrides.ts';
 import {
   applyToNodes,
@@ -38,7 +38,7 @@ export function overridesCommand(): Command {
 
 function listCommand(): Command {
   return withNodeFlags(commandWith('list', 'List active overrides', 'opengslb overrides list --json')).action(async (flags: NodeFlags) => {
-    const overrides = await requestOne(flags, overridesOf);
+    const overrides = await requestOne(flags, fetchOverrides);
     if (flags.json) printJson({ overrides });
     else process.stdout.write(overrides.length === 0 ? 'no overrides\n' : `${overrideRows(overrides)}\n`);
   });

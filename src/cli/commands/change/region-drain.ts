@@ -1,12 +1,12 @@
 /** `opengslb regions drain` and `undrain`: move the clients of all names, or of some, out of a region and back. */
 import type { Command } from 'commander';
 import { counted } from '../../../projections/problems/words.ts';
-import { answerText } from '../../client/answer-text.ts';
+import { answerLine } from '../../client/answer-text.ts';
 import type { NodeClient } from '../../client/client.ts';
 import {
   type DrainEffect,
   type DrainPreview,
-  drainProgressOf,
+  fetchDrainProgress,
   moveRegion,
   type RegionMove,
   type SomeNames,
@@ -119,7 +119,7 @@ function obstacleTexts({ action, region }: Pick<RegionMove, 'action' | 'region'>
 
 export function previewText({ action, region }: RegionMove, preview: DrainPreview): string {
   const { services, changes, changed_names: changed, completes_in_seconds: seconds, ttl_seconds: ttlSeconds } = preview;
-  const rows = changes.slice(0, namesShownMax).map(({ service, before, after }) => [plain(service), answerText(before), answerText(after)]);
+  const rows = changes.slice(0, namesShownMax).map(({ service, before, after }) => [plain(service), answerLine(before), answerLine(after)]);
   const obstacles = obstacleTexts({ action, region }, preview).map((text) => style.bad(plain(text)));
   return [
     `${action} of ${plain(region)}: ${counted(services, 'name')}, ${counted(changed, 'changed answer')}`,
@@ -142,7 +142,7 @@ function followed(move: RegionMove): FollowedMove {
 }
 
 export async function viewOf(client: NodeClient, move: RegionMove): Promise<MoveView> {
-  const parts = await drainProgressOf(client, move);
+  const parts = await fetchDrainProgress(client, move);
   const isDrain = move.action === 'drain';
   const [problem] = parts.flatMap((part) => {
     const others = isDrain ? part.not_drained : part.drained;

@@ -6,13 +6,13 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { parseTarget, type Target } from '../../../api/operations/targets.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import type { NodeClient } from '../../client/client.ts';
-import { servicesOf } from '../../client/node-api.ts';
+import { fetchServices } from '../../client/node-api.ts';
 import {
   changeServer,
+  fetchServers,
   type ServerAttributes,
   type ServerChange,
   type ShownServer,
-  serversOf,
   tryChangeServer,
 } from '../../client/servers.ts';
 import { applyToNodes, type ChangeFlags, requireReason, serviceName, withChangeFlags } from '../../terminal/change.ts';
@@ -58,9 +58,9 @@ function listCommand(): Command {
 }
 
 async function allServers(client: NodeClient, service: string | undefined): Promise<readonly ShownServer[]> {
-  const names = service === undefined ? (await servicesOf(client)).map(({ name }) => name) : [service];
+  const names = service === undefined ? (await fetchServices(client)).map(({ name }) => name) : [service];
   const servers: ShownServer[] = [];
-  for (const name of names) servers.push(...(await serversOf(client, name)));
+  for (const name of names) servers.push(...(await fetchServers(client, name)));
   return servers;
 }
 

@@ -3,7 +3,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { shiftTargetText } from '../../../projections/explain/traffic-moves.ts';
 import type { NodeClient } from '../../client/client.ts';
 import { moveName, type NameMove, tryMoveName } from '../../client/move-changes.ts';
-import { type ShownShift, shiftsOf } from '../../client/moves.ts';
+import { fetchShifts, type ShownShift } from '../../client/moves.ts';
 import { applyToNodes, type ChangeFlags, requireReason, serviceName, withChangeFlags, withWaitFlag } from '../../terminal/change.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { completionWords, type FollowedMove, type MoveView, notComplete } from '../../terminal/follow-move.ts';
@@ -46,7 +46,7 @@ export function shiftCommand(): Command {
 
 function listCommand(): Command {
   return withNodeFlags(commandWith('list', 'List shifts', 'opengslb shift list --json')).action(async (flags: NodeFlags) => {
-    const { shifts } = await requestOne(flags, shiftsOf);
+    const { shifts } = await requestOne(flags, fetchShifts);
     if (flags.json) printJson({ shifts });
     else process.stdout.write(`${shiftLines(shifts, shifts.length).slice(1).join('\n') || 'no shifts'}\n`);
   });
@@ -115,7 +115,7 @@ const planOf = (shift: ShownShift | undefined) => JSON.stringify([shift?.to, shi
 
 /** Overwatches that are not peers give the same shift different ids, so its target and steps identify it. */
 async function viewOf(client: NodeClient, service: string, expected: ShownShift | undefined): Promise<Omit<MoveView, 'ttlSeconds'>> {
-  const { shifts, generated_at: now = '' } = await shiftsOf(client);
+  const { shifts, generated_at: now = '' } = await fetchShifts(client);
   const shift = shifts.find((each) => each.service === service);
   if (planOf(shift) !== planOf(expected)) {
     const text = shift === undefined ? `${service} has no shift` : `${service} has another shift (${shift.reason})`;

@@ -3,10 +3,10 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import { undoChange } from '../../../api/operations/peers/changes.ts';
 import { entryText, reversed } from '../../../history/change-text.ts';
-import { changeOf, changesOf, type ShownChange } from '../../client/changes.ts';
+import { fetchChange, fetchChanges, type ShownChange } from '../../client/changes.ts';
 import { type NodeClient, yes } from '../../client/client.ts';
 import { type NodeOutcome, noneReachable, requestEach } from '../../client/many-nodes.ts';
-import { shiftsOf } from '../../client/moves.ts';
+import { fetchShifts } from '../../client/moves.ts';
 import { applyToNodes, type ChangeFlags, requireReason, withChangeFlags } from '../../terminal/change.ts';
 import { confirmationRows } from '../../terminal/confirmations.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
@@ -66,7 +66,7 @@ export function undoCommand(): Command {
 /** An undo of the end or the replacement of an aborted shift restores its abort too. */
 export async function abortNotes(client: NodeClient, { entries }: Pick<ShownChange, 'entries'>): Promise<readonly string[]> {
   const names = entries.flatMap(({ section, name }) => (section === 'shift' ? name : []));
-  const shifts = names.length === 0 ? [] : (await shiftsOf(client)).shifts;
+  const shifts = names.length === 0 ? [] : (await fetchShifts(client)).shifts;
   return shifts.flatMap(({ service, aborted }) =>
     aborted !== null && names.includes(service) ? `the shift of ${service} stays aborted: start a new one to move clients` : [],
   );
@@ -85,7 +85,7 @@ function valuesOf<T>(outcomes: readonly NodeOutcome<T>[]): readonly [T, ...T[]] 
 
 /** Of all nodes, because one may have changes for itself only. */
 async function listChanges(clients: readonly NodeClient[], count: number): Promise<readonly Found[]> {
-  const outcomes = await requestEach(clients, async (client) => (await changesOf(client, count)).map((change) => ({ change, client })));
+  const outcomes = await requestEach(clients, async (client) => (await fetchChanges(client, count)).map((change) => ({ change, client })));
   const [first, ...others] = valuesOf(outcomes);
   for (const outcome of outcomes) if (!outcome.ok) warn(`the changes of ${outcome.endpoint} are not listed: ${outcome.error.message}`);
   const all = [...first];
@@ -98,7 +98,7 @@ async function listChanges(clients: readonly NodeClient[], count: number): Promi
 }
 
 async function findChange(clients: readonly NodeClient[], id: string) {
-  const outcomes = await requestEach(clients, async (client) => ({ change: await changeOf(client, id), client }));
+  const outcomes = await requestEach(clients, async (client) => ({ change: await fetchChange(client, id), client }));
   const lacksRoute = outcomes.map((outcome) => !outcome.ok && outcome.error.reason === 'unknown-route');
   return { ...valuesOf(outcomes)[0], outdated: clients.filter((_, index) => lacksRoute[index]) };
 }

@@ -7,10 +7,10 @@ import { differencesOf, entriesMax, type ShownDifferences } from '../../client/h
 import { readResponse } from '../../client/read-response.ts';
 import { shownAnswerText } from '../../terminal/answer-text.ts';
 import { exitCodes } from '../../terminal/failure.ts';
-import { momentText, nodeMoment } from '../../terminal/moment-flag.ts';
+import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
 import { commandWith, printJson } from '../../terminal/node-flags.ts';
 import { askPast, notRunningText, type PastFlags, recomputedText, withPastFlags } from '../../terminal/past.ts';
-import { beforeLog, commonMoment, failIfIncomplete, failureOf, overwatchesOf } from '../../terminal/side-by-side.ts';
+import { beforeLog, commonMoment, failIfIncomplete, nodeFailureOf, overwatchesOf } from '../../terminal/side-by-side.ts';
 import { columns, momentOf, plain, style } from '../../terminal/table.ts';
 
 interface DiffFlags extends PastFlags {
@@ -22,8 +22,8 @@ interface DiffFlags extends PastFlags {
 export function diffCommand(): Command {
   const examples = ['opengslb diff --from 03:00 --to 03:15', 'opengslb diff --from -1h --all'];
   return withPastFlags(commandWith('diff', 'Show what differs between two moments', ...examples))
-    .requiredOption('--from <moment>', 'time, duration before now, or position', momentText)
-    .option('--to <moment>', 'later moment; default: now', momentText)
+    .requiredOption('--from <moment>', 'time, duration before now, or position', momentArgument)
+    .option('--to <moment>', 'later moment; default: now', momentArgument)
     .addOption(new Option('--all', 'all nodes and their peers side by side').conflicts('log'))
     .action(async (flags: DiffFlags) => {
       if (flags.all) return diffOfAll(flags);
@@ -68,7 +68,7 @@ async function diffOfAll(flags: DiffFlags): Promise<void> {
       getOrCreate(subjects, `${kind} ${subject}`, () => new Map()).set(endpoint, change);
   }
   if (flags.json)
-    printJson({ nodes: outcomes.map((each) => (each.ok ? { endpoint: each.endpoint, ...each.value } : failureOf(each.error))) });
+    printJson({ nodes: outcomes.map((each) => (each.ok ? { endpoint: each.endpoint, ...each.value } : nodeFailureOf(each.error))) });
   else {
     const rows = [...subjects].flatMap(([subject, changes]) => {
       const groups = new Map<string, string[]>();

@@ -4,7 +4,7 @@ import type { ShownAnswer } from '../../../projections/explain/timeline.ts';
 import { type ShownTimelineEntry, timelineOf } from '../../client/history.ts';
 import { changedAnswerText } from '../../terminal/answer-text.ts';
 import { serviceName } from '../../terminal/change.ts';
-import { momentText, nodeMoment } from '../../terminal/moment-flag.ts';
+import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
 import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
 import { notRunningText, recomputedText } from '../../terminal/past.ts';
@@ -16,10 +16,10 @@ interface ChangesFlags extends NodeFlags {
   readonly service?: string;
 }
 
-export function changesCommand(): Command {
+export function eventChangesCommand(): Command {
   return withNodeFlags(commandWith('changes', 'Show changes without routine events', 'opengslb events changes --since 10m'))
-    .option('--since <moment>', 'time, duration before now, or position; default: an hour before the end', momentText)
-    .option('--until <moment>', 'later moment; default: now', momentText)
+    .option('--since <moment>', 'time, duration before now, or position; default: an hour before the end', momentArgument)
+    .option('--until <moment>', 'later moment; default: now', momentArgument)
     .option('--service <name>', 'only changes of this service', serviceName)
     .action(async (flags: ChangesFlags) => {
       const { since: from, until: to, service } = flags;

@@ -7,17 +7,17 @@ import { catalogue, type Envelope } from '../../../events/event.ts';
 import { eventToLine, readLine } from '../../../events/ndjson.ts';
 import type { NodeClient } from '../../client/client.ts';
 import { eventPages, isDropped, latestEvents } from '../../client/events.ts';
-import { type EventsPage, eventsOf, type ShownEvent } from '../../client/node-api.ts';
+import { type EventsPage, fetchEvents, type ShownEvent } from '../../client/node-api.ts';
 import { NodeError } from '../../client/node-error.ts';
 import { serviceName } from '../../terminal/change.ts';
 import { jsonOutput, restores } from '../../terminal/compatibility.ts';
 import { eventLine } from '../../terminal/event-text.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
-import { momentText, nodeMoment } from '../../terminal/moment-flag.ts';
+import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
 import { commandWith, type NodeFlags, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
 import { progress } from '../../terminal/progress.ts';
-import { changesCommand } from './events-changes.ts';
+import { eventChangesCommand } from './events-changes.ts';
 
 /** Polling interval. */
 const pollMs = 1_000;
@@ -48,7 +48,7 @@ export function eventsCommand(): Command {
   return commandWith('events', 'Read the event log', ...examples)
     .configureHelp({ visibleOptions: () => new Help().visibleOptions(tail) })
     .addCommand(tail, { isDefault: true })
-    .addCommand(changesCommand())
+    .addCommand(eventChangesCommand())
     .addCommand(exportCommand());
 }
 
@@ -58,9 +58,9 @@ function tailCommand(): Command {
     .option('--follow', 'new events until Ctrl-C')
     .option('--from <position>', 'first position; negative: last matches; default: -10', position)
     .addOption(
-      new Option('--since <moment>', 'first event: time, duration before now, or position').argParser(momentText).conflicts('from'),
+      new Option('--since <moment>', 'first event: time, duration before now, or position').argParser(momentArgument).conflicts('from'),
     )
-    .addOption(new Option('--until <moment>', 'last event').argParser(momentText).conflicts('follow'))
+    .addOption(new Option('--until <moment>', 'last event').argParser(momentArgument).conflicts('follow'))
     .addOption(new Option('--type <type>', 'only events of this type').choices(catalogue.map(({ type }) => type)))
     .option('--service <name>', 'only events about this service', serviceName)
     .action(async (flags: TailFlags) => {
@@ -94,7 +94,7 @@ const getEvents = (
   { type, service, until }: TailFlags,
   from: number | undefined,
   since?: string,
-): Promise<EventsPage> => eventsOf(client, { from, since: nodeMoment(since), until: nodeMoment(until, 'end'), type, service });
+): Promise<EventsPage> => fetchEvents(client, { from, since: nodeMoment(since), until: nodeMoment(until, 'end'), type, service });
 
 /** Waits until an unreachable node is back, and reports that once. */
 async function nextPage(client: NodeClient, flags: TailFlags, from: number): Promise<EventsPage> {

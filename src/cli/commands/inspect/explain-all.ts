@@ -1,13 +1,13 @@
 /** `opengslb explain NAME --all`: the answers of all overwatches at one moment, side by side, with the reason for each server. */
-import { answerText, variantTexts } from '../../client/answer-text.ts';
-import { type AnswersQuery, answersOf, type ServiceAnswers } from '../../client/answers.ts';
+import { answerLine, variantTexts } from '../../client/answer-text.ts';
+import { type AnswersQuery, fetchExplanation, type ServiceAnswers } from '../../client/answers.ts';
 import type { NodeClient } from '../../client/client.ts';
 import { stateOf } from '../../client/history.ts';
 import { NodeError } from '../../client/node-error.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { type NodeFlags, printJson } from '../../terminal/node-flags.ts';
 import { notRunningText, recomputedText } from '../../terminal/past.ts';
-import { beforeLog, commonMoment, failIfIncomplete, failureOf, overwatchesOf } from '../../terminal/side-by-side.ts';
+import { beforeLog, commonMoment, failIfIncomplete, nodeFailureOf, overwatchesOf } from '../../terminal/side-by-side.ts';
 import { columns, filledColumns, momentOf, plain, style } from '../../terminal/table.ts';
 
 /** 4 if the nodes that were running answered differently. */
@@ -19,7 +19,7 @@ export async function explainAll(name: string, flags: NodeFlags & AnswersQuery):
   const differ = new Set(running.map(({ answers }) => textOf(answers))).size > 1;
   if (flags.json) {
     const nodes = outcomes.map((outcome) =>
-      outcome.ok ? { endpoint: outcome.endpoint, answers: outcome.value } : failureOf(outcome.error),
+      outcome.ok ? { endpoint: outcome.endpoint, answers: outcome.value } : nodeFailureOf(outcome.error),
     );
     printJson({ nodes, compared: running.length, differ });
   } else {
@@ -48,7 +48,7 @@ export async function explainAll(name: string, flags: NodeFlags & AnswersQuery):
 /** null: the node did not have the service. */
 async function answersAt(client: NodeClient, name: string, query: AnswersQuery): Promise<ServiceAnswers | null> {
   try {
-    return await answersOf(client, name, query);
+    return await fetchExplanation(client, name, query);
   } catch (error) {
     if (!(error instanceof NodeError) || error.reason !== 'unknown-service') throw error;
     if (query.at === undefined || (await stateOf(client, { at: query.at, service: name })).position > 0) return null;
@@ -58,13 +58,13 @@ async function answersAt(client: NodeClient, name: string, query: AnswersQuery):
 
 /** With a client, what that client receives. */
 function textOf(answers: ServiceAnswers | null): string {
-  if (answers === null) return answerText(null);
+  if (answers === null) return answerLine(null);
   const ofClient = Object.entries(answers.client?.families ?? {}).map(([family, { nodata, variants, selected, selected_cname: cname }]) =>
     selected === undefined
-      ? answerText({ [family]: { tier: variants.length === 0 ? null : 'healthy', nodata, variants } })
+      ? answerLine({ [family]: { tier: variants.length === 0 ? null : 'healthy', nodata, variants } })
       : variantTexts(selected, cname).join(' '),
   );
-  return `${answers.client === undefined ? answerText(answers.families) : ofClient.join(' | ')}, TTL ${answers.ttl} s`;
+  return `${answers.client === undefined ? answerLine(answers.families) : ofClient.join(' | ')}, TTL ${answers.ttl} s`;
 }
 
 function serverRows(nodes: readonly { readonly endpoint: string; readonly answers: ServiceAnswers | null }[]): readonly string[] {

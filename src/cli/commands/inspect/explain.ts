@@ -7,18 +7,18 @@ import { canonicalAddress, canonicalNetwork } from '../../../base/values/address
 import { networkOfClient } from '../../../history/client-location.ts';
 import { explanationSchema } from '../../../history/shapes/explanation.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
-import { answerText, familiesText, textsByRegion, variantTexts } from '../../client/answer-text.ts';
-import { type AnswersCandidate, type AnswersClient, answersOf, type ServiceAnswers } from '../../client/answers.ts';
+import { answerLine, familiesText, textsByRegion, variantTexts } from '../../client/answer-text.ts';
+import { type AnswersCandidate, type AnswersClient, fetchExplanation, type ServiceAnswers } from '../../client/answers.ts';
 import { decaysIfAny, decayText } from '../../client/drain-decay.ts';
 import { eventsAt } from '../../client/events.ts';
-import { type Moves, movesOf } from '../../client/moves.ts';
+import { fetchMoves, type Moves } from '../../client/moves.ts';
 import type { ShownEvent } from '../../client/node-api.ts';
 import { readResponse } from '../../client/read-response.ts';
 import { dnsNameLines, inactiveRegionsLines } from '../../terminal/answer-text.ts';
 import { serviceName } from '../../terminal/change.ts';
 import { causeText } from '../../terminal/event-text.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
-import { momentText, nodeMoment } from '../../terminal/moment-flag.ts';
+import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
 import { drainLines, shiftLines } from '../../terminal/move-rows.ts';
 import { commandWith, printJson } from '../../terminal/node-flags.ts';
 import {
@@ -51,7 +51,7 @@ export function explainCommand(): Command {
   ];
   return withPastFlags(commandWith('explain', 'Explain a DNS answer at any moment', ...examples))
     .argument('<name>', 'service name', serviceName)
-    .option('--at <moment>', 'time, duration before now, or position; default: now', momentText)
+    .option('--at <moment>', 'time, duration before now, or position; default: now', momentArgument)
     .option('--client <address>', 'client address or network, such as 192.0.2.0/24', clientOf)
     .option('--selection <number>', 'selection number of a query log entry, with --client', selectionOf)
     .addOption(new Option('--all', 'all nodes and their peers side by side; exit code 4 if they differ').conflicts('log'))
@@ -63,8 +63,8 @@ export function explainCommand(): Command {
         flags,
         async (client) => {
           const { at, client: address, selection } = flags;
-          const answers = await answersOf(client, name, { at: nodeMoment(at), client: address, selection });
-          const moves = at === undefined ? movesIn(answers, await movesOf(client)) : undefined;
+          const answers = await fetchExplanation(client, name, { at: nodeMoment(at), client: address, selection });
+          const moves = at === undefined ? movesIn(answers, await fetchMoves(client)) : undefined;
           const [decay] = at === undefined ? await decaysIfAny(client, { service: answers.name }) : [];
           return { answers, moves, decay, events: await eventsAt(client, answers.candidates.flatMap(causePositions)) };
         },
@@ -178,7 +178,7 @@ function clientLines({ network, explanation, country_database: database, familie
   const address = style.strong(plain(network.replace(/\/(?:32|128)$/, '')));
   const lines = Object.entries(families).flatMap(([family, of]) => {
     const { region, nodata, variants, scope, scope_network: within, records, selected: addresses, selected_cname: cname } = of;
-    const answer = answerText({ [family]: { tier: variants.length === 0 ? null : 'healthy', nodata, variants } });
+    const answer = answerLine({ [family]: { tier: variants.length === 0 ? null : 'healthy', nodata, variants } });
     const regionText = region === null ? 'default answer' : `region ${plain(region)}`;
     const scopeText = scope === 0 ? 'ECS scope 0' : `ECS scope ${plain(within)}`;
     const selected = addresses === undefined ? '' : `; selected: ${style.strong(plain(variantTexts(addresses, cname).join(' ')))}`;

@@ -2,8 +2,8 @@
 import type { Command } from 'commander';
 import { durationText } from '../../../base/values/duration.ts';
 import { activeMonitors, idOf } from '../../client/monitors.ts';
-import { incidentsOf, type PeriodQuery, type ShownUptime, stripsOf, uptimeOf } from '../../client/uptime.ts';
-import { momentText, nodeMoment } from '../../terminal/moment-flag.ts';
+import { fetchIncidents, fetchStrips, fetchUptime, type PeriodQuery, type ShownUptime } from '../../client/uptime.ts';
+import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
 import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { nodesOf } from '../../terminal/node-selection.ts';
 import { columns, minuteOf, momentOf, plain, style } from '../../terminal/table.ts';
@@ -15,8 +15,8 @@ interface PeriodFlags extends NodeFlags {
 
 function withPeriod(command: Command): Command {
   return withNodeFlags(command)
-    .option('--since <moment>', 'beginning of the period', momentText, '30d')
-    .option('--until <moment>', 'end of the period (default: now)', momentText);
+    .option('--since <moment>', 'beginning of the period', momentArgument, '30d')
+    .option('--until <moment>', 'end of the period (default: now)', momentArgument);
 }
 
 const periodOf = ({ since, until }: PeriodFlags): PeriodQuery => ({ from: nodeMoment(since), to: nodeMoment(until, 'end') });
@@ -55,10 +55,10 @@ export function uptimeCommand(): Command {
     .action(async (word: string | undefined, flags: PeriodFlags) => {
       const { client, shown } = await nodeWithHistory(flags);
       if (word !== undefined) {
-        const one = await uptimeOf(client, idOf(word, shown), periodOf(flags));
+        const one = await fetchUptime(client, idOf(word, shown), periodOf(flags));
         return flags.json ? printJson(one) : void process.stdout.write(`${uptimeLines(one).join('\n')}\n`);
       }
-      const all = await stripsOf(client, periodOf(flags), stripSteps);
+      const all = await fetchStrips(client, periodOf(flags), stripSteps);
       if (flags.json) return printJson(all);
       const rows = all.monitors.map(({ id, uptime, strip }) => {
         return [plain(id), percent(uptime), plain(strip).replaceAll('u', '.').replaceAll('d', style.bad('X'))];
@@ -73,7 +73,7 @@ export function incidentsCommand(): Command {
     .argument('<monitor>', 'monitor id, or its name')
     .action(async (word: string, flags: PeriodFlags) => {
       const { client, shown } = await nodeWithHistory(flags);
-      const found = await incidentsOf(client, idOf(word, shown), periodOf(flags));
+      const found = await fetchIncidents(client, idOf(word, shown), periodOf(flags));
       if (flags.json) return printJson(found);
       const rows = found.incidents.map(({ start, end, status, cause }) => [
         momentOf(start),

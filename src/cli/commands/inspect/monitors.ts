@@ -7,18 +7,18 @@ import { certificateRemedy } from '../../../events/health/certificate-remedy.ts'
 import type { NodeClient } from '../../client/client.ts';
 import {
   activeMonitors,
+  fetchMonitor,
+  fetchResults,
   idOf,
-  monitorOf,
-  resultsOf,
   type ShownMonitor,
   type ShownMonitors,
   type ShownResult,
 } from '../../client/monitors.ts';
-import { type ShownWebhook, versionOf, webhooksOf } from '../../client/node-api.ts';
-import { stripsOf, unlessRejected, uptimeOf } from '../../client/uptime.ts';
+import { fetchVersion, fetchWebhooks, type ShownWebhook } from '../../client/node-api.ts';
+import { fetchStrips, fetchUptime, unlessRejected } from '../../client/uptime.ts';
 import { laterLines, restores } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
-import { canonicalTime, momentText } from '../../terminal/moment-flag.ts';
+import { canonicalTime, momentArgument } from '../../terminal/moment-flag.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { nodesOf, requestOne } from '../../terminal/node-selection.ts';
 import { columns, minuteOf, momentOf, plain, style, styledStatus } from '../../terminal/table.ts';
@@ -40,7 +40,7 @@ export function monitorsCommand(): Command {
 function listCommand(): Command {
   return withNodeFlags(commandWith('list', 'List monitors', 'opengslb monitors list')).action(async (flags: NodeFlags) => {
     const { client, shown } = await activeMonitors(await nodesOf(flags));
-    const day = await unlessRejected(stripsOf(client, { from: '-24h' }));
+    const day = await unlessRejected(fetchStrips(client, { from: '-24h' }));
     const shares = day && new Map(day.monitors.map(({ id, uptime }) => [id, uptime]));
     if (flags.json) printJson({ ...shown, monitors: shown.monitors.map((monitor) => ({ ...monitor, uptime: shares?.get(monitor.id) })) });
     else process.stdout.write(`${monitorRows(shown, restores('short-output') ? undefined : shares)}\n`);
@@ -90,14 +90,14 @@ function showCommand(): Command {
   const examples = ['opengslb monitors show shop', 'opengslb monitors show shop --since 24h'];
   return withNodeFlags(commandWith('show', 'Show a monitor and its results', ...examples))
     .argument('<monitor>', 'monitor id, or its name')
-    .option('--since <moment>', 'time or age of the oldest result, such as 1h', momentText)
+    .option('--since <moment>', 'time or age of the oldest result, such as 1h', momentArgument)
     .action(async (word: string, flags: ShowFlags) => {
       const { client, shown } = await activeMonitors(await nodesOf(flags));
       const id = idOf(word, shown);
-      const monitor = await monitorOf(client, id);
+      const monitor = await fetchMonitor(client, id);
       const from = flags.since && canonicalTime(flags.since);
-      const recorded = from === undefined ? undefined : await resultsOf(client, id, from);
-      const history = await unlessRejected(uptimeOf(client, id, { from: from ?? '-24h' }));
+      const recorded = from === undefined ? undefined : await fetchResults(client, id, from);
+      const history = await unlessRejected(fetchUptime(client, id, { from: from ?? '-24h' }));
       if (flags.json) return printJson({ ...monitor, uptime: history?.uptime, ...recorded });
       const head = `${style.strong(plain(monitor.name))} ${statusText(monitor)} since ${minuteOf(monitor.since)}: ${plain(monitor.reason)}`;
       const results = recorded?.results ?? (monitor.last === null ? [] : [monitor.last]);
@@ -130,8 +130,8 @@ function runCommand(): Command {
 async function senderOf(
   nodes: readonly NodeClient[],
 ): Promise<{ readonly client: NodeClient; readonly webhooks: readonly ShownWebhook[] }> {
-  const first = await Promise.any(nodes.map(async (client) => ({ client, ...(await versionOf(client)) }))).catch(() => undefined);
-  if (first?.mode === 'overwatch') return { client: first.client, webhooks: await webhooksOf(first.client) };
+  const first = await Promise.any(nodes.map(async (client) => ({ client, ...(await fetchVersion(client)) }))).catch(() => undefined);
+  if (first?.mode === 'overwatch') return { client: first.client, webhooks: await fetchWebhooks(first.client) };
   const { client, shown } = await activeMonitors(nodes);
   return { client, webhooks: shown.webhooks };
 }

@@ -1,7 +1,7 @@
 /** `opengslb publishers`: shows the publishers of an overwatch, and the records that they would change. */
 import type { Command } from 'commander';
 import { comparePublishedRecords } from '../../../api/operations/publishers.ts';
-import { publishersOf, type ShownPublishers } from '../../client/publishers.ts';
+import { fetchPublishers, type ShownPublishers } from '../../client/publishers.ts';
 import { exitCodes } from '../../terminal/failure.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
@@ -11,7 +11,7 @@ export function publishersCommand(): Command {
   return commandWith('publishers', 'Show publishers and their differences', 'opengslb publishers list')
     .addCommand(
       withNodeFlags(commandWith('list', 'List publishers', 'opengslb publishers list')).action(async (flags: NodeFlags) => {
-        const shown = await requestOne(flags, publishersOf);
+        const shown = await requestOne(flags, fetchPublishers);
         if (flags.json) printJson(shown);
         else process.stdout.write(`${publisherRows(shown)}\n`);
       }),

@@ -6,7 +6,7 @@ import { percentText, usedText } from '../../../projections/readiness/sentences.
 import { type Answer, yes } from '../../client/client.ts';
 import { serviceName } from '../../terminal/change.ts';
 import { exitCodes } from '../../terminal/failure.ts';
-import { momentText, nodeMoment } from '../../terminal/moment-flag.ts';
+import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
 import { columns, momentOf, plain, style } from '../../terminal/table.ts';
@@ -32,8 +32,8 @@ export function readinessCommand(): Command {
   const examples = ['opengslb readiness', 'opengslb readiness --from 24h --ignore-single-region --json'];
   const collect = (name: string, before: readonly string[] = []) => [...before, serviceName(name)];
   return withNodeFlags(commandWith('readiness', 'Judge the loss of each region', ...examples))
-    .option('--from <moment>', 'beginning of the period of demand (default: 7 days)', momentText)
-    .option('--to <moment>', 'end of the period (default: now)', momentText)
+    .option('--from <moment>', 'beginning of the period of demand (default: 7 days)', momentArgument)
+    .option('--to <moment>', 'end of the period (default: now)', momentArgument)
     .option('--region <name>', 'only the loss of this region')
     .option('--ignore <service>', 'name that may lose its addresses (repeatable)', collect)
     .option('--ignore-single-region', 'the same for all names with one region')

@@ -2,12 +2,12 @@
 import type { Command } from 'commander';
 import { overviewSchema } from '../../../history/shapes/overview.ts';
 import { endpointText, targetText } from '../../../projections/servers/endpoint.ts';
-import { answerText } from '../../client/answer-text.ts';
+import { answerLine } from '../../client/answer-text.ts';
 import { entriesMax, type ShownState, stateOf } from '../../client/history.ts';
 import { readResponse } from '../../client/read-response.ts';
 import { serviceName } from '../../terminal/change.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
-import { momentText, nodeMoment } from '../../terminal/moment-flag.ts';
+import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
 import { commandWith, printJson } from '../../terminal/node-flags.ts';
 import { askPast, notRunningText, type PastFlags, recomputedText, withPastFlags } from '../../terminal/past.ts';
 import { columns, momentOf, plain, style } from '../../terminal/table.ts';
@@ -20,7 +20,7 @@ interface StateFlags extends PastFlags {
 export function stateCommand(): Command {
   const examples = ['opengslb state', 'opengslb state --at 03:12 --service app.example.com'];
   return withPastFlags(commandWith('state', 'Show the whole state at any moment', ...examples))
-    .option('--at <moment>', 'time, duration before now, or position; default: now', momentText)
+    .option('--at <moment>', 'time, duration before now, or position; default: now', momentArgument)
     .option('--service <name>', 'only this service, with its servers', serviceName)
     .action(async (flags: StateFlags) => {
       const { at, service } = flags;
@@ -53,7 +53,7 @@ function stateText(origin: string, state: ShownState, withServers: boolean): str
   const parts = [`${style.strong(momentOf(at))} ${place} (${plain(origin)}): ${counts.join(', ')}`];
   if (notRunning !== undefined) parts.push(style.bad(`${notRunningText(notRunning)}: this would have been its state`));
   if (state.recomputed !== undefined) parts.push(style.odd(recomputedText(state.recomputed)));
-  const rows = services.map(({ name, families, problems }) => [plain(name), plain(answerText(families)), problemsText(problems)]);
+  const rows = services.map(({ name, families, problems }) => [plain(name), plain(answerLine(families)), problemsText(problems)]);
   if (rows.length > 0) parts.push(columns(['service', 'answer', 'problems'], rows));
   if (services.length < totals.services) parts.push(`${totals.services - services.length} more services without worse problems`);
   if (withServers) parts.push(...services.map(serverRows));

@@ -1,23 +1,23 @@
 /** `opengslb status --all`: shows the problems of the nodes of a context and their peers, compares them, and states what it compared. */
 
-import { commonSections, type Difference, excerptsOf, remedyOf } from '../../../history/node-differences.ts';
+import { commonSections, type Difference, excerptsOf, remedyOfDifferences } from '../../../history/node-differences.ts';
 import { overrideSubject } from '../../../projections/drift/override-subject.ts';
 import { counted } from '../../../projections/problems/words.ts';
 import { causesOfNodes, linesOfEach } from '../../client/causes.ts';
 import type { NodeClient } from '../../client/client.ts';
-import { driftOf, sectionDifferences, sectionsOf, suspendedNotes } from '../../client/drift.ts';
+import { fetchDrift, fetchSections, sectionDifferences, suspendedNotes } from '../../client/drift.ts';
 import { type NodeOutcome, noneReachable } from '../../client/many-nodes.ts';
 import type { NodeError } from '../../client/node-error.ts';
-import { answerTextsOf, type NodeStatus, statusOf } from '../../client/node-status.ts';
+import { fetchAnswerTexts, fetchStatus, type NodeStatus } from '../../client/node-status.ts';
 import { problemsOfOlderOverwatch } from '../../client/older-node-problems.ts';
-import { countProblems, listedProblemsOf, type NodeProblems, noteCodes, problemsOfNodes } from '../../client/problems.ts';
-import { differencesBetween } from '../../comparison/differences.ts';
+import { countProblems, fetchListedProblems, type NodeProblems, noteCodes, problemsOfNodes } from '../../client/problems.ts';
+import { differencesOfNodes } from '../../comparison/differences.ts';
 import { type EmptiedService, emptiedServices } from '../../comparison/emptied-services.ts';
 import { findingExitCode, restores } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { type NodeFlags, printJson } from '../../terminal/node-flags.ts';
 import { problemLines, problemsShown } from '../../terminal/problem-lines.ts';
-import { failureOf, overwatchesOf } from '../../terminal/side-by-side.ts';
+import { nodeFailureOf, overwatchesOf } from '../../terminal/side-by-side.ts';
 import { columns, plain, style } from '../../terminal/table.ts';
 
 /** Longer lists are for `--json`. */
@@ -25,10 +25,10 @@ const differencesShown = 40;
 const notesShown = 10;
 
 async function readNode(client: NodeClient) {
-  const details = restores('short-comparison') ? [] : Promise.all([sectionsOf(client), driftOf(client)]);
-  const [status, listed, [sections, drift]] = await Promise.all([statusOf(client), listedProblemsOf(client), details]);
+  const details = restores('short-comparison') ? [] : Promise.all([fetchSections(client), fetchDrift(client)]);
+  const [status, listed, [sections, drift]] = await Promise.all([fetchStatus(client), fetchListedProblems(client), details]);
   const problems = listed ?? (await problemsOfOlderOverwatch(client, status));
-  return { ...problems, client, status, sections, drift, answers: await answerTextsOf(client, status.services) };
+  return { ...problems, client, status, sections, drift, answers: await fetchAnswerTexts(client, status.services) };
 }
 type ReadNode = Awaited<ReturnType<typeof readNode>>;
 
@@ -41,7 +41,7 @@ export async function statusOfAll(flags: NodeFlags): Promise<void> {
   const answered = outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : []));
   const failed = outcomes.flatMap((outcome) => (outcome.ok ? [] : [outcome.error]));
   const described = answered.flatMap(({ client, sections }) => (sections === undefined ? [] : [{ client, sections }]));
-  const ofStatus = differencesBetween(answered.map(({ status, answers }) => ({ ...status, answers })));
+  const ofStatus = differencesOfNodes(answered.map(({ status, answers }) => ({ ...status, answers })));
   const known = new Set(ofStatus.map(({ kind, subject }) => `${kind} ${subject}`));
   const ofSections = (await sectionDifferences(described)).filter(({ kind, subject }) => !known.has(`${kind} ${subject}`));
   const differences = [...ofStatus, ...ofSections];
@@ -57,7 +57,7 @@ export async function statusOfAll(flags: NodeFlags): Promise<void> {
   );
   if (flags.json) {
     const nodes = outcomes.map((outcome) =>
-      outcome.ok ? { ...outcome.value.status, answers: Object.fromEntries(outcome.value.answers) } : failureOf(outcome.error),
+      outcome.ok ? { ...outcome.value.status, answers: Object.fromEntries(outcome.value.answers) } : nodeFailureOf(outcome.error),
     );
     const problems = problemsOfNodes(outcomes);
     const ofProblems = { problems, problem_counts: countProblems(problems, answered), causes: causesOfNodes(answered) };
@@ -107,7 +107,7 @@ function failOnFindings(
   const peerCounts = answered.flatMap(({ drift }) => drift?.peers.length ?? []);
   const arePeers = peerCounts.length > 0 && !peerCounts.includes(0);
   if (differences.length > 0)
-    throw new CommandFailure('the nodes differ', exitCodes.difference, remedyOf(differences, { hasSuspended, arePeers }));
+    throw new CommandFailure('the nodes differ', exitCodes.difference, remedyOfDifferences(differences, { hasSuspended, arePeers }));
   const [worst] = emptied;
   if (worst?.isDifference) throw new CommandFailure(`${worst.service}: ${worst.text}`, exitCodes.difference, worst.remedy);
   if (failed.length === outcomes.length) throw noneReachable(failed);

@@ -9,11 +9,11 @@ import { causesOfNodes, linesOf, warningCount, withoutDrained } from '../../clie
 import type { NodeClient } from '../../client/client.ts';
 import { type NodeOutcome, noneReachable, requestEach } from '../../client/many-nodes.ts';
 import { activeMonitors } from '../../client/monitors.ts';
-import { type Moves, movesOf } from '../../client/moves.ts';
-import { readyStateOf, versionOf } from '../../client/node-api.ts';
-import { type NodeStatus, statusOf } from '../../client/node-status.ts';
+import { fetchMoves, type Moves } from '../../client/moves.ts';
+import { fetchReadyState, fetchVersion } from '../../client/node-api.ts';
+import { fetchStatus, type NodeStatus } from '../../client/node-status.ts';
 import { problemsOfOlderMonitor, problemsOfOlderOverwatch } from '../../client/older-node-problems.ts';
-import { countProblems, listedProblemsOf, type NodeProblems, problemsOfNodes, type SeenProblem } from '../../client/problems.ts';
+import { countProblems, fetchListedProblems, type NodeProblems, problemsOfNodes, type SeenProblem } from '../../client/problems.ts';
 import { findingExitCode } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { drainLines, shiftLines } from '../../terminal/move-rows.ts';
@@ -42,7 +42,7 @@ export function statusCommand(): Command {
       if (flags.all) return statusOfAll(flags);
       const nodes = await nodesOf(flags);
       // The first response decides, so that an unreachable node delays the status only once.
-      const isMonitor = await Promise.any(nodes.map(versionOf)).then(
+      const isMonitor = await Promise.any(nodes.map(fetchVersion)).then(
         ({ mode }) => mode === 'monitor',
         () => false,
       );
@@ -54,7 +54,7 @@ export function statusCommand(): Command {
 /** Exit code 3 before 1: without all nodes, the status of the services is incomplete. */
 async function statusOfNodes(clients: readonly NodeClient[], { json }: StatusFlags): Promise<void> {
   const outcomes = await requestEach(clients, async (client): Promise<NodeView> => {
-    const [status, listed, moves] = await Promise.all([statusOf(client), listedProblemsOf(client), movesOf(client)]);
+    const [status, listed, moves] = await Promise.all([fetchStatus(client), fetchListedProblems(client), fetchMoves(client)]);
     return { ...(listed ?? (await problemsOfOlderOverwatch(client, status))), status, moves };
   });
   const [first, ...others] = outcomes.flatMap((outcome) => (outcome.ok ? [outcome.value] : []));
@@ -89,8 +89,8 @@ async function statusOfNodes(clients: readonly NodeClient[], { json }: StatusFla
 async function statusOfMonitors(nodes: readonly NodeClient[], { json }: StatusFlags): Promise<void> {
   const [{ client, shown }, readiness, lists] = await Promise.all([
     activeMonitors(nodes),
-    requestEach(nodes, readyStateOf),
-    requestEach(nodes, async (node) => (await listedProblemsOf(node)) ?? problemsOfOlderMonitor(node)),
+    requestEach(nodes, fetchReadyState),
+    requestEach(nodes, async (node) => (await fetchListedProblems(node)) ?? problemsOfOlderMonitor(node)),
   ]);
   const unavailable = readiness.flatMap((outcome) => nodeProblem(outcome) ?? []);
   // Nodes that are unreachable or not ready have lines of their own.

@@ -4,7 +4,7 @@ import { getTrafficHistory } from '../../../api/operations/history/traffic.ts';
 import { durationText } from '../../../base/values/duration.ts';
 import type { TrafficHistory, TrafficStep } from '../../../history/traffic/shapes.ts';
 import { unrecordedText } from '../../../history/traffic/unrecorded-text.ts';
-import { momentText, nodeMoment } from '../../terminal/moment-flag.ts';
+import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
 import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
 import { columns, momentOf, plain, style } from '../../terminal/table.ts';
@@ -20,8 +20,8 @@ export function trafficCommand(): Command {
   const examples = ['opengslb traffic', 'opengslb traffic --from 7d'];
   return withNodeFlags(commandWith('traffic', 'Show DNS queries over time, by region', ...examples))
     .argument('[service]', 'service (default: all queries)')
-    .option('--from <moment>', 'beginning of the period (default: an hour before its end)', momentText)
-    .option('--to <moment>', 'end of the period (default: now)', momentText)
+    .option('--from <moment>', 'beginning of the period (default: an hour before its end)', momentArgument)
+    .option('--to <moment>', 'end of the period (default: now)', momentArgument)
     .action(async (service: string | undefined, flags: TrafficFlags) => {
       const query = { service, from: nodeMoment(flags.from), to: nodeMoment(flags.to, 'end'), steps: rowsMax };
       const history = await requestOne(flags, (client) => client.call(getTrafficHistory, { query }));

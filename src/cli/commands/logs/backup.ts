@@ -5,7 +5,7 @@ import { type Command, Option } from 'commander';
 import { type BackupContents, readBackup } from '../../../engine/backup/read-backup.ts';
 import { type Restored, restoreBackup } from '../../../engine/backup/restore.ts';
 import { writeBackup } from '../../../engine/backup/write-backup.ts';
-import { bytesOf } from '../../../engine/log/ndjson-source.ts';
+import { fileChunks } from '../../../engine/log/ndjson-source.ts';
 import { dataFolderOf } from '../../../nodes/restores.ts';
 import { hostPath } from '../../../platform/host-path.ts';
 import { version } from '../../../platform/version.ts';
@@ -75,7 +75,7 @@ async function restore(file: string, flags: RestoreFlags): Promise<void> {
   const line = progress();
   const onProgress = (share: number) => line.show(() => `reading: ${Math.floor(100 * share)} %`);
   if (flags.dryRun) {
-    const contents = await readBackup(bytesOf(file), file, { onProgress }).finally(line.clear);
+    const contents = await readBackup(fileChunks(file), file, { onProgress }).finally(line.clear);
     rejectMissingKeys(contents, 'everything else is valid');
     if (flags.json) printJson({ file, ...contents });
     else process.stdout.write(`${style.good('valid')}: ${contentsText(file, contents)}nothing was changed\n`);

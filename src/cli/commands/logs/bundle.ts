@@ -8,7 +8,7 @@ import type { BundleEnd, BundleHeader } from '../../../events/bundle.ts';
 import { bundleText } from '../../../history/write-bundle.ts';
 import { version } from '../../../platform/version.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
-import { momentText, nodeMoment } from '../../terminal/moment-flag.ts';
+import { momentArgument, nodeMoment } from '../../terminal/moment-flag.ts';
 import { withOutput } from '../../terminal/new-file.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
@@ -31,8 +31,8 @@ export function bundleCommand(): Command {
     'opengslb bundle --log /var/lib/opengslb --from 2026-12-23T03:00Z',
   ];
   return withNodeFlags(commandWith('bundle', 'Save an incident in one file', ...examples))
-    .option('--from <moment>', 'first time or position; default: beginning of the log', momentText)
-    .option('--to <moment>', 'last time or position; default: now', momentText)
+    .option('--from <moment>', 'first time or position; default: beginning of the log', momentArgument)
+    .option('--to <moment>', 'last time or position; default: now', momentArgument)
     .option('--redact', 'pseudonyms for names, addresses, keys and text')
     .option('--output <file>', 'output file; -: standard output', 'incident.bundle')
     .option('--log <path>', 'data directory of a stopped node; with --redact also a bundle')

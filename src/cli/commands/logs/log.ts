@@ -1,7 +1,7 @@
 /** `opengslb log verify|export|import|repair`: verifies the integrity of a log, moves it between nodes, and repairs it. */
 
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { type ExportOptions, exportLines, isComplete } from '../../../engine/log/export.ts';
+import { type ExportOptions, exportLines, isWholeLog } from '../../../engine/log/export.ts';
 import { importLog } from '../../../engine/log/import.ts';
 import type { EventLog } from '../../../engine/log/log.ts';
 import { withStoppedLog } from '../../../engine/log/offline-log.ts';
@@ -11,7 +11,7 @@ import { type PublishedHead, type VerificationReport, verifyLog } from '../../..
 import { catalogue } from '../../../events/event.ts';
 import { restores } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
-import { momentText } from '../../terminal/moment-flag.ts';
+import { momentArgument } from '../../terminal/moment-flag.ts';
 import { withOutput } from '../../terminal/new-file.ts';
 import { recordedPeriod, warnOfUncheckedEnd } from '../../terminal/past.ts';
 import { progress } from '../../terminal/progress.ts';
@@ -76,8 +76,8 @@ function exportCommand(): Command {
     .description('Export a log as NDJSON')
     .argument('<directory>', 'data directory of a stopped node')
     .option('--output <file>', 'output file; - or default: standard output')
-    .option('--from <moment>', 'first time or position', momentText)
-    .option('--to <moment>', 'last time or position', momentText)
+    .option('--from <moment>', 'first time or position', momentArgument)
+    .option('--to <moment>', 'last time or position', momentArgument)
     .addOption(new Option('--type <type>', 'only events of this type').choices(catalogue.map(({ type }) => type)))
     .option('--service <name>', 'only events about this service')
     .option('--redact', 'pseudonyms for names, addresses, keys and text')
@@ -89,8 +89,8 @@ async function runExport(directory: string, flags: ExportFlags): Promise<void> {
   const { output = '-' } = flags;
   await withStoppedLog(directory, async (log) => {
     const options = await exportOptions(flags, log);
-    await withOutput(output, (write) => writeChecked(exportText(log, options), write, isComplete(options)));
-    if (!isComplete(options)) process.stderr.write('note: a partial or redacted export cannot be verified or imported\n');
+    await withOutput(output, (write) => writeChecked(exportText(log, options), write, isWholeLog(options)));
+    if (!isWholeLog(options)) process.stderr.write('note: a partial or redacted export cannot be verified or imported\n');
   });
 }
 

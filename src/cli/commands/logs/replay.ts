@@ -18,16 +18,16 @@ import { counted } from '../../../projections/problems/words.ts';
 import { initialState } from '../../../projections/state.ts';
 import { findingExitCode, jsonOutput } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
-import { momentText } from '../../terminal/moment-flag.ts';
+import { momentArgument } from '../../terminal/moment-flag.ts';
 import { warn } from '../../terminal/node-flags.ts';
 import {
   emptyPeriodText,
   notRunningText,
   openRecordedLog,
+  readShareText,
   recomputedText,
   recordedPeriod,
   restoreIn,
-  shareText,
 } from '../../terminal/past.ts';
 import { progress } from '../../terminal/progress.ts';
 import { writeReportPage } from '../../terminal/report-page.ts';
@@ -55,8 +55,8 @@ export function replayCommand(): Command {
     .option('--skip-bad', 'skip and count invalid lines')
     .option('--service <name>', 'only this service')
     .option('--html <file>', 'also write a page that shows the bundle or NDJSON file without a server')
-    .option('--from <moment>', 'first moment: time, duration before now, or position', momentText)
-    .option('--to <moment>', 'last moment', momentText)
+    .option('--from <moment>', 'first moment: time, duration before now, or position', momentArgument)
+    .option('--to <moment>', 'last moment', momentArgument)
     .option('--set <path=value>', 'what-if: replace a setting (repeatable)', collect)
     .option('--config <file>', 'what-if: replace the configuration')
     .option('--sweep <path=values>', 'what-if: compare values of a setting, such as 1..5')
@@ -170,7 +170,7 @@ function rejectReport({ name, bundle }: ReplaySource, options: ReplayOptions): v
 }
 
 function progressText(events: number, bytes: { read: number; all: number } | undefined): string {
-  return `replaying: ${events.toLocaleString('en')} events${shareText(bytes)}`;
+  return `replaying: ${events.toLocaleString('en')} events${readShareText(bytes)}`;
 }
 
 function onlyOf(report: ReplayReport, service: string): ReplayReport {

@@ -5,7 +5,7 @@
 import type { Command } from 'commander';
 import { type AgentFlags, sendAndShow, withAgentFlags } from '../../terminal/agent-socket.ts';
 import { commandWith } from '../../terminal/node-flags.ts';
-import { defaultConfiguration, runNode } from './run-node.ts';
+import { defaultConfiguration, runConfiguredNode } from './run-node.ts';
 
 export function agentCommand(): Command {
   const examples = ['opengslb agent --config config/agent.yaml', 'opengslb agent status'];
@@ -13,7 +13,7 @@ export function agentCommand(): Command {
     .enablePositionalOptions()
     .option('--config <file>', 'configuration file', defaultConfiguration)
     .addCommand(agentStatusCommand())
-    .action(({ config }: { readonly config: string }) => runNode({ config, mode: 'agent' }));
+    .action(({ config }: { readonly config: string }) => runConfiguredNode({ config, mode: 'agent' }));
 }
 
 function agentStatusCommand(): Command {

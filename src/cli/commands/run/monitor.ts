@@ -11,7 +11,7 @@ import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, printJson } from '../../terminal/node-flags.ts';
-import { defaultConfiguration, runNode } from './run-node.ts';
+import { defaultConfiguration, runConfiguredNode } from './run-node.ts';
 
 interface MonitorFlags {
   readonly config?: string;
@@ -25,7 +25,7 @@ export function monitorCommand(): Command {
     .action(async ({ config }: MonitorFlags) => {
       const fromEnvironment = config === undefined ? await configurationOfEnvironment() : undefined;
       if (config === undefined && fromEnvironment === undefined && !existsSync(defaultConfiguration)) throw withoutConfiguration();
-      if (fromEnvironment === undefined) return runNode({ config: config ?? defaultConfiguration, mode: 'monitor' });
+      if (fromEnvironment === undefined) return runConfiguredNode({ config: config ?? defaultConfiguration, mode: 'monitor' });
       const { runMonitor } = await import('./run-monitor.ts');
       return runMonitor({ configuration: fromEnvironment, warnings: [], notes: [] }, undefined);
     });

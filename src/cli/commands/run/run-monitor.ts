@@ -3,7 +3,7 @@
 import type { Configuration } from '../../../events/settings/configuration.ts';
 import { type ReadConfiguration, readConfiguration } from '../../../inputs/configuration/read.ts';
 import { version } from '../../../platform/version.ts';
-import { runUntilStopped, type StartedNode, startNode } from './run-until-stopped.ts';
+import { runUntilStopped, type StartedNode, startNodeProcess } from './run-until-stopped.ts';
 
 export async function runMonitor(
   read: Pick<ReadConfiguration, 'configuration' | 'warnings' | 'notes'>,
@@ -29,5 +29,5 @@ async function start(
   const ofEnvironment = path === undefined ? configuration : undefined;
   const readAgain = () =>
     ofEnvironment ?? readConfiguration({ path: path as string, mode: 'monitor', environment: process.env }).configuration;
-  return { ...(await startNode(configuration, startWith, logger)), readAgain, settleMemory: releaseUnusedMemory };
+  return { ...(await startNodeProcess(configuration, startWith, logger)), readAgain, settleMemory: releaseUnusedMemory };
 }

@@ -15,10 +15,10 @@ export interface RunOptions {
 /** For a command that becomes a node only after its other work. */
 export function runInForeground(options: RunOptions): Promise<void> {
   catchNodeSignals();
-  return runNode(options);
+  return runConfiguredNode(options);
 }
 
-export async function runNode({ config, mode }: RunOptions): Promise<void> {
+export async function runConfiguredNode({ config, mode }: RunOptions): Promise<void> {
   if (mode !== undefined && mode !== 'overwatch' && mode !== 'agent' && mode !== 'monitor')
     throw new CommandFailure(`unknown mode ${mode}`, exitCodes.usage, 'use --mode overwatch, --mode agent or --mode monitor');
   // Queries to a running node do not need the schema, so it is loaded only here.

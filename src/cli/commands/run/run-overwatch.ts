@@ -3,7 +3,7 @@
 import type { Configuration } from '../../../events/settings/configuration.ts';
 import { type ReadConfiguration, readConfiguration } from '../../../inputs/configuration/read.ts';
 import { version } from '../../../platform/version.ts';
-import { runUntilStopped, type StartedNode, startNode } from './run-until-stopped.ts';
+import { runUntilStopped, type StartedNode, startNodeProcess } from './run-until-stopped.ts';
 
 export async function runOverwatch(read: ReadConfiguration, path: string): Promise<void> {
   return runUntilStopped(await start(read, path));
@@ -23,5 +23,5 @@ async function start({ configuration, warnings, notes }: ReadConfiguration, path
   const startWith = (configuration: Configuration) =>
     startOverwatch({ path, configuration, version, logger, lostLines, environment: process.env });
   const readAgain = () => readConfiguration({ path, mode: 'overwatch', environment: process.env }).configuration;
-  return { ...(await startNode(configuration, startWith, logger)), readAgain, settleMemory: releaseUnusedMemory };
+  return { ...(await startNodeProcess(configuration, startWith, logger)), readAgain, settleMemory: releaseUnusedMemory };
 }

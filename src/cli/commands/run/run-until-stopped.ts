@@ -24,7 +24,7 @@ export interface StartedNode extends Omit<Restart<RunningNode>, 'stop'> {
   readonly settleMemory: () => Promise<void>;
 }
 
-export async function startNode(
+export async function startNodeProcess(
   configuration: Configuration,
   startWith: StartedNode['startWith'],
   logger: Logger,

@@ -1,7 +1,7 @@
 /** `opengslb config export`: the active domains and regions of a node, to move changes at run time into its configuration file. */
 
 import type { Command } from 'commander';
-import { exportOf } from '../../client/domains.ts';
+import { fetchExport } from '../../client/domains.ts';
 import { restores } from '../../terminal/compatibility.ts';
 import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
@@ -14,7 +14,7 @@ export function configExportCommand(): Command {
   return withNodeFlags(commandWith('export', 'Print the active domains and regions', 'opengslb config export --changed'))
     .option('--changed', 'only what the configuration file does not contain')
     .action(async ({ changed = false, ...flags }: Omit<ExportFlags, 'changed'> & { readonly changed?: boolean }) => {
-      const { regions, domains, dns, omitted } = await requestOne(flags, (client) => exportOf(client, changed));
+      const { regions, domains, dns, omitted } = await requestOne(flags, (client) => fetchExport(client, changed));
       for (const setting of omitted) warn(`secret not exported: ${setting}`);
       if (flags.json) return printJson({ regions, domains, dns, omitted });
       const { yamlText } = await import('../../../inputs/configuration/yaml/yaml-text.ts');

@@ -14,7 +14,7 @@ export interface OverwatchSettings extends Pick<AgentMachines, 'regions' | 'othe
 }
 
 /** Every answer contains all healthy servers. Paths are relative to the working directory. */
-export function overwatchText(machine: Machine, settings: OverwatchSettings): string {
+export function machineOverwatchText(machine: Machine, settings: OverwatchSettings): string {
   const { name, address } = machine;
   const { ports, secrets, validates, regions = [{ name: 'demo' }], peers = [] } = settings;
   const services = [service, ...(settings.otherServices ?? [])];
@@ -52,7 +52,7 @@ export interface AgentSettings extends Pick<AgentMachines, 'otherServices'> {
 }
 
 /** No drain at the end, because the client has already stopped. */
-export function agentText({ name, address, region = 'demo' }: Machine, settings: AgentSettings): string {
+export function machineAgentText({ name, address, region = 'demo' }: Machine, settings: AgentSettings): string {
   const { ports, secrets, overwatches, failureThreshold = 2, otherServices = [] } = settings;
   const check = `{ type: http, path: /health, interval: 500ms, timeout: 400ms, failure_threshold: ${failureThreshold}, success_threshold: 2 }`;
   const backendLine = (each: string) => `    - { service: ${each}, address: ${address}, port: ${ports.web}, health_check: ${check} }`;

@@ -4,7 +4,7 @@
  */
 
 import { type DemoOptions, whileReporting } from '../demo.ts';
-import { runSteps } from '../run-steps.ts';
+import { runDemoSteps } from '../run-steps.ts';
 import { openAgentEnvironment } from './environment.ts';
 import type { AgentMachines, AgentPorts } from './machines.ts';
 import { agentSteps } from './scenario.ts';
@@ -20,7 +20,7 @@ export async function runAgentDemo(options: AgentDemoOptions): Promise<AgentSumm
   const steps = agentSteps(options.machines);
   const environment = await openAgentEnvironment(options);
   return whileReporting(environment, options, async (run) => {
-    const outcomes = await runSteps(steps, run);
+    const outcomes = await runDemoSteps(steps, run);
     await environment.client.stop();
     return summarizeScenarios(environment.log.entries, steps, outcomes);
   });

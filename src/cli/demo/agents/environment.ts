@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import { fingerprintOfOverwatch } from '../../../cluster/identity/node-identity.ts';
 import type { Child } from '../child.ts';
-import { createClient } from '../client.ts';
+import { createDemoClient } from '../client.ts';
 import { createClientLog } from '../client-log.ts';
 import { DemoError } from '../demo-error.ts';
 import type { EnvironmentOptions, ObservedOverwatch } from '../environment.ts';
@@ -24,7 +24,7 @@ import {
 import { createResolver } from '../resolver.ts';
 import { sameMembers } from '../scenario.ts';
 import { service } from '../servers.ts';
-import { agentText, overwatchText } from './configurations.ts';
+import { machineAgentText, machineOverwatchText } from './configurations.ts';
 import { type AgentMachines, type AgentPorts, apiAddressOf, generateSecrets, type Machine } from './machines.ts';
 
 export interface AgentEnvironmentOptions extends Omit<EnvironmentOptions, 'withProbe'> {
@@ -68,7 +68,7 @@ export async function openAgentEnvironment(options: AgentEnvironmentOptions): Pr
   const secrets = generateSecrets();
   const log = createClientLog();
   const dns = { address: first.address, port: ports.dns };
-  const client = createClient({ service, port: ports.web, dns, clock, log, witness: true, keepAlive });
+  const client = createDemoClient({ service, port: ports.web, dns, clock, log, witness: true, keepAlive });
   const folder = await createFolder();
   const children = createProcessGroup(folder);
   const close = async () => {
@@ -87,11 +87,11 @@ export async function openAgentEnvironment(options: AgentEnvironmentOptions): Pr
       fingerprint: fingerprintOfOverwatch(join(folder, name, 'secrets'), name, clock.now()),
     }));
     const validates = !withoutHealthChecks.includes(machine.name);
-    return startNode(machine, 'overwatch', overwatchText(machine, { ...machines, ports, secrets, validates, peers }));
+    return startNode(machine, 'overwatch', machineOverwatchText(machine, { ...machines, ports, secrets, validates, peers }));
   };
   const startAgent = (machine: Machine) => {
     const slow = slowAgents.includes(machine.name) && { failureThreshold: slowFailureThreshold };
-    return startNode(machine, 'agent', agentText(machine, { ...machines, ports, secrets, ...slow }));
+    return startNode(machine, 'agent', machineAgentText(machine, { ...machines, ports, secrets, ...slow }));
   };
   const run = ({ name, within }: Machine, ...args: readonly string[]) =>
     children.run(program, [...args, '--config', join(folder, `${name}.yaml`)], within);

@@ -22,7 +22,7 @@ export interface HostSettings {
 }
 
 /** In JSON, which is YAML. Paths are relative to the working directory. */
-export function overwatchText({ name, address }: Host, { site, secrets, leaseStore, nameserver }: HostSettings): string {
+export function hostOverwatchText({ name, address }: Host, { site, secrets, leaseStore, nameserver }: HostSettings): string {
   const { ports, network } = site;
   return JSON.stringify({
     mode: 'overwatch',
@@ -50,7 +50,7 @@ export function overwatchText({ name, address }: Host, { site, secrets, leaseSto
 }
 
 /** No drain at the end, because the client has already stopped. */
-export function agentText(host: Host, { site, secrets }: HostSettings): string {
+export function hostAgentText(host: Host, { site, secrets }: HostSettings): string {
   const { name, address } = host;
   const { hosts, ports } = site;
   const own = services.filter((service) => service.hosts.includes(name));

@@ -6,7 +6,7 @@ import type { Clock } from '../../../platform/clock.ts';
 import { generateSecrets } from '../agents/machines.ts';
 import type { Child } from '../child.ts';
 import { createProcessGroup } from '../processes.ts';
-import { agentText, type HostSettings, overwatchText } from './configurations.ts';
+import { type HostSettings, hostAgentText, hostOverwatchText } from './configurations.ts';
 import { type Host, type Site, services } from './hosts.ts';
 import { findLeaseStore, type LeaseStoreServer } from './lease-store.ts';
 import { type Nameserver, startNameserver } from './nameserver.ts';
@@ -57,8 +57,8 @@ export async function startConstellation({ program, folder, site, clock, signal 
     ]);
     const settings: HostSettings = { site, secrets, leaseStore, nameserver };
     // Agents find a running overwatch at once, and one that starts later after some seconds.
-    await Promise.all(site.hosts.map((host) => startNode(host, 'overwatch', overwatchText(host, settings))));
-    await Promise.all(site.hosts.map((host) => startNode(host, 'agent', agentText(host, settings))));
+    await Promise.all(site.hosts.map((host) => startNode(host, 'overwatch', hostOverwatchText(host, settings))));
+    await Promise.all(site.hosts.map((host) => startNode(host, 'agent', hostAgentText(host, settings))));
     return {
       leaseStore: leaseStore.name,
       proxy: proxy.name,

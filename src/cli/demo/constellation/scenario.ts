@@ -10,7 +10,7 @@
  * The last two also need some successful requests in a row for each service.
  */
 import type { Clock } from '../../../platform/clock.ts';
-import { createClient } from '../client.ts';
+import { createDemoClient } from '../client.ts';
 import { createClientLog, isRequest } from '../client-log.ts';
 import { throwIfInterrupted } from '../demo-error.ts';
 import { type Constellation, startConstellation } from './environment.ts';
@@ -119,7 +119,7 @@ function startClients({ site, clock }: ScenarioOptions) {
   const [dns, ...otherDns] = hosts.map(({ address }) => ({ address, port: ports.dns })) as [{ address: string; port: number }];
   const clients = services.map(({ name: service }) => {
     const log = createClientLog();
-    const client = createClient({ service, port: ports.proxy, dns, otherDns, clock, log, witness: false });
+    const client = createDemoClient({ service, port: ports.proxy, dns, otherDns, clock, log, witness: false });
     client.start();
     return { service, client, requests: () => log.entries.filter(isRequest) };
   });

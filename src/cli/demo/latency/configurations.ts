@@ -8,12 +8,12 @@ import { centre, hosts, places, regions } from './places.ts';
 const families = [4, 6] as const;
 
 export const apiOrigin = 'http://127.0.0.1:8080';
-export const agentOf = ({ name }: Site): string => `web-${name}`;
-export const serversOf = (region: Site): readonly string[] => families.map((family) => addressAt(region, family, hosts.server));
+export const agentNameOf = ({ name }: Site): string => `web-${name}`;
+export const siteServersOf = (region: Site): readonly string[] => families.map((family) => addressAt(region, family, hosts.server));
 
 /** Countries and networks assign clients until their latency is known: here, to the wrong region. */
 export function overwatchText({ gossipKey, token }: DemoSecrets): string {
-  const addresses = regions.map((region) => `${agentOf(region)}: ${JSON.stringify(serversOf(region))}`);
+  const addresses = regions.map((region) => `${agentNameOf(region)}: ${JSON.stringify(siteServersOf(region))}`);
   return `mode: overwatch
 overwatch:
   identity: { node_id: overwatch }
@@ -28,20 +28,25 @@ ${places.flatMap(({ network4, network6, mappedTo }) => [`${network4}.0/24`, `${n
     enabled: false
     security_acknowledgment: ${unsignedAcknowledgment}
 dns:
-  listen_address: ${JSON.stringify(serversOf(centre).map((address) => joinHostPort(address, 53)))}
+  listen_address: ${JSON.stringify(siteServersOf(centre).map((address) => joinHostPort(address, 53)))}
 api:
   enabled: true
   address: 127.0.0.1:8080
 regions:
-${regions.map((region) => `  - { name: ${region.name}, servers: ${JSON.stringify(serversOf(region).map((address) => ({ service, address, port: 80 })))} }`).join('\n')}
+${regions.map((region) => `  - { name: ${region.name}, servers: ${JSON.stringify(siteServersOf(region).map((address) => ({ service, address, port: 80 })))} }`).join('\n')}
 domains:
   - { name: ${service}, regions: [${regions.map(({ name }) => name).join(', ')}], routing_algorithm: learned_latency, ttl: 2 }
 `;
 }
 
 export function agentText(region: Site, { gossipKey, token }: DemoSecrets): string {
-  const name = agentOf(region);
-  const backends = serversOf(region).map((address) => ({ service, address, port: 80, health_check: { type: 'http', path: '/health' } }));
+  const name = agentNameOf(region);
+  const backends = siteServersOf(region).map((address) => ({
+    service,
+    address,
+    port: 80,
+    health_check: { type: 'http', path: '/health' },
+  }));
   return `mode: agent
 agent:
   identity: { agent_id: ${name}, region: ${region.name}, service_token: "${token}", cert_path: ${name}/agent.crt, key_path: ${name}/agent.key }

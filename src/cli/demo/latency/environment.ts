@@ -9,7 +9,7 @@ import { overwatchApi } from '../overwatch-api.ts';
 import { createProcessGroup, stopInOrder, untilReady } from '../processes.ts';
 import { service } from '../servers.ts';
 import type { ClientsOptions, Lookup } from './clients.ts';
-import { agentOf, agentText, apiOrigin, overwatchText } from './configurations.ts';
+import { agentNameOf, agentText, apiOrigin, overwatchText } from './configurations.ts';
 import { addressAt, type DelayingRouter, type Path, type Site, startDelayingRouter } from './delaying-router.ts';
 import { startForwardingResolver } from './forwarding-resolver.ts';
 import { centre, hosts, type Place, places, type RegionName, regionNames, regions } from './places.ts';
@@ -60,8 +60,8 @@ export async function openLatencyEnvironment(options: LatencyEnvironmentOptions)
     await startForwardingResolver({ address, nameserver, sendsSubnet: true });
   }
   const startRegion = async (region: Site) => {
-    await children.startWebServer({ name: agentOf(region), address: '::', within: router.within(region) }, [80]);
-    await startNode('agent', agentOf(region), agentText(region, secrets), router.within(region));
+    await children.startWebServer({ name: agentNameOf(region), address: '::', within: router.within(region) }, [80]);
+    await startNode('agent', agentNameOf(region), agentText(region, secrets), router.within(region));
   };
   // Agents find a running overwatch at once, and one that starts later after some seconds.
   const overwatch = await startNode('overwatch', 'overwatch', overwatchText(secrets), []);

@@ -8,7 +8,7 @@ import type { AgentMachines, Machine } from '../agents/machines.ts';
 import { type DemoOptions, whileReporting } from '../demo.ts';
 import { freePorts } from '../ports.ts';
 import { childFailed } from '../processes.ts';
-import { runSteps } from '../run-steps.ts';
+import { runDemoSteps } from '../run-steps.ts';
 import { type Step, served } from '../scenario.ts';
 import { service } from '../servers.ts';
 import { type ClientSummary, summarizeClient } from '../summary.ts';
@@ -109,7 +109,7 @@ export async function runSitesDemo(options: SitesOptions): Promise<SitesSummary>
   };
   return whileReporting(environment, options, async (run) => {
     onReady(new URL('/', environment.api.url).href);
-    const outcomes = await runSteps(stepsOf(runCommand, clock.now), run);
+    const outcomes = await runDemoSteps(stepsOf(runCommand, clock.now), run);
     const summary = summarizeClient(environment.log.entries, outcomes);
     const isHarmless = summary.steps.slice(3).every(({ failedRequests }) => failedRequests === 0);
     const ok = outcomes.every((outcome) => outcome.ok) && isHarmless;

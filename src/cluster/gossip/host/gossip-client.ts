@@ -8,7 +8,7 @@ import { isIP } from 'node:net';
 import { Worker } from 'node:worker_threads';
 import { splitHostPort } from '../../../base/values/host-port.ts';
 import { workerUrl } from '../../../platform/worker-url.ts';
-import { type Address, normalizeAddress } from '../swim/address.ts';
+import { type Address, normalizeMemberAddress } from '../swim/address.ts';
 import type { JoinResult, Member } from '../swim/swim-interface.ts';
 import { type Gossip, GossipError, type GossipListeners, type JoinOutcome, type MemberUpdate } from './gossip.ts';
 import {
@@ -237,10 +237,10 @@ export async function resolveAddress(text: string, portIfOmitted = defaultPort):
   const isHost = text.startsWith('[') ? isIP(host) === 6 : isIP(host) !== 0 || /^[^:[\]\s]+$/.test(host);
   if (!isHost || port > 65_535)
     throw new GossipError('gossip-address-invalid', `invalid member address "${text}"`, 'use host:port, such as 192.0.2.7:7946');
-  if (isIP(host) !== 0) return [{ address: normalizeAddress(host), port }];
+  if (isIP(host) !== 0) return [{ address: normalizeMemberAddress(host), port }];
   try {
     const found = await lookup(host, { all: true });
-    return found.map(({ address }) => ({ address: normalizeAddress(address), port }));
+    return found.map(({ address }) => ({ address: normalizeMemberAddress(address), port }));
   } catch (cause) {
     throw new GossipError(
       'gossip-name-unresolved',

@@ -8,7 +8,7 @@ import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import ipaddr from 'ipaddr.js';
 import { type ListenAddress, listenAddressInvalid, parseListenAddress } from '../../../platform/listen.ts';
-import { type Address, normalizeAddress } from '../swim/address.ts';
+import { type Address, normalizeMemberAddress } from '../swim/address.ts';
 import { ownVsn } from '../swim/swim-interface.ts';
 import { timingPresets } from '../swim/timing.ts';
 import { transportLimits } from '../transport/transport-limits.ts';
@@ -99,7 +99,7 @@ const isWildcard = ({ host }: ListenAddress) => ['', '0.0.0.0', '::'].includes(h
 
 /** The address without `advertise` and peers. Throws a `GossipError` if there is none. */
 export function detectedAddress(bind: ListenAddress, interfaces: () => readonly string[] = interfaceAddresses): Address {
-  if (!isWildcard(bind)) return { address: normalizeAddress(bind.host), port: 0 };
+  if (!isWildcard(bind)) return { address: normalizeMemberAddress(bind.host), port: 0 };
   const usable = interfaces().filter((one) => bind.host !== '0.0.0.0' || isIP(one) === 4);
   const address = usable.find(isPrivate) ?? usable[0];
   return address === undefined ? noAddress(bind) : { address, port: 0 };
@@ -111,7 +111,7 @@ async function routeSource({ address, port }: Address): Promise<string | undefin
   try {
     socket.connect(port, address);
     await once(socket, 'connect');
-    const source = normalizeAddress(socket.address().address);
+    const source = normalizeMemberAddress(socket.address().address);
     return source.includes('%') ? undefined : source;
   } catch {
     return undefined;
@@ -133,7 +133,7 @@ function interfaceAddresses(): readonly string[] {
   const external = all.filter(({ internal, address }) => !internal && !address.includes('%'));
   // IPv4 first, because all members of a mixed cluster can reach it.
   const ordered = [...external.filter(({ family }) => family === 'IPv4'), ...external.filter(({ family }) => family !== 'IPv4')];
-  return ordered.map(({ address }) => normalizeAddress(address));
+  return ordered.map(({ address }) => normalizeMemberAddress(address));
 }
 
 function isPrivate(address: string): boolean {

@@ -16,7 +16,7 @@ export function addressBytes(text: string): Uint8Array {
 }
 
 /** Converts 4 or 16 bytes to text; undefined for any other length. */
-export function addressText(bytes: Uint8Array): string | undefined {
+export function addressOfBytes(bytes: Uint8Array): string | undefined {
   if (bytes.length === 4) return bytes.join('.');
   if (bytes.length !== 16) return undefined;
   const parsed = ipaddr.fromByteArray([...bytes]);
@@ -28,9 +28,9 @@ export function sameAddress(one: Address, other: Address): boolean {
 }
 
 /** Converts the notation of a socket. An address with a zone is returned unchanged; no member has one. */
-export function normalizeAddress(text: string): string {
+export function normalizeMemberAddress(text: string): string {
   if (!text.includes(':') || text.includes('%')) return text;
-  return addressText(addressBytes(text)) ?? text;
+  return addressOfBytes(addressBytes(text)) ?? text;
 }
 
 /** Converts to the notation of a socket: an IPv6 socket sends to IPv4 addresses in their mapped form. */

@@ -12,7 +12,7 @@ import { encode, type Message } from '../wire/messages.ts';
 import type { Address } from './address.ts';
 import { type Broadcast, type BroadcastQueue, enqueue, takeBroadcasts } from './broadcast-queue.ts';
 import { type Input, packetBudget, partBytes, type Sender } from './swim-interface.ts';
-import { emit, isSelf, type MemberRecord, protocolMax, reject, type SwimState, selectMembers } from './swim-state.ts';
+import { emit, isOwnName, type MemberRecord, protocolMax, reject, type SwimState, selectMembers } from './swim-state.ts';
 import { retransmitLimit } from './timing.ts';
 
 function sizeOf(message: Message): number {
@@ -71,7 +71,7 @@ export function gossip(state: SwimState, now: number): void {
 export function sendUser(state: SwimState, { to, bytes, reliable, answered = false }: Input & { type: 'sendUser' }, now: number) {
   const record = typeof to === 'string' ? state.records.get(to) : undefined;
   const target = typeof to === 'string' ? record : to;
-  if (target === undefined || (record !== undefined && isSelf(state, record.name))) return reject(state, 'unknown-member');
+  if (target === undefined || (record !== undefined && isOwnName(state, record.name))) return reject(state, 'unknown-member');
   const address = { address: target.address, port: target.port };
   const { limits, timing } = state.settings;
   if (bytes.length > (reliable ? limits.reliableBytes : limits.userBytes)) return reject(state, 'message-too-large');

@@ -4,13 +4,13 @@
  * dead refutes with a higher incarnation. These are the rules of SWIM with the suspicion of Lifeguard.
  */
 import type { Message } from '../wire/messages.ts';
-import { type Address, addressBytes, addressText } from './address.ts';
+import { type Address, addressBytes, addressOfBytes } from './address.ts';
 import { queueBroadcast } from './broadcast.ts';
 import {
   changeAwareness,
   emitChange,
   insertMember,
-  isSelf,
+  isOwnName,
   type MemberRecord,
   reject,
   removeMembers,
@@ -59,9 +59,9 @@ export function applyAlive(state: SwimState, name: string, received: AliveUpdate
   const authenticated = state.authenticated.get(name);
   const update =
     authenticated === undefined ? received : { ...received, addr: addressBytes(authenticated.address), port: authenticated.port };
-  const isLocal = isSelf(state, name);
+  const isLocal = isOwnName(state, name);
   if (isLocal && state.leaving !== undefined) return;
-  const text = addressText(update.addr);
+  const text = addressOfBytes(update.addr);
   if (text === undefined || !isCompatible(state, name, update.vsn)) return reject(state, 'incompatible-version');
   const address = { address: text, port: update.port === 0 ? state.self.port : update.port };
   const known = state.records.get(name);
@@ -154,7 +154,7 @@ export function applySuspect(state: SwimState, { name, incarnation, from }: Fail
     return queueBroadcast(state, name, message);
   }
   if (known.state !== 'alive') return;
-  if (isSelf(state, name)) return refute(state, incarnation);
+  if (isOwnName(state, name)) return refute(state, incarnation);
   queueBroadcast(state, name, message);
   known.state = 'suspect';
   known.incarnation = incarnation;
@@ -182,7 +182,7 @@ export function applyDead(state: SwimState, { name, incarnation, from }: Failure
   if (known === undefined || incarnation < known.incarnation) return;
   clearSuspicion(state, known);
   if (known.state === 'dead' || known.state === 'left') return;
-  if (isSelf(state, name) && state.leaving === undefined) return refute(state, incarnation);
+  if (isOwnName(state, name) && state.leaving === undefined) return refute(state, incarnation);
   queueBroadcast(state, name, { type: 'dead', incarnation, node: name, from });
   known.incarnation = incarnation;
   known.state = name === from ? 'left' : 'dead';

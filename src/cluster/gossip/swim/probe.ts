@@ -8,13 +8,13 @@
  *     probeIntervalMs      suspect, unless an acknowledgement came    longer if the local member has a bad health score
  */
 import type { IndirectPing, Message, Ping } from '../wire/messages.ts';
-import { type Address, addressBytes, addressText, sameAddress } from './address.ts';
+import { type Address, addressBytes, addressOfBytes, sameAddress } from './address.ts';
 import { sendPacket } from './broadcast.ts';
 import { applySuspect } from './member-status.ts';
 import {
   changeAwareness,
   emit,
-  isSelf,
+  isOwnName,
   type MemberRecord,
   nextSequence,
   type Probe,
@@ -41,7 +41,7 @@ export function probeNext(state: SwimState, now: number) {
       continue;
     }
     const record = state.list[state.probeIndex++] as MemberRecord;
-    if (isSelf(state, record.name) || record.state === 'dead' || record.state === 'left') continue;
+    if (isOwnName(state, record.name) || record.state === 'dead' || record.state === 'left') continue;
     return startProbe(state, record, now);
   }
 }
@@ -53,7 +53,7 @@ export function probeNext(state: SwimState, now: number) {
 function startProbeRound(state: SwimState, now: number): void {
   const isExpired = (record: MemberRecord) =>
     (record.state === 'dead' || record.state === 'left') &&
-    !isSelf(state, record.name) &&
+    !isOwnName(state, record.name) &&
     now - record.since > state.settings.timing.gossipToDeadMs;
   removeMembers(state, new Set(state.list.filter(isExpired)));
   shuffle(state, state.list);
@@ -174,18 +174,18 @@ export function handleSendFailure(state: SwimState, to: Address, remote: boolean
 
 /** Reply address: the address given in the message, else the source address of the datagram. */
 function replyAddress({ sourceAddr, sourcePort }: Ping | IndirectPing, from: Address): Address {
-  const address = sourceAddr === undefined ? undefined : addressText(sourceAddr);
+  const address = sourceAddr === undefined ? undefined : addressOfBytes(sourceAddr);
   return address === undefined || sourcePort === undefined || sourcePort === 0 ? from : { address, port: sourcePort };
 }
 
 export function answerPing(state: SwimState, ping: Ping, from: Address) {
-  if (ping.node !== '' && !isSelf(state, ping.node)) return reject(state, 'not-for-us');
+  if (ping.node !== '' && !isOwnName(state, ping.node)) return reject(state, 'not-for-us');
   sendPacket(state, replyAddress(ping, from), [{ type: 'ack', seqNo: ping.seqNo, payload: new Uint8Array() }]);
 }
 
 /** Pings the target for another member, and stores the requester until the acknowledgement arrives or the timeout expires. */
 export function relayPing(state: SwimState, request: IndirectPing, from: Address, now: number) {
-  const address = addressText(request.target);
+  const address = addressOfBytes(request.target);
   if (address === undefined) return reject(state, 'misplaced-message');
   if (state.relays.size >= state.settings.limits.relays) return reject(state, 'too-many-relays');
   const sequence = nextSequence(state);

@@ -104,7 +104,7 @@ export function rejoinFailed(state: SwimState, now: number): void {
  * Stores the address at which the application authenticated a member, which replaces any other address of that name. If the
  * member is absent, a push/pull adds it.
  */
-export function authenticate(state: SwimState, name: string, address: Address, now: number): void {
+export function authenticateMember(state: SwimState, name: string, address: Address, now: number): void {
   if (name === state.self.name) return;
   state.authenticated.delete(name);
   state.authenticated.set(name, address);

@@ -150,7 +150,7 @@ export function changeAwareness(state: SwimState, change: number): void {
   state.awareness = Math.min(Math.max(0, state.awareness + change), state.settings.timing.awarenessMax - 1);
 }
 
-export function isSelf(state: SwimState, name: string): boolean {
+export function isOwnName(state: SwimState, name: string): boolean {
   return name === state.self.name;
 }
 
@@ -165,7 +165,7 @@ export function memberOf({ suspicion: _, ...member }: MemberRecord): Member {
 
 /** Reports a change of another member; changes of the local member are not reported. */
 export function emitChange(state: SwimState, change: MemberChange, record: MemberRecord): void {
-  if (!isSelf(state, record.name)) emit(state, { type: 'member', change, member: memberOf(record) });
+  if (!isOwnName(state, record.name)) emit(state, { type: 'member', change, member: memberOf(record) });
 }
 
 /** Above 2: the member sends nacks. Above 4: it supports checksums. */
@@ -176,7 +176,7 @@ export function protocolMax(record: MemberRecord): number {
 /** Inserts a record at a random position of the probe order. */
 export function insertMember(state: SwimState, record: MemberRecord, now: number): void {
   state.records.set(record.name, record);
-  if (!isSelf(state, record.name) && !state.authenticated.has(record.name)) state.unauthenticated.set(record, now);
+  if (!isOwnName(state, record.name) && !state.authenticated.has(record.name)) state.unauthenticated.set(record, now);
   const index = randomBelow(state, state.list.length + 1);
   state.list.push(record);
   const other = state.list[index] as MemberRecord;
@@ -213,7 +213,7 @@ export function shuffle(state: SwimState, list: MemberRecord[]): void {
  *     more                     random picks, at most three for each member of the list, which is faster for thousands of members
  */
 export function selectMembers(state: SwimState, count: number, isEligible: (record: MemberRecord) => boolean): readonly MemberRecord[] {
-  const matches = (record: MemberRecord) => !isSelf(state, record.name) && isEligible(record);
+  const matches = (record: MemberRecord) => !isOwnName(state, record.name) && isEligible(record);
   if (state.list.length < 3 * count) {
     const copy = state.list.filter(matches);
     shuffle(state, copy);

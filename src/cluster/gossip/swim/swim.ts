@@ -23,7 +23,7 @@ import {
 } from './probe.ts';
 import {
   answerPushPull,
-  authenticate,
+  authenticateMember,
   expirePushPulls,
   failPushPull,
   join,
@@ -41,7 +41,7 @@ import {
   swimLimits,
   swimRejections,
 } from './swim-interface.ts';
-import { emit, insertMember, isSelf, memberOf, reject, type SwimState, selfRecord } from './swim-state.ts';
+import { emit, insertMember, isOwnName, memberOf, reject, type SwimState, selfRecord } from './swim-state.ts';
 import { scaledPushPullMs, type Timing } from './timing.ts';
 
 /** Default settings: reconnects to failed members every 30 s for one day. */
@@ -153,7 +153,7 @@ function apply(state: SwimState, input: Input, now: number) {
     case 'answerUser':
       return answerUser(state, input, now);
     case 'authenticated':
-      return authenticate(state, input.name, input.address, now);
+      return authenticateMember(state, input.name, input.address, now);
     case 'broadcastUser':
       return queueUserBroadcast(state, input.bytes, input.key);
     default:
@@ -191,7 +191,7 @@ function receiveMessage(state: SwimState, message: Message, from: Address, now: 
 /** First message of a stream: a push/pull, a ping or an application message. Others are rejected, and the stream is closed. */
 function receiveRequest(state: SwimState, stream: number, message: Message, from: Address, now: number) {
   if (message.type === 'pushPull') return answerPushPull(state, stream, message, now);
-  if (message.type === 'ping' && (message.node === '' || isSelf(state, message.node))) {
+  if (message.type === 'ping' && (message.node === '' || isOwnName(state, message.node))) {
     return emit(state, { type: 'reply', stream, message: { type: 'ack', seqNo: message.seqNo, payload: new Uint8Array() } });
   }
   // The stream stays open for an answer.
@@ -297,7 +297,7 @@ function completeLeave(state: SwimState, complete: boolean): void {
  */
 function completeBroadcasts(state: SwimState): void {
   if (state.leaving === undefined && !state.metaBroadcastPending) return;
-  const isAlone = !state.list.some((record) => !isSelf(state, record.name) && (record.state === 'alive' || record.state === 'suspect'));
+  const isAlone = !state.list.some((record) => !isOwnName(state, record.name) && (record.state === 'alive' || record.state === 'suspect'));
   // The queue holds at most one broadcast about the local member, the newest.
   const isComplete = isAlone || !state.membership.byName.has(state.self.name);
   if (isComplete && state.metaBroadcastPending) {

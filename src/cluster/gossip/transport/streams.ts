@@ -8,7 +8,7 @@
 
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { clientNetwork } from '../../../platform/connection-limit.ts';
-import { type Address, normalizeAddress } from '../swim/address.ts';
+import { type Address, normalizeMemberAddress } from '../swim/address.ts';
 import type { Message } from '../wire/messages.ts';
 import { createStreamAdmission } from './stream-admission.ts';
 import { createStreamSockets, type FrameSettings, type StreamSockets } from './stream-sockets.ts';
@@ -84,7 +84,7 @@ function createIncomingStreams(settings: StreamSettings, sockets: StreamSockets,
   }
 
   function acceptStream(socket: Socket): void {
-    const address = normalizeAddress(socket.remoteAddress ?? '');
+    const address = normalizeMemberAddress(socket.remoteAddress ?? '');
     if (socket.remoteAddress === undefined || !admission.admit(socket, clientNetwork(address))) {
       counts.dropped['streams-in'] += 1;
       socket.on('error', () => {});

@@ -8,7 +8,7 @@ import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
 import { isIP } from 'node:net';
 import { errorCode } from '../../../platform/error-code.ts';
 import { type ListenAddress, listenError } from '../../../platform/listen.ts';
-import { type Address, normalizeAddress, socketAddress } from '../swim/address.ts';
+import { type Address, normalizeMemberAddress, socketAddress } from '../swim/address.ts';
 import { type KeyRing, nonceBytes } from '../wire/key-ring.ts';
 import type { Message } from '../wire/messages.ts';
 import { decodeDatagram, encodeDatagram } from '../wire/wire.ts';
@@ -127,7 +127,7 @@ function createDatagrams(settings: TransportSettings, family: 4 | 6, counts: Tra
   socket.on('message', (bytes: Buffer, remote: RemoteInfo) => {
     counts.datagrams.received += 1;
     counts.datagrams.receivedBytes += bytes.length;
-    const address = normalizeAddress(remote.address);
+    const address = normalizeMemberAddress(remote.address);
     const dropReason = limiter.check(address, settings.now());
     if (dropReason !== undefined) {
       counts.dropped[dropReason] += 1;

@@ -6,7 +6,7 @@
 import { assertNever } from '../../../base/assert-never.ts';
 import { createFieldReader, type FieldReader, outgoing } from './message-fields.ts';
 import { encodeMap, readMap } from './msgpack.ts';
-import { isRejection, type Rejection, wireLimits } from './wire-limits.ts';
+import { isRejectedPacket, type Rejection, wireLimits } from './wire-limits.ts';
 
 /** Reply address of a ping, if it is not the source address. */
 export interface Source {
@@ -222,7 +222,7 @@ export function decode(bytes: Uint8Array, carrier: Carrier = 'datagram'): Messag
   if (type === 'user' && carrier === 'datagram') return { type, bytes: new Uint8Array(bytes.subarray(1)) };
 
   const map = readCompleteMap(bytes, 1);
-  if (isRejection(map)) return map;
+  if (isRejectedPacket(map)) return map;
   const read = createFieldReader(map.fields);
   if (type === 'pushPull') return readPushPull(read, bytes, map.end);
   if (type === 'user') return readUser(read, bytes, map.end);
@@ -312,7 +312,7 @@ function readPushPull(header: FieldReader, bytes: Uint8Array, at: number): Messa
   let next = at;
   for (let index = 0; index < count; index += 1) {
     const map = readCompleteMap(bytes, next);
-    if (isRejection(map)) return map;
+    if (isRejectedPacket(map)) return map;
     const record = readRecord(createFieldReader(map.fields));
     if (record !== undefined) nodes.push(record);
     next = map.end;

@@ -64,6 +64,6 @@ export interface Rejection {
   readonly rejected: RejectionReason;
 }
 
-export function isRejection(value: object): value is Rejection {
+export function isRejectedPacket(value: object): value is Rejection {
   return 'rejected' in value;
 }

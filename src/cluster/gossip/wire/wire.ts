@@ -9,7 +9,7 @@ import { decrypt, encrypt, encryptionBytes, type KeyRing } from './key-ring.ts';
 import { compress, decompress } from './lzw.ts';
 import { decode, encode, type Message } from './messages.ts';
 import { encodeMap, readMap } from './msgpack.ts';
-import { isRejection, type Rejection, type RejectionReason, wireLimits } from './wire-limits.ts';
+import { isRejectedPacket, type Rejection, type RejectionReason, wireLimits } from './wire-limits.ts';
 
 const compoundType = 7;
 export const compressType = 9;
@@ -39,8 +39,8 @@ interface DecodeContext {
 export function decodeDatagram(datagram: Uint8Array, ring: KeyRing): DecodedDatagram {
   const context: DecodeContext = { messages: [], rejected: [], decompressedBytesLeft: wireLimits.datagramDecompressedBytesMax };
   const plain = datagram[0] === labelType ? { rejected: 'labelled' as const } : decrypt(ring, noBytes, datagram);
-  const verified = isRejection(plain) ? plain : verifyChecksum(plain);
-  if (isRejection(verified)) context.rejected.push(verified.rejected);
+  const verified = isRejectedPacket(plain) ? plain : verifyChecksum(plain);
+  if (isRejectedPacket(verified)) context.rejected.push(verified.rejected);
   else decodeLayer(verified, 0, context);
   return { messages: context.messages, rejected: context.rejected };
 }
@@ -67,7 +67,7 @@ function decodeLayer(bytes: Uint8Array, depth: number, context: DecodeContext): 
   else if (bytes[0] === compressType) decodeCompressed(bytes, depth, context);
   else {
     const message = decode(bytes);
-    if (isRejection(message)) context.rejected.push(message.rejected);
+    if (isRejectedPacket(message)) context.rejected.push(message.rejected);
     else context.messages.push(message);
   }
 }
@@ -92,7 +92,7 @@ function decodeCompound(bytes: Uint8Array, depth: number, context: DecodeContext
 
 function decodeCompressed(bytes: Uint8Array, depth: number, context: DecodeContext): void {
   const inner = decompressMessage(bytes, context.decompressedBytesLeft);
-  if (isRejection(inner)) return void context.rejected.push(inner.rejected);
+  if (isRejectedPacket(inner)) return void context.rejected.push(inner.rejected);
   context.decompressedBytesLeft -= inner.length;
   decodeLayer(inner, depth + 1, context);
 }
@@ -224,10 +224,10 @@ function headerRejection(header: Uint8Array): RejectionReason | undefined {
 /** The header is authenticated too. Compression wraps the whole message, at most once. */
 function decodeFrame(ring: KeyRing, header: Uint8Array, encrypted: Uint8Array): StreamResult {
   const plain = decrypt(ring, header, encrypted);
-  if (isRejection(plain)) return rejected(plain.rejected);
+  if (isRejectedPacket(plain)) return rejected(plain.rejected);
   const inner = plain[0] === compressType ? decompressMessage(plain, wireLimits.streamDecompressedBytesMax) : plain;
-  const message = isRejection(inner) ? inner : decode(inner, 'stream');
-  return isRejection(message) ? rejected(message.rejected) : { type: 'message', message };
+  const message = isRejectedPacket(inner) ? inner : decode(inner, 'stream');
+  return isRejectedPacket(message) ? rejected(message.rejected) : { type: 'message', message };
 }
 
 /** Encodes the frame of one message. `nonce`: 12 random bytes, never reused. `compress`: as in `DatagramOptions`. */

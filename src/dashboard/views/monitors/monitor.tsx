@@ -16,7 +16,7 @@ import {
 } from '../../parts/monitor-elements.tsx';
 import { conditionOf, phases, runsChecks } from '../../parts/monitor-list.ts';
 import { Legend, TimeChart } from '../../parts/time-chart.tsx';
-import { countText, durationText } from '../../parts/time-text.ts';
+import { countText, roundedDurationText } from '../../parts/time-text.ts';
 import type { LiveNode } from '../../sources/history-source.ts';
 import type { ResponseTo } from '../../sources/routes.ts';
 import { MonitorActions, phaseNames } from './monitor-actions.tsx';
@@ -103,7 +103,7 @@ function Ends({ from, to }: Pick<Uptime, 'from' | 'to'>) {
 
 function Figures({ uptime, expiresAt, now }: { readonly uptime: Uptime; readonly expiresAt: string | null; readonly now: number }) {
   const { seconds, response_ms: response } = uptime;
-  const time = (of: number) => of >= 1 && durationText(of * 1_000);
+  const time = (of: number) => of >= 1 && roundedDurationText(of * 1_000);
   const leftMs = Date.parse(expiresAt ?? '') - now;
   const figures = [
     ['Uptime', uptimeText(uptime.uptime)],
@@ -149,7 +149,7 @@ function PhaseChart({ uptime: { from, to, steps } }: { readonly uptime: Uptime }
           from: Date.parse(step.from),
           to: Date.parse(step.to),
           values: ms === null ? undefined : phases.map((phase) => ms[phase] ?? 0),
-          failure: seconds.down > 0 ? `down for ${durationText(seconds.down * 1_000)}` : undefined,
+          failure: seconds.down > 0 ? `down for ${roundedDurationText(seconds.down * 1_000)}` : undefined,
         }))}
         from={Date.parse(from)}
         to={Date.parse(to)}
@@ -173,7 +173,7 @@ function Incidents({ incidents, total, now }: IncidentList & { readonly now: num
             <ConditionMark of={status} />
             <span>{dateText(start)}</span>
             <span>
-              {status} for {durationText((end === null ? now : Date.parse(end)) - Date.parse(start))}
+              {status} for {roundedDurationText((end === null ? now : Date.parse(end)) - Date.parse(start))}
               {end === null && ', ongoing'}
             </span>
             <p class="of">{cause}</p>
@@ -187,5 +187,5 @@ function Incidents({ incidents, total, now }: IncidentList & { readonly now: num
 
 function remainingText(ms: number): string {
   if (ms <= 0) return 'expired';
-  return ms < dayMs ? durationText(ms) : countText(Math.floor(ms / dayMs), 'day');
+  return ms < dayMs ? roundedDurationText(ms) : countText(Math.floor(ms / dayMs), 'day');
 }

@@ -6,7 +6,7 @@ import { useDashboard } from '../../parts/dashboard-context.ts';
 import { Failure, PageLink } from '../../parts/elements.tsx';
 import { useLoaded } from '../../parts/loaded.ts';
 import { ConditionMark, conditionText, leaseTexts, msText, PeriodChoice, Strip, useUptimePeriod } from '../../parts/monitor-elements.tsx';
-import { conditionOf, type Monitor, monitorsHeadline, runsChecks, sectionsOf } from '../../parts/monitor-list.ts';
+import { conditionOf, type Monitor, monitorSectionsOf, monitorsHeadline, runsChecks } from '../../parts/monitor-list.ts';
 import type { ResponseTo } from '../../sources/routes.ts';
 import { MonitorNodeFindings } from '../findings.tsx';
 
@@ -35,7 +35,7 @@ export function MonitorsPage() {
   const isCurrent = error === undefined && runsChecks(lease);
   const whyNotCurrent = lease.state === 'standby' ? 'This node is a standby' : 'No current statuses';
   const { search = '' } = address;
-  const sections = sectionsOf(monitors, isCurrent, search);
+  const sections = monitorSectionsOf(monitors, isCurrent, search);
   let found = 0;
   return (
     <>

@@ -13,7 +13,7 @@ import { importKey } from '../../../commands/keys/zone-keys.ts';
 import type { Engine } from '../../../engine/engine.ts';
 import { activeKeyOf, keysOf, successorOf, type ZoneKey } from '../../../projections/keys/key-rotation.ts';
 import type { Keys } from '../keys/keys.ts';
-import { hashOf, signingKey } from '../signing-key.ts';
+import { hashAlgorithmOf, signingKey } from '../signing-key.ts';
 import type { KeySyncClient } from './client.ts';
 import type { ListedKey, ListedZone } from './protocol.ts';
 import { keySyncLimits } from './protocol.ts';
@@ -168,7 +168,7 @@ function readPrivateKey(text: string, { key_tag: keyTag, algorithm, public_key: 
     const point = Buffer.from(key.dnskey.subarray(bytesBeforePoint));
     if (key.keyTag !== keyTag || key.algorithm !== algorithm || point.toString('base64') !== publicKey) return undefined;
     // A key file may contain a public key that does not match: then no resolver could validate its signatures.
-    return verify(hashOf(algorithm), sample, { key: publicKeyOf(point, algorithm), dsaEncoding: 'ieee-p1363' }, key.sign(sample))
+    return verify(hashAlgorithmOf(algorithm), sample, { key: publicKeyOf(point, algorithm), dsaEncoding: 'ieee-p1363' }, key.sign(sample))
       ? privateKey
       : undefined;
   } catch {

@@ -38,7 +38,7 @@ export function stopsStart({ code }: SecretsError): boolean {
 }
 
 /** Applies the table to all zones without keys at once. */
-export async function addFirstKeys(zones: readonly string[], options: FirstKeysOptions): Promise<void> {
+export async function createFirstKeys(zones: readonly string[], options: FirstKeysOptions): Promise<void> {
   const { state, clock, logger, files, errors, changes, schedule } = options;
   const isFatal = (error: SecretsError): boolean => !schedule.isRunning() && stopsStart(error);
   const dnssec = state.configuration?.configuration.overwatch.dnssec;

@@ -11,7 +11,7 @@ import type { Clock } from '../../../platform/clock.ts';
 import type { Logger } from '../../../platform/logger.ts';
 import { changesConfiguration } from '../../../projections/configuration/runtime-changes.ts';
 import { isSigned, keysOf, successorOf } from '../../../projections/keys/key-rotation.ts';
-import { addFirstKeys, stopsStart } from './first-keys.ts';
+import { createFirstKeys, stopsStart } from './first-keys.ts';
 import { createKeyChanges } from './key-changes.ts';
 import { createKeyErrors } from './key-errors.ts';
 import { openKeyFiles } from './key-files.ts';
@@ -52,7 +52,7 @@ export async function openKeys({ engine, clock, secrets, logger, onChange, resol
     errors,
     retryMs: () => Math.min(keyLimits.retryMs, intervalMs()),
     zonesWithoutKeys,
-    addFirstKeys: (zones) => addFirstKeys(zones, firstKeysOptions),
+    addFirstKeys: (zones) => createFirstKeys(zones, firstKeysOptions),
     step: (zone) => rotation.step(zone),
   });
   const changes = createKeyChanges(engine, { files, logger, retry: schedule.retry });
@@ -87,7 +87,7 @@ export async function openKeys({ engine, clock, secrets, logger, onChange, resol
   };
 
   for (const zone of signedZones(state)) errors.orLog(zone, () => keysOf(state, zone).forEach(open), stopsStart);
-  await addFirstKeys(zonesWithoutKeys(), firstKeysOptions);
+  await createFirstKeys(zonesWithoutKeys(), firstKeysOptions);
   for (const zone of signingKeys.waiting())
     logger.warn({ zone, remedy: 'without peers, set overwatch.dnssec.bootstrap on one overwatch' }, 'waiting for zone key from peer');
 

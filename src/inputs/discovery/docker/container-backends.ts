@@ -42,7 +42,7 @@ export interface ContainerResult {
 }
 
 /** Whether the labels ask for a backend. */
-export function isSelected({ labels }: Pick<Container, 'labels'>): boolean {
+export function isEnabledByLabels({ labels }: Pick<Container, 'labels'>): boolean {
   return traefikLabelsOf(labels).length > 0 || Object.keys(labels).some((label) => label.startsWith('opengslb.'));
 }
 

@@ -7,7 +7,7 @@ import { parseEngineAddress } from '../../../base/values/engine-address.ts';
 import { type HttpRequest, isTimeout, openResponse, requestJson, timeoutError } from '../../../platform/http-request.ts';
 import { parseJson } from '../../../platform/parse-json.ts';
 import { readLimited } from '../../../platform/read-limited.ts';
-import { connectionError, EngineError } from './engine-error.ts';
+import { EngineError, engineConnectionError } from './engine-error.ts';
 
 /** Limits of answers. */
 export const engineLimits = {
@@ -78,7 +78,7 @@ export function createEngineClient(socket: string): EngineClient {
         `container engine did not answer ${path} in time`,
         'check the load and the log of the engine',
       );
-    return connectionError(socket, error);
+    return engineConnectionError(socket, error);
   };
 
   async function bytes({ timeoutMs = engineLimits.timeoutMs, ...request }: EngineRequest): Promise<Buffer> {

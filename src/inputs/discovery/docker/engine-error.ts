@@ -30,7 +30,7 @@ export class EngineError extends CodedError<EngineErrorCode> {
 }
 
 /** The error of a connection that could not be opened, or that broke. */
-export function connectionError(socket: string, error: unknown): EngineError {
+export function engineConnectionError(socket: string, error: unknown): EngineError {
   const cannot = `cannot connect to the container engine at ${socket}`;
   switch (errorCode(error)) {
     case 'ENOENT':

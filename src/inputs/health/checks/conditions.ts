@@ -15,7 +15,7 @@ import { bodyContains, type Condition, jsonEquals, numberOf, parseCondition } fr
 import { compileCondition, compilePath, compilePattern, discardPatterns } from '../../../platform/compile-condition.ts';
 import { truncateText } from '../../../platform/truncate-text.ts';
 import { type CheckTarget, checkLimits } from '../check.ts';
-import { quoted } from '../failure-reasons.ts';
+import { quotedReply } from '../failure-reasons.ts';
 import { searchBody } from './http-body.ts';
 
 type Expectations = Pick<CheckTarget, 'method' | 'expectedStatus' | 'expectedBody' | 'expectedJson' | 'conditions'>;
@@ -110,7 +110,7 @@ function evaluateBody(conditions: readonly Condition[], hasBody: boolean): BodyE
     const isCut = bytes > transferBytesMax;
     if (condition.isNegated) return problem !== null || isCut ? undecided(condition, problem ?? longerThan(transferBytesMax)) : null;
     const missing = isCut ? `first ${mebibytes(transferBytesMax)} of the body do not` : 'body does not';
-    return problem ?? `${missing} contain ${quoted(condition.value)}`;
+    return problem ?? `${missing} contain ${quotedReply(condition.value)}`;
   };
   return {
     take(chunk) {
@@ -125,7 +125,7 @@ function evaluateBody(conditions: readonly Condition[], hasBody: boolean): BodyE
       return forbidden === undefined && ((searching.size > 0 && bytes <= transferBytesMax) || (keepsText && bytes <= keptBytesMax));
     },
     finish(problem) {
-      if (forbidden !== undefined) return `body contains ${quoted(forbidden.value)}`;
+      if (forbidden !== undefined) return `body contains ${quotedReply(forbidden.value)}`;
       validate();
       const cut = bytes > keptBytesMax ? longerThan(keptBytesMax) : problem;
       const body: KeptBody = { text: keepsText ? new TextDecoder().decode(Buffer.concat(chunks)) : '', cut };
@@ -158,10 +158,10 @@ function keptFailure(condition: Condition, body: KeptBody): string | null {
       const pattern = compilePattern(value);
       if (!pattern.test(text)) {
         if (cut !== null) return undecided(condition, cut);
-        return isNegated ? null : unmet(condition, quoted(text));
+        return isNegated ? null : unmet(condition, quotedReply(text));
       }
       const matcher = pattern.matcher(text);
-      return isNegated && matcher.find() ? unmet(condition, quoted(matcher.group() ?? '')) : null;
+      return isNegated && matcher.find() ? unmet(condition, quotedReply(matcher.group() ?? '')) : null;
     });
   }
   if (cut !== null) return undecided(condition, cut);
@@ -169,7 +169,7 @@ function keptFailure(condition: Condition, body: KeptBody): string | null {
   try {
     body.json ??= JSON.parse(text) as JSONValue;
   } catch {
-    return unmet(condition, `a body that is not JSON: ${quoted(text)}`);
+    return unmet(condition, `a body that is not JSON: ${quotedReply(text)}`);
   }
   const literals = subject.path.match(/"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[\w.+]+/g) ?? [];
   if (literals.some((literal) => isRounded(numberOf(literal)))) return undecided(condition, rounded);
@@ -184,7 +184,10 @@ function compareAll(condition: Condition, values: readonly JSONValue[]): string 
   if (wrong === undefined) return null;
   if (subject.kind === 'header' && subject.name === 'set-cookie') return unmet(condition, 'a cookie, which is not shown');
   if (isRounded(wrong)) return unmet(condition, `about ${wrong}`);
-  return unmet(condition, typeof wrong === 'string' ? quoted(wrong) : shortened(JSON.stringify(wrong), checkLimits.quotedCharactersMax));
+  return unmet(
+    condition,
+    typeof wrong === 'string' ? quotedReply(wrong) : shortened(JSON.stringify(wrong), checkLimits.quotedCharactersMax),
+  );
 }
 
 const rounded = 'numbers of 2^53 and above are rounded';

@@ -12,7 +12,7 @@ import { type Attempt, attempt } from '../attempt.ts';
 import type { Check } from '../check.ts';
 import { openTcp } from '../connection/connection.ts';
 import { exchangeDatagrams } from '../connection/datagrams.ts';
-import { quoted } from '../failure-reasons.ts';
+import { quotedReply } from '../failure-reasons.ts';
 
 /** Responses up to this size are not fragmented (dnsflagday.net/2020). */
 const udpPayloadBytes = 1_232;
@@ -96,7 +96,7 @@ function problemOf(response: Response | undefined, { type, answers }: DnsQuestio
   const records = (response.answers ?? []).flatMap((record) => (record.type === type ? [comparable(recordText(record.data))] : []));
   if (records.length === 0) return `the answer has no ${type} record`;
   const missing = answers.find((answer) => !records.includes(comparable(type === 'TXT' ? joinedText(answer) : answer)));
-  return missing === undefined ? null : `the answer does not contain ${quoted(missing)}`;
+  return missing === undefined ? null : `the answer does not contain ${quotedReply(missing)}`;
 }
 
 /** The data of a record like `dig +short`: the fields in their order in the record, separated by spaces. */

@@ -6,7 +6,7 @@ import { isAscii } from 'node:buffer';
 import type { IncomingMessage } from 'node:http';
 import type { Transform } from 'node:stream';
 import { createBrotliDecompress, createGunzip, createInflate, createInflateRaw } from 'node:zlib';
-import { quoted } from '../failure-reasons.ts';
+import { quotedReply } from '../failure-reasons.ts';
 
 /** The content codings of RFC 9110 section 8.4.1, and Brotli. Other values are ignored, as browsers do. */
 const decoders: Readonly<Record<string, (first: Buffer) => Transform>> = {
@@ -45,7 +45,7 @@ export function readText(response: IncomingMessage, take: (chunk: Buffer) => boo
     if (!isDone && !take(toUtf8(chunk, false))) end(null);
   };
 
-  response.once('end', () => decoder === undefined && end(unsupportedCoding.test(coding) ? `cannot decode ${quoted(coding)}` : null));
+  response.once('end', () => decoder === undefined && end(unsupportedCoding.test(coding) ? `cannot decode ${quotedReply(coding)}` : null));
   if (createDecoder === undefined) {
     response.on('data', read);
     return;

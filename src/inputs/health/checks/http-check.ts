@@ -7,7 +7,7 @@ import type { Socket } from 'node:net';
 import { type Attempt, attempt } from '../attempt.ts';
 import { type Check, type CheckTarget, checkLimits } from '../check.ts';
 import { type ConnectionOptions, type Forwarding, hostHeader, openConnection } from '../connection/connection.ts';
-import { quoted } from '../failure-reasons.ts';
+import { quotedReply } from '../failure-reasons.ts';
 import { evaluateResponse } from './conditions.ts';
 import { readText } from './http-body.ts';
 import { type Cookies, createCookies, headersWithCookies, storeCookies } from './http-cookies.ts';
@@ -41,7 +41,7 @@ function sendRequest(exchange: Exchange, socket: Socket, forwarding: Forwarding 
   const { target } = attempt;
   const rejected = Object.keys(target.headers).find((name) => bodyHeaders.includes(name.toLowerCase()));
   if (rejected !== undefined) {
-    attempt.end(`header ${quoted(rejected)} cannot be set: a check sends no body`);
+    attempt.end(`header ${quotedReply(rejected)} cannot be set: a check sends no body`);
     socket.end();
     return;
   }

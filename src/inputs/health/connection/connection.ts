@@ -188,7 +188,7 @@ export function openConnection(
   const { secureContext, authorities } = tlsContexts.get(target);
   // Only monitors report the expiry.
   const trusted = target.monitor && authorities();
-  const name = target.serverName ?? serverName(target.host ?? target.address);
+  const name = target.serverName ?? tlsServerName(target.host ?? target.address);
   const handshake = (tcp: Socket) => {
     const { socket, certificate } = connectTlsClient(name, {
       socket: tcp,
@@ -224,7 +224,7 @@ function proxyHeader(version: 'v1' | 'v2', { localAddress, localPort, remoteAddr
 }
 
 /** The name or address that the certificate must match: without port, brackets and trailing dot. */
-export function serverName(host: string): string {
+export function tlsServerName(host: string): string {
   if (isIP(host) !== 0) return host;
   const bracketed = /^\[(.*)\](?::\d+)?$/.exec(host)?.[1];
   return bracketed ?? host.replace(/:\d+$/, '').replace(/\.$/, '');

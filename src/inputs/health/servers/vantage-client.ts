@@ -5,7 +5,7 @@ import type { VantagePointSettings } from '../../../events/settings/vantage-poin
 import { isTimeout, type JsonResponse, requestJson } from '../../../platform/http-request.ts';
 import { createClientContext } from '../../../platform/tls-files.ts';
 import { publishCheckConnection } from '../connection/check-connections.ts';
-import { printable, reasonOf } from '../failure-reasons.ts';
+import { printableReason, reasonOf } from '../failure-reasons.ts';
 import { type Probe, type ProbeResult, probeConnection, probeLimits, probeResult } from '../probe.ts';
 
 /** Time for the connection and the response, in addition to the timeout of the probes. */
@@ -44,11 +44,11 @@ function resultsIn({ status, bytes, json }: JsonResponse, probes: readonly Probe
   if (bytes === undefined) return 'response too long';
   if (status !== 200) {
     const { data } = errorShape.safeParse(json());
-    return printable(`HTTP status ${status}${data === undefined ? '' : `: ${data.error}`}`);
+    return printableReason(`HTTP status ${status}${data === undefined ? '' : `: ${data.error}`}`);
   }
   const { data } = responseShape.safeParse(json());
   if (data?.results.length !== probes.length) return 'the response is not that of an opengslb node';
   for (const { address, port, source_port: sourcePort } of data.connections ?? [])
     if (probes.some((probe) => probe.address === address && probe.port === port)) publishCheckConnection({ address, port, sourcePort });
-  return data.results.map(({ ok, error }) => ({ ok, error: error === null ? null : printable(error) }));
+  return data.results.map(({ ok, error }) => ({ ok, error: error === null ? null : printableReason(error) }));
 }

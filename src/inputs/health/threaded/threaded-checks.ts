@@ -20,7 +20,7 @@ import { type Checks, userAgent } from '../checks/check-kinds.ts';
 import { hasConditions, wrongStatus } from '../checks/conditions.ts';
 import { hasCheckSubscribers, publishCheckConnection } from '../connection/check-connections.ts';
 import { hostHeader } from '../connection/connection.ts';
-import { printable, reasonOfCode } from '../failure-reasons.ts';
+import { printableReason, reasonOfCode } from '../failure-reasons.ts';
 import type { Connected, Ending, Order, Outcome } from './check-loop.ts';
 
 export interface ThreadedChecks {
@@ -144,7 +144,7 @@ function resultFrom(target: CheckTarget, [, ending, status, connectUs, firstByte
   const reason = reasonFor(target, ending, status, firstByteUs === null ? 'connect' : 'firstByte');
   return {
     ok: reason === null,
-    error: reason === null ? null : printable(reason),
+    error: reason === null ? null : printableReason(reason),
     status,
     address: target.address,
     certificateExpiresAt: null,

@@ -7,7 +7,7 @@ import { durationMs } from '../../../base/values/duration.ts';
 import type { MessageOf } from '../../../cluster/identity/agent-messages.ts';
 import type { ContainerRestart } from '../../../events/agents/heartbeats.ts';
 import type { Container } from '../../../inputs/discovery/docker/container.ts';
-import { type ContainerProblem, isSelected } from '../../../inputs/discovery/docker/container-backends.ts';
+import { type ContainerProblem, isEnabledByLabels } from '../../../inputs/discovery/docker/container-backends.ts';
 import { type ContainerWatch, watchContainers } from '../../../inputs/discovery/docker/container-watch.ts';
 import type { ContestedNames } from '../../../inputs/discovery/docker/derived-names.ts';
 import { createEngineClient } from '../../../inputs/discovery/docker/engine-client.ts';
@@ -18,7 +18,7 @@ import type { Logger } from '../../../platform/logger.ts';
 import type { AgentSettings } from '../agent-settings.ts';
 import type { AgentStatus } from '../control/control-messages.ts';
 import { type DiscoveredBackend, type DiscoveredContainer, discoverBackends } from './discovered-backends.ts';
-import { keyOf } from './watched-backends.ts';
+import { watchedKeyOf } from './watched-backends.ts';
 
 type Unserved = MessageOf<'unserved'>['backends'];
 
@@ -87,7 +87,7 @@ export function openAgentContainers(options: AgentContainersOptions): AgentConta
       changed();
     };
     const restarter = createRestarter({ engine, clock, logger, limits, restarted });
-    const isRelevant = (container: Pick<Container, 'labels'>) => isSelected(container) || mayRestart(container);
+    const isRelevant = (container: Pick<Container, 'labels'>) => isEnabledByLabels(container) || mayRestart(container);
     const update = () => {
       discover();
       // The backend drains before the container restarts.
@@ -101,7 +101,7 @@ export function openAgentContainers(options: AgentContainersOptions): AgentConta
   }
 
   function discover(): void {
-    found = discoverBackends((connection?.watch.list() ?? []).filter(isSelected), settings, hostAddress(), contested);
+    found = discoverBackends((connection?.watch.list() ?? []).filter(isEnabledByLabels), settings, hostAddress(), contested);
     logProblems(connection, found, problemsOf);
   }
 
@@ -112,8 +112,8 @@ export function openAgentContainers(options: AgentContainersOptions): AgentConta
       const remedy = 'add the domain and its agent token there, or a wildcard above it with "discover: true"';
       return [{ reason: `${overwatches.join(', ')} has no domain ${service}`, remedy }];
     });
-    const labelled = new Set(backends.filter(({ labels }) => !onlyDefine(labels)).map(keyOf));
-    const refused = [...unserved.values()].flat().filter((backend) => labelled.has(keyOf(backend)));
+    const labelled = new Set(backends.filter(({ labels }) => !onlyDefine(labels)).map(watchedKeyOf));
+    const refused = [...unserved.values()].flat().filter((backend) => labelled.has(watchedKeyOf(backend)));
     const distinct = new Map(refused.map((problem) => [problem.reason, problem]));
     const isWithheld = outdated.size > 0 && labelled.size > 0;
     const reason = `it is not reported to ${[...outdated].join(', ')}, whose release would ignore its labels traefik.*`;

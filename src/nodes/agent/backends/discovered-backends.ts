@@ -19,7 +19,7 @@ import { endpointText } from '../../../projections/servers/endpoint.ts';
 import type { AgentSettings } from '../agent-settings.ts';
 import { tokensOf, tokensOfDiscovered } from '../links/service-tokens.ts';
 import { privateAddressOf } from '../reports/host-description.ts';
-import { type BackendSettings, keyOf } from './watched-backends.ts';
+import { type BackendSettings, watchedKeyOf } from './watched-backends.ts';
 
 export interface DiscoveredBackend extends BackendSettings, Pick<ContainerBackend, 'labels'> {
   readonly container: Container;
@@ -61,7 +61,7 @@ export function discoverBackends(
     docker?.domain === undefined
       ? undefined
       : derivedNames(containers.filter(needsDerivedName), { domain: docker.domain, isListed, contested });
-  const owners = new Map(configured.map((backend) => [keyOf(backend), 'agent.backends']));
+  const owners = new Map(configured.map((backend) => [watchedKeyOf(backend), 'agent.backends']));
   const names = new Set(tokensOf(settings).keys());
   const room = { backends: identityLimits.backendsMax - configured.length, labelBytes: labelBytesMax };
 
@@ -71,7 +71,7 @@ export function discoverBackends(
     const tokens = tokensOfDiscovered(settings, service);
     const remedy = 'add it, or a wildcard above it, to agent.identity.tokens, or set agent.identity.service_token';
     if (tokens.size === 0) return { reason: `there is no token for ${service}`, remedy };
-    const owner = owners.get(keyOf(backend));
+    const owner = owners.get(watchedKeyOf(backend));
     if (owner !== undefined)
       return { reason: `${owner} has ${service} at ${endpointText(address, port)} already`, remedy: 'give each its own port or name' };
     const added = [...tokens.keys()].filter((name) => !names.has(name));
@@ -102,7 +102,7 @@ export function discoverBackends(
         if (!backend.service.startsWith('*.')) incomplete.add(backend.service);
         return [];
       }
-      owners.set(keyOf(backend), container.name);
+      owners.set(watchedKeyOf(backend), container.name);
       room.backends -= 1;
       room.labelBytes -= bytesOfLabels(backend.labels);
       return [

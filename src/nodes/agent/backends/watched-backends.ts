@@ -78,7 +78,7 @@ export function watchBackends(options: WatchedBackendsOptions): WatchedBackends 
     const event = eventOf(result, clock.now(), position);
     checked?.(result.service, result.ok);
     const before = isHealthy(health, result);
-    evolveHealth(health, event, thresholds.get(keyOf(result)) as Thresholds);
+    evolveHealth(health, event, thresholds.get(watchedKeyOf(result)) as Thresholds);
     if (isHealthy(health, result) === before) return;
     if (before) failed(event.at);
     changed();
@@ -89,8 +89,9 @@ export function watchBackends(options: WatchedBackendsOptions): WatchedBackends 
   const setDiscovered = (discovered: readonly BackendSettings[]) => {
     const before = backends;
     backends = [...agent.backends, ...discovered];
-    thresholds = new Map(backends.map((backend) => [keyOf(backend), thresholdsOf(undefined, asServer(backend))]));
-    for (const backend of before) if (!thresholds.has(keyOf(backend))) forgetHealth(health, backend.service, backend.address, backend.port);
+    thresholds = new Map(backends.map((backend) => [watchedKeyOf(backend), thresholdsOf(undefined, asServer(backend))]));
+    for (const backend of before)
+      if (!thresholds.has(watchedKeyOf(backend))) forgetHealth(health, backend.service, backend.address, backend.port);
     checker.setChecks(backends.map((backend, index) => scheduledCheckOf(settings, backend, index >= agent.backends.length)));
   };
   setDiscovered([]);
@@ -113,7 +114,7 @@ function asServer({ health_check: check }: BackendSettings): CheckedServer {
   return { source: 'static', region: '', host: undefined, healthCheck: { ...check, timeout } };
 }
 
-export const keyOf = ({ service, address, port }: Pick<BackendSettings, 'service' | 'address' | 'port'>) =>
+export const watchedKeyOf = ({ service, address, port }: Pick<BackendSettings, 'service' | 'address' | 'port'>) =>
   `${service} ${endpointText(address, port)}`;
 
 /** Null: not checked yet. */

@@ -8,7 +8,13 @@
  */
 
 import { assertNever } from '../../../base/assert-never.ts';
-import { type Decoded, decode, isAuthentic, type MessageMac, type MessageOf } from '../../../cluster/identity/agent-messages.ts';
+import {
+  type Decoded,
+  decodeAgentMessage,
+  isAuthentic,
+  type MessageMac,
+  type MessageOf,
+} from '../../../cluster/identity/agent-messages.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import type { AgentStatus } from '../control/control-messages.ts';
 import { createEnroller, type Enroller } from './enrollment.ts';
@@ -104,7 +110,7 @@ export function createOverwatchLinks(linkOptions: LinkOptions): OverwatchLinks {
     },
     replaceNodes,
     receive(bytes, from) {
-      if (isRunning) receive(links, decode(bytes), from?.stream !== undefined, options, enroller, receivePeers);
+      if (isRunning) receive(links, decodeAgentMessage(bytes), from?.stream !== undefined, options, enroller, receivePeers);
       sendDue();
     },
     reportKeys(fingerprints) {

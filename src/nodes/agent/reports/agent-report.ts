@@ -17,7 +17,7 @@ import type { AgentSettings } from '../agent-settings.ts';
 import type { AgentContainers } from '../backends/agent-containers.ts';
 import type { DiscoveredBackend } from '../backends/discovered-backends.ts';
 import { type Drains, reasonText } from '../backends/drains.ts';
-import { keyOf, type WatchedBackend, type WatchedBackends, watchBackends } from '../backends/watched-backends.ts';
+import { type WatchedBackend, type WatchedBackends, watchBackends, watchedKeyOf } from '../backends/watched-backends.ts';
 import type { AgentStatus, BackendConnections } from '../control/control-messages.ts';
 import type { OverwatchAddresses } from '../links/overwatch-addresses.ts';
 import type { OverwatchLinks } from '../links/overwatch-links.ts';
@@ -100,18 +100,18 @@ export function createAgentReport(options: AgentReportOptions): AgentReport {
   });
   const updateContainers = () => {
     const discovered = containers.backends();
-    inContainers = new Map(discovered.map((backend) => [keyOf(backend), backend]));
+    inContainers = new Map(discovered.map((backend) => [watchedKeyOf(backend), backend]));
     backends.setDiscovered(discovered);
     checkCompleteness();
   };
   updateContainers();
   const withCommand = new Set(
-    settings.backends.filter(({ health_check: check }) => singleChecksOf(check).some(({ type }) => type === 'command')).map(keyOf),
+    settings.backends.filter(({ health_check: check }) => singleChecksOf(check).some(({ type }) => type === 'command')).map(watchedKeyOf),
   );
   const reported = () =>
     backends.list().map((backend): ReportedBackend => {
-      const found = inContainers.get(keyOf(backend));
-      if (found === undefined) return { ...backend, failsCommand: backend.healthy === false && withCommand.has(keyOf(backend)) };
+      const found = inContainers.get(watchedKeyOf(backend));
+      if (found === undefined) return { ...backend, failsCommand: backend.healthy === false && withCommand.has(watchedKeyOf(backend)) };
       const own = {
         healthy: backend.healthy,
         error: backend.error,
@@ -218,7 +218,7 @@ export interface AgentStatusSources extends Pick<AgentStatus, 'agent' | 'version
 }
 
 /** The status for the control socket and the metrics. */
-export function agentStatusOf({
+export function ownStatusOf({
   agent,
   version,
   boot,

@@ -2,7 +2,7 @@
  * Computes CPU and memory usage from the texts of kernel files (proc(5), cgroups(7)). If control groups limit this process, usage is
  * relative to the limit, and the fullest group counts; otherwise to the whole machine. Pure: it reads no files.
  */
-import { processorLimit, type ReadText, wholeNumber } from '../../../platform/control-groups.ts';
+import { controlNumber, processorLimit, type ReadText } from '../../../platform/control-groups.ts';
 
 /** Counters at one time; two of them give a percentage. */
 export interface CpuReading {
@@ -80,7 +80,7 @@ function usedUsOfVersion2(read: ReadText, folder: string): number | undefined {
 }
 
 function usedUsOfVersion1(read: ReadText, folder: string): number | undefined {
-  const nanoseconds = wholeNumber(read(`${folder}/cpuacct.usage`));
+  const nanoseconds = controlNumber(read(`${folder}/cpuacct.usage`));
   return nanoseconds === undefined ? undefined : nanoseconds / 1000;
 }
 
@@ -103,14 +103,14 @@ interface GroupMemory {
 }
 
 function memoryOfVersion2(read: ReadText, folder: string): GroupMemory | undefined {
-  const limit = wholeNumber(read(`${folder}/memory.max`));
-  return groupMemory(limit, wholeNumber(read(`${folder}/memory.current`)), entryIn(read(`${folder}/memory.stat`), 'inactive_file'));
+  const limit = controlNumber(read(`${folder}/memory.max`));
+  return groupMemory(limit, controlNumber(read(`${folder}/memory.current`)), entryIn(read(`${folder}/memory.stat`), 'inactive_file'));
 }
 
 function memoryOfVersion1(read: ReadText, folder: string): GroupMemory | undefined {
-  const used = wholeNumber(read(`${folder}/memory.usage_in_bytes`));
+  const used = controlNumber(read(`${folder}/memory.usage_in_bytes`));
   const stat = read(`${folder}/memory.stat`);
-  return groupMemory(wholeNumber(read(`${folder}/memory.limit_in_bytes`)), used, entryIn(stat, 'total_inactive_file'));
+  return groupMemory(controlNumber(read(`${folder}/memory.limit_in_bytes`)), used, entryIn(stat, 'total_inactive_file'));
 }
 
 function groupMemory(limit: number | undefined, used: number | undefined, reclaimable = 0): GroupMemory | undefined {

@@ -6,7 +6,7 @@ import { cpus, freemem, totalmem } from 'node:os';
 import { join } from 'node:path';
 import type { Claims, Signals as SignalsMessage } from '../../../cluster/identity/agent-messages.ts';
 import type { Clock } from '../../../platform/clock.ts';
-import { groupFolders, type ReadText, readText } from '../../../platform/control-groups.ts';
+import { groupFolders, type ReadText, readControlFile } from '../../../platform/control-groups.ts';
 import { type CpuFolders, type CpuReading, cpuPercent, memoryPercent, readCpu } from './machine-load.ts';
 
 export interface Signals {
@@ -29,7 +29,7 @@ export interface LoadReaderOptions {
 export type ReadLoad = () => Omit<Signals, 'errorRate'>;
 
 export function loadReader({ root = '/', monotonic = () => performance.now() }: LoadReaderOptions = {}): ReadLoad {
-  const read: ReadText = process.platform === 'linux' ? (path) => readText(join(root, path)) : systemText;
+  const read: ReadText = process.platform === 'linux' ? (path) => readControlFile(join(root, path)) : systemText;
   let before: CpuReading | undefined;
   return () => {
     // Read each time: a process can be moved to another group.

@@ -3,7 +3,7 @@ import type { Sharing } from '../../../cluster/peers/sharing.ts';
 import { nameOf } from '../../../dns/protocol/names.ts';
 import type { AnswerPublisher } from '../../../dns/publication/published-answers.ts';
 import { type AcmeKey, updateResponder } from '../../../dns/update/challenge-updates.ts';
-import { counted, createUpdateCounts, type UpdateService } from '../../../dns/update/received-update.ts';
+import { countUpdateResponse, createUpdateCounts, type UpdateService } from '../../../dns/update/received-update.ts';
 import { restoreSecrets } from '../../../inputs/configuration/secrets.ts';
 import { challengesIn } from '../../../projections/intent/challenges.ts';
 import { changesSection } from '../../../projections/intent/intent.ts';
@@ -51,7 +51,9 @@ export function setupAcme(node: Node, sharing: Sharing, publisher: AnswerPublish
     counts,
     respond(packet, address) {
       const response = respond(packet, address);
-      return Buffer.isBuffer(response) ? counted(counts, response) : response.then((later) => counted(counts, later));
+      return Buffer.isBuffer(response)
+        ? countUpdateResponse(counts, response)
+        : response.then((later) => countUpdateResponse(counts, later));
     },
   };
 }

@@ -27,7 +27,7 @@ import { claimRejectionOf, hasToken } from '../../../commands/agents/claims.ts';
 import type { AgentRejectionReason } from '../../../events/agents/agents.ts';
 import { commandCheckFails, containersCapability } from '../../../events/agents/heartbeats.ts';
 import type { Agents } from '../../../inputs/agents/agents.ts';
-import { hostOf } from '../../../projections/agents/agent-host.ts';
+import { agentHostOf } from '../../../projections/agents/agent-host.ts';
 import { agentStatusOf } from '../../../projections/agents/agent-status.ts';
 import { backendCount } from '../../../projections/agents/claims.ts';
 import type { Pin } from '../../../projections/agents/trust.ts';
@@ -86,7 +86,7 @@ function encodeCordon({ cordons }: State, agent: string): z.output<typeof agentS
 }
 
 function encodeHost(state: State, agent: string): z.output<typeof agentSchema>['host'] {
-  const description = hostOf(state, agent);
+  const description = agentHostOf(state, agent);
   if (description === undefined) return null;
   const { publicAddresses, privateAddress, priority, capabilities, restarts } = description;
   return {

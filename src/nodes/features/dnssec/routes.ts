@@ -95,11 +95,11 @@ function encodeZone({ engine, keys, clock }: DnssecContext, zone: string): z.out
     until: next === undefined || next.step === 'ask-parent' ? null : formatDeadline(clock, next.at),
     parent: lastCheck === undefined ? null : { result: lastCheck.result, message: lastCheck.message, at: formatTime(lastCheck.at) },
     blocked_by: keys.blockedBy(zone) ?? null,
-    key_error: keyErrorOf(keys, zone) ?? null,
+    key_error: zoneKeyErrorOf(keys, zone) ?? null,
   };
 }
 
-export function keyErrorOf(keys: Keys, zone: string): string | undefined {
+export function zoneKeyErrorOf(keys: Keys, zone: string): string | undefined {
   const error = keys.errorOf(zone);
   return error && `${error.message}; ${error.remedy}`;
 }

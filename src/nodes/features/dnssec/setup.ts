@@ -8,7 +8,7 @@ import { openSigning } from '../../../dns/publication/signing.ts';
 import type { FactSources } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
 import { keyMetrics } from './metrics.ts';
-import { dnssecRoutes, keyErrorOf } from './routes.ts';
+import { dnssecRoutes, zoneKeyErrorOf } from './routes.ts';
 
 export async function setupDnssec(node: Node, channel: Channel): Promise<Signing & { readonly facts: FactSources<'zonesWithoutKey'> }> {
   const { engine, world, logger } = node;
@@ -28,7 +28,7 @@ export async function setupDnssec(node: Node, channel: Channel): Promise<Signing
   node.metrics((exposition) => keyMetrics(exposition, { state: engine.state, clock: world.clock, keys, keySync }));
   return {
     ...signing,
-    facts: { zonesWithoutKey: () => keys.withoutKey().map((zone) => ({ zone, error: keyErrorOf(keys, zone) })) },
+    facts: { zonesWithoutKey: () => keys.withoutKey().map((zone) => ({ zone, error: zoneKeyErrorOf(keys, zone) })) },
     begin(table) {
       signing.begin(table);
       keySync.start();

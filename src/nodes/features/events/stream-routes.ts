@@ -16,7 +16,7 @@ import { apiLimits } from '../../../api/http/limits.ts';
 import type { Api } from '../../../api/http/server.ts';
 import { streamPath } from '../../../api/http/upgrades.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
-import { clientOf } from '../../../api/stream/log-scans.ts';
+import { scanOwnerOf } from '../../../api/stream/log-scans.ts';
 import { createLogTail } from '../../../api/stream/log-tail.ts';
 import {
   accessChanged,
@@ -47,7 +47,7 @@ export function streamRoutes(api: Api, { log, scans, logger, access, clock, rece
     if (!request.ws) return;
     const { socket } = request.raw;
     const identity = identityOf(request);
-    const client = clientOf(identity);
+    const client = scanOwnerOf(identity);
     rejectTooMany(
       [...admitted.values()].map((stream) => stream.client),
       client,

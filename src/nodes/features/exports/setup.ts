@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { durationMs } from '../../../base/values/duration.ts';
 import { datacenterLease } from '../../../cluster/leases/lease-store.ts';
 import type { Configuration } from '../../../events/settings/configuration.ts';
-import { type ExportStatistics, followLog, type LogFollower } from '../../../outputs/exporters/log-follower.ts';
+import { type ExportStatistics, type LogFollower, startLogExport } from '../../../outputs/exporters/log-follower.ts';
 import { openLogId } from '../../../outputs/exporters/log-id.ts';
 import { createPartitions } from '../../../outputs/exporters/partitions.ts';
 import { createEventsTable, eventsTable } from '../../../outputs/exporters/postgres-events.ts';
@@ -59,7 +59,7 @@ export function prepareExports(configuration: Configuration): Exports {
       if (hasEvents) tables.push(createEventsTable(partitionsOf(eventsTable)));
       const logId = openLogId(join(folder, 'log'));
       followers = tables.map((table) =>
-        followLog({
+        startLogExport({
           ...world,
           logger,
           target: openPostgresTarget({ url: postgres.url, logId, node, table }),

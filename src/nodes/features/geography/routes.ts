@@ -17,7 +17,7 @@ import {
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve, withStatus } from '../../../api/serve.ts';
 import type { Geography } from '../../../dns/geography/geography.ts';
-import { locateClient } from '../../../history/client-location.ts';
+import { clientLocationOf } from '../../../history/client-location.ts';
 import { activeMappings, type Mapping } from '../../../projections/clients/geo-mappings.ts';
 
 function encodeMapping({ cidr, region, comment, source }: Mapping): z.output<typeof mappingSchema> {
@@ -31,7 +31,7 @@ export function geoRoutes(api: Api, context: RouteContext, geography: Geography)
     generated_at: generatedAt(),
   }));
 
-  serve(api, testClientLocation, ({ query: { ip } }) => locateClient(engine.state, geography, ip));
+  serve(api, testClientLocation, ({ query: { ip } }) => clientLocationOf(engine.state, geography, ip));
 
   setRoutes(api, context);
 

@@ -7,8 +7,9 @@ import { inOrder, readTime } from '../../../api/moment-parameter.ts';
 import { getUptime, listIncidents, listUptime, type periodQuery } from '../../../api/operations/monitors/uptime.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
+import { dayMs } from '../../../base/values/duration.ts';
 import type { Uptime } from '../../../history/uptime/monitor-uptime.ts';
-import { dayMs, type Period } from '../../../history/uptime/timeline.ts';
+import { type Period } from '../../../history/uptime/timeline.ts';
 
 const daysMax = 367;
 

@@ -5,8 +5,8 @@ import { inOrder, readTime } from '../../../api/moment-parameter.ts';
 import { getTrafficHistory, stepsDefault } from '../../../api/operations/history/traffic.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
+import { hourMs } from '../../../base/values/duration.ts';
 import type { RecordedTraffic } from '../../../history/traffic/all-overwatches.ts';
-import { hourMs } from '../../../history/traffic/series.ts';
 
 export function trafficHistoryRoutes(api: Api, { engine, clock }: RouteContext, traffic: Pick<RecordedTraffic, 'history'>): void {
   function serviceOf(text: string): string {

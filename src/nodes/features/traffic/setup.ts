@@ -1,11 +1,12 @@
 /** Records the DNS queries of this node and the connections that agents report, and sums them with those of its peers. */
 
 import type { Steps } from '../../../base/steps.ts';
+import { minuteMs } from '../../../base/values/duration.ts';
 import type { TableReaders } from '../../../dns/server/table-readers.ts';
 import { type RecordedTraffic, sumOverwatches } from '../../../history/traffic/all-overwatches.ts';
 import { followConnections } from '../../../history/traffic/new-connections.ts';
 import { type AddCount, createRecorder } from '../../../history/traffic/recorder.ts';
-import { columns, minuteMs, ofRegion } from '../../../history/traffic/series.ts';
+import { columns, ofRegion } from '../../../history/traffic/series.ts';
 import type { Connections } from '../../../inputs/connections/server-connections.ts';
 import { getOrCreate } from '../../../projections/servers/endpoint.ts';
 import { serversOf } from '../../../projections/servers/registry.ts';

@@ -5,7 +5,7 @@ import type { CloudflareSettings } from '../../../events/settings/publishers.ts'
 import type { Clock } from '../../../platform/clock.ts';
 import { connectionErrorCode } from '../../../platform/error-code.ts';
 import { isTimeout, parseRetryAfter, requestJson } from '../../../platform/http-request.ts';
-import { CloudflareError, errorOf, tooManyRequests } from './cloudflare-error.ts';
+import { CloudflareError, cloudflareErrorOf, tooManyRequests } from './cloudflare-error.ts';
 import type { RequestLimiter } from './request-limiter.ts';
 
 const timeoutMsMax = 10_000;
@@ -86,7 +86,7 @@ export function createCloudflareClient({ settings, limiter, clock }: CloudflareC
         // A proxy may return the headers of the request.
         const errors = (answer.data?.errors ?? []).map((error) => ({ ...error, message: error.message.replaceAll(token, 'TOKEN') }));
         const isWrite = options.body !== undefined;
-        const error = errorOf({ zone, isWrite, status, retryAfterMs: parseRetryAfter(headers['retry-after']), errors });
+        const error = cloudflareErrorOf({ zone, isWrite, status, retryAfterMs: parseRetryAfter(headers['retry-after']), errors });
         if (status === 429) limiter.block(clock.now() + (error.retryAfterMs ?? 0));
         throw error;
       }

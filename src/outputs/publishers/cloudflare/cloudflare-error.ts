@@ -36,7 +36,7 @@ const tokenCodes = [invalidHeaders, invalidToken, accessTokenRejected, authentic
  *     another 4xx                            a change is not valid; others may succeed
  *     anything else                          Cloudflare has a problem
  */
-export function errorOf({ zone, isWrite, status, retryAfterMs, errors }: FailedAnswer): CloudflareError {
+export function cloudflareErrorOf({ zone, isWrite, status, retryAfterMs, errors }: FailedAnswer): CloudflareError {
   const codes = errors.map(({ code }) => code);
   const details = errors.map(({ code, message }) => `${message} (${code})`).join('; ');
   const reason = truncateText(details || `status ${status}`, 300);

@@ -26,7 +26,7 @@ export const noneOf = (name: Name, type: number): WireRecord => ({ name, type, c
 /** As a prerequisite: there are such records. As an update: delete them all. */
 export const allOf = (name: Name, type: number): WireRecord => ({ name, type, class: classAny, ttlSeconds: 0, rdata: noRdata });
 /** As a prerequisite, with a TTL of 0: the records of this name and type are exactly those in the message. As an update: add it. */
-export const recordOf = (name: Name, type: number, rdata: Buffer, ttlSeconds = 0): WireRecord => ({
+export const updateRecordOf = (name: Name, type: number, rdata: Buffer, ttlSeconds = 0): WireRecord => ({
   name,
   type,
   class: classIn,
@@ -92,7 +92,7 @@ function recordsFor(
 
   const prerequisites: WireRecord[] = [];
   if (before !== undefined && before.values.length > 0) {
-    prerequisites.push(...before.values.map((value) => recordOf(name, type, addressRdata(family, value))));
+    prerequisites.push(...before.values.map((value) => updateRecordOf(name, type, addressRdata(family, value))));
     prerequisites.push(before.owner === undefined ? noneOf(ownership, types.TXT) : allOf(ownership, types.TXT));
   } else {
     prerequisites.push(noneOf(name, type));
@@ -101,8 +101,8 @@ function recordsFor(
   }
   const updates = [allOf(name, type), allOf(ownership, types.TXT)];
   if (after !== undefined) {
-    updates.push(...after.values.map((value) => recordOf(name, type, addressRdata(family, value), after.ttlSeconds)));
-    updates.push(recordOf(ownership, types.TXT, textRdata(ownershipText(owner)), after.ttlSeconds));
+    updates.push(...after.values.map((value) => updateRecordOf(name, type, addressRdata(family, value), after.ttlSeconds)));
+    updates.push(updateRecordOf(ownership, types.TXT, textRdata(ownershipText(owner)), after.ttlSeconds));
   }
   return { prerequisites, updates };
 }

@@ -10,7 +10,7 @@
 import { types } from '../../../dns/protocol/codes.ts';
 import { nameOf } from '../../../dns/protocol/names.ts';
 import type { WireRecord } from '../../../dns/update/message.ts';
-import { allOf, noneOf, recordOf, textRdata } from './name-updates.ts';
+import { allOf, noneOf, textRdata, updateRecordOf } from './name-updates.ts';
 
 export interface Writer {
   readonly token: number;
@@ -39,7 +39,7 @@ export function replaceWriter(
 ): { readonly prerequisites: readonly WireRecord[]; readonly updates: readonly WireRecord[] } {
   const name = nameOf(recordName)!;
   return {
-    prerequisites: [before === undefined ? noneOf(name, types.TXT) : recordOf(name, types.TXT, textRdata(textOf(before)))],
-    updates: [allOf(name, types.TXT), recordOf(name, types.TXT, textRdata(textOf(after)), ttlSeconds)],
+    prerequisites: [before === undefined ? noneOf(name, types.TXT) : updateRecordOf(name, types.TXT, textRdata(textOf(before)))],
+    updates: [allOf(name, types.TXT), updateRecordOf(name, types.TXT, textRdata(textOf(after)), ttlSeconds)],
   };
 }

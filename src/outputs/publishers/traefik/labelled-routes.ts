@@ -16,7 +16,7 @@
 import { createHash } from 'node:crypto';
 import type { TraefikSettings } from '../../../events/settings/traefik.ts';
 import type { Options } from '../../../inputs/labels/label-table.ts';
-import { type Route, serverRoutes } from '../../../inputs/labels/server-routes.ts';
+import { labelledRoutesOf, type Route } from '../../../inputs/labels/server-routes.ts';
 import type { ServiceAnswer } from '../../../projections/answers/answers.ts';
 import { endpointText, getOrCreate } from '../../../projections/servers/endpoint.ts';
 import type { Server } from '../../../projections/servers/registry.ts';
@@ -38,7 +38,7 @@ export interface LabelledRoutes {
 }
 
 /** Equal definitions have one name on every host, and no label chooses it. */
-export const nameOf = (definition: Options | Route): string =>
+export const definitionName = (definition: Options | Route): string =>
   `label~${createHash('sha256').update(JSON.stringify(definition)).digest('hex').slice(0, 24)}`;
 
 export function labelledRoutes(state: State, answer: ServiceAnswer | undefined, settings: TraefikSettings): LabelledRoutes {
@@ -49,14 +49,14 @@ export function labelledRoutes(state: State, answer: ServiceAnswer | undefined, 
   const byName = new Map<string, RouteGroup>();
   let isShared = false;
   for (const { server } of evaluated) {
-    const { routes, problem, ...found } = serverRoutes(state, server, settings);
+    const { routes, problem, ...found } = labelledRoutesOf(state, server, settings);
     isShared ||= found.isShared === true;
     if (problem !== undefined) {
       const message = `${answer.service}: ${endpointText(server.address, server.port)} is not used: ${problem.reason}`;
       problems.push({ message, remedy: `for the container on ${server.agent}: ${problem.remedy}` });
     }
     for (const { route, port } of routes) {
-      const group = getOrCreate(byName, route ? nameOf(route) : 'unlabelled', () => ({ route, servers: new Map() }));
+      const group = getOrCreate(byName, route ? definitionName(route) : 'unlabelled', () => ({ route, servers: new Map() }));
       if (problem === undefined) group.servers.set(server, port);
     }
   }

@@ -2,7 +2,7 @@
  * The reverse proxies: the servers of each wildcard that other domains are behind, or may be. Traefik must not send requests to itself. The
  * same port at another address of the host is probably the same proxy, because clients and other hosts use different addresses.
  */
-import { hostOf } from '../../../projections/agents/agent-host.ts';
+import { agentHostOf } from '../../../projections/agents/agent-host.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import { type Server, serversOf } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
@@ -17,7 +17,7 @@ export function proxiesOf(state: Pick<State, 'registry' | 'claims'>, domains: It
   const endpoints = new Set<string>();
   for (const domain of domains) {
     for (const { address, port, agent } of serversOf(state.registry, domain)) {
-      const host = agent === undefined ? undefined : hostOf(state, agent);
+      const host = agent === undefined ? undefined : agentHostOf(state, agent);
       for (const each of [address, ...(host?.publicAddresses ?? []), host?.privateAddress ?? address])
         endpoints.add(endpointText(each, port));
     }

@@ -22,7 +22,7 @@ import type { Server } from '../../../projections/servers/registry.ts';
 import type { State } from '../../../projections/state.ts';
 import type { PublisherProblem } from '../publisher-status.ts';
 import { type BalancedServer, balancedServers } from './balanced-servers.ts';
-import { labelledRoutes, nameOf, type RouteGroup } from './labelled-routes.ts';
+import { definitionName, labelledRoutes, type RouteGroup } from './labelled-routes.ts';
 import type { Proxies } from './proxies.ts';
 
 export interface Router {
@@ -78,7 +78,7 @@ export function routedService(state: State, domain: Domain, settings: TraefikSet
     const mayUse = (server: Server) => group.servers.has(server) && !proxies.has(server);
     return { group, mayUse, servers: answer === undefined ? [] : balancedServers(state, answer, mayUse) };
   });
-  const keyOf = (name: string, { route }: RouteGroup) => (route === undefined ? name : `${nameOf(route)}~${name}`);
+  const keyOf = (name: string, { route }: RouteGroup) => (route === undefined ? name : `${definitionName(route)}~${name}`);
   /** The router of a label that has a server name is that of a service with `tls_passthrough`, but for its TLS. */
   const settingsOf = ({ route }: RouteGroup): TraefikService =>
     route === undefined ? own : { ...own, protocol: route.protocol, tls_passthrough: !route.takesEntryPoints };
@@ -95,7 +95,7 @@ export function routedService(state: State, domain: Domain, settings: TraefikSet
       protocol: used.protocol,
       routers: Object.fromEntries(names.map((name) => [keyOf(name, group), routerOf(name, group)])),
       services: { [keyOf(domain.name, group)]: loadBalancer(servers, used, group) },
-      middlewares: Object.fromEntries(definitions.map((definition) => [nameOf(definition), definition])),
+      middlewares: Object.fromEntries(definitions.map((definition) => [definitionName(definition), definition])),
     };
   });
   return {
@@ -142,7 +142,7 @@ function withRoute({ tls: _, ...plain }: Router, route: Route, { cert_resolver: 
   const { condition, entryPoints, certificates, priority: written = route.ruleLength } = route;
   // Routers for the names below keep their order, after all others. Traefik may have 32 bits.
   const priority = route.isBelow ? Math.min(Math.max(written ?? 0, -1e8), 1e9) - 2e9 : written;
-  const references = route.middlewares.map((middleware) => (typeof middleware === 'string' ? middleware : nameOf(middleware)));
+  const references = route.middlewares.map((middleware) => (typeof middleware === 'string' ? middleware : definitionName(middleware)));
   const middlewares = [...(plain.middlewares ?? []), ...references];
   const isUsual = route.protocol === 'http' && (entryPoints?.every((name) => plain.entryPoints?.includes(name)) ?? true);
   const domains = certificates.map(([main, ...sans]) => ({ main, ...(sans.length > 0 && { sans }) }));

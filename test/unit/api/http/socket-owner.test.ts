@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { isServiceUser, oneAtATime, ownerIn } from '../../../../src/api/http/socket-owner.ts';
+import { isServiceUser, oneAtATime, socketOwnerIn } from '../../../../src/api/http/socket-owner.ts';
 
 const rest = (user: number, inode: number) =>
   `01 00000000:00000000 00:00000000 00000000  ${user}        0 ${inode} 2 00000000a735b054 20 0 0 10 -1\n`;
@@ -28,7 +28,7 @@ describe('the owner of a socket', () => {
     ['is unknown for a closed socket, which the kernel lists as root', ['127.0.0.1', 0xc2a5], '127.0.0.1', undefined],
     ['is unknown for a missing socket', ['127.0.0.1', 1], '127.0.0.1', undefined],
   ];
-  for (const [what, from, to, owner] of rows) it(what, () => assert.equal(ownerIn(tables, from, [to, 8080]), owner));
+  for (const [what, from, to, owner] of rows) it(what, () => assert.equal(socketOwnerIn(tables, from, [to, 8080]), owner));
 });
 
 describe('a service account', () => {

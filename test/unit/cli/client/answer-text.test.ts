@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { answerText } from '../../../../src/cli/client/answer-text.ts';
+import { answerLine } from '../../../../src/cli/client/answer-text.ts';
 import type { Families } from '../../../../src/cli/client/node-api.ts';
 
 type Variant = readonly [share: number, ...addresses: string[]];
@@ -29,4 +29,4 @@ const cases: readonly (readonly [name: string, families: Families | null, text: 
     'default a | d (draining); ap b | d (draining); us c | d (draining)',
   ],
 ];
-for (const [name, families, text] of cases) test(`${name}: ${text}`, () => assert.equal(answerText(families), text));
+for (const [name, families, text] of cases) test(`${name}: ${text}`, () => assert.equal(answerLine(families), text));

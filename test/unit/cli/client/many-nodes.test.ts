@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeClient } from '../../../../src/cli/client/client.ts';
 import { requestEach, requestFirst } from '../../../../src/cli/client/many-nodes.ts';
-import { overridesOf } from '../../../../src/cli/client/node-api.ts';
+import { fetchOverrides } from '../../../../src/cli/client/node-api.ts';
 import { rejectingNode, scriptedNode, unreachableNode } from './scripted-node.ts';
 
 const good = (endpoint: string) => scriptedNode(endpoint, () => ({ overrides: [] }));
-const ask = (client: NodeClient) => overridesOf(client).then(() => client.endpoint);
+const ask = (client: NodeClient) => fetchOverrides(client).then(() => client.endpoint);
 
 test('returns the result of each node in order', async () => {
   const outcomes = await requestEach([unreachableNode('a'), good('b'), rejectingNode('c')], ask);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NodeError } from '../../../../src/cli/client/node-error.ts';
-import { answerTextsOf } from '../../../../src/cli/client/node-status.ts';
+import { fetchAnswerTexts } from '../../../../src/cli/client/node-status.ts';
 import { a, app, b, c } from '../../../support/given.ts';
 import { runApi } from '../../../support/running-api.ts';
 import { other, threeRegions } from '../../../support/traffic-moves.ts';
@@ -18,6 +18,7 @@ test('reads the answers of all names in one request, and one by one from an earl
     return bodies.get(path);
   });
   const expected = new Map([app, other].map((name) => [name, `${a} ${b} ${c}`]));
-  for (const node of [current, earlier]) assert.deepEqual(await answerTextsOf(node, [{ name: app }, { name: other }] as never), expected);
+  for (const node of [current, earlier])
+    assert.deepEqual(await fetchAnswerTexts(node, [{ name: app }, { name: other }] as never), expected);
   assert.equal(current.asked.length, 1);
 });

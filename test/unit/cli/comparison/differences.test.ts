@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ShownAgent } from '../../../../src/cli/client/agents.ts';
 import type { ShownOverride } from '../../../../src/cli/client/node-api.ts';
-import { differencesBetween, type NodeValues } from '../../../../src/cli/comparison/differences.ts';
+import { differencesOfNodes, type NodeValues } from '../../../../src/cli/comparison/differences.ts';
 
 function nodeWith(endpoint: string, answers: Record<string, string>, overrides: readonly Partial<ShownOverride>[] = []): NodeValues {
   const whole = { service: 'a', address: '192.0.2.7', port: null, action: 'down', reason: 'r', source: 's', authority: 'human' };
@@ -32,14 +32,14 @@ function withAgent(endpoint: string, status: string, fingerprint: string | null 
 test('ignores timestamps and log positions', () => {
   const one = nodeWith('one', { a: 'x', b: 'y' }, [{ position: 3, created_at: 'then' }]);
   const two = nodeWith('two', { b: 'y', a: 'x' }, [{ position: 9, created_at: 'now' }]);
-  assert.deepEqual(differencesBetween([one, two]), []);
-  assert.deepEqual(differencesBetween([one]), []);
-  assert.deepEqual(differencesBetween([]), []);
+  assert.deepEqual(differencesOfNodes([one, two]), []);
+  assert.deepEqual(differencesOfNodes([one]), []);
+  assert.deepEqual(differencesOfNodes([]), []);
 });
 
 test('lists each value with its nodes, most common value first', () => {
   const nodes = [nodeWith('one', { a: 'x', b: 'same' }), nodeWith('two', { a: 'y', b: 'same' }), nodeWith('three', { a: 'y', b: 'same' })];
-  assert.deepEqual(differencesBetween(nodes), [
+  assert.deepEqual(differencesOfNodes(nodes), [
     {
       kind: 'answer',
       subject: 'a',
@@ -52,7 +52,7 @@ test('lists each value with its nodes, most common value first', () => {
 });
 
 test('reports a service that one node does not serve', () => {
-  const [difference] = differencesBetween([nodeWith('one', { a: 'x' }), nodeWith('two', {})]);
+  const [difference] = differencesOfNodes([nodeWith('one', { a: 'x' }), nodeWith('two', {})]);
   assert.deepEqual(difference?.versions[1], { value: 'not served', nodes: ['two'] });
 });
 
@@ -61,15 +61,15 @@ test('reports a service with other settings, although the answers agree', () => 
     ...nodeWith(endpoint, { a: 'x' }),
     services: [{ name: 'a', algorithm: 'failover', ttl }],
   });
-  assert.deepEqual(differencesBetween([having('one', 60), having('two', 60)]), []);
-  const [difference] = differencesBetween([having('one', 60), having('two', 5)]);
+  assert.deepEqual(differencesOfNodes([having('one', 60), having('two', 60)]), []);
+  const [difference] = differencesOfNodes([having('one', 60), having('two', 5)]);
   assert.deepEqual(difference?.versions[1], { value: 'failover, TTL 5 s', nodes: ['two'] });
 });
 
 test('reports zones that are signed with different keys', () => {
   const signed = (endpoint: string, tag: number | null) => ({ ...nodeWith(endpoint, {}), zoneKeys: { 'example.com': tag } });
-  assert.deepEqual(differencesBetween([signed('one', 7), signed('two', 7)]), []);
-  const [difference, ...others] = differencesBetween([signed('one', 7), signed('two', 8), signed('three', null)]);
+  assert.deepEqual(differencesOfNodes([signed('one', 7), signed('two', 7)]), []);
+  const [difference, ...others] = differencesOfNodes([signed('one', 7), signed('two', 8), signed('three', null)]);
   assert.deepEqual([difference?.kind, difference?.subject, others], ['key', 'example.com', []]);
   assert.deepEqual(
     difference?.versions.map(({ value }) => value),
@@ -91,7 +91,7 @@ const rows: readonly (readonly [
 ];
 for (const [name, one, two, subjects] of rows) {
   test(`compares overrides: ${name}`, () => {
-    const found = differencesBetween([nodeWith('one', {}, one), nodeWith('two', {}, two)]);
+    const found = differencesOfNodes([nodeWith('one', {}, one), nodeWith('two', {}, two)]);
     assert.deepEqual(
       found.map(({ kind, subject }) => [kind, subject]),
       subjects.map((subject) => ['override', subject]),
@@ -114,7 +114,7 @@ for (const [name, one, two, values] of [
   ['without a certificate', withAgent('one', 'healthy', null), withAgent('two', 'stale', null), ['healthy', 'stale']],
 ] as const) {
   test(`compares agents: ${name}`, () => {
-    const found = differencesBetween([one, two]);
+    const found = differencesOfNodes([one, two]);
     assert.deepEqual(
       found.flatMap(({ kind, subject, versions }) => versions.map((version) => [kind, subject, version.value])),
       values.map((text) => ['agent', 'web-1', text]),
@@ -124,6 +124,6 @@ for (const [name, one, two, values] of [
 
 test('leaves out a node with an override of its own, and still compares the others', () => {
   const local = nodeWith('one', { a: 'x' }, [{ only_this_node: true }]);
-  assert.deepEqual(differencesBetween([local, nodeWith('two', { a: 'y' })]), []);
-  assert.equal(differencesBetween([local, nodeWith('two', { a: 'y' }), nodeWith('three', { a: 'z' })]).length, 1);
+  assert.deepEqual(differencesOfNodes([local, nodeWith('two', { a: 'y' })]), []);
+  assert.equal(differencesOfNodes([local, nodeWith('two', { a: 'y' }), nodeWith('three', { a: 'z' })]).length, 1);
 });

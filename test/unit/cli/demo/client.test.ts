@@ -5,7 +5,7 @@ import { createServer, type RequestListener, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import { type Answer, decode, encode } from 'dns-packet';
-import { type Client, createClient } from '../../../../src/cli/demo/client.ts';
+import { type Client, createDemoClient } from '../../../../src/cli/demo/client.ts';
 import { type ClientLog, createClientLog, type HttpRequest, isRequest } from '../../../../src/cli/demo/client-log.ts';
 import { type VirtualClock, virtualClock } from '../../../../src/platform/clock.ts';
 
@@ -44,7 +44,7 @@ async function withClient(
   }
   const clock = virtualClock(start);
   const log = createClientLog();
-  const client = createClient({ service, port, dns: { address: '127.0.0.1', port: dns.address().port }, clock, log, witness: false });
+  const client = createDemoClient({ service, port, dns: { address: '127.0.0.1', port: dns.address().port }, clock, log, witness: false });
   const requests = async (count: number) => {
     const ended: HttpRequest[] = [];
     while (ended.length < count) {

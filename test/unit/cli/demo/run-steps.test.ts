@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { ChildEnd } from '../../../../src/cli/demo/child.ts';
 import { createClientLog } from '../../../../src/cli/demo/client-log.ts';
 import type { DemoEnvironment } from '../../../../src/cli/demo/environment.ts';
-import { runSteps, type StepOutcome } from '../../../../src/cli/demo/run-steps.ts';
+import { runDemoSteps, type StepOutcome } from '../../../../src/cli/demo/run-steps.ts';
 import type { Step } from '../../../../src/cli/demo/scenario.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
 import { answer, one, two } from './entries.ts';
@@ -56,7 +56,7 @@ test('starts a step after the client observed the previous one', async () => {
   const { clock, log, run, calls } = emptyEnvironment();
   const acts: number[] = [];
   const act = async () => void acts.push(clock.now() - start);
-  const running = runSteps([stepUntil(one, act), stepUntil(two, act)], run);
+  const running = runDemoSteps([stepUntil(one, act), stepUntil(two, act)], run);
   await turn();
   await clock.moveTo(start + 700);
   log.add(answer(clock.now(), [one]));
@@ -78,7 +78,7 @@ test('starts a step after the client observed the previous one', async () => {
 test('ignores entries from before the action', async () => {
   const { clock, log, run } = emptyEnvironment();
   log.add(answer(start - 1, [one]));
-  const running = runSteps([stepUntil(one)], run);
+  const running = runDemoSteps([stepUntil(one)], run);
   await turn();
   await clock.moveTo(start + 20_000);
   assert.equal((await running)[0]?.ok, false);
@@ -87,7 +87,7 @@ test('ignores entries from before the action', async () => {
 test('fails after 20 s and skips the remaining steps', async () => {
   const { clock, run, calls } = emptyEnvironment();
   let settled = false;
-  const running = runSteps([stepUntil(one), stepUntil(two)], run).finally(() => (settled = true));
+  const running = runDemoSteps([stepUntil(one), stepUntil(two)], run).finally(() => (settled = true));
   await turn();
   await clock.moveTo(start + 19_999);
   assert.equal(settled, false);
@@ -100,7 +100,7 @@ test('fails after 20 s and skips the remaining steps', async () => {
 
 test('fails immediately when the overwatch ends', async () => {
   const { run, endOverwatch } = emptyEnvironment();
-  const running = runSteps([stepUntil(one)], run);
+  const running = runDemoSteps([stepUntil(one)], run);
   await turn();
   endOverwatch({ code: null, signal: 'SIGKILL' });
   assert.match((await running)[0]?.missing ?? '', /: the overwatch ended with SIGKILL$/);
@@ -108,7 +108,7 @@ test('fails immediately when the overwatch ends', async () => {
 
 test('stops immediately at the signal', async () => {
   const { run, abort } = emptyEnvironment();
-  const running = runSteps([stepUntil(one)], run);
+  const running = runDemoSteps([stepUntil(one)], run);
   await turn();
   abort();
   await assert.rejects(running, { code: 'interrupted' });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { StepOutcome } from '../../../../src/cli/demo/run-steps.ts';
-import { readReplay, summarize } from '../../../../src/cli/demo/summary.ts';
+import { readReplay, summarizeDemo } from '../../../../src/cli/demo/summary.ts';
 import { answer, failed, one, served, three, two } from './entries.ts';
 
 const kill: StepOutcome = {
@@ -31,7 +31,7 @@ const entries = [
 const answered = [[one], [one, two, three], [one, three]];
 
 test('summarizes each step from the client log', () => {
-  const summary = summarize(entries, [kill], { events: 9, answered });
+  const summary = summarizeDemo(entries, [kill], { events: 9, answered });
   assert.deepEqual(summary.steps, [
     {
       name: 'kill',
@@ -55,7 +55,7 @@ test('summarizes each step from the client log', () => {
 
 test('is not ok after a failed step', () => {
   const missed = { ...kill, ok: false, missing: 'timeout' };
-  assert.equal(summarize(entries, [missed], { events: 9, answered }).ok, false);
+  assert.equal(summarizeDemo(entries, [missed], { events: 9, answered }).ok, false);
 });
 
 for (const { what, sets, agrees } of [
@@ -71,13 +71,13 @@ for (const { what, sets, agrees } of [
   { what: 'misses an answer', sets: [[one, two, three]], agrees: false },
 ]) {
   test(`${agrees ? 'accepts' : 'rejects'} a replay that ${what}`, () => {
-    const summary = summarize(entries, [kill], { events: 9, answered: sets });
+    const summary = summarizeDemo(entries, [kill], { events: 9, answered: sets });
     assert.equal(summary.replay?.agrees, agrees);
     assert.equal(summary.ok, agrees);
   });
 }
 
-test('is not ok without a replay', () => assert.equal(summarize(entries, [kill], null).ok, false));
+test('is not ok without a replay', () => assert.equal(summarizeDemo(entries, [kill], null).ok, false));
 
 test('reads the answers from the JSON output of replay', () => {
   const shown = (...addresses: readonly string[]) => ({

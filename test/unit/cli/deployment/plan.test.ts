@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { describeService } from '../../../../src/cli/deployment/container-settings.ts';
+import { describeContainer } from '../../../../src/cli/deployment/container-settings.ts';
 import { parseDeployment } from '../../../../src/cli/deployment/definition.ts';
 import { type Existing, type ExistingContainer, planSteps } from '../../../../src/cli/deployment/plan.ts';
 import { type Deployment, defineServices, type Service } from '../../../../src/cli/deployment/services.ts';
@@ -14,7 +14,7 @@ function container(name: string, service: Service = web, changes: Partial<Existi
   const [defined] = deployment({ [name.replace(/\..*/, '')]: service }).services;
   assert(defined !== undefined);
   const running = { isRunning: true, deployment: 'home', hostPorts: [], volumes: [], writable: [] };
-  return { id: `id of ${name}`, name, imageId: service.image, description: describeService(defined), ...running, ...changes };
+  return { id: `id of ${name}`, name, imageId: service.image, description: describeContainer(defined), ...running, ...changes };
 }
 const existing = (containers: readonly ExistingContainer[], more: Partial<Existing> = {}): Existing => {
   return { containers, networks: [], images: new Map([['web:1', 'web:1']]), ...more };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { healthOf, type InspectedContainer } from '../../../../src/cli/deployment/wait-until-healthy.ts';
+import { containerHealthOf, type InspectedContainer } from '../../../../src/cli/deployment/wait-until-healthy.ts';
 
 const second = 1_000_000_000;
 const healthcheck = { Interval: second, Timeout: second, Retries: 2, StartPeriod: 4 * second };
@@ -26,8 +26,11 @@ test('decides whether a started container is healthy', () => {
     [container(''), 4_999, 'wait'],
     [container(''), 5_000, 'healthy'],
   ] as const;
-  for (const [state, waitedMs, expected] of rows) assert.equal(healthOf(state, waitedMs), expected);
+  for (const [state, waitedMs, expected] of rows) assert.equal(containerHealthOf(state, waitedMs), expected);
   // The engine replaces zeros by its defaults: 30 s, 30 s and three.
   const withDefaults = { ...container('starting'), Config: { Healthcheck: { Interval: 0, Timeout: 0, Retries: 0, StartPeriod: 0 } } };
-  assert.deepEqual([healthOf(withDefaults, 269_999), healthOf(withDefaults, 270_000)], ['wait', 'did not become healthy in time']);
+  assert.deepEqual(
+    [containerHealthOf(withDefaults, 269_999), containerHealthOf(withDefaults, 270_000)],
+    ['wait', 'did not become healthy in time'],
+  );
 });

@@ -1,7 +1,7 @@
 /** What `explain` and `timeline` say if only some regions have IPv6. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { answerText } from '../../../../src/cli/client/answer-text.ts';
+import { answerLine } from '../../../../src/cli/client/answer-text.ts';
 import { shownAnswerText } from '../../../../src/cli/terminal/answer-text.ts';
 import { shownAnswerSchema } from '../../../../src/history/shapes/answers.ts';
 import { answerOf, type ServiceAnswer } from '../../../../src/projections/answers/answers.ts';
@@ -42,10 +42,10 @@ test('explains an IPv6 address by the IPv4 servers that answer instead', () => {
 
 test('shows the share of the responses that are NODATA', () => {
   const answer = shownAnswerSchema.parse(shown(answerAfter(shift('us'))));
-  assert.match(shownAnswerText(answer as never), new RegExp(`\\| ${b6} 90% NODATA 10%$`));
+  assert.match(answerLine(answer as never), new RegExp(`\\| ${b6} 90% NODATA 10%$`));
 });
 
 test('a region does not inherit the NODATA of the default answer', () => {
   const regions = [{ region: 'eu', tier: null, variants: [] }];
-  assert.equal(answerText({ AAAA: { tier: null, nodata: true, variants: [], regions } }), 'default NODATA; eu SERVFAIL');
+  assert.equal(answerLine({ AAAA: { tier: null, nodata: true, variants: [], regions } }), 'default NODATA; eu SERVFAIL');
 });

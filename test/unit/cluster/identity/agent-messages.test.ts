@@ -4,7 +4,7 @@ import {
   type AgentMessage,
   type Claims,
   checkReplay,
-  decode,
+  decodeAgentMessage,
   encodeAuthenticated,
   encodePlain,
   fitsDatagram,
@@ -31,7 +31,7 @@ const heartbeat: AgentMessage = {
   signals: null,
   claims: null,
 };
-const isRejected = (bytes: Uint8Array, reason: string) => assert.deepEqual(decode(bytes), { rejected: reason });
+const isRejected = (bytes: Uint8Array, reason: string) => assert.deepEqual(decodeAgentMessage(bytes), { rejected: reason });
 
 describe('encoding of protocol version 1', () => {
   const rows: readonly (readonly [string, Uint8Array, string])[] = [
@@ -62,7 +62,7 @@ describe('encoding of protocol version 1', () => {
 
   it('contains the description of a host only if there is one, so that earlier versions can exchange claims with this one', () => {
     const claimsIn = (bytes: Uint8Array) => {
-      const decoded = decode(bytes);
+      const decoded = decodeAgentMessage(bytes);
       assert.ok('message' in decoded && decoded.message.type === 'heartbeat');
       return decoded.message.claims;
     };
@@ -77,18 +77,18 @@ describe('encoding of protocol version 1', () => {
 
 describe('authentication code', () => {
   it('is valid only with its key; a message without one is not authentic', () => {
-    const decoded = decode(encodeAuthenticated(heartbeat, key));
+    const decoded = decodeAgentMessage(encodeAuthenticated(heartbeat, key));
     assert.ok('message' in decoded);
     assert.ok(isAuthentic(decoded, key));
     assert.ok(!isAuthentic(decoded, new Uint8Array(32)));
-    const plain = decode(encodePlain({ type: 'hello', agent: 'web-1', agentNonce: nonce }));
+    const plain = decodeAgentMessage(encodePlain({ type: 'hello', agent: 'web-1', agentNonce: nonce }));
     assert.ok('message' in plain && plain.mac === undefined && !isAuthentic(plain, key));
   });
   it('covers the message type', () => {
     const leave = encodeAuthenticated({ type: 'leave', agent: 'web-1', boot: 5, sequence: 10 }, key);
     const over = leave.subarray(0, -macBytes);
     const otherType = Uint8Array.from(over, (byte, place) => (place === 2 ? 6 : byte));
-    const decoded = decode(new Uint8Array(Buffer.concat([over, computeMac(key, 'from-agent', otherType)])));
+    const decoded = decodeAgentMessage(new Uint8Array(Buffer.concat([over, computeMac(key, 'from-agent', otherType)])));
     assert.ok('message' in decoded && decoded.message.type === 'leave');
     assert.ok(!isAuthentic(decoded, key));
   });
@@ -148,7 +148,7 @@ describe('message size', () => {
     assert.ok(encodeAuthenticated(heartbeat, key).length < 40);
     assert.ok(fitsDatagram(of(20)));
     assert.ok(!fitsDatagram(of(60)));
-    assert.ok('message' in decode(of(1_000)));
+    assert.ok('message' in decodeAgentMessage(of(1_000)));
   });
 });
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
 import {
-  decode,
+  decodeAgentMessage,
   encodeAuthenticated,
   encodePlain,
   type MessageOf,
@@ -70,7 +70,7 @@ const rotation = (from: OwnCertificate, to: OwnCertificate) => {
 
 /** Decodes a message of the given type. */
 function decodeAs<T extends MessageType>(bytes: Uint8Array, type: T) {
-  const decoded = decode(bytes);
+  const decoded = decodeAgentMessage(bytes);
   assert.ok('message' in decoded && decoded.message.type === type, JSON.stringify(decoded));
   return { message: decoded.message as unknown as MessageOf<T>, mac: decoded.mac };
 }
@@ -97,7 +97,7 @@ describe('enrollment', () => {
     assert.ok('accept' in result, JSON.stringify(result));
     assert.deepEqual([result.as, result.services, result.mark], ['first-use', [app], { boot: 5, sequence: 1 }]);
     assert.equal(result.certificate.fingerprint, agent.fingerprint);
-    const accepted = verifyAcceptance(agentSelf, hello, decode(result.accept));
+    const accepted = verifyAcceptance(agentSelf, hello, decodeAgentMessage(result.accept));
     assert.ok('services' in accepted, JSON.stringify(accepted));
     assert.deepEqual([accepted.services, accepted.declined], [[app], []]);
     assert.equal(accepted.certificate.fingerprint, overwatch.fingerprint);
@@ -117,7 +117,7 @@ describe('enrollment', () => {
     const hello = enrollmentOf(self);
     const result = verifyEnrollment(overwatchSelf, decodeAs(hello.bytes, 'enroll'), unknown, now);
     assert.ok('accept' in result);
-    const accepted = verifyAcceptance(self, hello, decode(result.accept));
+    const accepted = verifyAcceptance(self, hello, decodeAgentMessage(result.accept));
     assert.ok('services' in accepted);
     for (const { services } of [result, accepted]) assert.deepEqual(services, [app, api]);
   });
@@ -132,7 +132,7 @@ describe('enrollment', () => {
     const hello = enrollmentOf(self);
     const result = verifyEnrollment(overwatchSelf, decodeAs(hello.bytes, 'enroll'), unknown, now);
     assert.ok('accept' in result);
-    const accepted = verifyAcceptance(self, hello, decode(result.accept));
+    const accepted = verifyAcceptance(self, hello, decodeAgentMessage(result.accept));
     assert.ok('services' in accepted);
     assert.deepEqual(accepted.services, [api]);
     assert.deepEqual(accepted.declined, [
@@ -154,7 +154,7 @@ it('the token of a wildcard proves each service that it covers by its name, and 
   const result = verifyEnrollment(self, decodeAs(enrollment.bytes, 'enroll'), unknown, now);
   assert.ok('accept' in result, JSON.stringify(result));
   assert.deepEqual(result.services, [wildcard]);
-  const accepted = verifyAcceptance(known, enrollment, decode(result.accept));
+  const accepted = verifyAcceptance(known, enrollment, decodeAgentMessage(result.accept));
   assert.ok('services' in accepted, JSON.stringify(accepted));
   assert.deepEqual([accepted.services, accepted.declined], [[app, api], [{ service: 'x.test', reason: 'unknown-service' }]]);
 });
@@ -343,7 +343,7 @@ describe('verifyAcceptance', () => {
   ];
   for (const [what, bytes, outcome] of rows) {
     it(`${what}: ${outcome}`, () => {
-      const accepted = verifyAcceptance(agentSelf, hello, decode(bytes));
+      const accepted = verifyAcceptance(agentSelf, hello, decodeAgentMessage(bytes));
       assert.equal('rejected' in accepted ? accepted.rejected : 'accepted', outcome);
     });
   }
@@ -370,6 +370,6 @@ describe('a false overwatch with the gossip key', () => {
       { type: 'accept', overwatch: 'ow-1', agentNonce: context.agentNonce, accepted, declined: [] },
       guess,
     );
-    assert.deepEqual(verifyAcceptance(agentSelf, hello, decode(acceptance)), { rejected: 'wrong-mac' });
+    assert.deepEqual(verifyAcceptance(agentSelf, hello, decodeAgentMessage(acceptance)), { rejected: 'wrong-mac' });
   });
 });

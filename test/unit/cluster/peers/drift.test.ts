@@ -13,7 +13,7 @@ import type { Command, CommandEnvelope } from '../../../../src/commands/command.
 import { decide } from '../../../../src/commands/decide.ts';
 import type { Event, NewEvent } from '../../../../src/events/event.ts';
 import type { Configuration } from '../../../../src/events/settings/configuration.ts';
-import { excerptsOf, remedyOf } from '../../../../src/history/node-differences.ts';
+import { excerptsOf, remedyOfDifferences } from '../../../../src/history/node-differences.ts';
 import { driftMetrics } from '../../../../src/nodes/features/drift/metrics.ts';
 import { createExposition } from '../../../../src/outputs/metrics/exposition.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
@@ -188,7 +188,10 @@ describe('changes at run time', () => {
     ams.receive(fra);
     const [suspended] = await ams.drift.suspended();
     assert.match(`${suspended?.section} ${suspended?.name}: ${suspended?.reason}`, /^server app\S+ 192.0.2.3:80: .*server_networks/);
-    assert.match(remedyOf(await differencesOf(fra, ams), { hasSuspended: true, arePeers: true }), /files differ.*\n.*is suspended/);
+    assert.match(
+      remedyOfDifferences(await differencesOf(fra, ams), { hasSuspended: true, arePeers: true }),
+      /files differ.*\n.*is suspended/,
+    );
   });
 
   it('of two nodes are named if they empty a name together', () => {
@@ -264,7 +267,7 @@ it('shows long values from where they differ', () => {
 
 it('different keys of peers are being copied, and only other nodes need overwatch.peers', () => {
   const remedy = (arePeers: boolean) =>
-    remedyOf([{ kind: 'key', subject: 'example.com', versions: [], cause: 'run-time' }], { hasSuspended: false, arePeers });
+    remedyOfDifferences([{ kind: 'key', subject: 'example.com', versions: [], cause: 'run-time' }], { hasSuspended: false, arePeers });
   assert.match(remedy(true), /^the peers are still copying DNSSEC keys.*"opengslb dnssec sync".*$/);
   assert.doesNotMatch(remedy(true), /overwatch\.peers/);
   assert.match(remedy(false), /configure overwatch\.peers/);

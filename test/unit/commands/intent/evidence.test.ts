@@ -12,7 +12,7 @@ import { unsharedChanges } from '../../../../src/commands/intent/unshared-state.
 import type { Event } from '../../../../src/events/event.ts';
 import type { IntentChange } from '../../../../src/events/intent/intent.ts';
 import { advance, evolve } from '../../../../src/projections/evolve.ts';
-import { allEntries, changesOf, subjectKey, timeOf } from '../../../../src/projections/intent/intent.ts';
+import { allEntries, changesOf, subjectKey, timeOfVersion } from '../../../../src/projections/intent/intent.ts';
 import { allServers } from '../../../../src/projections/servers/registry.ts';
 import {
   a,
@@ -70,7 +70,7 @@ function nodeOf(name: string) {
       return merge(runSteps(changesFrom(commandsIn(evidence, name, state), executions, state)));
     },
     changes: () => changesOf(allEntries(state.intent)),
-    held: () => keyedChanges(state).map(({ key, change }) => ({ key, at: change.at, time: timeOf(change.version) })),
+    held: () => keyedChanges(state).map(({ key, change }) => ({ key, at: change.at, time: timeOfVersion(change.version) })),
     reasons: () => [...(state.overrides.get(app)?.values() ?? [])].map(({ reason }) => reason),
     subjects: () => [...new Set([...allEntries(state.intent)].map(subjectKey))].sort(),
     /** What operators have changed. */

@@ -1,7 +1,7 @@
 /** How the dashboard summarizes and orders monitors. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { conditionOf, type Monitor, monitorsHeadline, sectionsOf } from '../../../../src/dashboard/parts/monitor-list.ts';
+import { conditionOf, type Monitor, monitorSectionsOf, monitorsHeadline } from '../../../../src/dashboard/parts/monitor-list.ts';
 import { stripRuns, uptimeText } from '../../../../src/history/uptime/uptime-strip.ts';
 
 const monitor = (name: string, more: Partial<Monitor> = {}) =>
@@ -27,7 +27,9 @@ const monitors = [
   monitor('relay', { group: 'Mail', status: 'down', maintenance: true }),
 ];
 const shown = (search: string, isCurrent = true) =>
-  sectionsOf(monitors, isCurrent, search).map((section) => `${section.title}: ${section.monitors.map(({ name }) => name).join(' ')}`);
+  monitorSectionsOf(monitors, isCurrent, search).map(
+    (section) => `${section.title}: ${section.monitors.map(({ name }) => name).join(' ')}`,
+  );
 
 test('lists the problems of all groups first, then each group', () => {
   assert.deepEqual(shown(''), ['Problems: mail flaky', 'Mail: relay', 'Web: web9 web10', 'Other monitors: lone']);

@@ -1,7 +1,7 @@
 /** Differences between overwatches, grouped as their page shows them. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { differingParts, findingsOf } from '../../../../src/dashboard/parts/overwatch-comparison.ts';
+import { differingParts, disagreementsOf } from '../../../../src/dashboard/parts/overwatch-comparison.ts';
 
 const timeOf = (minute: number) => new Date(minute * 60_000).toISOString();
 
@@ -13,8 +13,8 @@ function overwatch(endpoint: string, status = 'healthy', minute = 0, differingSi
     drift: { peers: [{ differing_since: differingSince }], suspended_count: 0 },
   } as never;
 }
-const summary = (...parameters: Parameters<typeof findingsOf>) =>
-  findingsOf(...parameters).map(({ topic, nodes, since }) => [topic, nodes.join(), since && since / 60_000]);
+const summary = (...parameters: Parameters<typeof disagreementsOf>) =>
+  disagreementsOf(...parameters).map(({ topic, nodes, since }) => [topic, nodes.join(), since && since / 60_000]);
 
 it('blames the minority, also if it is the healthy one, and both of two', () => {
   const [a, b, c] = [overwatch('a'), overwatch('b', 'unhealthy', 5), overwatch('c', 'unhealthy', 6)];
@@ -39,7 +39,7 @@ it('separates files from changes, each with its time, and lists answers last', (
     ['changes', 'c', 9],
     ['answers', 'c', undefined],
   ]);
-  assert.match(findingsOf(nodes, differences)[1].remedy, /opengslb sync/);
+  assert.match(disagreementsOf(nodes, differences)[1].remedy, /opengslb sync/);
 });
 
 it('shows of answers only what differs', () => {

@@ -1,7 +1,7 @@
 /** The page in the fragment of its URL. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { addressText, type PageAddress, parseAddress } from '../../../../src/dashboard/parts/page-address.ts';
+import { type PageAddress, pageAddressText, parseAddress } from '../../../../src/dashboard/parts/page-address.ts';
 
 const at = Date.UTC(2026, 11, 23, 3, 12, 7, 500);
 const now = at + 300_000;
@@ -21,7 +21,7 @@ describe('the address of a page', () => {
       ],
     ];
     for (const [text, address] of addresses) {
-      assert.equal(addressText(address), text);
+      assert.equal(pageAddressText(address), text);
       assert.deepEqual(parseAddress(text, now), address);
     }
   });

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import {
   type AnswerEntry,
-  causesOf,
   causesUntil,
   type Entry,
   entriesUntil,
   hasText,
   markOfCause,
+  timelineCausesOf,
 } from '../../../../src/dashboard/parts/causes.ts';
 import { joinTimelines } from '../../../../src/dashboard/parts/joined-timelines.ts';
 import { changeGroups, groupOf } from '../../../../src/history/change-groups.ts';
@@ -38,7 +38,7 @@ describe('changes', () => {
   test('with the same cause are one group, the newest first', () => {
     const failed = 'check of 192.0.2.1:80 failed';
     const drained = 'drain of 192.0.2.2';
-    const causes = causesOf([
+    const causes = timelineCausesOf([
       changed(1, 'a.example', failed, ['192.0.2.1', '192.0.2.2'], ['192.0.2.2']),
       changed(1, 'b.example', failed, ['192.0.2.1'], []),
       { kind: 'request', at: time(2), position: 8, type: 'override.set', service: 'a.example', by: 'kim', text: drained },
@@ -54,7 +54,7 @@ describe('changes', () => {
   });
 
   test('are found by what they show, and not by fields of the answers', () => {
-    const [cause] = causesOf([changed(1, 'a.example', 'Check failed', ['192.0.2.1', '192.0.2.2'], ['192.0.2.2'])]);
+    const [cause] = timelineCausesOf([changed(1, 'a.example', 'Check failed', ['192.0.2.1', '192.0.2.2'], ['192.0.2.2'])]);
     assert(cause !== undefined);
     const found = ['', 'check failed', 'a.example', '192.0.2.1'].map((text) => hasText(cause, text));
     assert.deepEqual(found, [true, true, true, true]);

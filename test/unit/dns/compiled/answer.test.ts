@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { answer } from '../../../../src/dns/compiled/answer.ts';
 import { createAnswerTable } from '../../../../src/dns/compiled/answer-table.ts';
-import { hashOf } from '../../../../src/dns/compiled/layout.ts';
+import { hashOfName } from '../../../../src/dns/compiled/layout.ts';
 import { packetBufferOf } from '../../../../src/dns/compiled/parsed-query.ts';
 import { createTableReader } from '../../../../src/dns/compiled/table-reader.ts';
 import { createTableVariantSelector } from '../../../../src/dns/compiled/table-variant-selector.ts';
@@ -103,7 +103,7 @@ describe('answer table, compared with the reference', () => {
 
   it('distinguishes names with equal hashes, and finds names with other characters than letters', () => {
     const [one, other] = ['s1eh2imz.demo.local', 's0e6cwtr.demo.local'] as const;
-    assert.equal(...([one, other].map((name) => hashOf(Buffer.from(nameOf(name) as string, 'latin1'))) as [number, number]));
+    assert.equal(...([one, other].map((name) => hashOfName(Buffer.from(nameOf(name) as string, 'latin1'))) as [number, number]));
     const record = (name: string, text: string) => ({ name, type: 'TXT', text });
     for (const names of [[one], [other], [one, other]]) {
       const records = [...names.map((name) => record(name.split('.')[0] as string, name)), record('_dmarc', 'v=DMARC1')];

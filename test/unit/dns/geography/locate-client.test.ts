@@ -8,7 +8,7 @@ import { type Databases, missingFamilies, unservedSettings } from '../../../../s
 import { createGeography } from '../../../../src/dns/geography/geography.ts';
 import { createEngine } from '../../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
-import { locateClient as explainLocation, queryFrom } from '../../../../src/history/client-location.ts';
+import { clientLocationOf, queryFrom } from '../../../../src/history/client-location.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
 import { answerOf } from '../../../../src/projections/answers/answers.ts';
 import { app, applying, configurationOf, order, unchecked } from '../../../support/given.ts';
@@ -64,7 +64,7 @@ async function nodeWith(regions: Record<string, object> = {}, geolocation: objec
   return {
     configuration,
     clients: geography.clients(),
-    explain: (client: string) => explainLocation(engine.state, geography, client),
+    explain: (client: string) => clientLocationOf(engine.state, geography, client),
     /** The region of the server; undefined: SERVFAIL. */
     ask(client: string) {
       const [variant] = answerSetFor(answer, answer.families.A!, geography.clients(), queryFrom(client)).answerSet.variants;

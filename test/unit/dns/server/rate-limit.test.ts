@@ -4,7 +4,7 @@ import { answer } from '../../../../src/dns/compiled/answer.ts';
 import { packetBufferOf } from '../../../../src/dns/compiled/parsed-query.ts';
 import { createTableReader } from '../../../../src/dns/compiled/table-reader.ts';
 import { createTableVariantSelector } from '../../../../src/dns/compiled/table-variant-selector.ts';
-import { createRateLimiter, limitedResponse, reportSample } from '../../../../src/dns/server/rate-limit.ts';
+import { createResponseLimiter, limitedResponse, reportSample } from '../../../../src/dns/server/rate-limit.ts';
 import { createTableReaders, type RateLimit } from '../../../../src/dns/server/table-readers.ts';
 import { cookieOption, demoTable, query, subnetOption } from '../authority/demo.ts';
 
@@ -16,7 +16,7 @@ function limiting(limit: Partial<RateLimit> = {}) {
   const { control, workers } = readers.writer;
   const reader = createTableReader({ control, workers, worker: 0 }, readers.updateFor(0).buffers);
   const selector = createTableVariantSelector(() => 0);
-  const limiter = createRateLimiter(7);
+  const limiter = createResponseLimiter(7);
   const room = packetBufferOf(new Uint8Array(4608));
   const ask = (packet: Buffer, client: readonly number[] = [192, 0, 2, 1], second = 1) => {
     room.bytes.set(packet);

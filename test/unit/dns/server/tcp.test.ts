@@ -6,7 +6,7 @@ import { describe, it } from 'node:test';
 import type { Client } from '../../../../src/dns/authority/responder.ts';
 import { dnsLimits } from '../../../../src/dns/protocol/limits.ts';
 import type { Answer } from '../../../../src/dns/server/tcp.ts';
-import { openConnection } from '../../../../src/dns/server/tcp.ts';
+import { serveConnection } from '../../../../src/dns/server/tcp.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
 
 const framed = (message: Buffer) => Buffer.concat([Buffer.from([message.length >> 8, message.length & 0xff]), message]);
@@ -22,7 +22,7 @@ function peerOf(answer: Answer, remoteAddress = '192.0.2.200') {
     },
   });
   Object.assign(socket, { remoteAddress, remotePort: 1024 });
-  openConnection(socket as Socket, { answer, onCount: () => {}, limits: dnsLimits, clock: virtualClock(0) });
+  serveConnection(socket as Socket, { answer, onCount: () => {}, limits: dnsLimits, clock: virtualClock(0) });
   return { writes, socket };
 }
 

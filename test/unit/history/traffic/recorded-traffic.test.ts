@@ -4,11 +4,11 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
+import { dayMs, hourMs, minuteMs } from '../../../../src/base/values/duration.ts';
 import { trafficText } from '../../../../src/cli/commands/inspect/traffic.ts';
 import { type Peer, PeerError } from '../../../../src/cluster/peers/operation.ts';
 import { sumOverwatches } from '../../../../src/history/traffic/all-overwatches.ts';
 import { type AddCount, createRecorder } from '../../../../src/history/traffic/recorder.ts';
-import { dayMs, hourMs, minuteMs } from '../../../../src/history/traffic/series.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
 
 const start = Date.UTC(2026, 10, 21, 3);

@@ -1,8 +1,8 @@
 /** The queries of `queries.ts`, as the API receives them. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { dayMs, hourMs } from '../../../../src/base/values/duration.ts';
 import { createUptime } from '../../../../src/history/uptime/monitor-uptime.ts';
-import { dayMs, hourMs } from '../../../../src/history/uptime/timeline.ts';
 
 const minute = 60_000;
 const now = 30 * dayMs;

@@ -6,7 +6,7 @@ import { createEngine } from '../../../../src/engine/engine.ts';
 import { openMemoryLog } from '../../../../src/engine/log/memory-log.ts';
 import type { Event, NewEvent } from '../../../../src/events/event.ts';
 import { createRejoin, createStaleAgentRemoval } from '../../../../src/inputs/agents/absent-agents.ts';
-import { createCommandQueue } from '../../../../src/inputs/agents/command-queue.ts';
+import { createAgentCommandQueue } from '../../../../src/inputs/agents/command-queue.ts';
 import { type VirtualClock, virtualClock } from '../../../../src/platform/clock.ts';
 import { advance, evolve } from '../../../../src/projections/evolve.ts';
 import { serverOf } from '../../../../src/projections/servers/registry.ts';
@@ -101,7 +101,7 @@ async function staleAgent(test: TestContext) {
   const clock = virtualClock(start);
   const engine = createEngine({ clock, random: () => 0, log: openMemoryLog({ node: 'test' }) }, [], () => {});
   engine.start();
-  const commands = createCommandQueue(engine.execute);
+  const commands = createAgentCommandQueue(engine.execute);
   const removal = createStaleAgentRemoval({ state: engine.state, clock, commands });
   test.after(async () => {
     removal.stop();

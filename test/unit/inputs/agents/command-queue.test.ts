@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { beforeEach, test } from 'node:test';
 import type { CommandEnvelope } from '../../../../src/commands/command.ts';
 import type { Outcome } from '../../../../src/engine/engine.ts';
-import { type CommandQueue, createCommandQueue } from '../../../../src/inputs/agents/command-queue.ts';
+import { type CommandQueue, createAgentCommandQueue } from '../../../../src/inputs/agents/command-queue.ts';
 import { agentLimits } from '../../../../src/inputs/agents/limits.ts';
 
 let running: { readonly agent: string; readonly finish: () => Promise<void> }[];
@@ -12,7 +12,7 @@ let settled: string[];
 beforeEach(() => {
   running = [];
   settled = [];
-  commands = createCommandQueue((order) => {
+  commands = createAgentCommandQueue((order) => {
     return new Promise<Outcome>((resolve) => {
       const finish = async () => {
         resolve({ events: [], repeated: false });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { beforeEach, describe, test } from 'node:test';
-import { type AgentMessage, decode, type Mark, type MessageOf } from '../../../../src/cluster/identity/agent-messages.ts';
+import { type AgentMessage, decodeAgentMessage, type Mark, type MessageOf } from '../../../../src/cluster/identity/agent-messages.ts';
 import { makeCertificate } from '../../../../src/cluster/identity/certificate.ts';
 import { createChallenge, createEnrollment, type OverwatchIdentity } from '../../../../src/cluster/identity/handshake.ts';
 import { memberNameOf } from '../../../../src/cluster/identity/member-metadata.ts';
@@ -12,7 +12,7 @@ import { decide } from '../../../../src/commands/decide.ts';
 import type { Outcome } from '../../../../src/engine/engine.ts';
 import type { Event, NewEvent } from '../../../../src/events/event.ts';
 import { type AgentMessenger, createAgentMessenger, type Sender } from '../../../../src/inputs/agents/agent-messenger.ts';
-import { type CommandQueue, createCommandQueue } from '../../../../src/inputs/agents/command-queue.ts';
+import { type CommandQueue, createAgentCommandQueue } from '../../../../src/inputs/agents/command-queue.ts';
 import { createEnrollmentHandler, type EnrollmentHandler } from '../../../../src/inputs/agents/enrollment.ts';
 import { createLogBudget } from '../../../../src/inputs/agents/limits.ts';
 import { createRejectionLog } from '../../../../src/inputs/agents/rejection-log.ts';
@@ -72,9 +72,9 @@ beforeEach(() => {
   [sent, executed, held, release] = [[], [], undefined, undefined];
   evolveAll(configured(oneDomain([], {}, believing)));
   sessions = createSessions(state, own);
-  commands = createCommandQueue(execute);
+  commands = createAgentCommandQueue(execute);
   const send = (_to: unknown, bytes: Uint8Array) => {
-    const decoded = decode(bytes);
+    const decoded = decodeAgentMessage(bytes);
     assert('message' in decoded);
     sent.push(decoded.message);
   };
@@ -102,7 +102,7 @@ function enrollMessage(mark: Mark, certificate = agent): Uint8Array {
 }
 
 async function enroll(bytes: Uint8Array, source: Sender = from): Promise<string | undefined> {
-  const decoded = decode(bytes);
+  const decoded = decodeAgentMessage(bytes);
   assert('message' in decoded && decoded.message.type === 'enroll');
   sent = [];
   handler.receiveEnroll({ message: decoded.message, mac: decoded.mac }, source);

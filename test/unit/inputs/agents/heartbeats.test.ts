@@ -4,7 +4,7 @@ import { beforeEach, describe, test } from 'node:test';
 import {
   type Claims,
   type Decoded,
-  decode,
+  decodeAgentMessage,
   encodeAuthenticated,
   isAuthentic,
   type Mark,
@@ -17,7 +17,7 @@ import type { Outcome } from '../../../../src/engine/engine.ts';
 import type { Heartbeat } from '../../../../src/events/agents/heartbeats.ts';
 import type { Event, NewEvent } from '../../../../src/events/event.ts';
 import { createAgentMessenger } from '../../../../src/inputs/agents/agent-messenger.ts';
-import { createCommandQueue } from '../../../../src/inputs/agents/command-queue.ts';
+import { createAgentCommandQueue } from '../../../../src/inputs/agents/command-queue.ts';
 import {
   createHeartbeatBatcher,
   createHeartbeatReceiver,
@@ -85,11 +85,15 @@ beforeEach(() => {
     overwatch: 'ow',
     received: () => {},
     sessions: createSessions(state, overwatch),
-    commands: createCommandQueue(execute),
+    commands: createAgentCommandQueue(execute),
     budget: createLogBudget(clock),
     batcher: createHeartbeatBatcher({ ...clock, schedule: immediately }, observe),
     rejections: createRejectionLog({ clock, isPinned: () => true, observe: (event) => observed.push(event) }),
-    messenger: createAgentMessenger(() => ({ send: () => {}, answer: (_to, bytes) => sent.push(decode(bytes)), authenticated: () => {} })),
+    messenger: createAgentMessenger(() => ({
+      send: () => {},
+      answer: (_to, bytes) => sent.push(decodeAgentMessage(bytes)),
+      authenticated: () => {},
+    })),
   });
 });
 
@@ -107,7 +111,7 @@ async function receive(
   by: { readonly name?: string; readonly key?: Uint8Array } = {},
 ) {
   const message = { type: 'heartbeat', agent: by.name ?? 'web-1', ...mark, intervalMs: 1_000, signals: null, claims: claimed } as const;
-  const decoded = decode(encodeAuthenticated(message, by.key ?? key));
+  const decoded = decodeAgentMessage(encodeAuthenticated(message, by.key ?? key));
   assert('message' in decoded && decoded.message.type === 'heartbeat');
   receiver.receive({ message: decoded.message, mac: decoded.mac }, from);
   await new Promise((resolve) => setImmediate(resolve));
@@ -116,7 +120,7 @@ async function receive(
 /** Receives a report of one latency. */
 function receiveLatency(mark: Mark, network: string): void {
   const message = { type: 'latency', agent: 'web-1', ...mark, networks: [{ network, rttUs: 10_000, samples: 5 }] } as const;
-  const decoded = decode(encodeAuthenticated(message, key));
+  const decoded = decodeAgentMessage(encodeAuthenticated(message, key));
   assert('message' in decoded && decoded.message.type === 'latency');
   receiver.receive({ message: decoded.message, mac: decoded.mac }, from);
 }
@@ -239,7 +243,7 @@ describe('a heartbeat', () => {
   test('of unknown agents is answered at a limited rate', async () => {
     for (let sequence = 1; sequence < agentLimits.hintBurst + 200; sequence += 1) {
       const message = { type: 'heartbeat', agent: 'unknown', boot: 1, sequence, intervalMs: 1_000, signals: null, claims: null } as const;
-      const decoded = decode(encodeAuthenticated(message, key));
+      const decoded = decodeAgentMessage(encodeAuthenticated(message, key));
       assert('message' in decoded && decoded.message.type === 'heartbeat');
       receiver.receive({ message: decoded.message, mac: decoded.mac }, from);
     }

@@ -7,7 +7,7 @@ import { configuration } from '../../../../src/events/settings/configuration.ts'
 import { redactSecrets } from '../../../../src/inputs/configuration/secrets.ts';
 import { tlsFileProblems } from '../../../../src/inputs/configuration/tls-file-problems.ts';
 import { probe } from '../../../../src/inputs/health/probe.ts';
-import { targetOf } from '../../../../src/inputs/monitors/scheduled-monitors.ts';
+import { checkTargetOfMonitor } from '../../../../src/inputs/monitors/scheduled-monitors.ts';
 
 const configured = (monitor: object, webhook: object = {}, check: object = {}) =>
   configuration.parse({
@@ -50,6 +50,6 @@ for (const proxy of ['http://alice:hunter2@proxy:3128', 'socks5://alice:hunter2@
     const { configuration: stored, secrets } = redactSecrets(configured({ proxy }, { proxy }, { proxy }), new Uint8Array(32));
     assert.doesNotMatch(JSON.stringify(stored), /alice|hunter2/);
     const [monitor] = configuration.parse(stored).monitor?.monitors ?? [];
-    assert.equal(monitor && targetOf(monitor, secrets)?.proxy, proxy);
+    assert.equal(monitor && checkTargetOfMonitor(monitor, secrets)?.proxy, proxy);
   });
 }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { networkMatcher, wordsOf } from '../../../../src/inputs/connections/client-networks.ts';
+import { addressWordsOf, networkMatcher } from '../../../../src/inputs/connections/client-networks.ts';
 import { startConnectionCounter } from '../../../../src/inputs/connections/connection-counter.ts';
 import type { SocketProblem, WatchedSocket } from '../../../../src/native/socket-watch.ts';
 import { socketIn, watchedStates } from '../../../../src/native/tcp-info-messages.ts';
@@ -14,7 +14,7 @@ async function counting(ignoredNetworks: readonly string[] = []) {
   const clock = virtualClock(1_000_000);
   let lastId = 0;
   const socket = (state: WatchedSocket['state'], remote: string, remotePort: number, local = backend.address): WatchedSocket => {
-    return { id: ++lastId, state, local: wordsOf(local), localPort: 80, remote: wordsOf(remote), remotePort };
+    return { id: ++lastId, state, local: addressWordsOf(local), localPort: 80, remote: addressWordsOf(remote), remotePort };
   };
   const host = {
     sockets: [socket('listening', '0.0.0.0', 0, '0.0.0.0')],
@@ -242,7 +242,7 @@ test('matches addresses by prefix and family', () => {
   const matches = networkMatcher(['0.0.0.0/1', '2001:db8::/33', '192.0.2.1/32']);
   const addresses = ['127.0.0.1', '128.0.0.1', '2001:db8:7fff::1', '2001:db8:8000::1', '192.0.2.1', '192.0.2.2', '::1'];
   assert.deepEqual(
-    addresses.filter((address) => matches(wordsOf(address))),
+    addresses.filter((address) => matches(addressWordsOf(address))),
     ['127.0.0.1', '2001:db8:7fff::1', '192.0.2.1'],
   );
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { isWithoutResources, printable, quoted, reasonOf } from '../../../../src/inputs/health/failure-reasons.ts';
+import { isWithoutResources, printableReason, quotedReply, reasonOf } from '../../../../src/inputs/health/failure-reasons.ts';
 
 const withCode = (code: string) => Object.assign(new Error('connect ECONNREFUSED 127.0.0.1:80 at /srv/x.js'), { code });
 
@@ -24,18 +24,18 @@ test('converts errors to sentences by their code', () => {
 test('returns one printable line of at most 200 characters for any text', () => {
   fc.assert(
     fc.property(fc.string({ unit: 'binary', maxLength: 400 }), (text) => {
-      const shown = printable(text);
+      const shown = printableReason(text);
       assert.ok(shown.length <= 200);
       assert.doesNotMatch(shown, /[\p{C}\p{Zl}\p{Zp}]/u);
     }),
   );
-  assert.equal(printable('läuft \u001b[31m\nnicht\u202e'), 'läuft ?[31m?nicht?');
-  assert.equal(printable(`${'x'.repeat(198)}😀😀`), `${'x'.repeat(198)}…`);
+  assert.equal(printableReason('läuft \u001b[31m\nnicht\u202e'), 'läuft ?[31m?nicht?');
+  assert.equal(printableReason(`${'x'.repeat(198)}😀😀`), `${'x'.repeat(198)}…`);
 });
 
 test('truncates a long expected text between characters', () => {
-  assert.equal(quoted('ok'), '"ok"');
-  assert.equal(quoted('😀'.repeat(61)), `"${'😀'.repeat(60)}…"`);
+  assert.equal(quotedReply('ok'), '"ok"');
+  assert.equal(quotedReply('😀'.repeat(61)), `"${'😀'.repeat(60)}…"`);
 });
 
 test('a lack of local ports is a lack of resources for IPv4, and a missing route for IPv6', () => {

@@ -5,7 +5,7 @@ import type { NewEventOf } from '../../../../src/events/event.ts';
 import type { FullResult } from '../../../../src/inputs/health/check.ts';
 import { lateMsMax, type ScheduledMonitor } from '../../../../src/inputs/monitors/monitor-scheduler.ts';
 import { createRunner, type RunnerTerm } from '../../../../src/inputs/monitors/runner.ts';
-import { targetOf } from '../../../../src/inputs/monitors/scheduled-monitors.ts';
+import { checkTargetOfMonitor } from '../../../../src/inputs/monitors/scheduled-monitors.ts';
 import { virtualClock } from '../../../../src/platform/clock.ts';
 import { intervalMsOf, scheduleOf } from '../../../../src/projections/monitors/schedule.ts';
 import { everyCheck } from '../../../support/every-check.ts';
@@ -60,7 +60,7 @@ function world({ maxConcurrent = 8, behaviour = () => ({}) }: { maxConcurrent?: 
 /** Scheduled every second, at full seconds. */
 function everySecond(id: string, words: Partial<ScheduledMonitor> = {}, critical = {}): ScheduledMonitor {
   const settings = monitor({ id, url: `tcp://${id}:80`, cron: '* * * * * *', critical });
-  const target = targetOf(settings, new Map());
+  const target = checkTargetOfMonitor(settings, new Map());
   assert.ok(target !== undefined);
   return {
     id,
@@ -83,7 +83,7 @@ describe('extra checks', () => {
   function daily(id: string, words: Partial<ScheduledMonitor> = {}, more = {}): ScheduledMonitor {
     const settings = monitor({ id, url: `tcp://${id}:443`, cron: '0 0 * * *', ...more });
     const timing = { schedule: scheduleOf(settings), intervalMs: intervalMsOf(settings) };
-    return { ...everySecond(id), settings, target: targetOf(settings, new Map()), ...timing, ...words };
+    return { ...everySecond(id), settings, target: checkTargetOfMonitor(settings, new Map()), ...timing, ...words };
   }
   const refused = { ok: false, error: 'refused' };
   const noMemory = 'this machine has no memory left';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { redactMonitors } from '../../../../src/inputs/configuration/secrets.ts';
 import { hadOtherHolder } from '../../../../src/inputs/monitors/datacenter-lease.ts';
-import { scheduledMonitors, targetOf } from '../../../../src/inputs/monitors/scheduled-monitors.ts';
+import { checkTargetOfMonitor, scheduledMonitors } from '../../../../src/inputs/monitors/scheduled-monitors.ts';
 import { evolveMonitors } from '../../../../src/projections/monitors/monitors.ts';
 import { at, events, stateOf } from '../../../support/given.ts';
 import { monitor, monitorChecked, monitorDefined, monitorOutdated } from '../../../support/given-monitors.ts';
@@ -12,11 +12,11 @@ test('a check needs every secret of its monitor, also one that looks like a dige
   const headers = { 'X-Key': 'a secret', 'X-Signature': `hmac-sha256:${'0'.repeat(64)}` };
   const { monitors, secrets } = redactMonitors([monitor({ headers })], new Uint8Array(32));
   const [redacted = assert.fail()] = monitors;
-  assert.deepEqual(targetOf(redacted, secrets)?.headers, headers);
+  assert.deepEqual(checkTargetOfMonitor(redacted, secrets)?.headers, headers);
   for (const digest of secrets.keys()) {
     const others = new Map(secrets);
     others.delete(digest);
-    assert.equal(targetOf(redacted, others), undefined);
+    assert.equal(checkTargetOfMonitor(redacted, others), undefined);
   }
 });
 

@@ -5,7 +5,7 @@ import type { NewEvent } from '../../../../src/events/event.ts';
 import {
   type CurrentStatus,
   changeOf,
-  changesOf,
+  monitorChangesOf,
   reportedStatus,
   type SentStatus,
 } from '../../../../src/outputs/notifications/monitor-changes.ts';
@@ -97,7 +97,7 @@ describe('change', () => {
 
   test('of a removed monitor is reported if it was not up', () => {
     const sent = new Map<string, SentStatus>([['gone', { status: 'down', since: 5 }]]);
-    const changes = changesOf('va', sent, new Map(), new Set<string>(), 9);
+    const changes = monitorChangesOf('va', sent, new Map(), new Set<string>(), 9);
     assert.deepEqual(
       changes.map(({ monitor, status, since }) => [monitor, status, since]),
       [['gone', 'removed', 9]],

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { agentText, overwatchText } from '../../../../../src/cli/demo/agents/configurations.ts';
+import { machineAgentText, machineOverwatchText } from '../../../../../src/cli/demo/agents/configurations.ts';
 import { chooseAgentPorts } from '../../../../../src/cli/demo/agents/environment.ts';
 import { generateSecrets, loopbackMachines } from '../../../../../src/cli/demo/agents/machines.ts';
 import { readConfiguration } from '../../../../../src/inputs/configuration/read.ts';
@@ -22,7 +22,7 @@ function read(text: string, mode: 'agent' | 'overwatch') {
 }
 
 test('configures an overwatch without static servers', () => {
-  const { configuration, warnings } = read(overwatchText(overwatches[0], { ports, secrets, validates: true }), 'overwatch');
+  const { configuration, warnings } = read(machineOverwatchText(overwatches[0], { ports, secrets, validates: true }), 'overwatch');
   assert.deepEqual(configuration.overwatch.agent_tokens, { 'app.demo.local': secrets.token });
   assert.deepEqual(
     configuration.regions.flatMap(({ servers }) => servers),
@@ -33,7 +33,7 @@ test('configures an overwatch without static servers', () => {
 
 test('configures an agent for each web server', () => {
   for (const machine of webs) {
-    const { configuration, warnings } = read(agentText(machine, { ports, secrets, overwatches }), 'agent');
+    const { configuration, warnings } = read(machineAgentText(machine, { ports, secrets, overwatches }), 'agent');
     const { agent } = configuration;
     assert.deepEqual(
       agent?.backends.map(({ address, port }) => [address, port]),

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { resolveAddress } from '../../../../../src/cluster/gossip/host/gossip-client.ts';
 import { advertisedAddress } from '../../../../../src/cluster/gossip/host/start-gossip.ts';
-import { normalizeAddress, socketAddress } from '../../../../../src/cluster/gossip/swim/address.ts';
+import { normalizeMemberAddress, socketAddress } from '../../../../../src/cluster/gossip/swim/address.ts';
 
 const allIpv4 = { host: '0.0.0.0', port: 7946 };
 const allAddresses = { host: '', port: 7946 };
@@ -59,10 +59,10 @@ describe('resolveAddress', () => {
 });
 
 it('converts addresses between member and socket notation', () => {
-  assert.equal(normalizeAddress('::ffff:192.0.2.7'), '192.0.2.7');
-  assert.equal(normalizeAddress('192.0.2.7'), '192.0.2.7');
-  assert.equal(normalizeAddress('2001:DB8:0:0::7'), '2001:db8::7');
-  assert.equal(normalizeAddress('fe80::1%eth0'), 'fe80::1%eth0');
+  assert.equal(normalizeMemberAddress('::ffff:192.0.2.7'), '192.0.2.7');
+  assert.equal(normalizeMemberAddress('192.0.2.7'), '192.0.2.7');
+  assert.equal(normalizeMemberAddress('2001:DB8:0:0::7'), '2001:db8::7');
+  assert.equal(normalizeMemberAddress('fe80::1%eth0'), 'fe80::1%eth0');
   assert.equal(socketAddress('192.0.2.7', 6), '::ffff:192.0.2.7');
   assert.equal(socketAddress('192.0.2.7', 4), '192.0.2.7');
   assert.equal(socketAddress('2001:db8::7', 6), '2001:db8::7');

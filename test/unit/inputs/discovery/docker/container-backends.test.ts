@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Container } from '../../../../../src/inputs/discovery/docker/container.ts';
-import { backendsOf, isSelected } from '../../../../../src/inputs/discovery/docker/container-backends.ts';
+import { backendsOf, isEnabledByLabels } from '../../../../../src/inputs/discovery/docker/container-backends.ts';
 import type { BackendPlace } from '../../../../../src/inputs/discovery/docker/container-endpoints.ts';
 import { needsDerivedName } from '../../../../../src/inputs/discovery/docker/container-routes.ts';
 
@@ -289,5 +289,5 @@ test('only containers with labels for opengslb or Traefik are considered', () =>
     [{ 'traefik.enable': 'True' }, true],
     [{ 'opengslb.port': '80' }, true],
   ];
-  for (const [labels, expected] of cases) assert.equal(isSelected({ labels }), expected, JSON.stringify(labels));
+  for (const [labels, expected] of cases) assert.equal(isEnabledByLabels({ labels }), expected, JSON.stringify(labels));
 });

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import type { CheckTarget } from '../../../../../src/inputs/health/check.ts';
 import { searchBody } from '../../../../../src/inputs/health/checks/http-body.ts';
-import { hostHeader, serverName } from '../../../../../src/inputs/health/connection/connection.ts';
+import { hostHeader, tlsServerName } from '../../../../../src/inputs/health/connection/connection.ts';
 
 const plain: CheckTarget = {
   type: 'http',
@@ -45,7 +45,7 @@ test('the server name is the host without port, brackets and trailing dot', () =
     ['[2001:db8::7]', '2001:db8::7'],
     ['[2001:db8::7]:443', '2001:db8::7'],
   ];
-  for (const [host, name] of rows) assert.equal(serverName(host), name);
+  for (const [host, name] of rows) assert.equal(tlsServerName(host), name);
 });
 
 /** Passes `body` to the search in chunks of these lengths, until it has a result. */

@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, test } from 'node:test';
 import {
   type AgentMessage,
   type Claims,
-  decode,
+  decodeAgentMessage,
   encodeAuthenticated,
   encodePlain,
   isAuthentic,
@@ -80,7 +80,7 @@ describe('links', () => {
     assert(hello !== undefined, 'no hello message was sent');
     links.receive(encodePlain(createChallenge(overwatch, hello.message, clock.now())));
     const enrollment = newest('enroll');
-    const decoded = enrollment && decode(enrollment.bytes);
+    const decoded = enrollment && decodeAgentMessage(enrollment.bytes);
     if (decoded === undefined || 'rejected' in decoded || decoded.message.type !== 'enroll') return;
     const trust = { agent: undefined, isSuperseded: () => false, isRevoked: () => false };
     const result = verifyEnrollment(overwatch, { message: decoded.message, mac: decoded.mac }, trust, clock.now());
@@ -116,7 +116,7 @@ describe('links', () => {
         port: () => 7946,
         authenticated: () => {},
         send(_to, bytes, over) {
-          const decoded = decode(bytes);
+          const decoded = decodeAgentMessage(bytes);
           assert(!('rejected' in decoded));
           sent.push({ at: clock.now() - start, message: decoded.message, over, bytes });
         },
@@ -170,7 +170,7 @@ describe('links', () => {
     const heartbeat = newest('heartbeat');
     assert.deepEqual(heartbeat?.message.claims, claims);
     assert.equal(heartbeat?.over, 'udp');
-    assert(isAuthentic(decode(heartbeat?.bytes as Uint8Array) as never, key as Uint8Array));
+    assert(isAuthentic(decodeAgentMessage(heartbeat?.bytes as Uint8Array) as never, key as Uint8Array));
     assert.deepEqual(kinds(), ['enrolled', 'sent']);
     assert.deepEqual(links.status()[0], {
       address: node,

@@ -1,7 +1,7 @@
 /** One row for each row of the truth table of `host-description.ts`, and texts that no message can contain. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { decode, encodeAuthenticated } from '../../../../../src/cluster/identity/agent-messages.ts';
+import { decodeAgentMessage, encodeAuthenticated } from '../../../../../src/cluster/identity/agent-messages.ts';
 import { hostDescription } from '../../../../../src/events/agents/heartbeats.ts';
 import { docker, host } from '../../../../../src/events/settings/discovery.ts';
 import { hostDescriptionOf } from '../../../../../src/nodes/agent/reports/host-description.ts';
@@ -40,7 +40,7 @@ it('reports restarts in texts that a message can contain', () => {
   assert(hostDescription.safeParse(described).success);
   const claims = { missedThreshold: 3, predictive: null, backends: [], host: described };
   const mark = { agent: 'web-1', boot: 1, sequence: 1, intervalMs: 1_000, signals: null };
-  const decoded = decode(encodeAuthenticated({ type: 'heartbeat', ...mark, claims }, new Uint8Array(32)));
+  const decoded = decodeAgentMessage(encodeAuthenticated({ type: 'heartbeat', ...mark, claims }, new Uint8Array(32)));
   assert('message' in decoded && decoded.message.type === 'heartbeat');
   assert.deepEqual(decoded.message.claims?.host, described);
 });
