@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createAssessor } from '../../../../../src/engine/readiness-assessor.ts';
-import { watchOverloads } from '../../../../../src/nodes/features/readiness/overloads.ts';
-import { virtualClock } from '../../../../../src/platform/clock.ts';
-import { a, app, at, b, checked, configurationOf, configured, stateOf } from '../../../../support/given.ts';
+import { createAssessor } from '../../../../src/engine/readiness-assessor.ts';
+import { watchOverloads } from '../../../../src/history/traffic/overloads.ts';
+import { virtualClock } from '../../../../src/platform/clock.ts';
+import { a, app, at, b, checked, configurationOf, configured, stateOf } from '../../../support/given.ts';
 
 function watching(capacity: object) {
   const region = (name: string, address: string) => ({ name, weight: 100, servers: [{ service: app, address }], ...capacity });
