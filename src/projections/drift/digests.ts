@@ -105,8 +105,12 @@ export function sectionsChangedBy(
   if (event.type.startsWith('agent.')) return ['override', 'cordon', 'revocation'];
   if (event.type === 'intent.changed' || event.type === 'intent.merged') {
     const changes = event.type === 'intent.changed' ? [event.data.change] : event.data.changes;
-    const hasServers = changes.some(({ entries }) => entries.some(({ section }) => section === 'server'));
-    return ['override', 'revocation', ...(hasServers ? (['server'] as const) : [])];
+    const changed = new Set(changes.flatMap(({ entries }) => entries.map(({ section }) => section)));
+    const sections: SectionName[] = ['override', 'revocation'];
+    if (changed.has('server')) sections.push('server');
+    // The members are the nameservers of a zone that lists none.
+    if (changed.has('peer')) sections.push('zone');
+    return sections;
   }
   if (event.type === 'server.deregistered' || event.type === 'server.registered') return ['server', 'override'];
   if (event.type !== 'server.updated') return [];

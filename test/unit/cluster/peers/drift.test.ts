@@ -156,6 +156,16 @@ describe('changes at run time', () => {
     });
   }
 
+  it('replace the cached digest of zones when a nameserver joins', async () => {
+    const configuration = file({}, { overwatch: { ...overwatch, nameserver_address: a }, dns: { zones: [{ name: 'example.com' }] } });
+    const [fra, ams] = [nodeOf('fra', configuration), nodeOf('ams', configuration)];
+    await fra.drift.digest('zone');
+    const entries = [{ section: 'peer', name: 'e'.repeat(64), value: { url: 'https://127.0.0.2:1', nameserver: 'ns2', address: b } }];
+    fra.run({ kind: 'setEntries', entries, force: false });
+    ams.receive(fra);
+    assert.deepEqual(await fra.drift.digest('zone'), await ams.drift.digest('zone'));
+  });
+
   it('do not include health and the servers of agents', async () => {
     const [fra, ams] = [nodeOf('fra'), nodeOf('ams')];
     fra.record(...given.failing(a), given.pinned(), given.registered(c, { source: 'agent', agent: given.agent1 }));
