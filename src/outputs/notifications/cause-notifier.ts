@@ -11,7 +11,7 @@ import { type CauseRecords, type CauseRecordsOptions, openCauseRecords } from '.
 import { digestOfParts } from './monitor-changes.ts';
 import type { Notifier } from './monitor-notifier.ts';
 import { alertTiming } from './monitor-templates.ts';
-import { notifiedProblems } from './notified-problems.ts';
+import { notifiedProblems, problemLimits } from './notified-problems.ts';
 import { mergeSent } from './sent-causes.ts';
 import { createWebhook, finishSending, followWebhooks, type WebhookSettings, type WebhookWorld } from './webhook.ts';
 
@@ -37,6 +37,8 @@ interface Running {
   readonly records: CauseRecords;
   informedAt: number;
   isStopped: boolean;
+  /** The messages of the failures that were logged, and go on. */
+  readonly failures: Set<string>;
 }
 
 const intervalMsMax = 2_000;
@@ -52,7 +54,8 @@ export function createCauseNotifier(options: CauseNotifierOptions): CauseNotifie
       return { webhook, sent: new Map(), waiting: new Map(), grewAt: 0, repeatedAt: 0 };
     });
   updateRecipients();
-  const running: Running = { options, recipients, records: openCauseRecords(recipients, options), informedAt: Infinity, isStopped: false };
+  const records = openCauseRecords(recipients, options);
+  const running: Running = { options, recipients, records, informedAt: Infinity, isStopped: false, failures: new Set() };
 
   let comparing = Promise.resolve();
   let cancelTimer = () => {};
@@ -61,7 +64,7 @@ export function createCauseNotifier(options: CauseNotifierOptions): CauseNotifie
     const { groupMs, peerMs, holdMs } = options.waits();
     cancelTimer = clock.schedule(clock.now() + Math.min(intervalMsMax, Math.ceil(Math.min(groupMs, peerMs, holdMs) / 4)), () => {
       updateRecipients();
-      comparing = compare(running).finally(schedule);
+      comparing = attempt(running, 'notifications failed', () => compare(running)).finally(schedule);
     });
   }
 
@@ -85,6 +88,19 @@ export function createCauseNotifier(options: CauseNotifierOptions): CauseNotifie
   };
 }
 
+/** Undefined: the work failed, which is logged once until it succeeds again. */
+async function attempt<T>({ options, failures }: Running, message: string, work: () => Promise<T>): Promise<T | undefined> {
+  try {
+    const result = await work();
+    failures.delete(message);
+    return result;
+  } catch (error) {
+    if (!failures.has(message)) options.logger.warn({ err: error }, message);
+    failures.add(message);
+    return undefined;
+  }
+}
+
 const wantsProblems = ({ webhook }: CauseRecipient): boolean => webhook.settings().problems === true;
 
 async function compare(running: Running): Promise<void> {
@@ -95,9 +111,17 @@ async function compare(running: Running): Promise<void> {
   const { causes, lasting } = await options.causes();
   // Every start has problems until the first checks have run.
   const needsProblems = running.informedAt < Infinity && [...recipients.values()].some(wantsProblems);
-  const withProblems = needsProblems ? [...causes, ...notifiedProblems(await options.problems(1), node, clock.now())] : causes;
-  const causesFor = (recipient: CauseRecipient): readonly NotifiableCause[] => (wantsProblems(recipient) ? withProblems : causes);
-  const firing = [...recipients.values()].filter((recipient) => recordSightings(recipient, causesFor(recipient), lasting, clock.now()));
+  const read = () => options.problems(problemLimits.listedMax);
+  const list = needsProblems ? await attempt(running, 'problems cannot be judged, only causes are notified', read) : undefined;
+  function viewOf(recipient: CauseRecipient): { causes: readonly NotifiableCause[]; lasting: Causes['lasting'] } {
+    if (!needsProblems || !wantsProblems(recipient)) return { causes, lasting };
+    const problems = notifiedProblems(list, { node, now: clock.now(), sent: recipient.sent });
+    return { causes: [...causes, ...problems.causes], lasting: new Map([...lasting, ...problems.lasting]) };
+  }
+  const firing = [...recipients.values()].filter((recipient) => {
+    const view = viewOf(recipient);
+    return recordSightings(recipient, view.causes, view.lasting, clock.now());
+  });
   const peers = firing.length > 0 ? await records.share() : [];
   if (running.isStopped) return;
   if (firing.length > 0) records.storeSightings();
@@ -105,7 +129,7 @@ async function compare(running: Running): Promise<void> {
   for (const [name, recipient] of recipients) {
     if (recipient.sending !== undefined) continue;
     const rank = peers.filter((peer) => peer.node < node && peer.webhooks.some((each) => each.webhook === name)).length;
-    const due = dueChanges(recipient, causesFor(recipient), { ...turn, rank });
+    const due = dueChanges(recipient, viewOf(recipient).causes, { ...turn, rank });
     recipient.sending = deliver(running, recipient, due, turn.now)?.finally(() => {
       recipient.sending = undefined;
     });

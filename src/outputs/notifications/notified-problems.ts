@@ -1,27 +1,93 @@
 /**
- * The problems of a node in the form of causes, for webhooks with `problems: true`: one for each code, at its worst severity. Notices are
- * left out, and so is what the causes tell.
+ * The problems of a node in the form of causes, for webhooks with `problems: true`: one for each code and subject. Notices are left out,
+ * and so is what the causes tell.
  */
-import type { ProblemCode, Problems } from '../../projections/problems/problems.ts';
-import { thisNode } from '../../projections/problems/words.ts';
+import type { Level } from '../../projections/causes/causes.ts';
+import { type Problem, type ProblemCode, type Problems, problemCodes } from '../../projections/problems/problems.ts';
+import { counted, thisNode } from '../../projections/problems/words.ts';
 import type { NotifiableCause } from './cause-changes.ts';
-import { shortenedCause } from './sent-causes.ts';
+import { type SentCauses, shortenedCause } from './sent-causes.ts';
 
-export function notifiedProblems({ problems, counts }: Problems, node: string, now: number): readonly NotifiableCause[] {
-  const byCode = new Map<ProblemCode, NotifiableCause>();
-  for (const { code, severity, subject, title, text, since = now, cause } of problems) {
-    if (severity === 'notice' || cause !== undefined || code === 'service-affected' || byCode.has(code)) continue;
-    const others = counts.reduce((sum, each) => (each.code === code && each.severity !== 'notice' ? sum + each.count : sum), -1);
-    const sentence = subject === thisNode ? `${node}: ${text}` : `${subject}: ${text} (at ${node})`;
-    byCode.set(code, {
-      key: `problem:${code}`,
-      kind: 'problem',
-      event: 'problem',
-      subject: shortenedCause(title),
-      text: others === 0 ? sentence : `${sentence}, and ${others} more`,
-      level: severity === 'critical' ? 2 : 1,
-      since,
-    });
+/** Both for each code and severity. More are listed than named, so that a named problem is found among the others. */
+export const problemLimits = { listedMax: 100, namedMax: 5 } as const;
+
+/** Overwatches that see one of these see the same problem. Any other is that of one node, and its key has the name of the node. */
+const commonCodes: readonly ProblemCode[] = [
+  'service-impaired',
+  'service-emptied',
+  'region-overloaded',
+  'peer-unreachable',
+  'peer-outdated',
+  'dns-name-unresolved',
+  'vantage-point-unreachable',
+  'agent-stale',
+  'agent-rejected',
+  'backend-rejected',
+];
+const toldByCauses: readonly ProblemCode[] = ['servers-failed', 'shift-rolled-back', 'service-affected'];
+const notifiedCodes = problemCodes.filter((code) => !toldByCauses.includes(code));
+
+export interface NotifiedProblems {
+  readonly causes: readonly NotifiableCause[];
+  /** The sent levels of open problems that may go on, because the list is incomplete. */
+  readonly lasting: readonly (readonly [key: string, level: Level])[];
+}
+
+interface Sender {
+  readonly node: string;
+  readonly now: number;
+  readonly sent: SentCauses;
+}
+
+/** `list` is undefined if the node could not judge its problems. */
+export function notifiedProblems(list: Problems | undefined, sender: Sender): NotifiedProblems {
+  const causes = list === undefined ? [] : notifiedCodes.flatMap((code) => causesOfCode(code, list, sender));
+  const cut = list?.counts.filter(({ severity, count }) => severity !== 'notice' && count > problemLimits.listedMax);
+  const incomplete = (cut?.map(({ code }) => code) ?? notifiedCodes).map((code) => `${keyOfCode(code, sender.node)}:`);
+  const current = new Set(causes.map(({ key }) => key));
+  const missing = [...sender.sent.values()].filter(({ key, level }) => level > 0 && !current.has(key));
+  const unknown = missing.filter(({ key }) => incomplete.some((start) => `${key}:`.startsWith(start)));
+  return { causes, lasting: unknown.map(({ key, level }) => [key, level]) };
+}
+
+function keyOfCode(code: ProblemCode, node: string): string {
+  return commonCodes.includes(code) ? `problem:${code}` : `problem:${code}@${node}`;
+}
+
+/** Problems that were sent keep their keys, and warnings take no room from critical ones. The rest becomes one. */
+function causesOfCode(code: ProblemCode, { problems, counts }: Problems, sender: Sender): readonly NotifiableCause[] {
+  const listed = problems.filter((each) => each.code === code && each.severity !== 'notice').map((each) => causeOf(each, sender));
+  const isOpen = ({ key }: NotifiableCause) => (sender.sent.get(key)?.level ?? 0) > 0;
+  const named = new Map<string, NotifiableCause>();
+  for (const cause of [...listed.filter(isOpen), ...listed]) {
+    const hasRoom = [...named.values()].filter(({ level }) => level >= cause.level).length < problemLimits.namedMax;
+    if (!named.has(cause.key) && (hasRoom || isOpen(cause))) named.set(cause.key, cause);
   }
-  return [...byCode.values()];
+  const unnamed = (severity: Problem['severity']) =>
+    (counts.find((each) => each.code === code && each.severity === severity)?.count ?? 0) -
+    listed.filter(({ key, level }) => level === levelOf(severity) && named.has(key)).length;
+  const others = unnamed('critical') + unnamed('warning');
+  if (others === 0) return [...named.values()];
+  const title = `${counted(others, 'more problem')} of the code ${code}`;
+  const severity = unnamed('critical') > 0 ? 'critical' : 'warning';
+  const rest = causeOf({ code, severity, subject: '*', title, text: '' }, sender);
+  return [...named.values(), { ...rest, text: `${title}: see opengslb status (at ${sender.node})` }];
+}
+
+const levelOf = (severity: Problem['severity']): Level => (severity === 'critical' ? 2 : 1);
+
+function causeOf(
+  { code, severity, subject, title, text, since }: Omit<Problem, 'remedy' | 'runbook'>,
+  { node, now }: Sender,
+): NotifiableCause {
+  const isOfNode = subject === thisNode;
+  return {
+    key: shortenedCause(isOfNode ? keyOfCode(code, node) : `${keyOfCode(code, node)}:${subject}`),
+    kind: 'problem',
+    event: 'problem',
+    subject: shortenedCause(title),
+    text: isOfNode ? `${node}: ${text}` : `${subject}: ${text} (at ${node})`,
+    level: levelOf(severity),
+    since: since ?? now,
+  };
 }

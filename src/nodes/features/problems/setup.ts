@@ -24,7 +24,7 @@ export interface NodeProblems {
 
 /** `causes`: omitted on a monitor node. */
 export function setupProblems(
-  node: Pick<Node, 'engine' | 'world' | 'onChange' | 'metrics'>,
+  node: Pick<Node, 'engine' | 'world' | 'logger' | 'onChange' | 'metrics'>,
   facts: OverwatchFacts | MonitorFacts,
   causes?: () => Promise<Causes>,
 ): NodeProblems {
@@ -43,6 +43,14 @@ export function setupProblems(
     const kept = { rankings, causes: await causes?.() };
     return runInSlices(problemsOf(engine.state, known, limit, kept));
   }
-  node.metrics((exposition) => problemMetrics(exposition, async () => (await list(0)).counts));
+  async function counts(): Promise<Problems['counts'] | undefined> {
+    try {
+      return (await list(0)).counts;
+    } catch (error) {
+      node.logger.error({ err: error }, 'problems cannot be judged, their metric is left out');
+      return undefined;
+    }
+  }
+  node.metrics((exposition) => problemMetrics(exposition, counts));
   return { list, rankings };
 }

@@ -37,6 +37,7 @@ function cluster(names: readonly string[], template: WebhookSettings['template']
       isInformed: true,
       state: healthyState(),
       facts: {},
+      warnings: [] as string[],
       outcome: { kind: 'accepted' } as Outcome,
       stored: undefined as StoredCauses | undefined,
     };
@@ -64,7 +65,7 @@ function cluster(names: readonly string[], template: WebhookSettings['template']
         channel,
         clock: { now, systemNow: now, schedule: (at, callback) => clock.schedule(at - offset, callback) },
         random: () => 0.5,
-        logger: { info() {}, warn() {} },
+        logger: { info() {}, warn: (_details, message) => own.warnings.push(message) },
         version: '1',
         webhooks: () => webhooks,
         waits: () => ({ groupMs: 10_000, peerMs: 10_000, holdMs: 60_000 }),
@@ -332,7 +333,9 @@ test('repeats alerts for Alertmanager, and ends each with its own labels', async
   );
 });
 
-test('only a webhook with `problems` receives other problems than causes, once for each code', async () => {
+const vantage = (name: string) => `problem:vantage-point-unreachable:vantage point ${name} unreachable`;
+
+test('only a webhook with `problems` receives other problems than causes, once for each code and subject', async () => {
   const lookups = { vantagePoints: ['va', 'vb'].map((name) => ({ name, error: 'timeout' })), clockOffsetSeconds: 90 };
   async function messagesOf(settings: object) {
     const { nodes, see, pass, story, messages } = cluster(['a', 'b'], 'json', settings);
@@ -345,8 +348,11 @@ test('only a webhook with `problems` receives other problems than causes, once f
   }
   assert.deepEqual((await messagesOf({})).story, ['a: eu warning']);
   const { story, last } = await messagesOf({ problems: true });
-  assert.deepEqual(story, ['a: eu warning, problem:vantage-point-unreachable warning', 'a: problem:vantage-point-unreachable resolved']);
-  assert.deepEqual([last.kind, last.event, last.text], ['problem', 'problem', 'vantage point va unreachable: timeout (at a), and 1 more']);
+  assert.deepEqual(story, [
+    `a: eu warning, ${vantage('va')} warning, ${vantage('vb')} warning`,
+    `a: ${vantage('va')} resolved, ${vantage('vb')} resolved`,
+  ]);
+  assert.deepEqual([last.kind, last.event, last.text], ['problem', 'problem', 'vantage point vb unreachable: timeout (at a)']);
 });
 
 test('sends no problem of a start before the servers are checked', async () => {
@@ -356,5 +362,53 @@ test('sends no problem of a start before the servers are checked', async () => {
   assert.deepEqual(story(), []);
   nodes[0].isInformed = true;
   await pass(minute);
-  assert.deepEqual(story(), ['a: problem:node-not-ready critical']);
+  assert.deepEqual(story(), ['a: problem:node-not-ready@a critical']);
+});
+
+const failingWebhooks = (...names: string[]) => ({ webhooks: names.map((name) => ({ name, error: 'status 500' })) });
+const webhookKey = (node: string, name: string) => `problem:webhook-failing@${node}:webhook ${name}`;
+
+test('a second subject and a second node have alerts of their own', async () => {
+  const { nodes, pass, story } = cluster(['a', 'b'], 'json', { problems: true });
+  for (const [node, names] of [
+    [0, ['one']],
+    [0, ['one', 'two']],
+    [1, ['one']],
+    [0, ['two']],
+  ] as const) {
+    nodes[node].facts = failingWebhooks(...names);
+    await pass(3 * minute);
+  }
+  assert.deepEqual(story(), [
+    `a: ${webhookKey('a', 'one')} warning`,
+    `a: ${webhookKey('a', 'two')} warning`,
+    `b: ${webhookKey('b', 'one')} warning`,
+    `a: ${webhookKey('a', 'one')} resolved`,
+  ]);
+});
+
+test('while a rule throws, causes are sent and open problems stay open, also after a restart', async () => {
+  const { nodes, see, pass, story } = cluster(['a'], 'json', { problems: true });
+  const [node] = nodes;
+  node.facts = failingWebhooks('one');
+  await pass(minute);
+  await node.stop();
+  node.facts = { webhooks: null };
+  node.start();
+  see(cause('eu'));
+  await pass(10 * minute);
+  assert.deepEqual(story(), [`a: ${webhookKey('a', 'one')} warning`, 'a: eu warning']);
+  assert.deepEqual(node.warnings, ['problems cannot be judged, only causes are notified']);
+  node.facts = {};
+  await pass(2 * minute);
+  assert.deepEqual(story().slice(2), [`a: ${webhookKey('a', 'one')} resolved`]);
+});
+
+test('goes on after the causes could not be computed', async () => {
+  const { nodes, see, pass, story } = cluster(['a']);
+  nodes[0].sees = null;
+  await pass(minute);
+  see(cause('eu'));
+  await pass(minute);
+  assert.deepEqual([story(), nodes[0].warnings], [['a: eu warning'], ['notifications failed']]);
 });

@@ -1,0 +1,31 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setupProblems } from '../../../../../src/nodes/features/problems/setup.ts';
+import { createExposition } from '../../../../../src/outputs/metrics/exposition.ts';
+import { virtualClock } from '../../../../../src/platform/clock.ts';
+import { healthyState } from '../../../../support/problem-cases.ts';
+
+function nodeWith(facts: object) {
+  const exposition = createExposition();
+  const errors: string[] = [];
+  const reloaders = [];
+  const node = {
+    engine: { state: healthyState() },
+    world: { clock: virtualClock(0), log: { node: 'a' } },
+    logger: { error: (_details, message) => errors.push(message) },
+    onChange() {},
+    onReload: (apply) => reloaders.push(apply),
+    metrics: (register) => register(exposition),
+  };
+  return { ...setupProblems(node, facts), exposition, errors, reloaders };
+}
+
+test('a source of facts that throws removes only the series of problems from the metrics', async () => {
+  let isBroken = true;
+  const { exposition, errors } = nodeWith({ unready: () => (isBroken ? assert.fail('a fault') : []) });
+  exposition.gauge({ name: 'other', help: 'Another metric.' }, () => [[7]]);
+  assert.deepEqual((await exposition.render()).match(/^opengslb_.*/gm), ['opengslb_other 7']);
+  assert.deepEqual(errors, ['problems cannot be judged, their metric is left out']);
+  isBroken = false;
+  assert.match(await exposition.render(), /^opengslb_problems\{code="node-not-ready",severity="critical"\} 0$/m);
+});

@@ -1,0 +1,36 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { notifiedProblems, problemLimits } from '../../../../src/outputs/notifications/notified-problems.ts';
+
+const keyOf = (subject: string) => `problem:service-impaired:${subject}`;
+const names = (count: number) => Array.from({ length: count }, (_, index) => `s${index}`);
+
+function notified(bySeverity: Record<string, string[]>, open: string[] = []) {
+  const code = 'service-impaired';
+  const groups = Object.entries(bySeverity);
+  const problems = groups.flatMap(([severity, subjects]) =>
+    subjects.slice(0, problemLimits.listedMax).map((subject) => ({ code, severity, subject, title: subject, text: 'fails' })),
+  );
+  const counts = groups.map(([severity, { length }]) => ({ code, severity, count: length }));
+  const sent = new Map(open.map((subject) => [keyOf(subject), { key: keyOf(subject), level: 1 }]));
+  const { causes, lasting } = notifiedProblems({ problems, counts, services: 0 }, { node: 'a', now: 0, sent });
+  return { levels: causes.map(({ key, level }) => `${key.replace(keyOf(''), '')} ${level}`), last: causes.at(-1)?.text, lasting };
+}
+
+test('names five problems of a code, those that were sent first, and combines the rest', () => {
+  assert.deepEqual(notified({ warning: names(20) }, ['s19', 'recovered']), {
+    levels: ['s19 1', 's0 1', 's1 1', 's2 1', 's3 1', '* 1'],
+    last: '15 more problems of the code service-impaired: see opengslb status (at a)',
+    lasting: [],
+  });
+});
+
+test('open warnings take no room from a critical problem', () => {
+  const { levels } = notified({ critical: ['two'], warning: names(5), notice: ['drained'] }, names(5));
+  assert.deepEqual(levels, ['s0 1', 's1 1', 's2 1', 's3 1', 's4 1', 'two 2']);
+});
+
+test('an open problem lasts while the list may have cut it off', () => {
+  const { levels, lasting } = notified({ critical: names(150) }, ['s149']);
+  assert.deepEqual([levels.length, levels.at(-1), lasting], [6, '* 2', [[keyOf('s149'), 1]]]);
+});
