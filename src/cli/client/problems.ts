@@ -77,9 +77,22 @@ export function noProblems(endpoint: string): NodeProblems {
 }
 
 /** Undefined: the node has an older release; see `older-node-problems.ts`. */
-export async function fetchListedProblems(client: NodeClient): Promise<NodeProblems | undefined> {
+export async function fetchSeparateProblems(client: NodeClient): Promise<NodeProblems | undefined> {
   const list = await unlessUnknown(client.call(listProblems, { query: { limit: listedMax, compare_peers: true } }));
   return list && readProblemList(client.endpoint, list as ProblemList);
+}
+
+const shortcomingCodes = ['node-not-ready', 'log-not-writable', 'geo-database-unusable'];
+
+/** Of an overwatch. What makes it unready or degraded is one problem, because scripts rely on that line of `status`. */
+export async function fetchListedProblems(client: NodeClient): Promise<NodeProblems | undefined> {
+  const listed = await fetchSeparateProblems(client);
+  if (listed === undefined) return undefined;
+  const shortcomings = listed.problems.filter(({ code = '' }) => shortcomingCodes.includes(code));
+  const [worst, ...lesser] = shortcomings;
+  const text = shortcomings.map((problem) => problem.text).join(', and ');
+  const kept = listed.problems.filter((problem) => !lesser.includes(problem));
+  return { ...listed, problems: kept.map((problem) => (problem === worst ? { ...problem, text } : problem)) };
 }
 
 const serviceCodes = ['service-affected', 'service-impaired', 'service-drained'];

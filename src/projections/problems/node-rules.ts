@@ -8,36 +8,36 @@ export function shortcomingsText({ unready = [], isLogWritable = true, databaseE
   return [...unready, ...(isLogWritable ? [] : ['log is not writable, commands are rejected']), ...databaseErrors].join(', and ');
 }
 
-/** The first three share the sentence of `shortcomingsText`, so only the worst of them is listed. */
+/** `status` joins the first three in one line, which is the sentence of `shortcomingsText`. */
 export const nodeRules = {
   'node-not-ready': {
     meaning: 'DNS does not answer, the first keys or check results are missing, or a monitor node does not reach its lease store',
     severities: ['critical'],
     remedy: 'After a start, wait for the first checks; otherwise read the log of the node.',
     runbook: 'runbooks/node-down.md',
-    find(facts) {
-      if (!facts.unready?.length) return [];
-      return [{ subject: thisNode, title: 'This node is not ready', text: `not ready: ${shortcomingsText(facts)}` }];
+    find({ unready = [] }) {
+      if (unready.length === 0) return [];
+      return [{ subject: thisNode, title: 'This node is not ready', text: `not ready: ${shortcomingsText({ unready })}` }];
     },
   },
   'log-not-writable': {
-    meaning: 'A node that is ready cannot store events',
+    meaning: 'The node cannot store events',
     severities: ['warning'],
     remedy: 'Free space on the disk of the data directory, or repair it.',
     runbook: 'runbooks/log-not-writable.md',
-    find(facts) {
-      if (facts.unready?.length || facts.isLogWritable !== false) return [];
-      return [{ subject: thisNode, title: 'The log is not writable', text: shortcomingsText(facts) }];
+    find({ isLogWritable = true }) {
+      if (isLogWritable) return [];
+      return [{ subject: thisNode, title: 'The log is not writable', text: shortcomingsText({ isLogWritable }) }];
     },
   },
   'geo-database-unusable': {
-    meaning: 'A geolocation database is missing or cannot be used, on a node without the two problems above',
+    meaning: 'A geolocation database is missing or cannot be used',
     severities: ['warning'],
     remedy: 'Put a valid database at the configured path.',
     runbook: 'routing-by-location.md#countries',
-    find(facts) {
-      if (facts.unready?.length || facts.isLogWritable === false || !facts.databaseErrors?.length) return [];
-      return [{ subject: thisNode, title: 'A geolocation database cannot be used', text: shortcomingsText(facts) }];
+    find({ databaseErrors = [] }) {
+      if (databaseErrors.length === 0) return [];
+      return [{ subject: thisNode, title: 'A geolocation database cannot be used', text: shortcomingsText({ databaseErrors }) }];
     },
   },
   'checks-late': {

@@ -8,11 +8,12 @@ import { unavailableText } from '../../client/answer-text.ts';
 import { causesOfNodes, linesOf, warningCount, withoutDrained } from '../../client/causes.ts';
 import type { NodeClient } from '../../client/client.ts';
 import { type NodeOutcome, noneReachable, requestEach } from '../../client/many-nodes.ts';
+import { fetchMonitorProblems, problemsOfMonitors } from '../../client/monitor-problems.ts';
 import { activeMonitors } from '../../client/monitors.ts';
 import { fetchMoves, type Moves } from '../../client/moves.ts';
 import { fetchReadyState, fetchVersion } from '../../client/node-api.ts';
 import { fetchStatus, type NodeStatus } from '../../client/node-status.ts';
-import { problemsOfOlderMonitor, problemsOfOlderOverwatch } from '../../client/older-node-problems.ts';
+import { problemsOfOlderOverwatch } from '../../client/older-node-problems.ts';
 import { countProblems, fetchListedProblems, type NodeProblems, problemsOfNodes, type SeenProblem } from '../../client/problems.ts';
 import { findingExitCode } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
@@ -90,11 +91,10 @@ async function statusOfMonitors(nodes: readonly NodeClient[], { json }: StatusFl
   const [{ client, shown }, readiness, lists] = await Promise.all([
     activeMonitors(nodes),
     requestEach(nodes, fetchReadyState),
-    requestEach(nodes, async (node) => (await fetchListedProblems(node)) ?? problemsOfOlderMonitor(node)),
+    fetchMonitorProblems(nodes),
   ]);
   const unavailable = readiness.flatMap((outcome) => nodeProblem(outcome) ?? []);
-  // Nodes that are unreachable or not ready have lines of their own.
-  const problems = problemsOfNodes(lists.filter(({ ok }) => ok)).filter(({ code }) => code !== 'node-not-ready');
+  const problems = problemsOfMonitors(lists, readiness);
   if (json) printJson({ endpoint: client.endpoint, ...shown, unavailable, problems });
   else {
     const lines = unavailable.map(({ endpoint, problem }) => style.bad(`${endpoint}: ${plain(problem)}`));

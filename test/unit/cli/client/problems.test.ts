@@ -5,7 +5,8 @@ import type { NodeOutcome } from '../../../../src/cli/client/many-nodes.ts';
 import { NodeError } from '../../../../src/cli/client/node-error.ts';
 import type { NodeStatus } from '../../../../src/cli/client/node-status.ts';
 import { judgeOlderNode, type OlderNode } from '../../../../src/cli/client/older-node-problems.ts';
-import { countProblems, type NodeProblems, problemsOfNodes } from '../../../../src/cli/client/problems.ts';
+import { countProblems, fetchListedProblems, type NodeProblems, problemsOfNodes } from '../../../../src/cli/client/problems.ts';
+import { clientWith } from './client-with.ts';
 
 const [one, two, three] = ['http://one', 'http://two', 'http://three'];
 const healthy: Omit<NodeStatus, 'endpoint'> = {
@@ -95,4 +96,15 @@ it('counts services that the lists of the nodes do not contain', () => {
   const view = node(one, services, {}, { totals }).value;
   assert.deepEqual(countProblems(problemsOfNodes([large]), [view]), { critical: 1_000, warning: 4, notice: 0 });
   assert.deepEqual(countProblems(problemsOfNodes([large]), [large.value]), { critical: 1, warning: 1, notice: 0 });
+});
+
+it('joins what makes a current overwatch unready or degraded in one line, as for older ones', async () => {
+  const degraded = 'log is not writable, commands are rejected, and no database';
+  for (const [unready, severity, text] of [
+    [['no DNS'], 'critical', `not ready: no DNS, and ${degraded}`],
+    [[], 'warning', degraded],
+  ]) {
+    const value = await fetchListedProblems(clientWith(one, { unready, isLogWritable: false, databaseErrors: ['no database'] }));
+    assert.deepEqual([shown([{ endpoint: one, ok: true, value }]), value.unlistedLines], [[[severity, one, text, [one]]], 0]);
+  }
 });

@@ -46,10 +46,16 @@ test('docs/problems.md has the row of each code, and each runbook exists', () =>
   assert.deepEqual(readFileSync(new URL('problems.md', manual), 'utf8').match(/^\| `[a-z-]+` \| (?:critical|warning|notice).*/gm), rows);
 });
 
-test('lists one problem for what makes a node unready or degraded', () => {
-  const all = { unready: ['no DNS'], isLogWritable: false, databaseErrors: ['no database'] };
-  assert.deepEqual(found(all), ['critical node-not-ready']);
-  assert.deepEqual(found({ ...all, unready: [] }), ['warning log-not-writable']);
+test('lists each thing that makes a node unready or degraded for itself', () => {
+  const { problems } = judged(healthyState(), { unready: ['no DNS'], isLogWritable: false, databaseErrors: ['no database'] });
+  assert.deepEqual(
+    problems.map(({ code, text }) => `${code}: ${text}`),
+    [
+      'node-not-ready: not ready: no DNS',
+      'log-not-writable: log is not writable, commands are rejected',
+      'geo-database-unusable: no database',
+    ],
+  );
 });
 
 test('a node is cut off only from all of several peers, and critically only beside a critical service', () => {
