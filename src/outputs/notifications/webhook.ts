@@ -3,6 +3,7 @@
  * with jitter; it is longer if the receiver requests it with `Retry-After`.
  */
 import { createHmac } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
 import { durationMs } from '../../base/values/duration.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import { backoffMs } from '../../platform/backoff.ts';
@@ -32,7 +33,7 @@ export interface WebhookStatus {
 
 export interface Webhook {
   readonly settings: () => WebhookSettings;
-  /** Applies the settings of a reload. Changed ones are tried at once. */
+  /** Applies the settings of a reload. Changed ones are tried at once, and the error of the previous ones is forgotten. */
   configure(settings: WebhookSettings): void;
   readonly status: () => WebhookStatus;
   /** Maximum number of changes in a message. */
@@ -41,7 +42,7 @@ export interface Webhook {
   readonly repeatMs: () => number;
   /** Never rejects. */
   send(message: Message | CauseMessage, mayStillSend: () => boolean): Promise<Outcome>;
-  /** Sends once. If it is accepted, the next attempt follows at once. */
+  /** Sends once. If it is accepted, the error is cleared and the next attempt follows at once. */
   test(message: Message | CauseMessage): Promise<Outcome>;
 }
 
@@ -95,11 +96,20 @@ export function createWebhook(initial: WebhookSettings, world: WebhookWorld): We
     return { kind: 'accepted' };
   }
 
+  /** `reason`: why a part of the message failed. */
+  function noteAccepted(reason: string | undefined): void {
+    const details = { webhook: settings.name };
+    if (reason === undefined && error !== undefined) logger.info(details, 'webhook works again');
+    if (reason !== undefined && reason !== error) logger.warn({ ...details, reason }, 'webhook failed');
+    error = reason;
+  }
+
   return {
     settings: () => settings,
     configure(current) {
-      if (current === settings) return;
-      [settings, failedInRow, retryAt] = [current, 0, 0];
+      // A reload creates new objects also for webhooks that it does not change.
+      if (!isDeepStrictEqual(current, settings)) [error, failedInRow, retryAt] = [undefined, 0, 0];
+      settings = current;
     },
     status: () => ({ name: settings.name, template: settings.template, accepted, failed, error, retryAt }),
     // PagerDuty takes a request for each, and a failure repeats all of the message.
@@ -107,24 +117,23 @@ export function createWebhook(initial: WebhookSettings, world: WebhookWorld): We
     repeatMs: () => (settings.repeat_interval === undefined ? Infinity : durationMs(settings.repeat_interval)),
     async test(message) {
       const outcome = await post(message, () => true);
-      if (outcome.kind === 'accepted') retryAt = 0;
+      if (outcome.kind !== 'accepted') return outcome;
+      noteAccepted(outcome.reason);
+      retryAt = 0;
       return outcome;
     },
     async send(message, mayStillSend) {
       const outcome = await post(message, mayStillSend);
       if (outcome.kind === 'withheld') return outcome;
-      const details = { webhook: settings.name };
       if (outcome.kind === 'accepted') {
         accepted += 1;
-        const { reason } = outcome;
-        if (reason === undefined && error !== undefined) logger.info(details, 'webhook works again');
-        if (reason !== undefined && reason !== error) logger.warn({ ...details, reason }, 'webhook failed');
-        [error, failedInRow, retryAt] = [reason, 0, spacedUntil > clock.now() ? spacedUntil : 0];
+        noteAccepted(outcome.reason);
+        [failedInRow, retryAt] = [0, spacedUntil > clock.now() ? spacedUntil : 0];
         return outcome;
       }
       failed += 1;
       // Once for each outage, not for each attempt.
-      if (error === undefined) logger.warn({ ...details, reason: outcome.reason }, 'webhook failed');
+      if (error === undefined) logger.warn({ webhook: settings.name, reason: outcome.reason }, 'webhook failed');
       error = outcome.reason;
       retryAt = clock.now() + Math.max(backoffMs(backoff, failedInRow++, random()), outcome.retryAfterMs ?? 0);
       return outcome;
