@@ -59,6 +59,11 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
     line: 'ENDPOINT: geo.mmdb is missing',
     row: 'geo.mmdb is missing',
   },
+  'configuration-rejected': {
+    facts: { isReloadRejected: true },
+    line: 'ENDPOINT: the last reload was rejected',
+    row: 'The configuration file was rejected',
+  },
   'checks-late': {
     facts: { delays: [{ message: 'checks are 3s late', remedy: 'raise the limit' }] },
     line: 'ENDPOINT: checks are 3s late: raise the limit',

@@ -171,7 +171,14 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
   const availability = followAvailability({ state: engine.state, clock, causes, oldestAt: () => log.oldest.at, onError: assert.ifError });
   listeners.push(availability.listener);
   const readiness = options.readiness ?? (() => ({ dns: true, health: true }));
-  const node = { engine, world: { clock, log }, onChange: (listener: Listener) => listeners.push(listener), metrics() {} };
+  const node = {
+    engine,
+    world: { clock, log },
+    onChange: (listener: Listener) => listeners.push(listener),
+    logger,
+    onReload() {},
+    metrics() {},
+  };
   const { rankings, list } = setupProblems(node, { unready: () => unreadyReasons(readiness()) }, causes);
   const { problems = { list } } = options;
   const ofFeatures: Routes = (api, context) => {

@@ -9,6 +9,8 @@ export interface Facts {
   /** Why the node is not ready; empty: it is. */
   readonly unready: readonly string[];
   readonly isLogWritable: boolean;
+  /** Whether the last reload was. */
+  readonly isReloadRejected: boolean;
   /** How far event timestamps are ahead of the system clock. */
   readonly clockOffsetSeconds: number;
   /** One sentence for each geolocation database that is missing or cannot be used. */

@@ -40,6 +40,18 @@ export const nodeRules = {
       return [{ subject: thisNode, title: 'A geolocation database cannot be used', text: shortcomingsText({ databaseErrors }) }];
     },
   },
+  'configuration-rejected': {
+    meaning: 'The last reload was rejected, so the next start may fail. It ends with the next successful reload',
+    severities: ['warning'],
+    remedy: 'Correct the configuration file, and reload it.',
+    runbook: 'runbooks/configuration-rejected.md',
+    find({ isReloadRejected }) {
+      if (!isReloadRejected) return [];
+      // Without the reason, which may quote a secret of the file.
+      const text = 'the last reload was rejected, so the next start may fail; see "configuration reload rejected" in the log of the node';
+      return [{ subject: thisNode, title: 'The configuration file was rejected', text }];
+    },
+  },
   'checks-late': {
     meaning: 'Checks started late in the last minute',
     severities: ['warning'],

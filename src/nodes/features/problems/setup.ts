@@ -9,7 +9,7 @@ import { type FactSources, readFacts } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
 import { problemMetrics } from './metrics.ts';
 
-type OwnFact = 'node' | 'isLogWritable' | 'clockOffsetSeconds';
+type OwnFact = 'node' | 'isLogWritable' | 'isReloadRejected' | 'clockOffsetSeconds';
 
 /** An overwatch has every fact, so one without a source does not compile. */
 export type OverwatchFacts = FactSources<Exclude<keyof Facts, OwnFact>>;
@@ -24,16 +24,21 @@ export interface NodeProblems {
 
 /** `causes`: omitted on a monitor node. */
 export function setupProblems(
-  node: Pick<Node, 'engine' | 'world' | 'logger' | 'onChange' | 'metrics'>,
+  node: Pick<Node, 'engine' | 'world' | 'logger' | 'onChange' | 'onReload' | 'metrics'>,
   facts: OverwatchFacts | MonitorFacts,
   causes?: () => Promise<Causes>,
 ): NodeProblems {
   const { engine, world } = node;
   const rankings = createRankings(engine.state);
   node.onChange(({ services }) => rankings.forget(services));
+  let isReloadRejected = false;
+  node.onReload((applied) => {
+    isReloadRejected = !applied;
+  });
   const own: FactSources<OwnFact> = {
     node: () => world.log.node,
     isLogWritable: () => engine.logError === undefined,
+    isReloadRejected: () => isReloadRejected,
     clockOffsetSeconds: () => clockOffsetSeconds(world.clock),
   };
   async function list(limit: number): Promise<Problems> {

@@ -29,3 +29,13 @@ test('a source of facts that throws removes only the series of problems from the
   isBroken = false;
   assert.match(await exposition.render(), /^opengslb_problems\{code="node-not-ready",severity="critical"\} 0$/m);
 });
+
+test('a rejected reload is a warning until the next successful one', async () => {
+  const { list, reloaders } = nodeWith({});
+  const counts = async () => (await list(0)).counts;
+  assert.deepEqual(await counts(), []);
+  reloaders[0](false);
+  assert.deepEqual(await counts(), [{ code: 'configuration-rejected', severity: 'warning', count: 1 }]);
+  reloaders[0](true);
+  assert.deepEqual(await counts(), []);
+});
