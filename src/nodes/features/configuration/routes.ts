@@ -7,6 +7,7 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { commandEnvelope, executeChange, executeDryRun } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
+import { skipsLaterGuards } from '../../../api/http/compatibility.ts';
 import { ApiError, rejectionError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import type { dryRunSchema } from '../../../api/operations/command-fields.ts';
@@ -197,7 +198,8 @@ function changeSender<T extends object>(
   return async (request, reply, name, change) => {
     const { query, headers } = request;
     const identity = identityOf(request);
-    const command = { kind: 'changeAtRunTime', subject, name, change, force: query.force } as const;
+    const mayHideWildcard = skipsLaterGuards(request, context.compatibility);
+    const command = { kind: 'changeAtRunTime', subject, name, change, force: query.force, mayHideWildcard } as const;
     const envelope = commandEnvelope(identity, headers['idempotency-key'], command);
     if (query.dry_run) return executeDryRun(context, envelope);
     const { repeated, change: shared } = await executeChange(context, request, envelope);
