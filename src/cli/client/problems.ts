@@ -22,7 +22,8 @@ export interface SeenProblem extends Problem {
   readonly nodes: readonly string[];
 }
 
-export interface ShownCause {
+/** Older nodes lack the code, the remedy and the runbook. */
+export interface ShownCause extends Partial<Pick<ListedProblem, 'code' | 'remedy' | 'runbook'>> {
   readonly key: string;
   readonly severity: Severity;
   readonly text: string;
@@ -121,7 +122,7 @@ export function readProblemList(endpoint: string, list: ProblemList): NodeProble
   return {
     endpoint,
     problems: problems.map((problem) => shownProblem(endpoint, problem)),
-    causes: causes.flatMap(({ cause }) => cause ?? []),
+    causes: causes.flatMap(({ cause, code, remedy, runbook }) => (cause === undefined ? [] : { ...cause, code, remedy, runbook })),
     services: list.services,
     serviceCounts: sums(list.counts.filter(({ code }) => serviceCodes.includes(code))),
     unlistedCounts: sums(unlisted.filter(({ code }) => !serviceCodes.includes(code) && !causeCodes.includes(code))),
