@@ -7,7 +7,7 @@ import { openMemoryLog } from '../../src/engine/log/memory-log.ts';
 import { followUptime } from '../../src/history/uptime/history.ts';
 import { createUptime } from '../../src/history/uptime/monitor-uptime.ts';
 import { openSummaryFiles } from '../../src/history/uptime/summary-files.ts';
-import { type Timeline } from '../../src/history/uptime/timeline.ts';
+import type { Timeline } from '../../src/history/uptime/timeline.ts';
 import { addResultTimings, noTimings } from '../../src/history/uptime/timings.ts';
 import { virtualClock } from '../../src/platform/clock.ts';
 import { monitorChecked } from '../support/given-monitors.ts';

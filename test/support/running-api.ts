@@ -199,7 +199,7 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
     })(api, context);
     for (const register of [agentRoutes, agentTokenRoutes, clusterRoutes, gossipKeyRoutes]) register(api, { ...context, agents });
     backendRoutes(api, { ...context, checkNow });
-    connectionRoutes(api, context, { read: async () => [] });
+    connectionRoutes(api, context, async () => []);
     dnssecRoutes(api, { ...context, keys, keySync });
     drainDecayRoutes(api, context);
     driftRoutes(api, context, drift, () => null);

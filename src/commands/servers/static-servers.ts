@@ -4,7 +4,7 @@ import type { DataOf, NewEventOf } from '../../events/event.ts';
 import type { Region } from '../../events/settings/regions.ts';
 import { backendKey } from '../../projections/agents/claims.ts';
 import { hasSamePackedServers } from '../../projections/configuration/compact-configuration.ts';
-import { type ActiveConfiguration } from '../../projections/configuration/configuration.ts';
+import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
 import { type NamesAndServers, resolvedServersOf } from '../../projections/servers/dns-names.ts';
 import { serverOf } from '../../projections/servers/registry.ts';
 import type { State } from '../../projections/state.ts';

@@ -18,7 +18,7 @@ import { hoursKeptMs, removeExpiredHours, storeHoursBefore, type UptimeHistory }
 import type { Holders, Tenure } from './holders.ts';
 import { addCheck, defineAll, endResults, graceMs, type OpenHours } from './open-hours.ts';
 import { openSummaryFiles } from './summary-files.ts';
-import { type Period } from './timeline.ts';
+import type { Period } from './timeline.ts';
 
 export type ExportedResult = Omit<DataOf<'monitor.checked'>, 'response'>;
 

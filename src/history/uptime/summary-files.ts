@@ -19,7 +19,7 @@ import type { Warn } from '../../platform/logger.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
 import { keepDamaged, replaceInBackground } from '../../platform/synced-files.ts';
 import type { OpenHours, Track } from './open-hours.ts';
-import { type Period, type Timeline } from './timeline.ts';
+import type { Period, Timeline } from './timeline.ts';
 import type { Timings } from './timings.ts';
 
 interface Parts {

@@ -70,7 +70,7 @@ describe('a request to a webhook', () => {
         });
       };
       const { port } = await tlsServer(context, { onSocket });
-      const program = `import { sendMessage } from './src/notifications/send-message.ts';
+      const program = `import { sendMessage } from './src/outputs/notifications/send-message.ts';
         const options = { timeoutMs: 5000, signal: new AbortController().signal, mayStillSend: () => true };
         console.log(JSON.stringify(await sendMessage({ url: 'https://127.0.0.1:${port}/', headers: {}, body: '{}' }, options)));`;
       const args = ['--import', 'tsx', '--input-type=module', '--eval', program];

@@ -9,7 +9,7 @@ import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { dayMs } from '../../../base/values/duration.ts';
 import type { Uptime } from '../../../history/uptime/monitor-uptime.ts';
-import { type Period } from '../../../history/uptime/timeline.ts';
+import type { Period } from '../../../history/uptime/timeline.ts';
 
 const daysMax = 367;
 

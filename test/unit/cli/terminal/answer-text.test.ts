@@ -42,7 +42,7 @@ test('explains an IPv6 address by the IPv4 servers that answer instead', () => {
 
 test('shows the share of the responses that are NODATA', () => {
   const answer = shownAnswerSchema.parse(shown(answerAfter(shift('us'))));
-  assert.match(answerLine(answer as never), new RegExp(`\\| ${b6} 90% NODATA 10%$`));
+  assert.match(shownAnswerText(answer as never), new RegExp(`\\| ${b6} 90% NODATA 10%$`));
 });
 
 test('a region does not inherit the NODATA of the default answer', () => {

@@ -59,15 +59,15 @@ type Node = ReturnType<typeof nodeOf>;
 
 async function differencesOf(...nodes: readonly Node[]) {
   const described = nodes.map(async ({ name, state, drift }) => {
-    const request = async ({ path, query }: { path: string; query: { buckets: string } }) => ({
-      items: runSteps(itemsIn(state, path.split('/').at(-1) as SectionName, new Set(query.buckets.split(',').map(Number)))),
+    const call = async (_operation: unknown, { params, query }: { params: { section: SectionName }; query: { buckets: string } }) => ({
+      items: runSteps(itemsIn(state, params.section, new Set(query.buckets.split(',').map(Number)))),
       omitted: 0,
     });
     const sections = sectionNames.map(async (section) => {
       const { digest, count, buckets } = await drift.digest(section);
       return { section, digest, count, buckets: [...buckets] };
     });
-    return { client: { endpoint: name, request } as unknown as NodeClient, sections: await Promise.all(sections) };
+    return { client: { endpoint: name, call } as unknown as NodeClient, sections: await Promise.all(sections) };
   });
   return sectionDifferences(await Promise.all(described));
 }

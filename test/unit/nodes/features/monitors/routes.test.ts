@@ -142,6 +142,7 @@ describe('the API of a monitor node', () => {
       'GET /events/stream',
       'POST /config/reload',
       'GET /openapi.json',
+      'GET /problems',
       'POST /probes',
     ];
     assert.ok(routes.every(([, summary]) => summary !== undefined));
