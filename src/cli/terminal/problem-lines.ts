@@ -1,5 +1,5 @@
 /** Problems as lines of `status` and `status --all`. */
-import type { SeenProblem } from '../client/problems.ts';
+import type { SeenProblem } from '../client/problems/problems.ts';
 import { plain, style } from './table.ts';
 
 /** Longer lists are for `--json`: the status fits on a screen. */

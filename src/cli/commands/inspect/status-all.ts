@@ -3,14 +3,14 @@
 import { commonSections, type Difference, excerptsOf, remedyOfDifferences } from '../../../history/node-differences.ts';
 import { overrideSubject } from '../../../projections/drift/override-subject.ts';
 import { counted } from '../../../projections/problems/words.ts';
-import { causesOfNodes, linesOfEach } from '../../client/causes.ts';
 import type { NodeClient } from '../../client/client.ts';
 import { fetchDrift, fetchSections, sectionDifferences, suspendedNotes } from '../../client/drift.ts';
 import { type NodeOutcome, noneReachable } from '../../client/many-nodes.ts';
 import type { NodeError } from '../../client/node-error.ts';
 import { fetchAnswerTexts, fetchStatus, type NodeStatus } from '../../client/node-status.ts';
-import { problemsOfOlderOverwatch } from '../../client/older-node-problems.ts';
-import { countProblems, fetchListedProblems, type NodeProblems, noteCodes, problemsOfNodes } from '../../client/problems.ts';
+import { causesOfNodes, linesOfEach } from '../../client/problems/causes.ts';
+import { problemsOfOlderOverwatch } from '../../client/problems/older-node-problems.ts';
+import { countProblems, fetchListedProblems, type NodeProblems, noteCodes, problemsOfNodes } from '../../client/problems/problems.ts';
 import { differencesOfNodes } from '../../comparison/differences.ts';
 import { type EmptiedService, emptiedServices } from '../../comparison/emptied-services.ts';
 import { findingExitCode, restores } from '../../terminal/compatibility.ts';

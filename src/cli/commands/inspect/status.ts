@@ -5,16 +5,22 @@
 import type { Command } from 'commander';
 import { counted, firstOf } from '../../../projections/problems/words.ts';
 import { unavailableText } from '../../client/answer-text.ts';
-import { causesOfNodes, linesOf, warningCount, withoutDrained } from '../../client/causes.ts';
 import type { NodeClient } from '../../client/client.ts';
 import { type NodeOutcome, noneReachable, requestEach } from '../../client/many-nodes.ts';
-import { fetchMonitorProblems, problemsOfMonitors } from '../../client/monitor-problems.ts';
 import { activeMonitors } from '../../client/monitors.ts';
 import { fetchMoves, type Moves } from '../../client/moves.ts';
 import { fetchReadyState, fetchVersion } from '../../client/node-api.ts';
 import { fetchStatus, type NodeStatus } from '../../client/node-status.ts';
-import { problemsOfOlderOverwatch } from '../../client/older-node-problems.ts';
-import { countProblems, fetchListedProblems, type NodeProblems, problemsOfNodes, type SeenProblem } from '../../client/problems.ts';
+import { causesOfNodes, linesOf, warningCount, withoutDrained } from '../../client/problems/causes.ts';
+import { fetchMonitorProblems, problemsOfMonitors } from '../../client/problems/monitor-problems.ts';
+import { problemsOfOlderOverwatch } from '../../client/problems/older-node-problems.ts';
+import {
+  countProblems,
+  fetchListedProblems,
+  type NodeProblems,
+  problemsOfNodes,
+  type SeenProblem,
+} from '../../client/problems/problems.ts';
 import { findingExitCode } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { drainLines, shiftLines } from '../../terminal/move-rows.ts';

@@ -2,12 +2,12 @@
  * The problems that the nodes of a context list, as one list, most severe first. The same problem on several nodes is one, because
  * overwatches check the same servers. The command line adds only what no node can report: that it is unreachable.
  */
-import { listProblems } from '../../api/operations/problems.ts';
-import type { ListedProblem, ProblemList } from '../../history/problems/problem-shapes.ts';
-import { type Severity, severities } from '../../projections/problems/severities.ts';
-import { thisNode } from '../../projections/problems/words.ts';
-import { type NodeClient, unlessUnknown } from './client.ts';
-import type { NodeOutcome } from './many-nodes.ts';
+import { listProblems } from '../../../api/operations/problems.ts';
+import type { ListedProblem, ProblemList } from '../../../history/problems/problem-shapes.ts';
+import { type Severity, severities } from '../../../projections/problems/severities.ts';
+import { thisNode } from '../../../projections/problems/words.ts';
+import { type NodeClient, unlessUnknown } from '../client.ts';
+import type { NodeOutcome } from '../many-nodes.ts';
 
 /** Older nodes and unreachable ones lack the optional fields. */
 export interface Problem

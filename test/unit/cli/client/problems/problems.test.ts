@@ -1,11 +1,11 @@
 /** The problems of several older nodes as one list, most severe first. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { NodeOutcome } from '../../../../src/cli/client/many-nodes.ts';
-import { NodeError } from '../../../../src/cli/client/node-error.ts';
-import type { NodeStatus } from '../../../../src/cli/client/node-status.ts';
-import { judgeOlderNode, type OlderNode } from '../../../../src/cli/client/older-node-problems.ts';
-import { countProblems, fetchListedProblems, type NodeProblems, problemsOfNodes } from '../../../../src/cli/client/problems.ts';
+import type { NodeOutcome } from '../../../../../src/cli/client/many-nodes.ts';
+import { NodeError } from '../../../../../src/cli/client/node-error.ts';
+import type { NodeStatus } from '../../../../../src/cli/client/node-status.ts';
+import { judgeOlderNode, type OlderNode } from '../../../../../src/cli/client/problems/older-node-problems.ts';
+import { countProblems, fetchListedProblems, type NodeProblems, problemsOfNodes } from '../../../../../src/cli/client/problems/problems.ts';
 import { clientWith } from './client-with.ts';
 
 const [one, two, three] = ['http://one', 'http://two', 'http://three'];

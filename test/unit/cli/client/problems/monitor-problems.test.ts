@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fetchMonitorProblems, problemsOfMonitors } from '../../../../src/cli/client/monitor-problems.ts';
-import { NodeError } from '../../../../src/cli/client/node-error.ts';
+import { NodeError } from '../../../../../src/cli/client/node-error.ts';
+import { fetchMonitorProblems, problemsOfMonitors } from '../../../../../src/cli/client/problems/monitor-problems.ts';
 import { clientWith } from './client-with.ts';
 
 const failing = (endpoint: string) => ({ endpoint, call: () => Promise.reject(new NodeError('unreachable', endpoint, 'timeout', '')) });

@@ -1,6 +1,6 @@
 /** The problems of the monitor nodes of a context. */
-import type { NodeClient } from './client.ts';
-import { type NodeOutcome, requestEach } from './many-nodes.ts';
+import type { NodeClient } from '../client.ts';
+import { type NodeOutcome, requestEach } from '../many-nodes.ts';
 import { problemsOfOlderMonitor } from './older-node-problems.ts';
 import { fetchSeparateProblems, type NodeProblems, problemsOfNodes, type SeenProblem } from './problems.ts';
 

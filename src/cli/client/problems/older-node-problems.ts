@@ -2,18 +2,18 @@
  * For older nodes only: releases up to 0.2.0 have no list of problems, so the command line judges them, as it did then. These rules are
  * frozen. A new problem belongs in `projections/problems`.
  */
-import { durationText } from '../../base/values/duration.ts';
-import type { overviewSchema } from '../../history/shapes/overview.ts';
-import type { Severity } from '../../projections/problems/severities.ts';
-import { onlyRepeatDrains } from '../../projections/problems/severities.ts';
-import { counted, firstOf } from '../../projections/problems/words.ts';
-import { unresolvedNameTexts } from './answer-text.ts';
-import { type NodeClient, unlessUnknown } from './client.ts';
-import { emptiedWarning, fetchDrift, type ShownDrift, suspendedNotes } from './drift.ts';
-import { fetchCheckDelays, fetchWebhooks } from './node-api.ts';
-import type { NodeStatus } from './node-status.ts';
+import { durationText } from '../../../base/values/duration.ts';
+import type { overviewSchema } from '../../../history/shapes/overview.ts';
+import type { Severity } from '../../../projections/problems/severities.ts';
+import { onlyRepeatDrains } from '../../../projections/problems/severities.ts';
+import { counted, firstOf } from '../../../projections/problems/words.ts';
+import { unresolvedNameTexts } from '../answer-text.ts';
+import { type NodeClient, unlessUnknown } from '../client.ts';
+import { emptiedWarning, fetchDrift, type ShownDrift, suspendedNotes } from '../drift.ts';
+import { fetchCheckDelays, fetchWebhooks } from '../node-api.ts';
+import type { NodeStatus } from '../node-status.ts';
+import type { Received } from '../read-response.ts';
 import { listedMax, type NodeProblems, noProblems, noteCodes, type Problem } from './problems.ts';
-import type { Received } from './read-response.ts';
 
 type Shown = Received<typeof overviewSchema>;
 /** These releases have no other severities. */
@@ -41,7 +41,7 @@ export async function problemsOfOlderOverwatch(client: NodeClient, status: NodeS
 
 async function olderOverviewOf(client: NodeClient): Promise<Overview> {
   // Loaded here, because the status of a current node does not need it.
-  const { getState } = await import('../../api/operations/history/state.ts');
+  const { getState } = await import('../../../api/operations/history/state.ts');
   const state = await unlessUnknown(client.call(getState, { query: { limit: listedMax } }));
   return (state as Overview | undefined) ?? { services: [] };
 }
