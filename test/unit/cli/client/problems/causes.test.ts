@@ -63,7 +63,7 @@ function rendered(view: ReturnType<typeof listOf>) {
     warnings: warningCount(lines, [view]),
     problems,
     counts: countProblems(problems, [view]),
-    causes: causesOfNodes([view]),
+    causes: causesOfNodes([view]).map(released),
   };
 }
 
