@@ -29,7 +29,7 @@ async function running(test: TestContext) {
     metrics: (register) => register(exposition),
     onStart: (start, stop) => [start(), test.after(stop)],
   };
-  const { preview } = setupReadiness(node as never, async () => usualDemand);
+  const { preview } = setupReadiness(node as never, { busiestDemand: async () => usualDemand } as never);
   return { ...api, exposition };
 }
 
