@@ -106,8 +106,9 @@ describe('monitor nodes', { skip: postgresMissing, timeout: 240_000 }, () => {
   test('answer every example of "opengslb monitors", and their events can be replayed from the database', async (context) => {
     const [web, receiver, port] = [await startCheckedServer(context), await startReceiver(context), await freePort()];
     const path = join(folder, 'examples.yaml');
+    // The interval is also the timeout, and the uptime is 100 % only if no check reaches it.
     const configuration = {
-      monitor: { node_id: 'examples', data_dir: join(folder, 'examples'), monitors: [{ id: 'shop', url: web.url, interval: '1s' }] },
+      monitor: { node_id: 'examples', data_dir: join(folder, 'examples'), monitors: [{ id: 'shop', url: web.url, interval: '10s' }] },
       webhooks: [{ name: 'chat', url: receiver.url }],
       postgres: { url: server.url, events: true },
       api: { enabled: true, address: `127.0.0.1:${port}` },
