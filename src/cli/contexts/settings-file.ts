@@ -15,7 +15,7 @@ import { locationAt, type MapTree, treeAt } from '../../inputs/configuration/tre
 import { modeRemedy } from '../../platform/file-modes.ts';
 import { endpointExpected, parseEndpoint } from '../client/endpoint.ts';
 import { clientLimits } from '../client/limits.ts';
-import { isToken, tokenExpected } from '../client/token.ts';
+import { isToken, tokenExpected } from '../client/token-format.ts';
 
 const context = z
   .strictObject({

@@ -16,7 +16,7 @@ import type { Environment } from '../../inputs/configuration/environment.ts';
 import { truncateText } from '../../platform/truncate-text.ts';
 import { endpointExpected, parseEndpoint } from '../client/endpoint.ts';
 import { clientLimits } from '../client/limits.ts';
-import { isToken, tokenExpected } from '../client/token.ts';
+import { isToken, tokenExpected } from '../client/token-format.ts';
 import { SettingsError } from './settings-error.ts';
 import type { ContextSettings, SettingsFile } from './settings-file.ts';
 import { settingsPath } from './settings-path.ts';

@@ -4,7 +4,14 @@ import type { Clock } from '../../platform/clock.ts';
 import { type Slots, type Ticket, windowMin } from './scheduling/concurrency.ts';
 import { createDispatcher } from './scheduling/dispatcher.ts';
 import { nextInPhase, phaseShareOf, tickAt } from './scheduling/phase.ts';
-import { addRegionResult, addResult, type CheckHistory, joinRecheck, newHistory, type RegionFailures } from './scheduling/retries.ts';
+import {
+  addRegionResult,
+  addResult,
+  type CheckHistory,
+  joinRecheck,
+  newHistory,
+  type RegionFailures,
+} from './scheduling/retries-and-rechecks.ts';
 import { createAgenda } from './scheduling/schedule.ts';
 import type { Backend, ScheduledCheck, SharedCheck } from './shared-checks.ts';
 

@@ -22,7 +22,7 @@ import { isWithoutResources } from './failure-reasons.ts';
 import { createSlots, type Outcome, type Ticket } from './scheduling/concurrency.ts';
 import type { DiscardCause } from './scheduling/discarded-results.ts';
 import { createLateness, type Delay, lateMsMin } from './scheduling/lateness.ts';
-import type { CheckHistory } from './scheduling/retries.ts';
+import type { CheckHistory } from './scheduling/retries-and-rechecks.ts';
 import { createRunningChecks } from './scheduling/running-checks.ts';
 import { type Backend, createSharedChecks, type ScheduledCheck, type ServerCheckResult, type SharedCheck } from './shared-checks.ts';
 

@@ -8,7 +8,7 @@ import { endpointText } from '../../projections/servers/endpoint.ts';
 import type { CheckResult, CheckTarget } from './check.ts';
 import type { Lane } from './scheduling/concurrency.ts';
 import { tickAt } from './scheduling/phase.ts';
-import type { CheckHistory } from './scheduling/retries.ts';
+import type { CheckHistory } from './scheduling/retries-and-rechecks.ts';
 
 export interface ScheduledCheck {
   readonly service: string;

@@ -23,7 +23,7 @@ import { nextDateCheck } from '../../projections/monitors/certificate-date.ts';
 import type { MonitorResult } from '../../projections/monitors/monitors.ts';
 import { extraCheckMsMax, type Schedule } from '../../projections/monitors/schedule.ts';
 import type { CheckTarget } from '../health/check.ts';
-import { addResult, type CheckHistory, newHistory } from '../health/scheduling/retries.ts';
+import { addResult, type CheckHistory, newHistory } from '../health/scheduling/retries-and-rechecks.ts';
 
 export interface TimedMonitor {
   readonly settings: MonitorSettings;

@@ -110,7 +110,7 @@ export function thresholdsOf(active: ActiveConfiguration | undefined, server: Pi
   };
 }
 
-/** What runs checks before their scheduled time; see `inputs/health/scheduling/retries.ts`. */
+/** What runs checks before their scheduled time; see `inputs/health/scheduling/retries-and-rechecks.ts`. */
 export interface RetrySettings {
   /** Undefined: no retries. */
   readonly intervalMs: number | undefined;
