@@ -68,7 +68,7 @@ export function limitReadTime(api: Api): void {
   api.addHook('onRequest', async (request) => {
     if (request.routeOptions.config.access !== 'viewer') return;
     while (performance.now() < freeAt) {
-      await sleep(freeAt - performance.now());
+      await sleep(Math.max(0, freeAt - performance.now()));
       if (request.socket.destroyed) throw clientDisconnected();
     }
     begunAt.set(request, activeMs());
