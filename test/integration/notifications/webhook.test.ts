@@ -22,9 +22,9 @@ test('a failing webhook is tried again after 5 s, then less often, up to every 5
   for (let attempt = 0; attempt < 8; attempt += 1) delays.push(await failure());
   assert.deepEqual(delays, [5, 10, 20, 40, 80, 160, 300, 300]);
 
-  webhook.configure(settings!);
-  assert.equal(webhook.status().retryAt, 300_000, 'the same settings');
   webhook.configure({ ...settings! });
+  assert.equal(webhook.status().retryAt, 300_000, 'the same settings');
+  webhook.configure({ ...settings!, url: `${receiver.url}other` });
   assert.equal(webhook.status().retryAt, 0);
   assert.equal(await failure(), 5);
 });
