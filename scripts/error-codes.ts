@@ -71,8 +71,8 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
     'Check the current state; use a new idempotency key for a new command',
   ],
   'checkpoint-too-large': [
-    'The state is too large for one event, so old events cannot be deleted. No API request causes this',
-    'Remove unused servers or monitors',
+    'Only before 0.3.0: the state is too large for one event, so old events cannot be deleted. No API request causes this',
+    'Upgrade the node',
   ],
   'discovered-domain': ['An agent added the domain; it is removed with its last server', 'Stop its containers, or remove their labels'],
   'domain-exists': ['The domain already exists', 'Change it, or use another name'],

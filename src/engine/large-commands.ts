@@ -1,6 +1,7 @@
 /** The commands that the engine decides in steps, so that the event loop runs meanwhile. */
 import type { Command } from '../commands/command.ts';
 import { subjectsIn } from '../projections/intent/intent.ts';
+import { serversIn } from '../projections/servers/registry.ts';
 import type { State } from '../projections/state.ts';
 
 /** Commands about this many names take tenths of a second or longer to decide. */
@@ -9,7 +10,8 @@ const manyEntries = 1_000;
 /** Lower, because an attestation follows each minute in which an answer changed. */
 const manyAttestedNames = 2_000;
 
-export function isLarge(command: Command, { configuration, intent }: State): boolean {
+export function isLarge(command: Command, { configuration, registry, intent }: State): boolean {
+  if (command.kind === 'takeCheckpoint') return serversIn(registry) + subjectsIn(intent) >= manyEntries;
   if (command.kind === 'mergeIntent') return command.changes.reduce((sum, { entries }) => sum + entries.length, 0) >= manyEntries;
   if (command.kind === 'applyFile') {
     const { regions = [], domains = [] } = command.file;

@@ -2,7 +2,7 @@
  * Log retention: requests checkpoints and deletes events before a checkpoint that is old enough. Runs at the start,
  * then once a minute, and sooner when many events are written.
  *
- *     new checkpoint       a day after the previous one, or when a quarter of the allowed bytes were written since
+ *     new checkpoint       a day after the previous one, or when a quarter of the allowed bytes were written after it
  *     deleted by age       everything before the newest checkpoint that is older than the retention, if it was exported
  *     deleted by size      if still too large: everything before the oldest checkpoint that leaves an allowed size
  *     always kept          the newest checkpoint and everything after it; and everything while the disk fails
@@ -11,6 +11,7 @@ import { AssertionError } from 'node:assert';
 import { bytesOf } from '../base/values/byte-size.ts';
 import { durationMs } from '../base/values/duration.ts';
 import { type CommandEnvelope, isRejection } from '../commands/command.ts';
+import type { Event } from '../events/event.ts';
 import type { Clock } from '../platform/clock.ts';
 import type { Warn } from '../platform/logger.ts';
 import type { State } from '../projections/state.ts';
@@ -41,6 +42,12 @@ export interface DeletionReport {
   readonly oldest: LogStart;
 }
 
+interface CheckpointLinks {
+  readonly previous: LogStart | null;
+  /** The number of events after it that belong to it. */
+  parts: number;
+}
+
 export interface Retention {
   readonly listener: Listener;
   /** Starts retention. The engine must be running. */
@@ -68,8 +75,8 @@ export interface RetentionOptions {
 export function createRetention(options: RetentionOptions): Retention {
   const { engine, log, clock, limits = activeLimits, firstNeeded = () => Infinity, intervalMs = intervalMsDefault } = options;
   const { removeSnapshotsBefore, onDeleted, warn } = options;
-  /** Maps the position of a checkpoint to the previous one, so that most are not read again. */
-  const previous = new Map<number, LogStart | null>();
+  /** By the position of a checkpoint, so that most are not read again. */
+  const links = new Map<number, CheckpointLinks>();
   let running = false;
   let isFirstRun = true;
   let isApplying = false;
@@ -94,7 +101,10 @@ export function createRetention(options: RetentionOptions): Retention {
   async function isCheckpointDue({ checkpoint }: State, { bytesMax }: RetentionLimits): Promise<boolean> {
     const last = checkpoint ?? log.oldest;
     if (clock.now() < retryAt) return false;
-    return clock.now() - last.at >= dayMs || (await log.size(last.position)) >= bytesMax / 4;
+    if (clock.now() - last.at >= dayMs) return true;
+    if ((await log.size(last.position)) < bytesMax / 4) return false;
+    // A checkpoint that has this size itself would cause the next one.
+    return (await log.size(last.position + (await linksOf(last)).parts + 1)) >= bytesMax / 4;
   }
 
   async function takeCheckpoint(): Promise<void> {
@@ -122,22 +132,25 @@ export function createRetention(options: RetentionOptions): Retention {
   /** Checkpoints after the beginning of the log, oldest first. */
   async function checkpoints({ checkpoint }: State): Promise<readonly LogStart[]> {
     const candidates: LogStart[] = [];
-    for (let start = checkpoint ?? null; start !== null && start.position > log.oldest.position; start = await before(start)) {
+    for (let start = checkpoint ?? null; start !== null && start.position > log.oldest.position; start = (await linksOf(start)).previous) {
       candidates.unshift(start);
     }
     return candidates;
   }
 
-  async function before({ position }: LogStart): Promise<LogStart | null> {
-    const known = previous.get(position);
-    if (known !== undefined) return known;
-    for await (const { events } of log.read({ from: position })) {
-      const found = events.find((event) => event.position === position);
-      const start = found?.type === 'log.checkpoint' ? found.data.previous : null;
-      previous.set(position, start);
-      return start;
+  function noteLinks({ type, position, data }: Event): void {
+    if (type === 'log.checkpoint') links.set(position, { previous: data.previous, parts: data.parts ?? 0 });
+    // A joined checkpoint does not state its parts.
+    const known = type === 'log.checkpoint_part' && links.get(position - data.part);
+    if (known) known.parts = data.parts;
+  }
+
+  async function linksOf({ position }: LogStart): Promise<CheckpointLinks> {
+    for await (const { events } of links.has(position) ? [] : log.read({ from: position })) {
+      events.forEach(noteLinks);
+      break;
     }
-    return null;
+    return links.get(position) ?? { previous: null, parts: 0 };
   }
 
   async function deleteBefore(beginning: LogStart): Promise<void> {
@@ -145,7 +158,7 @@ export function createRetention(options: RetentionOptions): Retention {
     const bytes = await log.size();
     await log.deleteBefore(beginning.position);
     await removeSnapshotsBefore(beginning.position);
-    for (const position of previous.keys()) if (position < beginning.position) previous.delete(position);
+    for (const position of links.keys()) if (position < beginning.position) links.delete(position);
     onDeleted({ events: beginning.position - begin, bytes: Math.max(0, bytes - (await log.size())), oldest: log.oldest });
   }
 
@@ -174,7 +187,7 @@ export function createRetention(options: RetentionOptions): Retention {
   return {
     listener({ cause }) {
       if (!('event' in cause)) return;
-      if (cause.event.type === 'log.checkpoint') previous.set(cause.event.position, cause.event.data.previous);
+      noteLinks(cause.event);
       eventsSinceRun += 1;
       if (eventsSinceRun === eventsPerRunMax) queueMicrotask(runNow);
     },

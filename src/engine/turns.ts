@@ -11,6 +11,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isRejection } from '../commands/command.ts';
 import { decide, decideInSteps, isObservation } from '../commands/decide.ts';
+import type { Event, NewEvent } from '../events/event.ts';
 import { runInSlices } from '../platform/run-in-slices.ts';
 import type { State } from '../projections/state.ts';
 import { repeatOf, unavailableRejection } from './command-outcomes.ts';
@@ -126,7 +127,15 @@ async function execute({ envelope, settle }: QueuedCommand, { log, recentQueries
   // Large commands are decided in steps. The event loop runs between them, and the state does not change.
   if (isLarge(envelope.command, state)) await nextTurn();
   const sync = commit.syncIsDue() || !isObservation(envelope.command);
-  const outcome = { events: await commit.append(decision.facts, sync), repeated: false };
+  const outcome = { events: await appendFacts(decision.facts, sync, commit), repeated: false };
   if (sync) settle(outcome);
   else commit.settleAfterSync(outcome, settle);
+}
+
+/** The events of a command are one batch. Only the parts of a checkpoint have one each, and no other event comes between them. */
+async function appendFacts(facts: readonly NewEvent[], sync: boolean, commit: GroupCommit): Promise<readonly Event[]> {
+  if (facts.at(-1)?.type !== 'log.checkpoint_part') return commit.append(facts, sync);
+  const events: Event[] = [];
+  for (const fact of facts) events.push(...(await commit.append([fact], fact === facts.at(-1))));
+  return events;
 }

@@ -2,7 +2,7 @@
  * The checkpoint: the complete state of all projections at one moment, as one event. Applying it replaces the
  * previous state, so a log may begin with a checkpoint, and older events can be deleted. Its schema is that of an
  * event and stays readable in all later versions. Snapshots are caches of one program version and have their own
- * schema.
+ * schema. A large checkpoint continues in `log.checkpoint_part` events, each in a batch of its own.
  *
  * A section has the name of the field of `State` that it restates (`projections/checkpoint.ts` ensures it). A new
  * section is optional and requires a new version of this event, because older checkpoints do not contain it.
@@ -346,14 +346,35 @@ const version9 = {
   history: z.strictObject({ clock: z.int(), changes: z.array(intentChange.extend({ count: z.int(), position })) }).optional(),
 };
 
+const version10 = {
+  ...version9,
+  /** The number of `log.checkpoint_part` events that follow, with the other elements of its lists. Omitted: it is complete. */
+  parts: z.int().positive().optional(),
+};
+
 export const logCheckpoint = defineEvent({
   type: 'log.checkpoint',
   code: 8,
   meaning: 'The complete state at this time. Replay can start here, so older events can be deleted.',
-  data: z.strictObject(version9),
-  older: [version1, version2, version3, version4, version5, version6, version7, version8].map((fields) => ({
+  data: z.strictObject(version10),
+  older: [version1, version2, version3, version4, version5, version6, version7, version8, version9].map((fields) => ({
     data: z.strictObject(fields),
     upcast: (data: never) => data,
   })),
   earlier: firstCheckpoint,
+});
+
+export const logCheckpointPart = defineEvent({
+  type: 'log.checkpoint_part',
+  code: 14,
+  meaning: 'Further elements of a list in the checkpoint before it. The checkpoint counts only with its last part.',
+  data: z.strictObject({
+    /** From 1 to `parts`. */
+    part: z.int().positive(),
+    parts: z.int().positive(),
+    /** The fields and indexes that lead to the list. */
+    path: z.array(z.union([z.string(), z.int().nonnegative()])),
+    /** In the layout of the checkpoint's version: an `upcast` that changes elements has to convert these too. */
+    elements: z.array(z.unknown()),
+  }),
 });

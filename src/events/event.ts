@@ -15,7 +15,7 @@ import {
   agentUncordoned,
 } from './agents/agents.ts';
 import { containerRestarted, drainEnded, drainStarted, heartbeatReceived, labelsChanged } from './agents/heartbeats.ts';
-import { logCheckpoint } from './checkpoint.ts';
+import { logCheckpoint, logCheckpointPart } from './checkpoint.ts';
 import { geoDatabaseLoaded, geoMappingRemoved, geoMappingSet } from './clients/geo.ts';
 import { latencyReported } from './clients/latency.ts';
 import { configurationApplied } from './configuration/configuration.ts';
@@ -81,6 +81,7 @@ export const catalogue = [
   { ...clockStepped, affects: 'nothing', isSecurityEvent: false },
   { ...logGap, affects: 'nothing', isSecurityEvent: false },
   { ...logCheckpoint, affects: 'nothing', isSecurityEvent: false },
+  { ...logCheckpointPart, affects: 'nothing', isSecurityEvent: false },
   { ...configurationApplied, affects: 'configuration', isSecurityEvent: false },
   { ...serverRegistered, affects: 'service', isSecurityEvent: false },
   { ...serverUpdated, affects: 'service', isSecurityEvent: false },

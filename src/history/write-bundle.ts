@@ -7,6 +7,7 @@
  *     redacted    with pseudonyms         none                       its own
  */
 import { ProgramError } from '../base/program-error.ts';
+import { createCheckpointJoiner } from '../engine/log/joined-checkpoints.ts';
 import type { Batch, EventLog, StoredBatch } from '../engine/log/log.ts';
 import { createRedactor } from '../engine/log/redact.ts';
 import { logCheckpoint } from '../events/checkpoint.ts';
@@ -59,6 +60,7 @@ async function* textInSteps(source: BundleSource, options: BundleOptions): Async
   const redact: Redact = options.redact ? createRedactor() : (event) => event;
   let state = await stateBefore(source, options);
   const begin = state.position;
+  const joiner = createCheckpointJoiner({ isBeginning: begin === 0 });
   let events = 0;
   for await (const batch of groupsAfter(source, begin, options)) {
     if (events === 0) {
@@ -75,11 +77,12 @@ async function* textInSteps(source: BundleSource, options: BundleOptions): Async
       }
     }
     const written = batch.events.map(redact);
-    for (const event of written) evolve(state, upcast(event));
+    for (const event of joiner.add(written.map(upcast))) evolve(state, event);
     events += written.length;
     yield `${[...written.map(readableLine), ...markOf(batch, events === written.length)].join('\n')}\n`;
   }
   if (events === 0) throw new BundleError('the log has no events in this time', 'select a longer time');
+  for (const event of joiner.end()) evolve(state, event);
   const steps = digestInSteps(state);
   let step = steps.next();
   for (; !step.done; step = steps.next()) await pause?.();
@@ -125,9 +128,11 @@ async function* groupsAfter(
   if (!redact && readStored === undefined)
     throw new BundleError('only the log of a node has the hash chain of a complete bundle', 'add --redact');
   const options = position === 0 ? {} : { from: position + 1 };
+  // A bundle may begin with a checkpoint, and then needs all its parts.
+  const isBeyond = (event: Envelope) => isAfter(event, to) && (position > 0 || event.type !== 'log.checkpoint_part');
   if (read !== undefined && readStored !== undefined) {
     for await (const batch of redact ? read(options) : readStored(options)) {
-      if (isAfter(batch.events[0] as Envelope, to)) return;
+      if (isBeyond(batch.events[0] as Envelope)) return;
       yield batch;
     }
     return;

@@ -290,9 +290,10 @@ export function checkpointOf(state: State): Data {
 
 /**
  * Replaces the whole state with the content of the checkpoint. That changes nothing, unless an earlier release wrote it: returns the
- * services for which this one had derived another primary.
+ * services for which this one had derived another primary. One that was not joined with its parts leaves the state as it is.
  */
 export function evolveCheckpoint(state: State, { data, position, at }: EventOf<'log.checkpoint'>): readonly string[] {
+  if (data.parts !== undefined) return [];
   const { version } = state;
   const recomputed = new Map(state.failoverStates);
   for (const [name, { restore }] of Object.entries(sections)) {
@@ -306,6 +307,12 @@ export function evolveCheckpoint(state: State, { data, position, at }: EventOf<'
   state.version ??= version;
   setPendingDeadlines(state);
   return evolvePrimaries({ failoverStates: recomputed }, primariesOf(state));
+}
+
+/** A log can begin with the checkpoint once its last part is written. */
+export function evolveCheckpointPart(state: State, { data, position, at }: EventOf<'log.checkpoint_part'>): readonly string[] {
+  if (data.part === data.parts) state.checkpoint = { position: position - data.parts, at };
+  return [];
 }
 
 function refill<K, V>(map: Map<K, V>, entries: ReadonlyMap<K, V>): void {

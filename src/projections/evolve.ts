@@ -24,7 +24,7 @@ import {
 import { updateFailoverState } from './answers/failover-state.ts';
 import { updateLatencySelection } from './answers/latency-selection.ts';
 import { evolvePrimaries } from './answers/primaries.ts';
-import { evolveCheckpoint } from './checkpoint.ts';
+import { evolveCheckpoint, evolveCheckpointPart } from './checkpoint.ts';
 import { evolveGeoMappings, servicesByRegion } from './clients/geo-mappings.ts';
 import { evolveLatencies, removeLatenciesOf } from './clients/latencies.ts';
 import { evolveDiscovered } from './configuration/discovered-domains.ts';
@@ -167,6 +167,7 @@ const folds: { readonly [T in EventType]: (state: State, event: EventOf<T>) => S
 
   // A replay that begins here starts with the answers that it leads to.
   'log.checkpoint': evolveCheckpoint,
+  'log.checkpoint_part': evolveCheckpointPart,
   'primaries.recorded': (state, { data }) => evolvePrimaries(state, data.primaries),
   'node.attested'(state, { position, at, data }) {
     state.attested = { position, at, answers: data.answers };

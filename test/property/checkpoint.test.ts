@@ -5,7 +5,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
+import { runSteps } from '../../src/base/steps.ts';
+import { takeCheckpoint } from '../../src/commands/checkpoint.ts';
 import { codec } from '../../src/engine/log/batch-codec.ts';
+import { createCheckpointJoiner } from '../../src/engine/log/joined-checkpoints.ts';
 import { noHash } from '../../src/engine/log/log.ts';
 import type { Event, EventOf } from '../../src/events/event.ts';
 import { eventToLine, readLine } from '../../src/events/ndjson.ts';
@@ -114,6 +117,21 @@ describe('checkpoint', () => {
       fc.property(scenario, ({ events }) => {
         const state = fold(events);
         assert.equal(digest(fold([{ ...checkpointAfter(state), position: state.position }])), digest(state));
+      }),
+      tries(100),
+    );
+  });
+
+  it('has that digest too when it is divided into parts, stored and joined', () => {
+    fc.assert(
+      fc.property(scenario, fc.integer({ min: 50, max: 2_000 }), ({ events }, partBytesMax) => {
+        const state = fold(events);
+        const divided = runSteps(takeCheckpoint(state, { wholeBytesMax: 0, observedBytesMax: 0, partBytesMax }));
+        const { batch } = codec.encodeNew({ previousHash: noHash, at: state.at, events: divided }, state.position + 1, 'test');
+        const joined = createCheckpointJoiner({ isBeginning: true, validates: true }).add(batch.events);
+        const restored = fold(joined);
+        assert.equal(digest(restored), digest(fold(batch.events, state)));
+        assert.deepEqual([restored.checkpoint, shown(restored)], [state.checkpoint, shown(state)]);
       }),
       tries(100),
     );

@@ -427,6 +427,12 @@ const facts: { readonly [T in EventType]: fc.Arbitrary<NewEventOf<T>['data']> } 
     dropped: fc.array(record({ type: label, repetitions: fc.nat(), lost: fc.nat() }), { maxLength: 3 }),
   }),
   'log.checkpoint': checkpoint as fc.Arbitrary<NewEventOf<'log.checkpoint'>['data']>,
+  'log.checkpoint_part': record({
+    part: fc.constant(1),
+    parts: position,
+    path: fc.constant(['changedAt']),
+    elements: few(record({ service: domainName, at: moment })),
+  }),
   'configuration.applied': record({ digest: sha256, configuration: wholeConfiguration }),
   'server.registered': fc
     .tuple(

@@ -13,6 +13,7 @@
 import { setTimeout } from 'node:timers/promises';
 import type { Steps } from '../../base/steps.ts';
 import type { Listener } from '../../engine/engine.ts';
+import { createCheckpointJoiner } from '../../engine/log/joined-checkpoints.ts';
 import type { Event } from '../../events/event.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
 import { answerText } from '../../projections/answers/answer-text.ts';
@@ -191,15 +192,16 @@ export interface PastChanges {
 export function createPastChanges(): PastChanges {
   const state = initialState();
   const views: Views = new Map();
+  const beginning = createCheckpointJoiner({ isBeginning: true });
   const changeFrames = (services: Services, by: ChangeFrame['by']): ChangeFrame[] =>
     [...new Set(services)].flatMap((service) =>
       framesOf(views, service, viewOf(service, state), { position: state.position, at: state.at, by }),
     );
   return {
     apply(event) {
-      if (state.position === 0 && event.type === 'log.checkpoint') {
+      if (state.position === 0 && (event.type === 'log.checkpoint' || event.type === 'log.checkpoint_part')) {
         // The state at the start of the log is the baseline and not reported as a change.
-        evolve(state, event);
+        for (const each of beginning.add([event])) evolve(state, each);
         for (const service of allServices(state)) views.set(service, viewOf(service, state));
         return { before: [], after: [] };
       }

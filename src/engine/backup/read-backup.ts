@@ -4,6 +4,7 @@ import type { Event } from '../../events/event.ts';
 import { parseJson } from '../../platform/parse-json.ts';
 import { codec } from '../log/batch-codec.ts';
 import { type ChainStart, type StoredRecord, verifiedLinks } from '../log/hash-chain.ts';
+import { createCheckpointJoiner } from '../log/joined-checkpoints.ts';
 import { type LogEnd, LogError } from '../log/log.ts';
 import { unpack } from '../log/packed-records.ts';
 import {
@@ -64,10 +65,11 @@ export async function readBackup(content: AsyncIterable<Uint8Array>, file: strin
     await receiver.onHeader?.(header);
     const { first, position, node } = header;
     const events = position - first + 1;
+    const joiner = createCheckpointJoiner({ isBeginning: true });
     for await (const links of verifiedLinks(batches(), first, { position, hash: Buffer.from(header.hash, 'hex') }, startOf(header))) {
       for (const link of links) {
         const { at, events: decoded } = codec.decodeEvents(link.bytes, link.first, node, 0, link.bytes.length);
-        for (const event of decoded) noteKeys(usedKeys, event);
+        for (const event of joiner.add(decoded)) noteKeys(usedKeys, event);
         if (receiver.onBatch !== undefined) await receiver.onBatch(link, { position: link.last, at, hash: link.hash });
       }
       receiver.onProgress?.(((links.at(-1)?.last ?? first) - first) / events);

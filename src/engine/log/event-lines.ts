@@ -6,6 +6,7 @@ import { ProgramError } from '../../base/program-error.ts';
 import type { BundleEnd, BundleHeader } from '../../events/bundle.ts';
 import type { Event } from '../../events/event.ts';
 import { lineCharactersMax, readLine } from '../../events/ndjson.ts';
+import { joinCheckpoints } from './joined-checkpoints.ts';
 import { type EventSource, LogError } from './log.ts';
 
 /** Maximum number of invalid lines that are reported individually; the others are counted. */
@@ -122,7 +123,7 @@ export function eventLines(open: () => AsyncIterable<Uint8Array>, { name, skipBa
       return mayBeCut;
     },
     bad,
-    readEvents,
+    readEvents: () => joinCheckpoints(readEvents(), { isBeginning: true, validates: true }),
   };
 }
 

@@ -53,7 +53,7 @@ export interface EventSource {
   /**
    * Synced events in order, in groups of up to about a megabyte, from the batch that contains position `from` (default: the
    * first). A file is always read from its beginning. Throws `log-broken` for a broken hash chain, and `log-dropped` for a
-   * deleted position.
+   * deleted position. A checkpoint is joined with its parts (`joined-checkpoints.ts`).
    */
   readEvents(options?: { readonly from?: number }): AsyncIterable<readonly Event[]>;
 }
@@ -70,7 +70,7 @@ export interface StoredLog {
 
 export interface EventLog extends EventSource {
   readonly oldest: LogStart;
-  /** Like `readEvents`, but one batch after the other, each decoded when it is requested. */
+  /** Like `readEvents`, but one batch after the other, each decoded when it is requested, and a checkpoint is not joined. */
   read(options?: { readonly from?: number }): AsyncIterable<Batch>;
   /** Like `read`, but with the events as they were written. */
   readStored(options?: { readonly from?: number }): AsyncIterable<StoredBatch>;

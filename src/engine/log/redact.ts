@@ -21,7 +21,7 @@ import { z } from 'zod';
 import { byteSizePattern } from '../../base/values/byte-size.ts';
 import { durationPattern } from '../../base/values/duration.ts';
 import { domainSettings, recordChange, recordSettings, recordType, regionSettings } from '../../events/configuration/runtime-changes.ts';
-import { catalogue, type Envelope } from '../../events/event.ts';
+import { catalogue, type Envelope, type Event } from '../../events/event.ts';
 import { connectionRejected, noAnswer, stageWords, withoutRoute } from '../../events/health/health.ts';
 import { intentChange } from '../../events/intent/intent.ts';
 import { upcast } from '../../events/ndjson.ts';
@@ -32,7 +32,7 @@ import { regionDrained, shiftStarted } from '../../events/traffic-moves/traffic-
 
 type Schema = z.core.$ZodType;
 
-const schemas = new Map<string, Schema>(catalogue.map(({ type, data }) => [type, data]));
+const formsOfEvent = new Map<string, readonly Schema[]>(catalogue.map(({ type, data }) => [type, formsOf(data)]));
 
 /** Settings and fields whose values say nothing about their owner. */
 const keptFields: readonly string[] = ['countries', 'continents', 'subdivisions', 'version', 'cron'];
@@ -186,10 +186,16 @@ export function createRedactor(key: Uint8Array = randomBytes(32)): (event: Envel
     return forms.some(isBase64) ? bytesFor(value).toString('base64') : textFor(value);
   }
 
+  function dataFor({ type, data }: Event): unknown {
+    if (type === 'node.attested') return { answers: redactedAnswers };
+    if (type !== 'log.checkpoint_part') return valueFor(data, formsOfEvent.get(type) ?? [], '');
+    const forms = data.path.reduce(membersOf, formsOfEvent.get('log.checkpoint') ?? []);
+    return { ...data, elements: valueFor(data.elements, forms, String(data.path.at(-1))) };
+  }
+
   return (stored) => {
     // Only the newest schema says which values are kept.
     const event = upcast(stored);
-    const schema = schemas.get(event.type);
     const { actor, request } = event;
     return {
       ...event,
@@ -198,10 +204,7 @@ export function createRedactor(key: Uint8Array = randomBytes(32)): (event: Envel
         actor: { ...actor, name: textFor(actor.name), ...(actor.address !== undefined && { address: textFor(actor.address) }) },
       }),
       ...(request && { request: { key: textFor(request.key), digest: textFor(request.digest) } }),
-      data:
-        event.type === 'node.attested'
-          ? { answers: redactedAnswers }
-          : valueFor(event.data, schema === undefined ? [] : formsOf(schema), ''),
+      data: dataFor(event),
     };
   };
 }

@@ -105,7 +105,7 @@ async function validPart(store: DamagedStore): Promise<ValidPart> {
     last = link.last;
   }
   const { node } = store;
-  if (node === undefined || first === undefined) {
+  if (node === undefined || first === undefined || last < first.first + partsAfter(first, node)) {
     const remedy = 'Restore a backup, or move the directory away and start with an empty log.';
     throw new LogError(
       'log-broken',
@@ -116,6 +116,12 @@ async function validPart(store: DamagedStore): Promise<ValidPart> {
   const end = Math.max(store.synced.position, store.lastFirst);
   const start = first.first === 1 ? wholeChain : { position: first.first, previousHash: first.previousHash };
   return { node, start, last, events: last - start.position + 1, lost: end > last ? { from: last + 1, to: end } : null };
+}
+
+/** The number of parts of the checkpoint that begins a log. */
+function partsAfter({ bytes, first, hash }: Link, node: string): number {
+  const [event] = codec.decodeBatch(bytes, first, node, hash).events;
+  return event?.type === 'log.checkpoint' ? (event.data.parts ?? 0) : 0;
 }
 
 /**

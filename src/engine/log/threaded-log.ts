@@ -13,6 +13,7 @@ import { Worker } from 'node:worker_threads';
 import type { Event } from '../../events/event.ts';
 import { workerUrl } from '../../platform/worker-url.ts';
 import { codec } from './batch-codec.ts';
+import { joinCheckpoints } from './joined-checkpoints.ts';
 import { openLevelLog } from './level-log.ts';
 import { closedLog, type EventLog, LogError, type LogErrorCode, timeGoesBack } from './log.ts';
 import { eventsOf, type PackedRecord } from './packed-records.ts';
@@ -46,7 +47,8 @@ export async function openThreadedLog(directory: string, threadAfter = shortRead
           const isLong = count >= threadAfter && log.end.position - last.position > threadAfter;
           if (isLong) threads.add((thread ??= startThread(directory)));
           yield events;
-          if (isLong && thread !== undefined && count >= 2 * threadAfter) return yield* thread.eventsAfter(last);
+          if (isLong && thread !== undefined && count >= 2 * threadAfter)
+            return yield* joinCheckpoints(thread.eventsAfter(last), { isBeginning: false });
         }
       } finally {
         await thread?.close();

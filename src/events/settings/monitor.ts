@@ -37,7 +37,7 @@ const cron = z.string().regex(/^\S+(?: \S+){4,5}$/, 'expected a cron expression 
 /** Name of an IANA time zone. Whether this machine has it is checked where the schedule is computed, because old logs must stay readable. */
 const timeZone = z.string().regex(/^[A-Za-z][A-Za-z0-9_+-]*(?:\/[A-Za-z0-9_+-]+)*$/, 'expected a time zone such as Europe/Berlin or UTC');
 
-/** Monitors of one node: a checkpoint contains all of them, and its size is limited. */
+/** Monitors of one node (I9). */
 export const monitorsMax = 10_000;
 
 export const monitorLabels = z

@@ -45,7 +45,7 @@ export const graceMs = 120_000;
 
 export function evolveOpenHours(open: OpenHours, event: Event): void {
   if (event.type === 'monitor.defined') define(open, event.data.settings, event.at);
-  else if (event.type === 'log.checkpoint') restate(open, event);
+  else if (event.type === 'log.checkpoint' && event.data.parts === undefined) restate(open, event);
   else if ('monitor' in event.data) evolveTrack(open, open.tracks.get(event.data.monitor), event);
 }
 

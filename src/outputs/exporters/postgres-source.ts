@@ -11,6 +11,7 @@
 import { formatTime } from '../../base/format-time.ts';
 import { ProgramError } from '../../base/program-error.ts';
 import { addBadLine, type BadLines, misplaced } from '../../engine/log/event-lines.ts';
+import { joinCheckpoints } from '../../engine/log/joined-checkpoints.ts';
 import type { EventSource } from '../../engine/log/log.ts';
 import type { ReplaySource } from '../../engine/log/offline-log.ts';
 import type { Event } from '../../events/event.ts';
@@ -104,11 +105,16 @@ function lineOf({ position, at, node, type, v, actor, request, cause, data }: Ro
   return `{"position":${position},"at":${at},${names},"v":${v},${optional.join('')}"data":${data}}`;
 }
 
+/** A node may have been ended before the last part of a checkpoint. */
+const completeCheckpoints = `select position from ${eventsTable} c where log = $1 and type = 'log.checkpoint' and (data->>'parts' is null or exists (
+  select from ${eventsTable} p where p.log = $1 and p.at = c.at and p.position = c.position + (c.data->>'parts')::int
+    and p.type = 'log.checkpoint_part' and p.data->>'part' = c.data->>'parts'))`;
+
 /** The last checkpoint before a time; or the beginning of the log; or the first checkpoint, if the events before it were deleted. */
 const findStart = `select coalesce(
-  (select position from ${eventsTable} where log = $1 and type = 'log.checkpoint' and at <= $2 order by at desc limit 1),
+  (${completeCheckpoints} and at <= $2 order by at desc limit 1),
   (select position from ${eventsTable} where log = $1 and position = 1),
-  (select position from ${eventsTable} where log = $1 and type = 'log.checkpoint' order by at limit 1),
+  (${completeCheckpoints} order by at limit 1),
   1) as position`;
 
 /** Rejects with an error that has a remedy, and never contains the password. */
@@ -155,7 +161,7 @@ export async function openPostgresSource(text: string, { skipBad }: { readonly s
     const { log, node, last } = await findLog(query, selection);
     // Positions after the last event are not recognized.
     const end = async () => ({ position: Number.MAX_SAFE_INTEGER, at: Math.min(last.getTime(), selection.to) });
-    const source: EventSource = { node, readEvents: () => readEvents(log) };
+    const source: EventSource = { node, readEvents: () => joinCheckpoints(readEvents(log), { isBeginning: true, validates: true }) };
     return { source, name: `${node} (PostgreSQL)`, progress: () => undefined, bad: () => bad, end, close: postgres.close };
   } catch (error) {
     await postgres.close();

@@ -38,6 +38,7 @@ const sentences: { readonly [T in EventType]: (event: EventOf<T>, by: string, ab
   'log.gap': ({ data }) => `${data.dropped.reduce((sum, { repetitions, lost }) => sum + repetitions + lost, 0)} observations were dropped`,
   'export.gap': ({ data }) => `${data.to - data.from + 1} events were deleted before their export (${data.exporter})`,
   'log.checkpoint': () => 'checkpoint: the whole state was recorded',
+  'log.checkpoint_part': ({ data }) => `checkpoint: part ${data.part} of ${data.parts}`,
   'records.published'({ data: { publisher, changes } }) {
     const [first] = changes as [(typeof changes)[number]];
     const others = changes.length === 1 ? '' : `, and ${changes.length - 1} more`;

@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';
+import { runSteps } from '../../../src/base/steps.ts';
+import { takeCheckpoint } from '../../../src/commands/checkpoint.ts';
 import type { EventLog, EventSource } from '../../../src/engine/log/log.ts';
 import { openMemoryLog } from '../../../src/engine/log/memory-log.ts';
 import { ndjsonSource } from '../../../src/engine/log/ndjson-source.ts';
@@ -14,6 +16,7 @@ import { checkpointOf } from '../../../src/projections/checkpoint.ts';
 import { initialState } from '../../../src/projections/state.ts';
 import { factArbitrary } from '../../support/arbitraries.ts';
 import { type ExportOptions, resultOf, startExport, temporaryFolder } from '../../support/exported-log.ts';
+import { a, at, b, c, configured, oneDomain, stateOf } from '../../support/given.ts';
 import { type PostgresServer, postgresMissing, startPostgres } from '../../support/postgres-server.ts';
 import { until } from '../../support/until.ts';
 
@@ -124,6 +127,18 @@ describe('export of events', { skip: postgresMissing, timeout: 240_000 }, () => 
     await assert.rejects(replayed('node=ow-1'), { message: 'event 16: position 16 follows 10: events between them are missing' });
     const { events, from } = await replayed('node=ow-1&from=2026-12-20T02:00Z');
     assert.deepEqual([events, from], [1, begin + 2 * hourMs]);
+  });
+
+  test('a replay begins with the last checkpoint that has all its parts', async (context) => {
+    const log = openMemoryLog({ node: 'ow-1' });
+    const state = stateOf(at(begin, ...configured(oneDomain([a, b, c]))));
+    const whole = runSteps(takeCheckpoint(state, { wholeBytesMax: 0, observedBytesMax: 0, partBytesMax: 300 }));
+    await log.append([resultOf('1', begin)], begin, { sync: true });
+    for (const event of whole) await log.append([event], begin + hourMs, { sync: true });
+    for (const event of [...whole.slice(0, -1), resultOf('1', begin)]) await log.append([event], begin + 2 * hourMs, { sync: true });
+    await start(context, log).finished();
+    const { events, from, digest } = await replayed('node=ow-1&from=2026-12-20T02:00Z');
+    assert.deepEqual([events, from, digest], [2 * whole.length, begin + hourMs, (await replay(log)).digest]);
   });
 
   test('a new log of a node is another history, and the URL selects one', async (context) => {

@@ -1,25 +1,27 @@
-/** Taking a checkpoint: one event, or a rejection when it would be too large to read. */
+/** Taking a checkpoint: one event, or one with parts for a large state. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { runSteps } from '../../../src/base/steps.ts';
 import { takeCheckpoint } from '../../../src/commands/checkpoint.ts';
 import { decide } from '../../../src/commands/decide.ts';
 import { initialState } from '../../../src/projections/state.ts';
-import { a, at, configured, oneDomain, order, restated, stateOf } from '../../support/given.ts';
+import { a, at, b, configured, oneDomain, order, restated, stateOf } from '../../support/given.ts';
 
-const state = stateOf(at(10, ...configured(oneDomain([a]))));
+const state = stateOf(at(10, ...configured(oneDomain([a, b]))));
+const plenty = { wholeBytesMax: 1e6, observedBytesMax: 1e6, partBytesMax: 300 };
 
 it('records one event with the complete state and the actor', () => {
   const ruling = decide(order({ kind: 'takeCheckpoint' }), state);
   assert.deepEqual(ruling, { facts: [{ ...restated(state), actor: order({ kind: 'takeCheckpoint' }).actor }] });
-  assert.deepEqual(takeCheckpoint(initialState()), [restated(initialState())]);
+  assert.deepEqual(runSteps(takeCheckpoint(initialState(), plenty)), [restated(initialState())]);
+  assert.deepEqual(runSteps(takeCheckpoint(state, plenty)), [restated(state)]);
 });
 
-it('rejects a checkpoint that exceeds the limit', () => {
-  const characters = JSON.stringify({ ...restated(state).data, intent: undefined }).length;
-  assert.deepEqual(takeCheckpoint(state, characters), [restated(state)]);
-  assert.deepEqual(takeCheckpoint(state, characters - 1), {
-    rejected: 'checkpoint-too-large',
-    error: `the checkpoint would have ${characters} characters, the maximum is ${characters - 1}`,
-    remedy: 'remove unused servers or monitors; until then, old events cannot be deleted',
+for (const limit of ['wholeBytesMax', 'observedBytesMax']) {
+  it(`moves the rest of a long list to a part beyond ${limit}`, () => {
+    const [first, second] = restated(state).data.registry;
+    const [checkpoint, ...parts] = runSteps(takeCheckpoint(state, { ...plenty, [limit]: 1_000 }));
+    assert.deepEqual([checkpoint.type, checkpoint.data.parts, checkpoint.data.registry], ['log.checkpoint', parts.length, [first]]);
+    assert.deepEqual(parts.find(({ data }) => data.path[0] === 'registry').data.elements, [second]);
   });
-});
+}

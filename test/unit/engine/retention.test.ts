@@ -95,6 +95,17 @@ describe('checkpoint', () => {
     assert.ok((engine.state.checkpoint?.position ?? 0) > 900);
   });
 
+  it('does not count its own size for the next one', async () => {
+    const { engine, log, pass } = await running({ ...plenty, bytesMax: 2_000 });
+    for (const fact of times(100, checked(a, 'ok'))) engine.observe(fact);
+    await settled();
+    await pass(60_000);
+    const position = positionOf(engine);
+    assert.ok(position > 0 && (await log.size(position)) > 2_000 / 4);
+    await pass(hourMs);
+    assert.equal(positionOf(engine), position);
+  });
+
   it('is postponed until the disk is available', async () => {
     const { engine, refuse: setDiskFailure, pass, log, warnings } = await running(plenty);
     setDiskFailure(true);

@@ -66,7 +66,7 @@ describe('checkpoint', () => {
       Object.keys(checkpointOf({ ...initialState(), geoDatabase, version: '1.2.3' })).sort(),
       ['previous', ...fields].sort(),
     );
-    assert.deepEqual(Object.keys(logCheckpoint.data.shape).sort(), ['previous', ...fields].sort());
+    assert.deepEqual(Object.keys(logCheckpoint.data.shape).sort(), ['previous', 'parts', ...fields].sort());
   });
 
   it('contains the current state and its origin', () => {

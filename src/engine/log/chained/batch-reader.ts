@@ -3,6 +3,7 @@ import type { Event } from '../../../events/event.ts';
 import type { Codec } from '../batch-codec.ts';
 import type { BatchStore } from '../batch-store.ts';
 import { type Link, verifiedLinks } from '../hash-chain.ts';
+import { joinCheckpoints } from '../joined-checkpoints.ts';
 import { type Batch, closedLog, deletedEvents, type EventLog, notInLog, timeGoesBack } from '../log.ts';
 import { groupEvents } from '../packed-records.ts';
 import type { LogBounds } from './log-bounds.ts';
@@ -89,7 +90,7 @@ export function createBatchReader(bounds: Pick<LogBounds, 'start' | 'synced'>, {
   return {
     read: ({ from } = {}) => readAs(codec.decodeBatch, from),
     readStored: ({ from } = {}) => readAs(codec.decodeStored, from),
-    readEvents: ({ from } = {}) => readEvents(from),
+    readEvents: ({ from } = {}) => joinCheckpoints(readEvents(from), { isBeginning: from === undefined }),
     async size(from = bounds.start().position) {
       assertOpen();
       return store.size(from);

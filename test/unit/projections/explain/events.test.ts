@@ -108,6 +108,7 @@ const table: readonly (readonly [fact: NewEvent, sentence: string])[] = [
     '5 events were deleted before their export (heartbeats)',
   ],
   [restated(initialState()), 'checkpoint: the whole state was recorded'],
+  [{ type: 'log.checkpoint_part', data: { part: 2, parts: 3, path: ['health'], elements: [] } }, 'checkpoint: part 2 of 3'],
   [by({ type: 'configuration.applied', data: { digest, configuration: {} as never } }), 'configuration 0123456789ab applied by human kim'],
   [registered(a), `server ${a}:80 registered (api)`],
   [by(updated(a6)), `server [${a6}]:80 updated by human kim`],
