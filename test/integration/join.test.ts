@@ -216,6 +216,27 @@ test('keeps a member through two renewals, and a removed one out after a third',
   assert.equal(admission.role === 'overwatch' && admission.nameserver, 'ns3');
 });
 
+test('reaches the first overwatch after it has moved and renewed twice, also from a peer that was down meanwhile', async () => {
+  const moverHost = await host('mover');
+  const mover = await install(moverHost, overwatchFiles(moverHost, firstOverwatch('example.com', undefined)));
+  const [present, absent] = [await joined(mover, 'present'), await joined(mover, 'absent')];
+  await stops.get(absent.node.dataDir)?.();
+  stops.delete(absent.node.dataDir);
+  const port = await freePort();
+  writeFileSync(moverHost.config, readFileSync(moverHost.config, 'utf8').replace(`:${moverHost.ports.peer}`, `:${port}`));
+  await mover.renew();
+  await mover.renew();
+  const reachesMover = (peer) => async () =>
+    (await peer.peers()).some(({ url, connection }) => url === `https://127.0.0.1:${port}` && connection === 'connected');
+  await until('the present peer', reachesMover(present));
+  await stops.get(present.node.dataDir)?.();
+  stops.delete(present.node.dataDir);
+  await absent.restart();
+  await until('the absent peer', reachesMover(absent));
+  // The old address is free, although the files of both still name it.
+  await redeemToken(await absent.invite(), { ...moverHost, name: 'later' }, {});
+});
+
 test('shows the copy of a running overwatch in status and in the list of peers', async () => {
   const [node, copyHost] = [await host('original'), { ...(await host('copy')), name: 'original' }];
   const inviterHost = await host('inviter');

@@ -51,7 +51,7 @@ function receivingOverwatch() {
     observe,
     overwatch: 'ow',
     received: () => {},
-    sessions: createSessions(state, overwatch),
+    sessions: createSessions(state, () => overwatch),
     commands: createAgentCommandQueue(() => assert.fail('a report is no command')),
     budget: createLogBudget(clock),
     batcher: createHeartbeatBatcher(clock, observe),

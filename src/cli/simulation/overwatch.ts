@@ -227,7 +227,7 @@ async function joinGossip({ engine, world: own }: StartedEngine, host: Host, { c
     folder: 'simulated',
     version,
     logger: silentLogger,
-    identity: host.identity,
+    identity: () => host.identity,
     keys: storedKeysOf(''),
     start: gossip.starterFor(host.party, overwatchAddress(host.index)),
     elapsed: () => 0,

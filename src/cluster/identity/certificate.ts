@@ -59,7 +59,7 @@ export function commonNameOf(role: Role, id: string): string {
   return `opengslb-${role}-${id}`;
 }
 
-function fingerprintOf(der: Uint8Array): string {
+export function fingerprintOf(der: Uint8Array): string {
   return createHash('sha256').update(der).digest('hex');
 }
 
@@ -92,7 +92,7 @@ export function isP256(key: KeyObject): boolean {
 }
 
 /**
- * Dates are checked once, when a certificate is pinned, with a tolerance of one day, so that a wrong clock does not reject an
+ * Dates are checked once, when a certificate is pinned without a signature of its predecessor, with a tolerance of one day, so that a wrong clock does not reject an
  * agent. A pinned certificate stays valid after it expires, because its key is trusted, and rejecting a working agent has no
  * benefit; rotation replaces it long before.
  */

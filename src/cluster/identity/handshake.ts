@@ -12,7 +12,6 @@
  * use that proof to guess tokens offline: tokens have at least 16 characters, and their strength depends on their randomness.
  * A node that knows a token can impersonate an overwatch to an agent that has no pin under that name yet.
  */
-import type { KeyObject } from 'node:crypto';
 import type { AgentRejectionReason } from '../../events/agents/agents.ts';
 import {
   checkReplay,
@@ -27,12 +26,10 @@ import {
 import { type Certificate, commonNameOf, mayBePinned, readCertificate } from './certificate.ts';
 import { identityLimits } from './limits.ts';
 import { isEarlyVersion } from './member-metadata.ts';
+import type { OwnIdentity } from './own-certificate.ts';
 import { agentProof, challengeNonce, deriveSharedKey, isEqual, overwatchProof, type Transcript, verifyRotation } from './proofs.ts';
 
-interface Identity {
-  readonly certificate: Certificate & { readonly privateKey: KeyObject };
-  /** From the previous certificate to this one; null: this is the first. */
-  readonly rotation: Rotation | null;
+interface Identity extends OwnIdentity {
   /** Tokens by service. */
   readonly tokens: ReadonlyMap<string, string>;
 }
@@ -84,9 +81,9 @@ interface ChallengeContext {
  *     the challenge contains                             pinned certificate   result
  *     another nonce than the hello                       any                  replayed
  *     no certificate, or one for another name            any                  certificate-invalid
- *     a certificate whose dates are off by over a day    another, none        certificate-invalid
  *     the pinned certificate                             the same             enroll message
  *     a successor signed with the pinned one's key       another              enroll message; pinned when accepted
+ *     a certificate whose dates are off by over a day    another, none        certificate-invalid
  *     any other certificate                              another              fingerprint-mismatch
  *     a certificate                                      none                 enroll message; pinned when accepted
  */
@@ -114,9 +111,9 @@ function checkPin(
   rotation: Rotation | null,
   { pinned, now }: ChallengeContext,
 ): AgentRejectionReason | undefined {
-  if (pinned === certificate.fingerprint) return undefined;
+  if (pinned === certificate.fingerprint || (pinned !== undefined && isSuccessor(certificate, rotation, pinned))) return undefined;
   if (!mayBePinned(certificate, now)) return 'certificate-invalid';
-  return pinned === undefined || isSuccessor(certificate, rotation, pinned) ? undefined : 'fingerprint-mismatch';
+  return pinned === undefined ? undefined : 'fingerprint-mismatch';
 }
 
 /** Whether the key of the pinned certificate signed this one as its successor. */
@@ -242,8 +239,8 @@ type DecodedEnrollment = { readonly message: EnrollMessage; readonly mac: Messag
  *     the same                   -                                            known
  *     none, or a legacy agent    dates off by more than a day                 certificate-invalid
  *     none, or a legacy agent    -                                            first-use
- *     another                    dates off by more than a day                 certificate-invalid
  *     another                    its key signed this one as successor         rotated
+ *     another                    dates off by more than a day                 certificate-invalid
  *     another                    its agent is stale, and may be replaced      replaced
  *     another                    -                                            fingerprint-mismatch
  */
@@ -353,8 +350,8 @@ function comparePin(
   now: number,
 ): VerifiedEnrollment['as'] | 'certificate-invalid' | 'fingerprint-mismatch' {
   if (agent?.fingerprint === certificate.fingerprint) return 'known';
+  if (agent?.fingerprint && isSuccessor(certificate, rotation, agent.fingerprint)) return 'rotated';
   if (!mayBePinned(certificate, now)) return 'certificate-invalid';
   if (agent === undefined || agent.fingerprint === null) return 'first-use';
-  if (isSuccessor(certificate, rotation, agent.fingerprint)) return 'rotated';
   return agent.isStale && replaceLostCertificate === 'when-stale' ? 'replaced' : 'fingerprint-mismatch';
 }

@@ -14,6 +14,8 @@ export const identityLimits = {
   certificateLifeMs: 365 * 24 * 60 * 60 * 1000,
   /** Time before its expiry when a certificate is renewed. */
   rotateBeforeMs: 30 * 24 * 60 * 60 * 1000,
+  /** Earlier certificates that a node keeps with their keys. A renewal is accepted by those who pinned one of them. */
+  earlierCertificatesMax: 32,
   /** Nonce period: a nonce is valid for one to two periods. */
   nonceLifeMs: 30_000,
   /** Longest message of any kind, sent over TCP. */

@@ -1,6 +1,7 @@
 /**
  * Opens the certificate of this node and renews it before it expires. The old key signs the new certificate, so that nodes that
- * pinned the old one accept it. An overwatch renews at its start, an agent also while it runs.
+ * pinned the old one accept it. Both renew at their start and while they run, also when a clock is corrected after a renewal with wrong
+ * dates.
  */
 import { X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
@@ -108,10 +109,18 @@ const checkIntervalMs = 24 * 60 * 60 * 1000;
 export function openAgentIdentity({ paths, clock, logger, renewed }: AgentIdentityOptions): RenewingIdentity {
   let identity = openIdentity(paths, clock.systemNow());
   let cancel = () => {};
+  /** False after a failure, and after the stop. */
+  let mayCheckEarly = true;
 
+  const isDue = (): boolean => isDueForRotation(identity.certificate, clock.systemNow());
+  const checkIn = (ms: number): void => {
+    cancel();
+    cancel = clock.schedule(clock.now() + ms, () => void (renewIfDue() && renewed()));
+  };
   const renewIfDue = (): boolean => {
-    cancel = clock.schedule(clock.now() + checkIntervalMs, () => void (renewIfDue() && renewed()));
-    if (!isDueForRotation(identity.certificate, clock.systemNow())) return false;
+    checkIn(checkIntervalMs);
+    mayCheckEarly = true;
+    if (!isDue()) return false;
     try {
       identity = rotateIdentity(paths, identity, clock.systemNow());
       logger.info({ fingerprint: identity.certificate.fingerprint }, 'certificate renewed');
@@ -119,9 +128,20 @@ export function openAgentIdentity({ paths, clock, logger, renewed }: AgentIdenti
     } catch (error) {
       // The current certificate is valid for weeks.
       logger.error({ err: error }, 'certificate renewal failed, retrying tomorrow');
+      mayCheckEarly = false;
       return false;
     }
   };
   renewIfDue();
-  return { current: () => identity, stop: () => cancel() };
+  return {
+    current() {
+      // The system clock has stepped.
+      if (mayCheckEarly && isDue()) checkIn(0);
+      return identity;
+    },
+    stop() {
+      mayCheckEarly = false;
+      cancel();
+    },
+  };
 }

@@ -2,6 +2,9 @@
  * Key and certificate of this node on disk: create, load and replace. The certificate is world-readable (0644), the key is
  * readable by this user only (0600, PKCS#8). Both are on disk before they are used. A mismatched pair, or a key that others can
  * read, stops the start: it is never replaced automatically, because other nodes have pinned it.
+ *
+ * Earlier pairs are kept (`KEY.earlier`, 0600), and each signs the present certificate. So a node that missed several renewals needs one
+ * signature, as after a single one, and nodes of every release can verify it.
  */
 
 import { createPrivateKey, createPublicKey, type KeyObject, X509Certificate } from 'node:crypto';
@@ -44,12 +47,27 @@ export interface OwnIdentity {
   readonly certificate: OwnCertificate;
   /** The previous certificate and its signature over the present one, for nodes that pinned it; null: this is the first. */
   readonly rotation: Rotation | null;
+  /** The same for the certificates before the previous one, newest first. Omitted: none. */
+  readonly earlier?: readonly Rotation[] | undefined;
+}
+
+type Rotations = Pick<OwnIdentity, 'rotation' | 'earlier'>;
+
+/** Newest first. */
+export function rotationsOf({ rotation, earlier = [] }: Rotations): readonly Rotation[] {
+  return rotation === null ? earlier : [rotation, ...earlier];
+}
+
+/** What to offer a node that has rejected so many offers. A rejection does not name the pinned certificate, so each is tried in turn. */
+export function rotationAfter(identity: Rotations, rejections: number): Rotation | null {
+  const all = rotationsOf(identity);
+  return all[rejections % all.length] ?? null;
 }
 
 const certificateMode = 0o644;
 const keyMode = 0o600;
 /** Longest PEM file that is read. */
-const fileBytesMax = 16_384;
+const fileBytesMax = 65_536;
 
 /**
  * Throws `IdentityError`.
@@ -115,13 +133,14 @@ export function rotateIdentity(paths: IdentityPaths, { certificate: previous }: 
   const { certPath, keyPath, role, id } = paths;
   try {
     const certificate = makeCertificate({ role, id, now });
-    const signature = signRotation(previous.privateKey, previous.fingerprint, certificate.fingerprint);
-    const rotation = { previousCertificate: previous.der, signature };
-    replaceSynced(rotationPath(paths), `${pemOf(previous)}${Buffer.from(signature).toString('base64')}\n`, certificateMode);
+    const rotation = signedBy(previous, certificate);
+    const earlier = readEarlier(paths, [previous]).slice(0, identityLimits.earlierCertificatesMax - 1);
+    replaceSynced(earlierPath(paths), [previous, ...earlier].map((each) => pemOf(each) + keyPem(each.privateKey)).join(''), keyMode);
+    replaceSynced(rotationPath(paths), `${pemOf(previous)}${Buffer.from(rotation.signature).toString('base64')}\n`, certificateMode);
     writeSynced(pendingPath(paths), pemOf(certificate), certificateMode);
     replaceSynced(keyPath, keyPem(certificate.privateKey), keyMode);
     renameSynced(pendingPath(paths), certPath);
-    return { certificate, rotation };
+    return { certificate, rotation, earlier: earlier.map((each) => signedBy(each, certificate)) };
   } catch (error) {
     throw toIdentityError(keyPath, error);
   }
@@ -129,10 +148,28 @@ export function rotateIdentity(paths: IdentityPaths, { certificate: previous }: 
 
 const pendingPath = ({ certPath }: IdentityPaths) => `${certPath}.next`;
 const rotationPath = ({ certPath }: IdentityPaths) => `${certPath}.previous`;
+const earlierPath = ({ keyPath }: IdentityPaths) => `${keyPath}.earlier`;
+
+function signedBy({ der, fingerprint, privateKey }: OwnCertificate, successor: Certificate): Rotation {
+  return { previousCertificate: der, signature: signRotation(privateKey, fingerprint, successor.fingerprint) };
+}
+
+/** Newest first. A damaged pair is left out: it only helps nodes that were away. So is one of another name. */
+function readEarlier(paths: IdentityPaths, except: readonly Pick<Certificate, 'der'>[]): readonly OwnCertificate[] {
+  return (readText(earlierPath(paths)) ?? '').split(/(?=-----BEGIN CERTIFICATE-----)/).flatMap((pair) => {
+    const certificate = readCertificate(certificateIn(pair) ?? new Uint8Array());
+    const privateKey = keyIn(pair);
+    if (certificate?.commonName !== commonNameOf(paths.role, paths.id) || privateKey === undefined) return [];
+    return except.some(({ der }) => Buffer.compare(der, certificate.der) === 0) ? [] : [{ ...certificate, privateKey }];
+  });
+}
 
 /** Writes the key first: a certificate without its key is useless, and a key without a certificate gets a new one. */
-function createIdentity({ role, id, certPath, keyPath }: IdentityPaths, now: number): OwnIdentity {
+function createIdentity(paths: IdentityPaths, now: number): OwnIdentity {
+  const { role, id, certPath, keyPath } = paths;
   const certificate = makeCertificate({ role, id, now });
+  // A new identity is not the successor of the one that was moved away.
+  rmSync(earlierPath(paths), { force: true });
   replaceSynced(keyPath, keyPem(certificate.privateKey), keyMode);
   saveCertificate(certPath, certificate);
   return { certificate, rotation: null };
@@ -157,7 +194,10 @@ function loadIdentity(paths: IdentityPaths, privateKey: KeyObject): OwnIdentity 
       remedy,
     );
   }
-  return { certificate: { ...certificate, privateKey }, rotation: readRotation(paths, certificate) };
+  const rotation = readRotation(paths, certificate);
+  const known = rotation === null ? [certificate] : [certificate, { der: rotation.previousCertificate }];
+  const earlier = readEarlier(paths, known).map((each) => signedBy(each, certificate));
+  return { certificate: { ...certificate, privateKey }, rotation, earlier };
 }
 
 /** The signature of the previous key; null: there is none, or it is for another certificate. */
@@ -208,17 +248,23 @@ function readKey(path: string): KeyObject | undefined {
       `${path} is open to other users (mode ${mode.toString(8)})`,
       modeRemedy(`chmod 600 ${path}`),
     );
-  try {
-    const key = createPrivateKey(text);
-    if (isP256(createPublicKey(key))) return key;
-  } catch {
-    // The error may quote the content, which can be secret.
-  }
+  const key = keyIn(text);
+  if (key !== undefined) return key;
   throw new IdentityError(
     'identity-damaged',
     `${path} contains no P-256 private key`,
     'restore it from a backup, or move it and the certificate away to get a new identity',
   );
+}
+
+function keyIn(text: string): KeyObject | undefined {
+  try {
+    const key = createPrivateKey(text);
+    return isP256(createPublicKey(key)) ? key : undefined;
+  } catch {
+    // The error may quote the content, which can be secret.
+    return undefined;
+  }
 }
 
 function keyIsLost({ certPath, keyPath }: IdentityPaths): never {

@@ -7,6 +7,7 @@ import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { certificatesOf, isRemoved, membersOf, peerSettings } from '../../projections/intent/peers.ts';
 import type { State } from '../../projections/state.ts';
+import { isDueForRotation } from '../identity/certificate.ts';
 import { openOverwatchIdentity } from '../identity/node-identity.ts';
 import { IdentityError, type OwnIdentity } from '../identity/own-certificate.ts';
 import { connectPeer, type PeerClient } from './client.ts';
@@ -17,7 +18,7 @@ import { type PeerServer, type Service, startPeerServer } from './server.ts';
 export interface ChannelParts {
   /** With a configuration. */
   readonly state: State;
-  readonly clock: Pick<Clock, 'systemNow'>;
+  readonly clock: Pick<Clock, 'now' | 'systemNow'>;
   /** `DATA_DIR/secrets`. */
   readonly secrets: string;
   /** The name of this node. */
@@ -35,9 +36,11 @@ export interface Channel extends Peers {
   listen(): Promise<void>;
   /** null: closed. */
   port(): number | null;
+  /** The certificate of this node, renewed if that is due. The first call throws an `IdentityError` if it is not available. */
+  identity(): OwnIdentity;
   /** Of this node's certificate; null: none was needed or available. */
   fingerprint(): string | null;
-  /** The same, followed by that of the certificate before its last renewal. */
+  /** The same, followed by those of its earlier certificates, newest first. */
   fingerprints(): readonly string[];
   /** Rejected requests from unknown clients, since the start. */
   unknownPeerRequests(): number;
@@ -57,14 +60,27 @@ export function openChannel({ state, clock, secrets, node, logger }: ChannelPart
   let unknownPeerRequests = 0;
   let lastProblem: string | undefined;
   let isClosed = false;
+  let renewalAt = 0;
+
+  function openOrRenew(): OwnIdentity {
+    ownIdentity = openOverwatchIdentity({ secrets, node, now: clock.systemNow(), logger });
+    fingerprints = ownFingerprints(ownIdentity);
+    server?.setIdentity(ownIdentity);
+    return ownIdentity;
+  }
 
   /** Opened on first use, because a reload can add peers. */
   function identity(): OwnIdentity {
-    if (ownIdentity === undefined) {
-      ownIdentity = openOverwatchIdentity({ secrets, node, now: clock.systemNow(), logger });
-      fingerprints = ownFingerprints(ownIdentity);
+    if (ownIdentity === undefined) return openOrRenew();
+    if (isClosed || !isDueForRotation(ownIdentity.certificate, clock.systemNow()) || clock.now() < renewalAt) return ownIdentity;
+    try {
+      return openOrRenew();
+    } catch (error) {
+      if (!(error instanceof IdentityError)) throw error;
+      logger.error({ code: error.code, reason: error.message, remedy: error.remedy }, 'certificate renewal failed');
+      renewalAt = clock.now() + channelLimits.renewalRetryMs;
+      return ownIdentity;
     }
-    return ownIdentity;
   }
 
   /** After a reload, a missing certificate is logged and no peer is contacted. */
@@ -86,7 +102,7 @@ export function openChannel({ state, clock, secrets, node, logger }: ChannelPart
     const next = new Map<string, PeerClient>();
     for (const member of members) {
       if (own === undefined || certificatesOf(member).some((each) => fingerprints.includes(each))) continue;
-      const key = `${member.url} ${certificatesOf(member)}`;
+      const key = `${member.url} ${member.announcedUrl} ${certificatesOf(member)} ${own.certificate.fingerprint}`;
       const remedy = 'if it runs a release that exchanges no intent, configure the new fingerprint before the next change';
       const onRenewed = (fingerprint: string) => logger.warn({ peer: member.url, fingerprint, remedy }, 'peer certificate changed');
       next.set(key, clients.get(key) ?? connectPeer(member, own, onRenewed));
@@ -99,6 +115,7 @@ export function openChannel({ state, clock, secrets, node, logger }: ChannelPart
   if (membersOf(state).length > 0) identity();
   return {
     peers,
+    identity,
     serve: (operation, handle) => void services.set(operation.path, { operation, handle }),
     serveOpenly: (operation, handle) => void openServices.set(operation.path, { operation, handle }),
     async listen() {

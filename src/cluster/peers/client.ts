@@ -1,19 +1,32 @@
 /**
  * Requests to one peer, over connections that stay open. A message is sent only after the certificate of the peer was recognized. If that
  * has changed, a request without content fetches the proof of its renewal first. Size and time are bounded.
+ *
+ * A peer may announce another URL than the configuration file has: it has moved, or the file names a way through NAT. Such requests then
+ * find the URL at which it responds, before the first message and after each failure.
  */
 
 import type { IncomingMessage } from 'node:http';
 import { Agent, type RequestOptions } from 'node:https';
 import type { Duplex } from 'node:stream';
+import { setTimeout as delay } from 'node:timers/promises';
 import { createSecureContext, type TLSSocket } from 'node:tls';
 import { isTimeout, type JsonResponse, requestJson, timeoutError } from '../../platform/http-request.ts';
 import { truncateText } from '../../platform/truncate-text.ts';
 import { certificatesOf, type Member } from '../../projections/intent/peers.ts';
 import { getOrCreate } from '../../projections/servers/endpoint.ts';
-import type { OwnIdentity } from '../identity/own-certificate.ts';
-import { channelLimits, type Operation, type Peer, PeerError, RemovedError, removedMessage, rotationHeader } from './operation.ts';
-import { certificateOn, type RecognizedPeer, recognizePeer, rotationText, tlsIdentity } from './peer-identity.ts';
+import { type OwnIdentity, rotationAfter } from '../identity/own-certificate.ts';
+import {
+  channelLimits,
+  type Operation,
+  type Peer,
+  PeerError,
+  pinnedHeader,
+  RemovedError,
+  removedMessage,
+  rotationHeader,
+} from './operation.ts';
+import { certificateOn, recognizePeer, rotationText, tlsIdentity } from './peer-identity.ts';
 
 export interface PeerClient extends Peer {
   /** Called whenever the peer has proven a certificate, also in its own requests. */
@@ -80,9 +93,12 @@ export function connectPeer(member: Member, identity: OwnIdentity, onRenewed: (f
   const agent = new PinnedAgent({ ...tls, keepAlive: true, timeout: channelLimits.idleMsMax });
   const inTurn = createTurns();
   const closing = new AbortController();
-  const headers = identity.rotation === null ? {} : { [rotationHeader]: rotationText(identity.rotation) };
-  const common = { method: 'POST', headers, maxHeaderSize: channelLimits.headBytesMax, signal: closing.signal };
+  const common = { method: 'POST', maxHeaderSize: channelLimits.headBytesMax, signal: closing.signal };
+  const { announcedUrl } = member;
+  let url = announcedUrl ?? member.url;
+  let located: Promise<void> | undefined;
   let current = certificatesOf(member).at(-1) as string;
+  let rejections = 0;
   agent.expected = [member];
 
   function seen(fingerprint: string): void {
@@ -92,27 +108,61 @@ export function connectPeer(member: Member, identity: OwnIdentity, onRenewed: (f
     onRenewed(fingerprint);
   }
 
-  function checkRenewal({ socket, headers }: IncomingMessage): RecognizedPeer<Member> {
-    const recognized = recognizePeer(certificateOn(socket as TLSSocket), headers[rotationHeader], [member]);
-    if (!('unrecognized' in recognized)) return recognized;
-    throw new PeerError(`certificate fingerprint ${recognized.unrecognized.fingerprint ?? 'none'} does not match the configuration`);
+  function checkRenewal({ socket, headers }: IncomingMessage): void {
+    const recognized = recognizePeer(certificateOn(socket as TLSSocket), headers[rotationHeader], agent.expected);
+    if ('unrecognized' in recognized)
+      throw new PeerError(`certificate fingerprint ${recognized.unrecognized.fingerprint ?? 'none'} does not match the configuration`);
+    seen(recognized.fingerprint);
+  }
+
+  /** After a rejection, the next request has the signature of another earlier certificate of this node. */
+  function post(target: URL, { headers, onResponse, ...request }: Parameters<typeof requestJson>[1]): Promise<JsonResponse> {
+    const offered = rejections;
+    const rotation = rotationAfter(identity, offered);
+    return requestJson(target, {
+      ...common,
+      ...request,
+      headers: { ...headers, ...(rotation && { [rotationHeader]: rotationText(rotation) }) },
+      onResponse(response) {
+        if (response.statusCode === 403) rejections = Math.max(rejections, offered + 1);
+        onResponse?.(response);
+      },
+    });
+  }
+
+  /** Sends no content. Resolves to the URL if the peer responds there. */
+  async function probe(at: string, { path }: Operation, timeoutMs: number): Promise<string> {
+    const request = { agent: new Agent(tls), headers: { [pinnedHeader]: current }, onResponse: checkRenewal };
+    await post(new URL(path, at), { ...request, timeoutMs, bytesMax: channelLimits.headBytesMax });
+    return at;
+  }
+
+  async function locate(announced: string, operation: Operation, timeoutMs: number): Promise<void> {
+    const ofFile = probe(member.url, operation, timeoutMs);
+    const ofPeer = Promise.race([ofFile, delay(channelLimits.secondUrlDelayMs)])
+      .catch(() => undefined)
+      .then((found) => found ?? probe(announced, operation, timeoutMs));
+    url = await Promise.any([ofFile, ofPeer]).catch(() => ofPeer);
   }
 
   async function send(operation: Operation, body: unknown, timeoutMs: number): Promise<JsonResponse> {
-    const url = new URL(operation.path, member.url);
-    const attempt = () => requestJson(url, { ...common, body, agent, timeoutMs, bytesMax: operation.responseBytesMax });
+    const attempt = () => post(new URL(operation.path, url), { body, agent, timeoutMs, bytesMax: operation.responseBytesMax });
     try {
+      if (announcedUrl !== undefined) await (located ??= locate(announcedUrl, operation, timeoutMs));
       return await attempt();
     } catch (error) {
+      located = undefined;
       if (!(error instanceof OtherCertificate)) throw error;
-      const onResponse = (response: IncomingMessage) => seen(checkRenewal(response).fingerprint);
-      await requestJson(url, { ...common, agent: new Agent(tls), onResponse, timeoutMs, bytesMax: channelLimits.headBytesMax });
+      await probe(url, operation, timeoutMs);
       return attempt();
     }
   }
 
   return {
     ...member,
+    get url() {
+      return url;
+    },
     currentFingerprint: () => current,
     seen,
     async request(operation, message, timeoutMs) {

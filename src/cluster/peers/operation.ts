@@ -40,6 +40,7 @@ export const removedMessage =
   'this node was removed from the peers, so it receives no changes, and its own stay on it: stop it, and take it out of the delegation';
 
 export interface Peer {
+  /** Where it last responded. */
   readonly url: string;
   /** Known before it responds, if it has joined or invited. */
   readonly name?: string | undefined;
@@ -76,6 +77,8 @@ export async function requestAll<Request, Response>(
 
 /** Header with the predecessor's signature of a renewed certificate. */
 export const rotationHeader = 'opengslb-rotation';
+/** Header with the fingerprint that the client has pinned for the server, whose response then has the signature of that certificate. */
+export const pinnedHeader = 'opengslb-pinned';
 
 /** Limits of the channel (I9). */
 export const channelLimits = {
@@ -92,6 +95,10 @@ export const channelLimits = {
   requestMsMax: 60_000,
   /** Idle connections are closed after this time. Digests are compared more often, so one stays open. */
   idleMsMax: 8_000,
+  /** Of a peer with two URLs, the second is tried so much later than the first (RFC 8305 section 5). */
+  secondUrlDelayMs: 250,
+  /** Time between attempts to renew the certificate of this node. */
+  renewalRetryMs: 3_600_000,
   /** Fingerprints of unknown clients that are logged. */
   unknownClientsMax: 1_000,
 } as const;

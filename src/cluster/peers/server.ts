@@ -18,12 +18,13 @@ import { openHttpListener, plainAddress } from '../../platform/listen.ts';
 import { parseJson } from '../../platform/parse-json.ts';
 import { readLimited } from '../../platform/read-limited.ts';
 import type { OwnIdentity } from '../identity/own-certificate.ts';
-import { type Caller, channelLimits, type Operation, type Peer, PeerError, rotationHeader } from './operation.ts';
+import { type Caller, channelLimits, type Operation, type Peer, PeerError, pinnedHeader, rotationHeader } from './operation.ts';
 import {
   certificateOn,
   predecessorIn,
   type RecognizedPeer,
   recognizePeer,
+  rotationFrom,
   rotationText,
   tlsIdentity,
   type UnknownPeer,
@@ -49,6 +50,8 @@ export interface PeerServerOptions {
 
 export interface PeerServer {
   readonly port: number;
+  /** For new connections, after a renewal. */
+  setIdentity(identity: OwnIdentity): void;
   /** Stops accepting requests and closes open connections. */
   close(): Promise<void>;
 }
@@ -56,6 +59,7 @@ export interface PeerServer {
 /** Rejects with a `ListenError`. */
 export async function startPeerServer(parts: PeerServerOptions): Promise<PeerServer> {
   const { handshakeMsMax, requestMsMax, idleMsMax, headBytesMax, connectionsMax } = channelLimits;
+  let current = parts;
   const server = createServer(
     {
       ...tlsIdentity(parts.identity),
@@ -67,20 +71,26 @@ export async function startPeerServer(parts: PeerServerOptions): Promise<PeerSer
       maxHeaderSize: headBytesMax,
       connectionsCheckingInterval: 1_000,
     },
-    (request, response) => void answer(parts, request, response),
+    (request, response) => void answer(current, request, response),
   );
   limitConnections(server, connectionsMax);
   // Failed handshakes and invalid requests only close their connection.
   server.on('tlsClientError', (_error, socket) => socket.destroy());
   server.on('clientError', (_error, socket) => socket.destroy());
-  return openHttpListener(server, 'key-sync', parts.listenAddress);
+  return {
+    ...(await openHttpListener(server, 'key-sync', parts.listenAddress)),
+    setIdentity(identity) {
+      current = { ...parts, identity };
+      server.setSecureContext(tlsIdentity(identity));
+    },
+  };
 }
 
 async function answer(parts: PeerServerOptions, request: IncomingMessage, response: ServerResponse): Promise<void> {
   try {
     const [status, message] = await answerTo(parts, request);
     const body = Buffer.from(JSON.stringify(message));
-    const { rotation } = parts.identity;
+    const rotation = rotationFrom(parts.identity, request.headers[pinnedHeader]);
     response.sendDate = false;
     response.writeHead(status, {
       'content-type': 'application/json',

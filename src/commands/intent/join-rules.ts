@@ -46,7 +46,7 @@ export function agentRegion(state: Configured, services: readonly string[], invi
 export function newMember(state: Configured, members: readonly Member[], name: string, url: string, fingerprint: string | null): Member {
   if (fingerprint === null || isRemoved(state.intent, fingerprint) || members.some((member) => member.fingerprint === fingerprint))
     throw new ProgramError('the certificate is missing, in use or removed', 'join with an empty data directory');
-  const same = members.find((member) => member.name === name || member.url === url);
+  const same = members.find((member) => member.name === name || (member.announcedUrl ?? member.url) === url);
   if (same !== undefined) {
     const remedy = 'use another --name or --address; to replace that overwatch, first run "opengslb peers remove"';
     throw new ProgramError(`there is already an overwatch ${same.name === name ? `named ${name}` : `at ${url}`}`, remedy);

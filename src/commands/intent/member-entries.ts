@@ -19,7 +19,7 @@ import type { Configured } from './intent-values.ts';
 
 export interface Self {
   readonly name: string;
-  /** Of its certificate, then of the one before its last renewal. */
+  /** Of its certificate, then of the earlier ones, newest first. */
   readonly fingerprints: readonly string[];
   /** Whether it has received the entries of a peer since its start. */
   readonly hasMerged: boolean;
@@ -78,12 +78,13 @@ function entriesFor({ fingerprint, url, name, nameserver, address }: Member, sta
 /** What peers do not know about this node yet: a renewed certificate, and its nameserver. Empty without peers. */
 export function ownEntries(state: Configured, self: Self, isAnswering: boolean): readonly IntentEntry[] {
   const members = membersOf(state);
-  const [current, previous] = self.fingerprints;
+  const [current, ...earlier] = self.fingerprints;
   if (current === undefined || members.length === 0) return [];
   const renewals = renewalsIn(state.intent);
-  if (previous !== undefined && !renewals.has(current)) {
-    const [first = previous, ...later] = renewals.get(previous) ?? [];
-    return [{ section: 'peer', name: first, setting: 'renewed', value: [...later, current] }];
+  if (earlier.length > 0 && !renewals.has(current)) {
+    const announced = earlier.flatMap((each) => renewals.get(each) ?? []);
+    const [first = current, ...later] = new Set([...announced, ...self.fingerprints.toReversed()]);
+    return [{ section: 'peer', name: first, setting: 'renewed', value: later }];
   }
   const known = members.find((member) => isSelf(member, self));
   const url = ownUrl(state, self);

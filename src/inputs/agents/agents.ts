@@ -9,10 +9,8 @@
  *                           +-> rejection log -> engine
  */
 import { randomBytes } from 'node:crypto';
-import { join } from 'node:path';
 import type { Gossip, MemberUpdate, UserMessage } from '../../cluster/gossip/host/gossip.ts';
 import type { OverwatchIdentity } from '../../cluster/identity/handshake.ts';
-import { openOverwatchIdentity } from '../../cluster/identity/node-identity.ts';
 import type { OwnIdentity } from '../../cluster/identity/own-certificate.ts';
 import type { Engine } from '../../engine/engine.ts';
 import type { AgentRejectionReason } from '../../events/agents/agents.ts';
@@ -81,21 +79,21 @@ export interface AgentsOptions extends OverwatchGossipOptions {
   readonly secrets: () => ReadonlyMap<string, string>;
   /** A secret that peers share, by its digest. */
   readonly sharedSecret?: (digest: string) => string | undefined;
-  /** Default: the certificate in the data folder. */
-  readonly identity?: OwnIdentity;
+  /** Returns the current certificate of this node. */
+  readonly identity: () => OwnIdentity;
   /** See `MessageDispatcherOptions`. */
   readonly elapsed?: () => number;
 }
 
 /** Creates a member that receives nothing yet. Rejects if the key is missing, the port is in use or the certificate is unavailable. */
 export async function openAgents(options: AgentsOptions): Promise<Agents> {
-  const { engine, world, folder, logger } = options;
+  const { engine, world, identity, logger } = options;
   const { state } = engine;
   const { clock, random } = world;
-  const stored = () => openOverwatchIdentity({ secrets: join(folder, 'secrets'), node: world.log.node, now: clock.systemNow(), logger });
-  const identity = options.identity ?? stored();
-  const self = currentIdentity(options, identity);
-  const sessions = createSessions(state, identity.certificate);
+  // Fails now, not at the first message.
+  identity();
+  const self = currentIdentity(options);
+  const sessions = createSessions(state, () => identity().certificate);
   const budget = createLogBudget(clock);
   const commands = createAgentCommandQueue(executeOnBudget(budget, engine.execute));
   const batcher = createHeartbeatBatcher(clock, engine.observe);
@@ -163,7 +161,9 @@ export async function openAgents(options: AgentsOptions): Promise<Agents> {
     get gossip() {
       return current();
     },
-    fingerprint: identity.certificate.fingerprint,
+    get fingerprint() {
+      return identity().certificate.fingerprint;
+    },
     isConnected,
     isUdpBlocked: log.isUdpBlocked,
     rejectedAgents: log.rejectedAgents,
@@ -199,10 +199,7 @@ export async function openAgents(options: AgentsOptions): Promise<Agents> {
 }
 
 /** The certificate with the active tokens, which a reload may have changed. */
-function currentIdentity(
-  { engine, world, secrets, sharedSecret }: AgentsOptions,
-  { certificate, rotation }: OwnIdentity,
-): () => OverwatchIdentity {
+function currentIdentity({ engine, world, identity, secrets, sharedSecret }: AgentsOptions): () => OverwatchIdentity {
   const nonceKey = randomBytes(32);
   let tokens: ReadonlyMap<string, string> = new Map();
   let sources: readonly unknown[] = [];
@@ -239,8 +236,7 @@ function currentIdentity(
     const replaceLostCertificate = configuration?.configuration.overwatch.agents?.replace_lost_certificate ?? 'when-stale';
     return {
       overwatch: world.log.node,
-      certificate,
-      rotation,
+      ...identity(),
       tokens,
       nonceKey,
       replaceLostCertificate,

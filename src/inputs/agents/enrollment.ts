@@ -35,7 +35,8 @@ import {
   type VerifiedEnrollment,
   verifyEnrollment,
 } from '../../cluster/identity/handshake.ts';
-import { noNonce, nonceKeyFor } from '../../cluster/identity/proofs.ts';
+import { rotationAfter } from '../../cluster/identity/own-certificate.ts';
+import { isEqual, noNonce, nonceKeyFor } from '../../cluster/identity/proofs.ts';
 import { type Command, isRejection, type Rejection } from '../../commands/command.ts';
 import type { RejectionReason } from '../../commands/rejection-reasons.ts';
 import type { AgentRejectionReason } from '../../events/agents/agents.ts';
@@ -82,12 +83,22 @@ export function createEnrollmentHandler(options: EnrollmentOptions): EnrollmentH
   const takeNewAgent = createTokenBucket(clock, agentLimits.newAgentBurst, agentLimits.newAgentsPerSecond);
   const takeTest = createTokenBucket(clock, agentLimits.addressTestsPerSecond, agentLimits.addressTestsPerSecond);
   const addressTests = new WeakMap<Session, { attempts: number; until: number; dueAt: number }>();
+  const hellos = new WeakMap<Session, { readonly nonce: Uint8Array; readonly failed: number }>();
 
   /** Nonces are valid for one address only, which makes the address part of the proof. */
   const identityAt = (address: string): OverwatchIdentity => {
     const identity = self();
     return { ...identity, nonceKey: nonceKeyFor(identity.nonceKey, hostOf(address)) };
   };
+
+  /** An agent that does not recognize the certificate of this node sends no rejection, but begins again with another nonce. */
+  function failedAttempts(session: Session | undefined, nonce: Uint8Array): number {
+    if (session === undefined) return 0;
+    const last = hellos.get(session) ?? { nonce, failed: 0 };
+    const failed = isEqual(last.nonce, nonce) ? last.failed : last.failed + 1;
+    hellos.set(session, { nonce: Uint8Array.from(nonce), failed });
+    return failed;
+  }
 
   /** The address to which the nonce of this message was sent. */
   function challengedAddress(message: MessageOf<'enroll'>, from: Sender): string {
@@ -121,10 +132,12 @@ export function createEnrollmentHandler(options: EnrollmentOptions): EnrollmentH
     });
   }
 
-  function accept(agent: string, from: Sender, { mark, accept: bytes }: VerifiedEnrollment): void {
+  function accept(agent: string, from: Sender, { mark, key, accept: bytes }: VerifiedEnrollment): void {
     const session = sessions.get(agent);
     // The agent was revoked after its enrollment was verified: the latest decision applies.
     if (session === undefined) return;
+    session.key = key;
+    hellos.delete(session);
     recordEnrollment(session, mark);
     counts.accepted += 1;
     messenger.answer(agent, from, 'accept', bytes);
@@ -146,7 +159,9 @@ export function createEnrollmentHandler(options: EnrollmentOptions): EnrollmentH
       const session = sessions.get(message.agent);
       const isTested = session !== undefined && clock.now() < (addressTests.get(session)?.until ?? 0);
       const member = from.stream === undefined || isTested ? messenger.addressOf(message.agent) : undefined;
-      const challenge = createChallenge(identityAt(member ?? from.address), message, clock.systemNow());
+      const identity = identityAt(member ?? from.address);
+      const rotation = rotationAfter(identity, failedAttempts(session, message.agentNonce));
+      const challenge = createChallenge({ ...identity, rotation }, message, clock.systemNow());
       if (member === undefined) messenger.answerPlain(message.agent, from, challenge);
       else messenger.sendToMember(message.agent, challenge);
     },

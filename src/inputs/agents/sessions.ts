@@ -6,7 +6,7 @@
 import { type KeyObject, X509Certificate } from 'node:crypto';
 import { hostOf } from '../../base/values/host-port.ts';
 import { highestMark, type Mark } from '../../cluster/identity/agent-messages.ts';
-import { isP256 } from '../../cluster/identity/certificate.ts';
+import { isP256, type OwnCertificate } from '../../cluster/identity/certificate.ts';
 import type { KnownAgent, Trust } from '../../cluster/identity/handshake.ts';
 import { deriveSharedKey } from '../../cluster/identity/proofs.ts';
 import { isReplaceable } from '../../commands/agents/server-owner.ts';
@@ -16,8 +16,8 @@ import type { State } from '../../projections/state.ts';
 
 export interface Session {
   readonly fingerprint: string;
-  /** Authenticates all messages between the agent and this node. */
-  readonly key: Uint8Array;
+  /** Authenticates all messages between the agent and this node. It outlasts a renewal of this node until the agent enrolls again. */
+  key: Uint8Array;
   mark: Mark | undefined;
   /** Mark of the last accepted `enroll` message since the node started. */
   enrollmentMark: Mark | undefined;
@@ -34,7 +34,8 @@ export interface Sessions {
   trustOf(agent: string, address: string): Trust;
 }
 
-export function createSessions(state: State, own: { readonly fingerprint: string; readonly privateKey: KeyObject }): Sessions {
+/** `ownCertificate`: the current one. */
+export function createSessions(state: State, ownCertificate: () => Pick<OwnCertificate, 'fingerprint' | 'privateKey'>): Sessions {
   const sessions = new Map<string, Session>();
 
   function get(agent: string): Session | undefined {
@@ -48,6 +49,7 @@ export function createSessions(state: State, own: { readonly fingerprint: string
     const { fingerprint } = pin;
     const publicKey = publicKeyIn(pin.certificate);
     if (publicKey === undefined) return undefined;
+    const own = ownCertificate();
     const key = deriveSharedKey(own.privateKey, publicKey, [fingerprint, own.fingerprint]);
     const session = { fingerprint, key, mark: markOf(pin), enrollmentMark: undefined, tokensCheckedFor: state.configuration };
     sessions.set(agent, session);

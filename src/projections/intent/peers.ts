@@ -27,6 +27,8 @@ export interface Member extends MemberValue {
   readonly fingerprint: string;
   /** The fingerprints of all its certificates, oldest first. Omitted: it has not renewed any. */
   readonly certificates?: readonly string[] | undefined;
+  /** The URL in its entry, if the configuration file has another one. */
+  readonly announcedUrl?: string | undefined;
 }
 
 interface Membership {
@@ -76,7 +78,7 @@ export function isRemoved(intent: Intent, fingerprint: string, renewals = renewa
   return (renewals.get(fingerprint) ?? [fingerprint]).some((each) => storedMember(intent, each) === null);
 }
 
-/** May contain this node itself. The URL of the file takes precedence. */
+/** May contain this node itself. `url` is that of the file, if it has one. */
 export function membersOf({ configuration, intent }: Membership): readonly Member[] {
   const listed = configuration === undefined ? [] : peerSettings(configuration.configuration.overwatch).peers;
   const joined = [...(intent.get('peer')?.keys() ?? [])].sort().flatMap((fingerprint) => {
@@ -89,7 +91,9 @@ export function membersOf({ configuration, intent }: Membership): readonly Membe
     const certificates = renewals.get(member.fingerprint);
     const first = certificates?.[0] ?? member.fingerprint;
     if (isRemoved(intent, first, renewals)) continue;
-    members.set(first, { ...member, ...members.get(first), url: member.url, ...(certificates && { certificates }) });
+    const announcedUrl = joined.find(({ fingerprint }) => (certificates ?? [first]).includes(fingerprint))?.url ?? member.url;
+    const urls = { url: member.url, ...(announcedUrl !== member.url && { announcedUrl }) };
+    members.set(first, { ...member, ...members.get(first), ...urls, ...(certificates && { certificates }) });
   }
   // Those of the file first, in its order.
   const place = ({ url }: Member) => listed.findIndex((each) => each.url === url) + 1 || listed.length + 1;

@@ -36,9 +36,13 @@ export interface PeerState extends Member {
 export function createPeerState(peer: Member, logger: Pick<Logger, 'warn' | 'error'>): PeerState {
   const recordedKeys = new Set<string>();
   const self = {
-    url: peer.url,
+    get url() {
+      return peer.url;
+    },
     fingerprint: peer.fingerprint,
-    peer: peer.url,
+    get peer() {
+      return peer.url;
+    },
     lastSync: null as number | null,
     lastSuccess: null as number | null,
     lastError: null as string | null,

@@ -13,6 +13,7 @@
 
 import { type Decoded, encodePlain, type MessageOf } from '../../../cluster/identity/agent-messages.ts';
 import { createEnrollment, createHello, verifyAcceptance } from '../../../cluster/identity/handshake.ts';
+import { rotationAfter } from '../../../cluster/identity/own-certificate.ts';
 import { isEqual } from '../../../cluster/identity/proofs.ts';
 import type { AgentRejectionReason } from '../../../events/agents/agents.ts';
 import { backoffMs } from '../../../platform/backoff.ts';
@@ -43,6 +44,8 @@ const answerMs = 5_000;
 const repeatFirstMs = 250;
 const repeatForMs = 15_000;
 
+const isUnrecognized = (reason: AgentRejectionReason): boolean => reason === 'fingerprint-mismatch' || reason === 'certificate-invalid';
+
 /** `rescheduled`: called when the next deadline may have changed. */
 export function createEnroller(links: readonly Link[], options: LinkOptions, rescheduled: () => void): Enroller {
   const { clock, random, transport, boot, identity, pins, outbox, reconnect, report } = options;
@@ -54,6 +57,7 @@ export function createEnroller(links: readonly Link[], options: LinkOptions, res
     rescheduled();
   };
   const reject = (link: Link, by: 'agent' | 'overwatch', reason: AgentRejectionReason) => {
+    if (by === 'overwatch' && isUnrecognized(reason)) link.mismatches = (link.mismatches ?? 0) + 1;
     report({ kind: 'rejected', node: link.node, by, reason });
     failed(link);
   };
@@ -119,7 +123,8 @@ export function createEnroller(links: readonly Link[], options: LinkOptions, res
         return reject(link, 'agent', 'fingerprint-mismatch');
       const mark = { boot, sequence: outbox.nextSequence() };
       const pinned = pins.fingerprintOf(message.overwatch);
-      const enrollment = createEnrollment(identity(), message, { agentNonce: link.attempt.nonce, mark, pinned, now: clock.systemNow() });
+      const self = { ...identity(), rotation: rotationAfter(identity(), link.mismatches ?? 0) };
+      const enrollment = createEnrollment(self, message, { agentNonce: link.attempt.nonce, mark, pinned, now: clock.systemNow() });
       if ('rejected' in enrollment) return reject(link, 'agent', enrollment.rejected);
       Object.assign(link.attempt, { enrollment, pinned });
       transport.send(link.address, enrollment.bytes, 'tcp-with-answer');
@@ -141,6 +146,7 @@ export function createEnroller(links: readonly Link[], options: LinkOptions, res
       const readsLabels = message.readsLabels === true;
       Object.assign(link, {
         attempt: undefined,
+        mismatches: 0,
         unacknowledgedSince: undefined,
         session: { overwatch: message.overwatch, key, readsLabels, readsConnections: message.readsConnections === true },
       });

@@ -112,6 +112,8 @@ export interface Link {
   isUdpSuspect?: boolean;
   /** What blocks UDP; undefined: nothing. */
   udpProblem?: UdpProblem | undefined;
+  /** How often the overwatch has not recognized the certificate of this agent, since the last enrollment. */
+  mismatches?: number;
   /** Whether the last attempt ended with a rejection. */
   isRejected?: boolean;
   /** Why the overwatch is not connected, or which services it declined; undefined: no problem. */

@@ -64,7 +64,7 @@ async function joinGossip(node: Node, peers: NodePeers): Promise<Agents | undefi
     sharedSecret: peers.secrets.get,
   };
   const keys = openOverwatchKeys(node);
-  const agents = await openAgents({ engine, world, ...settings, keys, folder, version, logger });
+  const agents = await openAgents({ engine, world, ...settings, keys, identity: peers.channel.identity, folder, version, logger });
   node.onStop(() => agents.stop());
   tailscale?.begin(() => agents.gossip);
   node.onStart(() => agents.begin());

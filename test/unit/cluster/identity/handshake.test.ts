@@ -213,6 +213,7 @@ describe('verifyEnrollment', () => {
     ['a legacy agent under the same name', good, pinned({ fingerprint: null }), 'first-use'],
     ['another certificate that expired', from(expired), pinned({ isStale: true }), 'certificate-invalid'],
     ['the signed successor of the pinned certificate', from(rotated), pinned(), 'rotated'],
+    ['a signed successor with wrong dates', from({ ...expired, rotation: rotation(agent, certificates.old) }), pinned(), 'rotated'],
     ['another certificate of a stale agent', from(replaced), pinned({ isStale: true }), 'replaced'],
     [
       'another certificate and a lower boot number of a stale agent',
@@ -295,6 +296,12 @@ describe('createEnrollment', () => {
     [
       'the signed successor',
       { certificate: nextOverwatch, rotation: rotation(overwatch, nextOverwatch) },
+      { pinned: overwatch.fingerprint },
+      'enroll',
+    ],
+    [
+      'a signed successor with wrong dates',
+      { certificate: certificates.oldOverwatch, rotation: rotation(overwatch, certificates.oldOverwatch) },
       { pinned: overwatch.fingerprint },
       'enroll',
     ],

@@ -80,6 +80,19 @@ test('an agent renews its certificate 30 days before it expires, and loads the n
   assert.equal(openAgentIdentity(options).current().certificate.fingerprint, next.fingerprint);
 });
 
+test('an agent that started with a wrong clock renews its certificate as soon as the clock is corrected', async (context) => {
+  const folder = temporaryFolder(context);
+  let wall = now - 1_000 * day;
+  const clock = { ...virtualClock(now), systemNow: () => wall };
+  const paths = { role: 'agent', id: 'web-1', certPath: join(folder, 'a.crt'), keyPath: join(folder, 'a.key') } as const;
+  let renewals = 0;
+  const identity = openAgentIdentity({ paths, clock, logger: pino({ level: 'silent' }), renewed: () => renewals++ });
+  wall = now;
+  identity.current();
+  await clock.moveTo(now + 1);
+  assert.deepEqual([renewals, identity.current().certificate.notAfter > now], [1, true]);
+});
+
 /** In the form of the original: it names the region. */
 const certificateOfOriginal = `-----BEGIN CERTIFICATE-----
 MIIBvjCCAWWgAwIBAgIURo82uubb5ayYMGEpwwecSvOglvswCgYIKoZIzj0EAwIw

@@ -11,6 +11,7 @@ import {
   type IdentityPaths,
   openIdentity,
   rotateIdentity,
+  rotationAfter,
 } from '../../../../src/cluster/identity/own-certificate.ts';
 
 const now = Date.UTC(2027, 0, 31);
@@ -113,11 +114,31 @@ describe('rotation', () => {
       assert.equal(certificate.fingerprint, rotated.certificate.fingerprint);
       assert.ok(isSuccessor(certificate, rotation, before.certificate.fingerprint));
     }
-    assert.deepEqual(files(), ['agent.crt', 'agent.crt.previous', 'agent.key']);
+    assert.deepEqual(files(), ['agent.crt', 'agent.crt.previous', 'agent.key', 'agent.key.earlier']);
     assert.equal(statSync(place.keyPath).mode & 0o777, 0o600);
     const twice = rotateIdentity(place, rotated, now + 3);
     assert.ok(isSuccessor(twice.certificate, twice.rotation, rotated.certificate.fingerprint));
     assert.ok(!isSuccessor(twice.certificate, twice.rotation, before.certificate.fingerprint));
+  });
+
+  it('offers the signature of each earlier certificate in turn, newest first, also after a restart', () => {
+    const all = [openIdentity(place, now)];
+    for (let count = 0; count < 3; count += 1) all.unshift(rotateIdentity(place, all[0], now));
+    const [newest, ...earlier] = all.map(({ certificate }) => certificate.fingerprint);
+    for (const identity of [all[0], openIdentity(place, now)]) {
+      const signers = [0, 1, 2, 3].map((turn) =>
+        earlier.find((each) => isSuccessor(identity.certificate, rotationAfter(identity, turn), each)),
+      );
+      assert.deepEqual([identity.certificate.fingerprint, signers], [newest, [...earlier, earlier[0]]]);
+    }
+    assert.equal(statSync(`${place.keyPath}.earlier`).mode & 0o777, 0o600);
+  });
+
+  it('offers no signature of an identity that was moved away', () => {
+    rotateIdentity(place, openIdentity(place, now), now);
+    for (const path of [place.certPath, place.keyPath]) rmSync(path);
+    openIdentity(place, now);
+    assert.equal(rotationAfter(openIdentity(place, now), 0), null);
   });
 
   it('keeps the old pair after a crash before the key was renamed', () => {
@@ -129,7 +150,7 @@ describe('rotation', () => {
     const opened = openIdentity(place, now + 2);
     assert.equal(opened.certificate.fingerprint, before.certificate.fingerprint);
     assert.equal(opened.rotation, null);
-    assert.deepEqual(files(), ['agent.crt', 'agent.crt.previous', 'agent.key']);
+    assert.deepEqual(files(), ['agent.crt', 'agent.crt.previous', 'agent.key', 'agent.key.earlier']);
   });
 
   for (const exists of [true, false]) {
@@ -143,7 +164,7 @@ describe('rotation', () => {
       const opened = openIdentity(place, now + 2);
       assert.equal(opened.certificate.fingerprint, certificate.fingerprint);
       assert.ok(isSuccessor(opened.certificate, opened.rotation, before.certificate.fingerprint));
-      assert.deepEqual(files(), ['agent.crt', 'agent.crt.previous', 'agent.key']);
+      assert.deepEqual(files(), ['agent.crt', 'agent.crt.previous', 'agent.key', 'agent.key.earlier']);
     });
   }
 });

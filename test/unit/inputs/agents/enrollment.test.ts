@@ -27,7 +27,7 @@ const from = { address: '192.0.2.9', port: 7946 };
 const agent = makeCertificate({ role: 'agent', id: 'web-1', now: start });
 const own = makeCertificate({ role: 'overwatch', id: 'ow', now: start });
 const token = 'a token, long enough';
-const self: OverwatchIdentity = {
+const first: OverwatchIdentity = {
   overwatch: 'ow',
   certificate: own,
   rotation: null,
@@ -37,6 +37,7 @@ const self: OverwatchIdentity = {
   tokenNameOf: (service) => service,
 };
 
+let self: OverwatchIdentity;
 let state: State;
 let sessions: Sessions;
 let commands: CommandQueue;
@@ -69,9 +70,10 @@ beforeEach(() => {
   // The clock of the log is years ahead: certificates are compared with the system clock.
   const clock = { ...virtualClock(start + 3 * 365 * 86_400_000), systemNow: () => start };
   state = initialState();
+  self = first;
   [sent, executed, held, release] = [[], [], undefined, undefined];
   evolveAll(configured(oneDomain([], {}, believing)));
-  sessions = createSessions(state, own);
+  sessions = createSessions(state, () => self.certificate);
   commands = createAgentCommandQueue(execute);
   const send = (_to: unknown, bytes: Uint8Array) => {
     const decoded = decodeAgentMessage(bytes);
@@ -110,6 +112,30 @@ async function enroll(bytes: Uint8Array, source: Sender = from): Promise<string 
   const [answer] = sent;
   return answer?.type === 'reject' ? answer.reason : answer?.type;
 }
+
+describe('after renewals of the overwatch', () => {
+  test('each new attempt of an agent is offered another signature, and a repeated hello the same', async () => {
+    await enroll(enrollMessage({ boot: 5, sequence: 1 }));
+    const [rotation, ...earlier] = [1, 2, 3].map((mark) => ({ previousCertificate: own.der, signature: new Uint8Array(64).fill(mark) }));
+    self = { ...first, rotation, earlier };
+    const offered = (nonce) => {
+      handler.receiveHello({ type: 'hello', agent: 'web-1', agentNonce: new Uint8Array(16).fill(nonce) }, from);
+      return sent.at(-1).rotation.signature[0];
+    };
+    assert.deepEqual([1, 1, 2, 3, 4, 5].map(offered), [1, 1, 2, 3, 1, 2]);
+    await enroll(enrollMessage({ boot: 5, sequence: 2 }));
+    assert.equal(offered(6), 1);
+  });
+
+  test('a session keeps its key until the agent enrolls again', async () => {
+    await enroll(enrollMessage({ boot: 5, sequence: 1 }));
+    const { key } = sessions.get('web-1');
+    self = { ...first, certificate: makeCertificate({ role: 'overwatch', id: 'ow', now: start }) };
+    assert.deepEqual(sessions.get('web-1').key, key);
+    await enroll(enrollMessage({ boot: 5, sequence: 2 }));
+    assert.deepEqual(sessions.get('web-1').key, createSessions(state, () => self.certificate).get('web-1').key);
+  });
+});
 
 describe('an enroll message', () => {
   test('is accepted after heartbeats that were sent later, but only once', async () => {

@@ -84,7 +84,7 @@ beforeEach(() => {
     observe,
     overwatch: 'ow',
     received: () => {},
-    sessions: createSessions(state, overwatch),
+    sessions: createSessions(state, () => overwatch),
     commands: createAgentCommandQueue(execute),
     budget: createLogBudget(clock),
     batcher: createHeartbeatBatcher({ ...clock, schedule: immediately }, observe),

@@ -81,7 +81,11 @@ test('counts key requests by peer, and rejected requests', async () => {
   const exposition = createExposition();
   const peer = (url: string, successes: number, failures: number, lastSuccess: number | null, rejectedKeys: number) =>
     ({ url, successes, failures, lastSuccess, rejectedKeys }) as ReturnType<KeySync['peers']>[number];
-  const peers = [peer('https://b.example', 3, 1, 61_500, 0), peer('https://c.example', 4, 0, null, 2)];
+  const peers = [
+    peer('https://b.example', 3, 1, 61_500, 0),
+    peer('https://c.example', 4, 0, null, 2),
+    peer('https://new.example', 0, 0, null, 0),
+  ];
   const keySync = { peers: () => peers, unknownPeerRequests: () => 5 } as unknown as KeySync;
   keyMetrics(exposition, { state: initialState(), clock: virtualClock(0), keys: noKeys, keySync });
   const lines = (await exposition.render()).split('\n').filter((line) => /^opengslb_dnssec_key(s_rejected|_sync)/.test(line));
@@ -89,10 +93,12 @@ test('counts key requests by peer, and rejected requests', async () => {
     'opengslb_dnssec_key_sync_success_total 7',
     'opengslb_dnssec_key_sync_failures_total{peer="https://b.example"} 1',
     'opengslb_dnssec_key_sync_failures_total{peer="https://c.example"} 0',
+    'opengslb_dnssec_key_sync_failures_total{peer="https://new.example"} 0',
     'opengslb_dnssec_key_sync_last_success_timestamp_seconds{peer="https://b.example"} 61.5',
     'opengslb_dnssec_key_sync_last_success_timestamp_seconds{peer="https://c.example"} 0',
     'opengslb_dnssec_keys_rejected_total{peer="https://b.example"} 0',
     'opengslb_dnssec_keys_rejected_total{peer="https://c.example"} 2',
+    'opengslb_dnssec_keys_rejected_total{peer="https://new.example"} 0',
     'opengslb_dnssec_key_sync_unknown_peers_total 5',
   ]);
 });

@@ -58,6 +58,7 @@ describe('links', () => {
   let overwatch: OverwatchIdentity;
   let key: Uint8Array | undefined;
   let version: string;
+  let rotations: object;
 
   const overwatchWith = (certificate: OwnCertificate, changes: Partial<OverwatchIdentity> = {}): OverwatchIdentity => ({
     overwatch: 'ow-1',
@@ -98,6 +99,7 @@ describe('links', () => {
     folder = mkdtempSync(join(tmpdir(), 'opengslb-links-'));
     [sent, events, isReachable, isUdpOpen, key] = [[], [], true, true, undefined];
     version = '0.2.0';
+    rotations = { rotation: null };
     clock = virtualClock(start);
     pins = openPins(openStateFolder(join(folder, 'state')));
     outbox = createOutbox({ boot: 7, claims, intervalMs: 1_000 });
@@ -126,7 +128,7 @@ describe('links', () => {
         region: '',
         version,
         certificate: agentCertificate,
-        rotation: null,
+        ...rotations,
         tokens: new Map([[service, token]]),
       }),
       signals: () => null,
@@ -362,6 +364,25 @@ describe('links', () => {
     enroll();
     assert.equal(pins.fingerprintOf('ow-1'), next.fingerprint);
     assert.equal(openPins(openStateFolder(join(folder, 'state'))).fingerprintOf('ow-1'), next.fingerprint, 'also after a restart');
+  });
+
+  test('offers the signature of an earlier certificate to an overwatch that does not recognize the previous one', async () => {
+    const [rotation, ...earlier] = [1, 2].map((mark) => ({
+      previousCertificate: agentCertificate.der,
+      signature: new Uint8Array(64).fill(mark),
+    }));
+    rotations = { rotation, earlier };
+    links.start();
+    const offered = [];
+    for (const second of [0, 1, 3]) {
+      await clock.moveTo(start + second * 1_000);
+      await settle();
+      const hello = newest('hello').message;
+      links.receive(encodePlain(createChallenge(overwatch, hello, clock.now())));
+      offered.push(newest('enroll').message.rotation.signature[0]);
+      links.receive(encodePlain({ type: 'reject', overwatch: 'ow-1', agentNonce: hello.agentNonce, reason: 'fingerprint-mismatch' }));
+    }
+    assert.deepEqual(offered, [1, 2, 1]);
   });
 
   for (const reason of ['agent-unknown', 'revoked'] as const)
