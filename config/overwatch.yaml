@@ -199,6 +199,8 @@ logging:
 log:
   retention: 720h
   max_bytes: 8GiB
+  # A start with a clock that is further ahead of the last event expires and deletes nothing until the time is confirmed.
+  max_downtime: 180d
 
 guards:
   # Drains and overrides that would leave a name with fewer healthy servers are rejected unless forced.

@@ -13,6 +13,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { Readiness, RouteContext, Routes } from '../api/route-context.ts';
 import { hasOldWords } from '../base/compatibility/mode.ts';
+import { durationMs } from '../base/values/duration.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
 import { createReload, type Reload, type ReloadOutcome } from '../inputs/configuration/reload.ts';
@@ -116,7 +117,9 @@ async function openNode(options: NodeOptions, { folder, nodeId, firstNeeded }: D
   closers.engine.push(() => log.close());
   const isCompatible = hasOldWords(configuration.compatibility);
   const parts = { folder, redactionKey, version, isCompatible, logger, supervisor, firstNeeded, engineClosers: closers.engine };
-  const { engine, world, listeners, snapshots, recentQueries, atRest } = await recoverEngine(log, parts);
+  const { max_downtime: downtime } = configuration.log;
+  const downtimeMsMax = downtime === undefined ? undefined : durationMs(downtime);
+  const { engine, world, listeners, snapshots, recentQueries, atRest } = await recoverEngine(log, { ...parts, downtimeMsMax });
 
   // For a monitor node, the mode only has other defaults.
   const compatibility = configuration.mode === 'overwatch' ? configuration.compatibility : undefined;

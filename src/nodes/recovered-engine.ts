@@ -6,13 +6,14 @@ import { join } from 'node:path';
 import { formatTime } from '../base/format-time.ts';
 import { createRecentQueries, type RecentQueries } from '../dns/server/recent-queries.ts';
 import { createEngine, type Engine, type Listener } from '../engine/engine.ts';
+import { createGuardedClock } from '../engine/guarded-clock.ts';
 import type { EventLog } from '../engine/log/log.ts';
 import { createRetention } from '../engine/retention.ts';
 import { createSnapshotKeeper } from '../engine/snapshot-keeper.ts';
 import { openSnapshotFolder } from '../engine/snapshots.ts';
 import type { World } from '../engine/world.ts';
 import type { SnapshotPlace } from '../history/open-history.ts';
-import { type ClockStep, detectStalls, systemClock } from '../platform/clock.ts';
+import { type ClockStep, detectStalls } from '../platform/clock.ts';
 import type { Closer } from '../platform/close-all.ts';
 import type { Logger, Warn } from '../platform/logger.ts';
 import type { Supervisor } from '../platform/supervisor.ts';
@@ -27,6 +28,8 @@ export interface EngineParts extends UpgradeOptions {
   readonly supervisor: Supervisor;
   /** First position that the log must keep, because it is not exported yet. Default: nothing is exported. */
   readonly firstNeeded?: () => number;
+  /** `log.max_downtime`. */
+  readonly downtimeMsMax: number | undefined;
   /** Functions that close the engine and its parts, in the order of opening. */
   readonly engineClosers: Closer[];
 }
@@ -45,14 +48,15 @@ export interface RecoveredEngine {
 
 export async function recoverEngine(
   log: EventLog,
-  { folder, redactionKey, logger, supervisor, firstNeeded = () => Infinity, engineClosers, ...upgrade }: EngineParts,
+  { folder, redactionKey, logger, supervisor, firstNeeded = () => Infinity, downtimeMsMax, engineClosers, ...upgrade }: EngineParts,
 ): Promise<RecoveredEngine> {
   const onStep = (step: ClockStep) => {
     const [expected, found] = [formatTime(step.fromMs), formatTime(step.toMs)];
     logger.warn({ expected, found }, 'system clock stepped; event timestamps stay monotonic');
     engine.observe({ type: 'clock.stepped', data: step });
   };
-  const clock = systemClock({ onStep, notBefore: log.end.at });
+  const guarded = createGuardedClock({ lastEventAt: log.end.at, downtimeMsMax, folder, logger, onStep });
+  const { clock } = guarded;
   const recentQueries = createRecentQueries(clock);
   const world: World = { clock, random: Math.random, log, recentQueries: recentQueries.mix };
   const warn: Warn = (details, message) => logger.warn(details, message);
@@ -89,11 +93,13 @@ export async function recoverEngine(
     logger.warn({ forMs }, 'process stalled');
     engine.observe({ type: 'node.stalled', data: { forMs } });
   });
+  guarded.start(engine);
   engine.start();
   retention.start();
   engineClosers.push(() => keeper.stop(engine.state));
   engineClosers.push(() => engine.stop());
   engineClosers.push(retention.stop);
   engineClosers.push(stallDetector.stop);
+  engineClosers.push(guarded.stop);
   return { engine, world, recentQueries, listeners, snapshots: snapshotPlace, atRest: keeper.idle };
 }

@@ -10,7 +10,24 @@ export interface Clock {
    * that cancels the timer.
    */
   schedule(at: number, callback: () => void): () => void;
+  /** Omitted: the system time is believed. */
+  readonly trust?: ClockTrust;
 }
+
+/** What a live node knows about its system time: `engine/guarded-clock.ts`. */
+export interface ClockTrust {
+  /** Whether another machine, or a day without contradiction, has confirmed it since its last step. */
+  isConfirmed(): boolean;
+  /** Whether it is confirmed, or event time agrees with it. Only then may it confirm that of another node. */
+  isPlausible(): boolean;
+  /** The end of the last long downtime; 0: none. It may have been shorter than it seems, so it counts for no wait that must not end early. */
+  resumedAt(): number;
+  /** Takes the plausible system time of another machine. Event time may leap forward in this call. */
+  compare(time: number): void;
+}
+
+/** A clock that shows an earlier time is wrong: this code did not exist. */
+export const earliestRightTime = Date.UTC(2026, 0, 1);
 
 /** A number from 0 (inclusive) to 1 (exclusive). */
 export type RandomSource = () => number;
@@ -37,12 +54,19 @@ export interface SystemClockOptions {
   readonly onStep?: (step: ClockStep) => void;
   /** Latest known time; a wall clock behind it counts as set back. Default: none. */
   readonly notBefore?: number;
+  /** Begins at `notBefore` although the wall clock is ahead, which does not count as a step. Default: false. */
+  readonly isHeld?: boolean;
   /** Milliseconds since 1970. Default: the machine's. */
   readonly wall?: () => number;
   /** Milliseconds that never jump, with fractions. Default: the machine's. */
   readonly monotonic?: () => number;
   /** Calls back once after a delay in milliseconds; returns a function that cancels the timer. Default: the machine's timers. */
   readonly startTimer?: (callback: () => void, delayMs: number) => () => void;
+}
+
+interface SystemClock extends Clock {
+  /** Leaps to the system time if that is ahead, and returns by how many milliseconds. Scheduled timers keep their duration. */
+  catchUp(): number;
 }
 
 function machineTimer(callback: () => void, delayMs: number): () => void {
@@ -58,11 +82,11 @@ function machineTimer(callback: () => void, delayMs: number): () => void {
  *     slightly off  approach it, by at most 10 ms a second
  *     stepped       continue unchanged, and the step is reported; timers keep their duration
  */
-export function systemClock(options: SystemClockOptions = {}): Clock {
+export function systemClock(options: SystemClockOptions = {}): SystemClock {
   const { onStep = () => {}, notBefore = 0, wall = Date.now, monotonic = () => performance.now(), startTimer = machineTimer } = options;
-  let current = Math.max(wall(), notBefore);
+  let current = options.isHeld ? notBefore : Math.max(wall(), notBefore);
   let readAt = monotonic();
-  let offset = 0;
+  let offset = options.isHeld ? wall() - current : 0;
   const now = () => {
     const elapsed = Math.max(0, monotonic() - readAt);
     readAt += elapsed;
@@ -78,6 +102,12 @@ export function systemClock(options: SystemClockOptions = {}): Clock {
   return {
     now,
     systemNow: () => wall(),
+    catchUp() {
+      const before = now();
+      current += Math.max(offset, 0);
+      offset = Math.min(offset, 0);
+      return Math.floor(current) - before;
+    },
     schedule(at, callback) {
       let cancel: () => void;
       // Timers use monotonic time; a clock that is slowed down advances slightly less.

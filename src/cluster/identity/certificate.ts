@@ -41,6 +41,7 @@ import {
   Validity,
   Version,
 } from '@peculiar/asn1-x509';
+import { earliestRightTime } from '../../platform/clock.ts';
 import { identityLimits } from './limits.ts';
 
 export type Role = 'agent' | 'overwatch';
@@ -59,7 +60,7 @@ export function commonNameOf(role: Role, id: string): string {
   return `opengslb-${role}-${id}`;
 }
 
-export function fingerprintOf(der: Uint8Array): string {
+export function fingerprintOfCertificate(der: Uint8Array): string {
   return createHash('sha256').update(der).digest('hex');
 }
 
@@ -81,7 +82,7 @@ export function readCertificate(der: Uint8Array): Certificate | undefined {
     const commonName: unknown = certificate.toLegacyObject().subject?.CN;
     const [notBefore, notAfter] = [Date.parse(certificate.validFrom), Date.parse(certificate.validTo)];
     if (typeof commonName !== 'string' || Number.isNaN(notBefore) || Number.isNaN(notAfter)) return undefined;
-    return { der: new Uint8Array(der), fingerprint: fingerprintOf(der), publicKey, commonName, notBefore, notAfter };
+    return { der: new Uint8Array(der), fingerprint: fingerprintOfCertificate(der), publicKey, commonName, notBefore, notAfter };
   } catch {
     return undefined;
   }
@@ -115,7 +116,7 @@ interface CertificateOptions {
   readonly id: string;
   /** Milliseconds since 1970. */
   readonly now: number;
-  /** Makes it the certificate of a TLS server at these IP addresses, valid for ten years: nothing renews it. */
+  /** Makes it the certificate of a TLS server at these IP addresses, valid from 1970 and for ten years, also if the clock is wrong: nothing renews it. */
   readonly serverAddresses?: readonly string[];
   /** Default: a new key. */
   readonly privateKey?: KeyObject;
@@ -139,15 +140,17 @@ export function makeCertificate({
 }: CertificateOptions): OwnCertificate {
   const name = nameOf(commonNameOf(role, id));
   const algorithm = new AlgorithmIdentifier({ algorithm: ecdsaWithSha256 });
-  const notBefore = now - validBeforeMs;
-  const lifeMs = identityLimits.certificateLifeMs * (serverAddresses === undefined ? 1 : 10);
+  const { certificateLifeMs } = identityLimits;
+  const isOfServer = serverAddresses !== undefined;
+  const notBefore = isOfServer ? 0 : now - validBeforeMs;
+  const notAfter = isOfServer ? Math.max(now, earliestRightTime) + 10 * certificateLifeMs : notBefore + certificateLifeMs;
   const signed = new TBSCertificate({
     version: Version.v3,
     serialNumber: serialNumber(repeatable?.serial ?? randomBytes(16)),
     signature: algorithm,
     issuer: name,
     subject: name,
-    validity: new Validity({ notBefore: new Date(notBefore), notAfter: new Date(notBefore + lifeMs) }),
+    validity: new Validity({ notBefore: new Date(notBefore), notAfter: new Date(notAfter) }),
     subjectPublicKeyInfo: AsnConvert.parse(createPublicKey(privateKey).export({ type: 'spki', format: 'der' }), SubjectPublicKeyInfo),
     extensions: new Extensions([
       extension(id_ce_basicConstraints, new BasicConstraints({ cA: false })),

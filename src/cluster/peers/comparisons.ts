@@ -39,7 +39,14 @@ export function createComparisons({ clock, node, links, digests, merge, fetchCom
   const fetchingUntil = new WeakMap<Peer, number>();
 
   async function synchronize(peer: Peer): Promise<void> {
-    const { node: name, now, buckets } = await peer.request(compare, { node, digest: digests.root() }, exchangeLimits.compareMsMax);
+    const {
+      node: name,
+      now,
+      doubted,
+      buckets,
+    } = await peer.request(compare, { node, digest: digests.root() }, exchangeLimits.compareMsMax);
+    // Before the merge, whose times count from event time.
+    if (!doubted) clock.trust?.compare(now);
     links.succeeded(peer, { name, clockOffsetMs: now - clock.systemNow() });
     onResponse();
     const differing = digests.buckets().flatMap((digest, bucket) => (buckets === undefined || buckets[bucket] === digest ? [] : [bucket]));

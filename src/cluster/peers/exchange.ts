@@ -134,7 +134,8 @@ function servePeers(parts: ExchangeParts, links: PeerLinks, digests: IntentDiges
   serve(compare, ({ node: name, digest }, peer) => {
     links.setName(peer, name);
     onCompare(peer);
-    return { node, now: clock.systemNow(), ...(digest !== digests.root() && { buckets: [...digests.buckets()] }) };
+    const doubted = clock.trust?.isPlausible() === false;
+    return { node, now: clock.systemNow(), doubted, ...(digest !== digests.root() && { buckets: [...digests.buckets()] }) };
   });
   serve(pull, ({ buckets }) => ({ changes: toWire(changesOf(digests.entriesIn(buckets)), clock.now()) }));
   serve(push, async ({ node: from, changes, confirm }) => {

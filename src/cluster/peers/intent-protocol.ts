@@ -44,11 +44,11 @@ function operation<Request, Response>(path: string, request: z.ZodType<Request>,
   return { path, request, response, requestBytesMax: bytesMax, responseBytesMax: bytesMax } satisfies Operation<Request, Response>;
 }
 
-/** The response has the digests of all buckets if its own digest differs. `now`: the system clock. */
+/** The response has the digests of all buckets if its own digest differs. `now`: the system clock. `doubted`: it is not plausible. */
 export const compare = operation(
   '/v1/intent/compare',
   z.object({ node, digest: z.int() }),
-  z.object({ node, now: z.int(), buckets: z.array(z.int()).length(bucketCount).optional() }),
+  z.object({ node, now: z.int(), doubted: z.boolean().optional(), buckets: z.array(z.int()).length(bucketCount).optional() }),
   smallBytesMax,
 );
 

@@ -14,6 +14,8 @@ const invitation = z.object({
   role: z.enum(['overwatch', 'agent']),
   /** By the system clock. */
   expiresAt: z.int(),
+  /** Set by `issue`. A token of a clock that was ahead would otherwise last for years. */
+  issuedAt: z.int().optional(),
   by: actor,
   /** Of an agent. */
   backends: z.array(z.object({ service: z.string(), port: z.int() })),
@@ -35,6 +37,8 @@ export interface Invitations {
 
 const stored = z.record(z.string(), invitation);
 const fileBytesMax = 16 * 1024 * 1024;
+/** A clock that is set back by less keeps the tokens valid. */
+const setBackMsMax = 3_600_000;
 const digestOf = (secret: string) => createHash('sha256').update(secret).digest('hex');
 
 export function openInvitations(file: string, clock: Pick<Clock, 'systemNow'>): Invitations {
@@ -50,7 +54,8 @@ export function openInvitations(file: string, clock: Pick<Clock, 'systemNow'>): 
 
   function valid(): (readonly [digest: string, Invitation])[] {
     known ??= read();
-    return [...known].filter(([, { expiresAt }]) => expiresAt > clock.systemNow());
+    const now = clock.systemNow();
+    return [...known].filter(([, { issuedAt = 0, expiresAt }]) => now >= issuedAt - setBackMsMax && now < expiresAt);
   }
 
   function store(all: readonly (readonly [string, Invitation])[]): void {
@@ -62,7 +67,7 @@ export function openInvitations(file: string, clock: Pick<Clock, 'systemNow'>): 
     pending: () => valid().length,
     issue(terms, count) {
       const secrets = Array.from({ length: count }, () => randomBytes(32).toString('base64url'));
-      store([...valid(), ...secrets.map((secret) => [digestOf(secret), terms] as const)]);
+      store([...valid(), ...secrets.map((secret) => [digestOf(secret), { ...terms, issuedAt: clock.systemNow() }] as const)]);
       return secrets;
     },
     async redeem(secret, admit) {

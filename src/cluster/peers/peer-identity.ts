@@ -11,7 +11,7 @@
 import type { TLSSocket } from 'node:tls';
 import { certificatesOf, type Member } from '../../projections/intent/peers.ts';
 import type { Rotation } from '../identity/agent-messages.ts';
-import { fingerprintOf, readCertificate } from '../identity/certificate.ts';
+import { fingerprintOfCertificate, readCertificate } from '../identity/certificate.ts';
 import { type OwnIdentity, rotationsOf } from '../identity/own-certificate.ts';
 import { verifyRotation } from '../identity/proofs.ts';
 import { channelLimits } from './operation.ts';
@@ -44,13 +44,16 @@ export function recognizePeer<P extends Member>(
 
 /** The fingerprint of a node, and those of its earlier certificates, newest first. */
 export function ownFingerprints(identity: OwnIdentity): readonly string[] {
-  return [identity.certificate.fingerprint, ...rotationsOf(identity).map(({ previousCertificate }) => fingerprintOf(previousCertificate))];
+  return [
+    identity.certificate.fingerprint,
+    ...rotationsOf(identity).map(({ previousCertificate }) => fingerprintOfCertificate(previousCertificate)),
+  ];
 }
 
 /** The signature of the certificate with this fingerprint, or else that of the previous one. */
 export function rotationFrom(identity: OwnIdentity, pinned: unknown): Rotation | null {
   const earlier = typeof pinned === 'string' ? identity.earlier : undefined;
-  return earlier?.find(({ previousCertificate }) => fingerprintOf(previousCertificate) === pinned) ?? identity.rotation;
+  return earlier?.find(({ previousCertificate }) => fingerprintOfCertificate(previousCertificate) === pinned) ?? identity.rotation;
 }
 
 /** Node returns the peer certificate of a connection only once. */

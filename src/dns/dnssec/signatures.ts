@@ -6,6 +6,8 @@
  *     |<- 1 h ->|<------------- 7 days ------------->|<- up to 1 day, random ---->|
  *     inception now            |<------- renewed when less than 3 days are left ->| expiration
  *
+ * While the node has two times and cannot tell which is right, a signature begins before the earlier one and ends after the later one.
+ *
  * A caller that stores signatures (the answer table) requests them again every `refreshMs`, and after a clock step.
  */
 import crypto from 'node:crypto';
@@ -38,6 +40,8 @@ export interface SignatureOptions {
   readonly signingOf: (zone: Zone) => ZoneSigning | undefined;
   /** Milliseconds since 1970. */
   readonly now: () => number;
+  /** Another time that may be the right one. Omitted, or undefined: none. */
+  readonly otherNow?: () => number | undefined;
   /** Random value that spreads the expiration of signatures. */
   readonly random: RandomSource;
 }
@@ -65,10 +69,10 @@ interface ZoneCaches {
   caches: ReadonlyMap<SigningKey, SignatureCache>;
 }
 
-export function createSignatureStore({ signingOf, now, random }: SignatureOptions): SignatureStore {
+export function createSignatureStore({ signingOf, now, otherNow, random }: SignatureOptions): SignatureStore {
   const zones = new Map<Name, ZoneCaches>();
-  const secondsNow = () => Math.floor(now() / 1000);
-  const isGood = (validity: Validity) => isGoodAt(validity, secondsNow());
+  const present = (): Present => presentOf(now(), otherNow?.());
+  const isGood = (validity: Validity) => isGoodAt(validity, present());
 
   const cachesOf = (zone: Zone, signing: ZoneSigning): ReadonlyMap<SigningKey, SignatureCache> => {
     const before = zones.get(zone.apex);
@@ -89,7 +93,7 @@ export function createSignatureStore({ signingOf, now, random }: SignatureOption
       const signer = { zone: zone.apex, keyTag: key.keyTag, algorithm: key.algorithm };
       const found = cache.get(digest);
       if (found !== undefined && isGood(found)) return each({ cached: rrsigHead(rrset, signer, found, found.signature) });
-      const validity = validityFrom(secondsNow(), random());
+      const validity = validityFrom(present(), random());
       const data = rrsigHead(rrset, signer, validity, records);
       const store = (signature: Uint8Array) => cache.set(digest, validity, signature);
       return each({ task: { key, data, store }, rdataWith: (signature) => rrsigHead(rrset, signer, validity, signature) });
@@ -149,15 +153,30 @@ function cachesFor(
   return caches;
 }
 
-/** `share`: share of the spread to add, from 0 to 1. */
-function validityFrom(nowSeconds: number, share: number): Validity {
-  const { beforeSeconds, validSeconds, spreadSeconds } = signatureTimes;
-  return { inception: nowSeconds - beforeSeconds, expiration: nowSeconds + validSeconds + Math.floor(share * spreadSeconds) };
+/** The right time is in this range, in seconds since 1970. */
+interface Present {
+  readonly earliest: number;
+  readonly latest: number;
 }
 
-/** Compared by distance, so that it works after the wraparound in 2106. */
-function isGoodAt({ inception, expiration }: Validity, nowSeconds: number): boolean {
-  return ((nowSeconds - inception) | 0) >= 0 && ((expiration - nowSeconds) | 0) >= signatureTimes.renewSeconds;
+/** Times in signatures wrap around, and compare correctly within 68 years (RFC 4034 section 3.1.5). */
+const presentMsMax = 65 * 365 * daySeconds * 1000;
+
+function presentOf(nowMs: number, otherMs = nowMs): Present {
+  const other = Math.abs(otherMs - nowMs) <= presentMsMax ? otherMs : nowMs;
+  return { earliest: Math.floor(Math.min(nowMs, other) / 1000), latest: Math.floor(Math.max(nowMs, other) / 1000) };
+}
+
+/** `share`: share of the spread to add, from 0 to 1. */
+function validityFrom({ earliest, latest }: Present, share: number): Validity {
+  const { beforeSeconds, validSeconds, spreadSeconds } = signatureTimes;
+  return { inception: earliest - beforeSeconds, expiration: latest + validSeconds + Math.floor(share * spreadSeconds) };
+}
+
+/** Compared by distance, so that it works after the wraparound in 2106. One that lasts far too long is from a time of doubt. */
+function isGoodAt({ inception, expiration }: Validity, { earliest, latest }: Present): boolean {
+  const leftSeconds = (expiration - latest) | 0;
+  return ((earliest - inception) | 0) >= 0 && leftSeconds >= signatureTimes.renewSeconds && leftSeconds <= 2 * signatureTimes.validSeconds;
 }
 
 /*

@@ -34,11 +34,6 @@ export interface SigningParts {
   /** `DATA_DIR/secrets`. */
   readonly secrets: string;
   readonly logger: Pick<Logger, 'info' | 'warn' | 'error'>;
-  /**
-   * Time that resolvers compare signatures with; event timestamps may lag behind it. Milliseconds since 1970. Default: the system
-   * clock.
-   */
-  readonly wall?: () => number;
 }
 
 export interface Signing {
@@ -58,7 +53,7 @@ export interface Signing {
 const namesPerTurn = 256;
 
 /** Rejects with a `SecretsError` if a required key is not available. */
-export async function openSigning({ engine, clock, random, secrets, logger, wall = Date.now }: SigningParts): Promise<Signing> {
+export async function openSigning({ engine, clock, random, secrets, logger }: SigningParts): Promise<Signing> {
   const { state } = engine;
   let table: TableWriter | undefined;
   let working: Promise<void> | undefined;
@@ -80,7 +75,10 @@ export async function openSigning({ engine, clock, random, secrets, logger, wall
   };
   let startedAt = clock.now();
   let firstAnsweredFrom = (_at: number): void => {};
-  const servedChanges = createServedKeyChanges(() => startedAt);
+  const servedChanges = createServedKeyChanges(
+    () => startedAt,
+    () => clock.trust?.resumedAt() ?? 0,
+  );
   const onChange = (zone: string): void => {
     servedChanges.changed(zone);
     requestWork('layout');
@@ -88,7 +86,8 @@ export async function openSigning({ engine, clock, random, secrets, logger, wall
   const keys = await openKeys({ engine, clock, secrets, logger, onChange, servedSince: servedChanges.servedSince });
   const signingOf: ZoneSigningSource['signingOf'] = (zone) => keys.signingOf(zone.name);
   const waitsForKey: ZoneSigningSource['waitsForKey'] = (zone) => isSigned(state, zone.name) && keys.signingOf(zone.name) === undefined;
-  const store = createSignatureStore({ signingOf, now: wall, random });
+  const otherNow = (): number | undefined => (clock.trust?.isConfirmed() === false ? state.at : undefined);
+  const store = createSignatureStore({ signingOf, now: clock.systemNow, otherNow, random });
 
   const logFailure = (error: unknown) => logger.error({ err: error }, 'parallel signing failed, signing on demand');
 

@@ -88,6 +88,11 @@ export const configuration = z.strictObject({
        * least 64MiB.
        */
       max_bytes: byteSize.refine((size) => bytesOf(size) >= 64 * 2 ** 20, 'expected at least 64MiB').default('8GiB'),
+      /**
+       * Longest downtime that a start believes. If the system clock is further ahead of the last event, event timestamps continue from that
+       * event until the time is confirmed. At least 1d. Default: 180d on an overwatch with peers, otherwise no limit.
+       */
+      max_downtime: duration(86_400_000).optional(),
     })
     .prefault({}),
   /** Limits for commands without `force`. */

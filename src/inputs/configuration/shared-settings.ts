@@ -26,6 +26,7 @@ const replaced: ReadonlySet<string> = new Set([
   'api.enabled',
   'api.address',
   'api.tls',
+  'log.max_downtime',
   'overwatch.identity.node_id',
   'overwatch.data_dir',
   'overwatch.peers',

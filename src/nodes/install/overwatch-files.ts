@@ -23,6 +23,7 @@ const comments = {
   'dns.zones': 'The same on all overwatches.',
   'api.allowed_networks': 'Add the networks of operators and pipelines.',
   'api.tls': 'Self-signed: the context of the command line trusts it. Renewed files are loaded without a restart.',
+  'log.max_downtime': 'A start with a clock that is further ahead expires and deletes nothing until the time is confirmed.',
   'overwatch.nameserver_address': 'Zones without nameservers list this address as nsN.ZONE, beside those of the peers.',
   'overwatch.peer_address': 'Other overwatches connect here, and so does "opengslb join".',
   'overwatch.peers': 'The first contacts. Later members need no entry: see "opengslb peers list".',
@@ -63,7 +64,7 @@ export function overwatchFiles(
     files.set(keyPath, keyPem(identity.privateKey)).set(certPath, pemOf(identity));
   }
 
-  const { dns, overwatch, api: _api, ...others }: Partial<Record<string, Record<string, object>>> = withFolder(settings, folder);
+  const { dns, overwatch, api: _api, log, ...others }: Partial<Record<string, Record<string, object>>> = withFolder(settings, folder);
   const configuration = {
     dns: { listen_address: listenAddress(node, 'dns'), ...dns },
     api: {
@@ -82,6 +83,7 @@ export function overwatchFiles(
       ...overwatch,
       gossip: overwatch?.gossip && { ...gossipAddresses(node), ...overwatch.gossip },
     },
+    log: { ...log, max_downtime: '180d' },
     ...others,
   };
   const endpoint = `https://${joinHostPort(local, node.ports.api)}`;

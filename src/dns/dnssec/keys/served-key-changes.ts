@@ -7,6 +7,7 @@
  *     since the start of this node, and published          since the publication
  *     since the start of this node, not published yet      not yet
  *     shortly before the start of this node                since the start: the node may have crashed before the publication
+ *     before a long downtime                               since its end: a clock that was ahead may have feigned it
  *     earlier                                              since the event
  */
 
@@ -22,8 +23,8 @@ export interface ServedKeyChanges {
   servedSince(zone: string, eventAt: number): number | undefined;
 }
 
-/** `startedAt`: returns the time when this node started to serve DNS. */
-export function createServedKeyChanges(startedAt: () => number): ServedKeyChanges {
+/** `startedAt`: returns the time when this node started to serve DNS. `resumedAt`: the end of its last long downtime. */
+export function createServedKeyChanges(startedAt: () => number, resumedAt: () => number): ServedKeyChanges {
   /** Number of changes per zone, and the latest served change. */
   const changes = new Map<string, number>();
   const servedChanges = new Map<string, { readonly change: number; readonly at: number }>();
@@ -38,9 +39,9 @@ export function createServedKeyChanges(startedAt: () => number): ServedKeyChange
     servedSince(zone, eventAt) {
       const change = changes.get(zone);
       const found = servedChanges.get(zone);
-      if (change !== undefined) return found?.change === change ? Math.max(found.at, eventAt) : undefined;
+      if (change !== undefined) return found?.change === change ? Math.max(found.at, eventAt, resumedAt()) : undefined;
       const started = startedAt();
-      return started > eventAt && started - eventAt < buildMsMax ? started : eventAt;
+      return Math.max(started > eventAt && started - eventAt < buildMsMax ? started : eventAt, resumedAt());
     },
   };
 }

@@ -25,6 +25,24 @@ async function changedDomain(test: TestContext, settings: object = { ttl: 7 }, n
   return { parts: { engine, clock, node, logger: silentLogger }, listeners, change: events.at(-1).data.change };
 }
 
+it('takes the system time of a peer as evidence only if that peer does not doubt it', async (test) => {
+  const { parts } = await changedDomain(test);
+  const compared = [];
+  let isPlausible = false;
+  const clock = { ...parts.clock, systemNow: () => 5, trust: { isPlausible: () => isPlausible, compare: (time) => compared.push(time) } };
+  const handlers = new Map();
+  const peer = { url: 'ams', request: async ({ path }, message) => handlers.get(path)(message, peer) };
+  const exchange = createExchange({
+    ...parts,
+    clock,
+    channel: { peers: () => [peer], serve: ({ path }, handle) => handlers.set(path, handle) },
+  });
+  await exchange.syncNow();
+  isPlausible = true;
+  await exchange.syncNow();
+  assert.deepEqual(compared, [5]);
+});
+
 it('fetches and sends what differs in one comparison, with a peer that cannot connect to this node', async (test) => {
   const [fra, ams] = [await changedDomain(test, { ttl: 7 }, 'fra'), await changedDomain(test, { answers: 'all' }, 'ams')];
   const handlers = new Map();

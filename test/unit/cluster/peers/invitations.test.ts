@@ -22,6 +22,14 @@ test('admits with a token until it expires, and stores only its digest', async (
   assert.equal(await invitations.redeem(late, admit), undefined);
 });
 
+test('rejects a token that was issued while the clock was ahead', async () => {
+  let now = 100_000_000_000;
+  const invitations = openInvitations(join(folder, 'ahead'), { systemNow: () => now });
+  const [secret] = invitations.issue({ ...terms, expiresAt: now + 1_000 }, 1);
+  now = 0;
+  assert.equal(await invitations.redeem(secret, admit), undefined);
+});
+
 test('does not revive a token that is cancelled during a failing attempt', async () => {
   const invitations = openInvitations(join(folder, 'cancel'), { systemNow: () => 0 });
   const [secret = ''] = invitations.issue(terms, 1);

@@ -33,7 +33,12 @@ function counting(key: SigningKey): SigningKey & { signed: number } {
 
 function given(signing: ZoneSigning | undefined, share = 0.5) {
   const world = { nowSeconds: begin, share, signing };
-  const store = createSignatureStore({ signingOf: () => world.signing, now: () => world.nowSeconds * 1000, random: () => world.share });
+  const store = createSignatureStore({
+    signingOf: () => world.signing,
+    now: () => world.nowSeconds * 1000,
+    otherNow: () => world.otherMs,
+    random: () => world.share,
+  });
   return { world, store };
 }
 
@@ -61,6 +66,20 @@ describe('signature', () => {
     assert.deepEqual(store.signaturesOver(zone, both), store.signaturesOver(zone, { ...both, rdata: both.rdata.toReversed() }));
     assert.notDeepEqual(store.signaturesOver(zone, both), store.signaturesOver(zone, { ...both, ttlSeconds: 21 }));
     assert.deepEqual(store.signaturesOver(zone, { ...both, ttlSeconds: 3, zoneTtlSeconds: 20 }), store.signaturesOver(zone, both));
+  });
+
+  it('covers both times of a node in doubt, and is replaced by a short one afterwards', () => {
+    for (const wrong of [begin - 1_000 * day, begin + 1_000 * day, 0]) {
+      const { store, world } = given(signingWith(zone.apex, key), 0);
+      const validAtBegin = () => {
+        const { inception, expiration } = moments(store.signaturesOver(zone, address(1))[0]);
+        return ((begin - inception) | 0) >= hour ? expiration - begin : 0;
+      };
+      Object.assign(world, { nowSeconds: wrong, otherMs: begin * 1000 });
+      assert.equal(validAtBegin(), Math.max(wrong - begin, 0) + 7 * day);
+      Object.assign(world, { nowSeconds: begin, otherMs: undefined });
+      assert.equal(validAtBegin(), 7 * day);
+    }
   });
 
   it('is valid from one hour ago for seven to eight days', () => {

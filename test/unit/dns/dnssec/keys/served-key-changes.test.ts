@@ -8,7 +8,11 @@ const startedAt = 100 * minute;
 const zone = 'app.example';
 
 describe('servedSince', () => {
-  const given = () => createServedKeyChanges(() => startedAt);
+  const given = (resumedAt = 0) =>
+    createServedKeyChanges(
+      () => startedAt,
+      () => resumedAt,
+    );
 
   it('returns nothing until a build has started after the change and finished', () => {
     const changes = given();
@@ -40,6 +44,10 @@ describe('servedSince', () => {
 
   it('returns the start time for a change shortly before it, because the key may not have been published then', () => {
     assert.equal(given().servedSince(zone, startedAt - 9 * minute), startedAt);
+  });
+
+  it('returns the end of a long downtime after the change', () => {
+    assert.equal(given(50 * minute).servedSince(zone, minute), 50 * minute);
   });
 
   it('returns the time of a change that is much older than the start', () => {

@@ -1,0 +1,155 @@
+/**
+ * The clock of a live node. Event time never goes back (I2), so one start with a system clock that is years ahead would expire overrides,
+ * delete the past and date every later event wrongly, for good. A node cannot tell that from a long downtime. So it does not follow such a
+ * leap until the system time is confirmed: by a peer or lease store that shows the same time, or by a day in which none shows another.
+ *
+ *     at a start, the system time is                     event time
+ *     before the last event                              continues from the last event
+ *     up to `log.max_downtime` after it                  is the system time
+ *     later                                              continues from the last event, and catches up after the confirmation
+ *     later, and the last event is older than this code  is the system time: the earlier clock was the wrong one
+ *
+ * Catching up would cut short an override or a traffic move that began meanwhile, so it waits for their end.
+ */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { formatTime } from '../base/format-time.ts';
+import { type Clock, type ClockTrust, earliestRightTime, type SystemClockOptions, systemClock } from '../platform/clock.ts';
+import type { Logger } from '../platform/logger.ts';
+import { replaceSynced } from '../platform/synced-files.ts';
+import { membersOf } from '../projections/intent/peers.ts';
+import type { State } from '../projections/state.ts';
+import type { Engine } from './engine.ts';
+
+const dayMs = 86_400_000;
+const limits = {
+  /** For an overwatch with peers. A clock that shows another year is beyond it. */
+  downtimeMsDefault: 180 * dayMs,
+  confirmAfterMs: dayMs,
+  /** Clocks that are closer agree. */
+  differenceMsMax: 3_600_000,
+  /** A shorter downtime is believed. */
+  restartMsMax: 600_000,
+  checkEveryMs: 60_000,
+} as const;
+
+export interface GuardedClockOptions extends Omit<SystemClockOptions, 'notBefore' | 'isHeld'> {
+  /** 0: the log is empty. */
+  readonly lastEventAt: number;
+  /** `log.max_downtime`. */
+  readonly downtimeMsMax: number | undefined;
+  /** The data directory. */
+  readonly folder: string;
+  readonly logger: Pick<Logger, 'info' | 'warn'>;
+}
+
+type GuardedEngine = Pick<Engine, 'state' | 'waiting' | 'observe'>;
+
+export interface GuardedClock {
+  readonly clock: Clock & { readonly trust: ClockTrust };
+  /** Call when the engine has applied the log, before it starts. */
+  start(engine: GuardedEngine): void;
+  stop(): void;
+}
+
+export function createGuardedClock({ lastEventAt, downtimeMsMax, folder, logger, onStep, ...sources }: GuardedClockOptions): GuardedClock {
+  const { wall = Date.now } = sources;
+  const leapMsMax = downtimeMsMax ?? limits.downtimeMsDefault;
+  const isHeld = lastEventAt >= earliestRightTime && wall() - lastEventAt > leapMsMax;
+  const resumption = openResumption(join(folder, 'resumed'), logger);
+  let isConfirmed = false;
+  /** Since then, neither a step nor another machine has contradicted the system time. */
+  let doubtedAt = 0;
+  let catchUpIfSafe = (): void => {};
+  let cancel = (): void => {};
+
+  const { catchUp, ...clock } = systemClock({
+    ...sources,
+    notBefore: lastEventAt,
+    isHeld,
+    onStep(step) {
+      isConfirmed = false;
+      doubtedAt = clock.now();
+      onStep?.(step);
+    },
+  });
+  const agrees = (time: number): boolean => Math.abs(time - wall()) <= limits.differenceMsMax;
+
+  function check(): void {
+    cancel = clock.schedule(clock.now() + limits.checkEveryMs, check);
+    const wasWrong = clock.now() < earliestRightTime && wall() >= earliestRightTime;
+    isConfirmed ||= wasWrong || clock.now() - doubtedAt >= limits.confirmAfterMs;
+    catchUpIfSafe();
+  }
+
+  function follow(engine: GuardedEngine): void {
+    const periodsAtStart = new Set(periodsOf(engine.state));
+    catchUpIfSafe = () => {
+      if (wall() - clock.now() <= leapMsMax || !isConfirmed || engine.waiting.commands > 0) return;
+      if (periodsOf(engine.state).some((period) => !periodsAtStart.has(period))) return;
+      const forMs = catchUp();
+      resumption.set(clock.now());
+      // As after a stall, agents do not become stale for a time in which the node could not hear them.
+      engine.observe({ type: 'node.stalled', data: { forMs } });
+      logger.info({ forMs }, 'system time confirmed; event timestamps follow it');
+    };
+  }
+
+  const trust: ClockTrust = {
+    isConfirmed: () => isConfirmed,
+    isPlausible: () => isConfirmed || agrees(clock.now()),
+    resumedAt: () => Math.min(resumption.get(), clock.now()),
+    compare(time) {
+      const now = clock.now();
+      if (agrees(time)) isConfirmed = true;
+      else doubtedAt = now;
+      catchUpIfSafe();
+    },
+  };
+
+  return {
+    clock: { ...clock, trust },
+    start(engine) {
+      if (downtimeMsMax !== undefined || membersOf(engine.state).length > 0) follow(engine);
+      else if (isHeld) catchUp();
+      const now = clock.now();
+      if (wall() - now > leapMsMax) {
+        const remedy = 'correct the clock; if it is right, wait for a peer or for a day, or raise log.max_downtime and restart';
+        logger.warn({ lastEvent: formatTime(lastEventAt), found: formatTime(wall()), remedy }, 'system time far ahead of last event');
+      } else if (lastEventAt > 0 && now - lastEventAt > limits.restartMsMax) resumption.set(now);
+      doubtedAt = now;
+      cancel = clock.schedule(now + limits.checkEveryMs, check);
+    },
+    stop() {
+      cancel();
+      catchUpIfSafe = () => {};
+    },
+  };
+}
+
+/** The durations that operators have set and that are running. */
+function periodsOf({ deadlines }: Pick<State, 'deadlines'>): readonly string[] {
+  const kinds = ['override-expires', 'drain-step', 'shift-step'] as const;
+  return kinds.flatMap((kind) => Array.from(deadlines.until[kind], ([key, at]) => `${kind} ${key} ${at}`));
+}
+
+/** In a file, because the next start sees no downtime any more. Without the file, the downtime is believed. */
+function openResumption(path: string, logger: Pick<Logger, 'warn'>): { get(): number; set(at: number): void } {
+  let resumedAt = 0;
+  try {
+    resumedAt = Number(readFileSync(path, 'utf8')) || 0;
+  } catch {
+    // The node has never been down for long.
+  }
+  return {
+    get: () => resumedAt,
+    set(at) {
+      resumedAt = at;
+      try {
+        replaceSynced(path, `${at}\n`, 0o600);
+      } catch (error) {
+        logger.warn({ path, reason: (error as Error).message }, 'cannot store end of downtime');
+      }
+    },
+  };
+}
