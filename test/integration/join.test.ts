@@ -237,6 +237,36 @@ test('reaches the first overwatch after it has moved and renewed twice, also fro
   await redeemToken(await absent.invite(), { ...moverHost, name: 'later' }, {});
 });
 
+test('keeps an override, the log and its peer through starts with a clock that is years off, and follows a confirmed one', async (context) => {
+  const wrongHost = await host('wrong');
+  const files = overwatchFiles(wrongHost, firstOverwatch('example.com', ['127.0.0.0/8']));
+  const server = `{ service: app.example.com, address: 127.0.0.1, port: ${wrongHost.ports.api} }`;
+  const names = `regions: [{ name: eu, servers: [${server}] }]\ndomains: [{ name: app.example.com, regions: [eu] }]\n`;
+  const wrong = await install(wrongHost, { ...files, configuration: files.configuration + names });
+  const right = await joined(wrong, 'right');
+  const set = await wrong.run('overrides', 'set', 'app.example.com', '127.0.0.1', 'up', '--expires-in', '1h', '--reason', 'timed');
+  assert.equal(set.code, 0, set.output);
+
+  const { now } = Date;
+  const yearsMs = 3 * 365 * 86_400_000;
+  /** A node keeps the function that it finds at its start. */
+  async function restartOff(node, offMs) {
+    const mocked = context.mock.method(Date, 'now', () => now() + offMs);
+    await node.restart();
+    mocked.mock.restore();
+    await until('the merge', async () => (await node.peers())[0].synced_at !== null);
+    const { event_time_offset_seconds: offset } = await node.send({ path: '/version' });
+    const hasOverride = JSON.stringify(await node.send({ path: '/overrides' })).includes('timed');
+    return { eventYearsOff: Math.round((offset * 1_000 + offMs) / (yearsMs / 3)) + 0, hasOverride };
+  }
+  for (const offMs of [yearsMs, -yearsMs, 0]) assert.deepEqual(await restartOff(wrong, offMs), { eventYearsOff: 0, hasOverride: true });
+
+  // Three years have passed indeed, and the peer has run meanwhile.
+  const { config } = right.node;
+  writeFileSync(config, readFileSync(config, 'utf8').replace('max_downtime: 180d', 'max_downtime: 3650d'));
+  for (const node of [right, wrong]) assert.deepEqual(await restartOff(node, yearsMs), { eventYearsOff: 3, hasOverride: false });
+});
+
 test('shows the copy of a running overwatch in status and in the list of peers', async () => {
   const [node, copyHost] = [await host('original'), { ...(await host('copy')), name: 'original' }];
   const inviterHost = await host('inviter');

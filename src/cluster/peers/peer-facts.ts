@@ -1,6 +1,7 @@
 /** What an overwatch knows about its peers, for its problems and its route. */
 import { setTimeout } from 'node:timers/promises';
 import { sectionNames } from '../../base/values/vocabulary.ts';
+import { entriesOf, type Intent, wholeEntry } from '../../projections/intent/intent.ts';
 import type { PeerFacts } from '../../projections/problems/facts.ts';
 import type { Drift, PeerDrift } from './drift.ts';
 import { exchangeLimits } from './intent-protocol.ts';
@@ -14,6 +15,20 @@ export function compareInTime(drift: Pick<Drift, 'compareNow'>): Promise<void> {
 
 export function wrongClockMsOf(clockOffsetMs: number | null): number | null {
   return Math.abs(clockOffsetMs ?? 0) > exchangeLimits.clockOffsetMsMax ? clockOffsetMs : null;
+}
+
+/** As long as the alert `OpengslbPeerUnreachable` waits. */
+const joinMsMax = 300_000;
+
+/**
+ * Whether the state of a peer is a normal step of its join, and so no problem: it has not started and no zone lists it, or its first
+ * comparison is still to come.
+ */
+export function isJoining({ peer, connection, differs, hasRemovedThisNode }: PeerDrift, intent: Intent, now: number): boolean {
+  const entry = wholeEntry(entriesOf(intent, { section: 'peer', name: peer.fingerprint }));
+  if (entry === undefined || now - entry.change.at >= joinMsMax || hasRemovedThisNode) return false;
+  const { nameserver, address } = Object(entry.value);
+  return connection === 'connected' ? differs === undefined : nameserver !== undefined && address === undefined;
 }
 
 export function peerFactsOf(peer: PeerDrift): PeerFacts {

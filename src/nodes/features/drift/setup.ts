@@ -1,7 +1,7 @@
 /** Detects differences between overwatches in everything that decides their answers. */
 
 import { createDrift, type DriftParts } from '../../../cluster/peers/drift.ts';
-import { compareInTime, peerFactsOf } from '../../../cluster/peers/peer-facts.ts';
+import { compareInTime, isJoining, peerFactsOf } from '../../../cluster/peers/peer-facts.ts';
 import type { FactSources } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
 import { driftMetrics } from './metrics.ts';
@@ -22,6 +22,7 @@ export function setupDrift(
   node.onStart(drift.start, drift.stop);
   node.routes((api, context) => driftRoutes(api, context, drift, identityProblem));
   node.metrics((exposition) => driftMetrics(exposition, drift));
-  const facts = { peers: () => drift.peers().map(peerFactsOf), suspensions: drift.suspended, identityProblem };
+  const settledPeers = () => drift.peers().filter((peer) => !isJoining(peer, node.engine.state.intent, node.world.clock.now()));
+  const facts = { peers: () => settledPeers().map(peerFactsOf), suspensions: drift.suspended, identityProblem };
   return { facts, comparePeers: () => compareInTime(drift) };
 }
