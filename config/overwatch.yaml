@@ -48,6 +48,7 @@ overwatch:
   # dnssec:
   #   dnskey_ttl: 1h        # key rotations wait this long
   #   bootstrap: true
+  #   ds_requires_peers: true   # show the DS of a new zone only when all peers have its key
 
   # Client networks for geolocation routing. The longest matching prefix decides. The client address is the EDNS client
   # subnet, or else the resolver's address. "opengslb geo set" adds networks at run time. Countries and continents of regions

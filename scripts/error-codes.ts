@@ -79,7 +79,7 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
   'key-tag-taken': ['Another key of the zone has the same tag', 'Generate another key'],
   'key-unrelated': [
     "A peer's key does not succeed the active key. No API request causes this",
-    'Find the key whose DS is at the parent. Stop the overwatch with the other key, move its `secrets/dnssec` and log away, and start it',
+    'The key whose DS is at the parent replaces the other. Without a DS, stop one overwatch, move its `secrets/dnssec` and log away, and start it',
   ],
   'no-key': ['The zone has no key yet', "Wait for a peer's key, or set `overwatch.dnssec.bootstrap: true` on exactly one overwatch"],
   'cannot-invite': ['The overwatch cannot create this join token', 'Follow the remedy in the response'],

@@ -59,6 +59,19 @@ it('restores the same log and files, also if old events were deleted', async () 
   assert.equal(await readFile(at('new', longName), 'utf8'), 'key');
 });
 
+it('restores the credentials that are missing, and replaces none', async () => {
+  await mkdir(at('data/credentials'));
+  for (const name of ['admin.token', 'gossip.key']) await writeFile(at('data/credentials', name), 'saved');
+  const content = await backup();
+  await writeFile(at('data/credentials/admin.token'), 'replaced');
+  await rm(at('data/credentials/gossip.key'));
+  const credentialsIn = (folder: string) =>
+    Promise.all(['admin.token', 'gossip.key'].map((name) => readFile(at(folder, 'credentials', name), 'utf8')));
+  assert.equal((await restore(content)).backup, 2);
+  await restore(content, { folder: at('new') });
+  assert.deepEqual([...(await credentialsIn('data')), ...(await credentialsIn('new'))], ['replaced', 'saved', 'saved', 'saved']);
+});
+
 it('fails, and keeps the rest, if a key that the log refers to is missing or damaged', async () => {
   const log = await openLevelLog({ directory: at('data/log') });
   await log.append([...[1, 2, 3, 4].map((keyTag) => keyMade(keyTag)), keyRemoved(4)], 0, { sync: true });
@@ -133,7 +146,7 @@ it('rejects a file that is cut, changed or newer, and changes nothing', async ()
     [await packed(entries.slice(0, -1)), /no batch contains it/],
     [await packed([...entries, { name: 'log/CURRENT', bytes: tar }]), /unexpected entry log\/CURRENT/],
     [await packed([...entries, { name: 'secrets/../../outside', bytes: tar }]), /unexpected entry/],
-    [await packed([{ name: 'backup.json', bytes: Buffer.from('{"backup":2}') }]), /has format 2, which this version does not support/],
+    [await packed([{ name: 'backup.json', bytes: Buffer.from('{"backup":3}') }]), /has format 3, which this version does not support/],
   ];
   for (const [content, message] of rows) await assert.rejects(restore(content), message);
   assert.deepEqual((await readdir(at('data'))).sort(), ['log', 'secrets']);

@@ -73,6 +73,19 @@ describe('answer table of the demo zones', () => {
       );
     });
   }
+
+  for (const withheld of ['denials', 'everything'] as const) {
+    it(`returns the same bytes as the reference while it withholds ${withheld}`, () => {
+      const table = demoTable(signedZones(['demo.local']));
+      table.replaceZones({ ...table.zones, withheld });
+      compareDirectNames(table);
+      const pair = pairOver(table);
+      fc.assert(
+        fc.property(anyPacket(askedName(names)), transport, (packet, over) => pair.compare(packet, over)),
+        tries(2000),
+      );
+    });
+  }
 });
 
 const zoneNames = ['example.com', 'sub.example.com', 'a.b.sub.example.com', 'other.net'] as const;

@@ -4,7 +4,8 @@
  */
 import { z } from 'zod';
 import { termValue } from '../../src/cluster/leases/etcd-leases.ts';
-import { backupHeader } from '../../src/engine/backup/backup-file.ts';
+import { membershipRecord } from '../../src/cluster/recovery/membership-record.ts';
+import { backupHeader, backupHeaderV1 } from '../../src/engine/backup/backup-file.ts';
 import { snapshotHeader } from '../../src/engine/snapshots.ts';
 import { bundleEnd, bundleHeader } from '../../src/events/bundle.ts';
 import { domainSettings, regionSettings } from '../../src/events/configuration/runtime-changes.ts';
@@ -34,7 +35,9 @@ const others = {
   'snapshot header v1': snapshotHeader,
   'bundle header v1': bundleHeader,
   'bundle end v1': bundleEnd,
-  'backup header v1': backupHeader,
+  'backup header v1': backupHeaderV1,
+  'backup header v2': backupHeader,
+  'membership record v1': membershipRecord,
   'agent state: drains.json': drainsSchema,
   'agent state: overwatches.json': pinsSchema,
   'sent notifications v1': note,

@@ -59,6 +59,18 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
     line: 'ENDPOINT: geo.mmdb is missing',
     row: 'geo.mmdb is missing',
   },
+  'node-recovering': {
+    facts: { dataStatus: 'recovering' },
+    severity: 'critical',
+    line: 'ENDPOINT: recovering: its log was lost',
+    row: 'This node has lost its data',
+  },
+  'restore-unconfirmed': {
+    facts: { dataStatus: 'restored' },
+    severity: 'critical',
+    line: 'ENDPOINT: restored: no peer has confirmed its data',
+    row: 'No peer has confirmed the restored data',
+  },
   'configuration-rejected': {
     facts: { isReloadRejected: true },
     line: 'ENDPOINT: the last reload was rejected',

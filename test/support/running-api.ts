@@ -65,6 +65,7 @@ import { type ProblemSource, problemRoutes } from '../../src/nodes/features/prob
 import { setupProblems } from '../../src/nodes/features/problems/setup.ts';
 import { publisherRoutes } from '../../src/nodes/features/publishers/routes.ts';
 import { readinessRoute } from '../../src/nodes/features/readiness/routes.ts';
+import { recoveryRoutes } from '../../src/nodes/features/recovery/routes.ts';
 import { trafficHistoryRoutes } from '../../src/nodes/features/traffic/routes.ts';
 import { delayRoutes } from '../../src/nodes/late-checks.ts';
 import { overwatchRoutes } from '../../src/nodes/overwatch/overwatch-routes.ts';
@@ -211,6 +212,7 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
     peerRoutes(api, context, { channel, exchange, identityProblem: () => null });
     const self = () => ({ name: 'test', fingerprints: [], hasMerged: true });
     membershipRoutes(api, context, { exchange, self, invitations: openInvitations('/dev/null/invitations.json', context.clock) });
+    recoveryRoutes(api, { status: () => 'complete', beginAlone() {} });
     changeRoutes(api, context);
     challengeRoutes(api, context);
     readinessRoute(

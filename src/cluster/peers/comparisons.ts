@@ -6,6 +6,7 @@ import type { IntentChange } from '../../events/intent/intent.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { changesOf, entriesOf, mergeInto, rivalOf, wins } from '../../projections/intent/intent.ts';
 import { getOrCreate } from '../../projections/servers/endpoint.ts';
+import type { DataStatus } from '../recovery/data-status.ts';
 import { bucketCount, type IntentDigests } from './intent-digests.ts';
 import { compare, exchangeLimits, pull, push, toWire } from './intent-protocol.ts';
 import { isUnsupported, type Peer } from './operation.ts';
@@ -22,6 +23,8 @@ interface ComparisonParts {
   readonly fetchCommands: (peer: Peer) => Promise<void> | undefined;
   /** Called when a peer responds, also an outdated one. */
   readonly onResponse: () => void;
+  /** Called when this node has all that the peer had at the beginning of a round, with its status then. */
+  readonly onSynced: (peer: Peer, status: DataStatus) => void;
 }
 
 export interface Comparisons {
@@ -33,18 +36,15 @@ export interface Comparisons {
   roundInReturn(peer: Peer): Promise<boolean>;
 }
 
-export function createComparisons({ clock, node, links, digests, merge, fetchCommands, onResponse }: ComparisonParts): Comparisons {
+export function createComparisons(parts: ComparisonParts): Comparisons {
+  const { clock, node, links, digests, merge, fetchCommands, onResponse, onSynced } = parts;
   const rounds = new Map<Peer, Promise<boolean>>();
   /** Until then the peer fetches and merges by itself, and a transfer from here would double its work. */
   const fetchingUntil = new WeakMap<Peer, number>();
 
   async function synchronize(peer: Peer): Promise<void> {
-    const {
-      node: name,
-      now,
-      doubted,
-      buckets,
-    } = await peer.request(compare, { node, digest: digests.root() }, exchangeLimits.compareMsMax);
+    const response = await peer.request(compare, { node, digest: digests.root() }, exchangeLimits.compareMsMax);
+    const { node: name, now, doubted, buckets, data = 'complete' } = response;
     // Before the merge, whose times count from event time.
     if (!doubted) clock.trust?.compare(now);
     links.succeeded(peer, { name, clockOffsetMs: now - clock.systemNow() });
@@ -53,6 +53,7 @@ export function createComparisons({ clock, node, links, digests, merge, fetchCom
     if (differing.length > bucketCount / 2 && clock.now() < (fetchingUntil.get(peer) ?? 0)) return;
     if (differing.length > 0) await transfer(peer, name, differing);
     links.succeeded(peer, { syncedAt: clock.now() });
+    onSynced(peer, data);
   }
 
   async function transfer(peer: Peer, name: string, buckets: number[]): Promise<void> {
@@ -67,7 +68,15 @@ export function createComparisons({ clock, node, links, digests, merge, fetchCom
     links.failed(peer, error);
     if (!isUnsupported(error)) return false;
     onResponse();
-    await fetchCommands(peer)?.catch((error) => isUnsupported(error) || links.failed(peer, error));
+    try {
+      await fetchCommands(peer);
+    } catch (error) {
+      if (!isUnsupported(error)) {
+        links.failed(peer, error);
+        return false;
+      }
+    }
+    onSynced(peer, 'complete');
     return false;
   }
 

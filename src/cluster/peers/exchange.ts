@@ -8,6 +8,7 @@ import type { IntentChange } from '../../events/intent/intent.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { changesOf, isShared } from '../../projections/intent/intent.ts';
+import type { DataStatus } from '../recovery/data-status.ts';
 import { statusesOf } from './change-status.ts';
 import { createComparisons } from './comparisons.ts';
 import { type Confirmation, confirmationBy, confirmationOf, isStillPublishing } from './confirmations.ts';
@@ -28,6 +29,8 @@ export interface ExchangeParts {
   readonly logger: Pick<Logger, 'info' | 'warn'>;
   /** Whether DNS answers with all changes so far. Omitted: always. */
   readonly isPublished?: () => boolean;
+  /** Omitted: the data of this node are complete. */
+  readonly recovery?: { status(): DataStatus; synced(peer: Peer, ofPeer: DataStatus): void };
   /** Omitted: neither this node nor a peer ever ran a release without intent. */
   readonly upgrade?: {
     /** Resolves when the changes may be merged, to those that are merged. */
@@ -70,6 +73,7 @@ export function createExchange(parts: ExchangeParts): Exchange {
     merge: (from, changes) => mergeReceived(parts, from, changes),
     fetchCommands: (peer) => upgrade?.fetchCommands(peer),
     onResponse: () => onResponse(),
+    onSynced: (peer, status) => parts.recovery?.synced(peer, status),
   });
   const send = createPushQueues(links, clock, node);
   const confirming = { clock, links, send, isTooLarge: (change: IntentChange) => upgrade?.isTooLarge(change) ?? false };
@@ -134,8 +138,9 @@ function servePeers(parts: ExchangeParts, links: PeerLinks, digests: IntentDiges
   serve(compare, ({ node: name, digest }, peer) => {
     links.setName(peer, name);
     onCompare(peer);
+    const data = parts.recovery?.status() ?? 'complete';
     const doubted = clock.trust?.isPlausible() === false;
-    return { node, now: clock.systemNow(), doubted, ...(digest !== digests.root() && { buckets: [...digests.buckets()] }) };
+    return { node, now: clock.systemNow(), doubted, data, ...(digest !== digests.root() && { buckets: [...digests.buckets()] }) };
   });
   serve(pull, ({ buckets }) => ({ changes: toWire(changesOf(digests.entriesIn(buckets)), clock.now()) }));
   serve(push, async ({ node: from, changes, confirm }) => {

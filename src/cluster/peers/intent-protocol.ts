@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { changeStatuses } from '../../base/values/vocabulary.ts';
 import { changeSchema, type IntentChange, type IntentEntry } from '../../events/intent/intent.ts';
+import { dataStatuses } from '../recovery/data-status.ts';
 import { bucketCount } from './intent-digests.ts';
 import type { Operation } from './operation.ts';
 
@@ -44,11 +45,20 @@ function operation<Request, Response>(path: string, request: z.ZodType<Request>,
   return { path, request, response, requestBytesMax: bytesMax, responseBytesMax: bytesMax } satisfies Operation<Request, Response>;
 }
 
-/** The response has the digests of all buckets if its own digest differs. `now`: the system clock. `doubted`: it is not plausible. */
+/**
+ * The response has the digests of all buckets if its own digest differs. `now`: the system clock. `doubted`: it is not plausible.
+ * Earlier releases send no `data`.
+ */
 export const compare = operation(
   '/v1/intent/compare',
   z.object({ node, digest: z.int() }),
-  z.object({ node, now: z.int(), doubted: z.boolean().optional(), buckets: z.array(z.int()).length(bucketCount).optional() }),
+  z.object({
+    node,
+    now: z.int(),
+    doubted: z.boolean().optional(),
+    buckets: z.array(z.int()).length(bucketCount).optional(),
+    data: z.enum(dataStatuses).optional(),
+  }),
   smallBytesMax,
 );
 

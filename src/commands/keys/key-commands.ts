@@ -76,6 +76,8 @@ export interface ImportKey extends GeneratedKey {
    * false.
    */
   readonly takesOver?: boolean;
+  /** Whether it replaces all keys of the zone, although it is unrelated to them. Default: false. */
+  readonly replaces?: boolean;
   readonly createdAt: number;
   /** The peer that sent the key, or `file`. */
   readonly from: string;

@@ -171,10 +171,11 @@ export function removeZoneKeys({ zone, reason }: RemoveZoneKeys, state: State): 
 
 /**
  * Imports a key from another overwatch or from the secrets of this one. A key whose DS is at the parent is never
- * replaced: only successors of the signing key are accepted, and the newer of two successors wins.
+ * replaced: without `replaces`, only successors of the signing key are accepted, and the newer of two successors wins.
  *
  *     keys of the zone on this node       imported key                        decision
  *     any; the zone is not signed         any                                 rejected: unknown-zone
+ *     any                                 a signing key, with replaces        it is active; key.removed for all others
  *     include the imported key            -                                   nothing, except for the next row
  *     active, waiting successor           that successor, with takesOver      key.stage_entered: active
  *     active                              its predecessor                     nothing: the origin is behind
@@ -189,15 +190,16 @@ export function removeZoneKeys({ zone, reason }: RemoveZoneKeys, state: State): 
  *     any                                 any other                           rejected: key-unrelated
  */
 export function importKey(command: ImportKey, state: State): Decision {
-  const { kind: _kind, signs, takesOver = false, ...offered } = command;
+  const { kind: _kind, signs, takesOver = false, replaces = false, ...offered } = command;
   const { zone, keyTag } = offered;
   if (!isSigned(state, zone)) return unknownZone(zone);
   const keys = keysOf(state, zone);
   const existing = keys.find((key) => key.keyTag === keyTag);
   if (existing !== undefined && existing.publicKey !== offered.publicKey) return tagTaken(zone, keyTag);
+  if (replaces && signs) return replacement(offered, keys, state);
   if (existing !== undefined) return takesOver && existing === successorOf(keys) ? [activation(offered, state)] : [];
   if (keys.length === 0 && !signs) return noKey(zone);
-  if (keys.length === 0) return [{ type: 'key.imported', data: { ...offered, successorOf: null, waitSeconds: 0 } }];
+  if (keys.length === 0) return [firstImport(offered)];
 
   const active = activeKeyOf(keys);
   const successor = successorOf(keys);
@@ -212,6 +214,21 @@ export function importKey(command: ImportKey, state: State): Decision {
   if (!takesOver && !isNewer(offered, successor)) return [];
   const reason = `replaced by key ${keyTag} from ${offered.from}: it ${takesOver ? 'signs there' : 'is newer'}`;
   return [{ type: 'key.removed', data: { zone, keyTag: successor.keyTag, reason }, cause: successor.position }, ...events];
+}
+
+type Offered = Omit<ImportKey, 'kind' | 'signs' | 'takesOver' | 'replaces'>;
+
+function firstImport(offered: Offered): NewEvent {
+  return { type: 'key.imported', data: { ...offered, successorOf: null, waitSeconds: 0 } };
+}
+
+/** The zone has a key after each of these events, so nothing creates one in between. */
+function replacement(offered: Offered, keys: readonly ZoneKey[], state: State): readonly NewEvent[] {
+  const { zone, keyTag, from } = offered;
+  const reason = `replaced by key ${keyTag} from ${from}`;
+  const others = keys.filter((key) => key.keyTag !== keyTag);
+  const removed = others.map((key): NewEvent => ({ type: 'key.removed', data: { zone, keyTag: key.keyTag, reason }, cause: key.position }));
+  return others.length === keys.length ? [firstImport(offered), ...removed] : [...removed, activation(offered, state)];
 }
 
 /**
@@ -233,7 +250,7 @@ function unrelated({ zone, keyTag, from }: Pick<ImportKey, 'zone' | 'keyTag' | '
     rejected: 'key-unrelated',
     error: `key ${keyTag} of ${zone} from ${from} does not succeed the active key ${active?.keyTag ?? 'none'}`,
     remedy:
-      'check which key has its DS at the parent; on the other overwatch, stop the node, move secrets/dnssec and the log away, and start it again to sync',
+      'the key whose DS is at the parent replaces the other; without a DS, stop one overwatch, move secrets/dnssec and the log away, and start it again',
   };
 }
 

@@ -13,7 +13,17 @@ import { type Name, nameOfWire, parentOf } from '../protocol/names.ts';
 import { type Decision, emptyReply, encodeReply, type Reply, type RRset, replyBytesMax, type Unavailable } from '../protocol/reply.ts';
 import type { Transport } from '../protocol/statistics.ts';
 import { type Heading, parsePacket, type Question } from '../protocol/wire.ts';
-import { addressesOf, closestEncloser, closestZone, cutAbove, matchingNode, nameserverHostsOf, soaOf, type Zone } from '../zones/zone.ts';
+import {
+  addressesOf,
+  closestEncloser,
+  closestZone,
+  cutAbove,
+  matchingNode,
+  nameserverHostsOf,
+  soaOf,
+  type Zone,
+  type ZoneSet,
+} from '../zones/zone.ts';
 import type { ClientAddress } from './client-address.ts';
 import type { AnswerSource } from './records-at.ts';
 import { type ExistingName, fixedRecords, recordsAt, signatureRecords } from './records-at.ts';
@@ -128,12 +138,14 @@ function rejectionOf(question: Question): Rcode | undefined {
  * | addresses without an answer      | SERVFAIL, without SOA, so that it is not cached; or NODATA with SOA, and its own NSEC |
  * | no records of the type           | NODATA with SOA                                             |
  *
+ * Zones that withhold denials have SERVFAIL in place of NXDOMAIN, NODATA and NSEC; those that withhold everything, for every name.
+ *
  * AA applies to the first name, so a referral after a CNAME has it too (RFC 1035 section 4.1.1); the rcode applies to the last (RFC
  * 6604). With DO, authoritative records of a signed zone are followed by their signatures, and denials by their proof (RFC 4035
  * section 3.1). Every name that was answered from a wildcard has a proof that it does not exist (section 3.1.3.3).
  */
 function follow(question: Question, { source, clientAddress, selector, dnssecOk, provesQuestion }: QueryContext): Reply {
-  const { zones } = source.zones;
+  const { zones, withheld } = source.zones;
   const questionZone = zoneFor(zones, question.name, question.type)?.apex;
   const chain: RRset[] = [];
   /** Owners in the zone. A wildcard has one target, so following it twice is a loop. */
@@ -154,12 +166,13 @@ function follow(question: Question, { source, clientAddress, selector, dnssecOk,
   for (;;) {
     const zone = zoneFor(zones, name, question.type);
     if (zone === undefined) return aliases.size === 0 ? emptyReply('REFUSED') : answered({});
-    if (waitsForKey(source, zone, name, question.type)) return emptyReply('SERVFAIL');
+    if (isWithheld(withheld, question.type) || waitsForKey(source, zone, name, question.type)) return emptyReply('SERVFAIL');
     const denials = dnssecOk ? source.dnssec?.denialOf(zone) : undefined;
-    const denial = (proof: (denials: NsecChain) => readonly RRset[]) =>
-      [soaOf(zone, source.serialOf(zone), 'denial'), ...(denials === undefined ? [] : proof(denials))].flatMap((rrset) =>
-        signed(zone, rrset),
-      );
+    const denied = (proof: (denials: NsecChain) => readonly RRset[], rcode: Rcode = 'NOERROR'): Reply => {
+      if (withheld !== undefined) return emptyReply('SERVFAIL');
+      const records = [soaOf(zone, source.serialOf(zone), 'denial'), ...(denials === undefined ? [] : proof(denials))];
+      return answered({ rcode, authority: records.flatMap((rrset) => signed(zone, rrset)) });
+    };
 
     const delegation = delegationOf(zone, name, question.type);
     if (delegation !== undefined) {
@@ -168,9 +181,7 @@ function follow(question: Question, { source, clientAddress, selector, dnssecOk,
       return answered({ authoritative: aliases.size > 0, authority, ...addressesFor(delegation, zones, signed) });
     }
     const match = matchingNode(zone, name);
-    if (match === undefined) {
-      return answered({ rcode: 'NXDOMAIN', authority: denial((chain) => nameDenial(chain, name, closestEncloser(zone, name))) });
-    }
+    if (match === undefined) return denied((chain) => nameDenial(chain, name, closestEncloser(zone, name)), 'NXDOMAIN');
 
     const { node, owner } = match;
     const isSynthesized = owner !== name;
@@ -181,13 +192,11 @@ function follow(question: Question, { source, clientAddress, selector, dnssecOk,
     const alias = node.rrsets.get(types.CNAME);
     const isFollowed = alias !== undefined && !isBesideAlias(existingName, question.type, source);
     const atOwner = isFollowed ? alias : recordsAt(existingName, question.type, source, clientAddress, selector);
-    if (atOwner === undefined) return answered({ authority: denial((chain) => typeDenial(chain, owner)) });
+    if (atOwner === undefined) return denied((chain) => typeDenial(chain, owner));
     if ('isNodata' in atOwner) {
       const { family } = atOwner;
       const proof = (chain: NsecChain) => (family === undefined ? typeDenial(chain, owner) : [chain.without(owner, types[family])]);
-      return atOwner.isNodata
-        ? answered({ authority: denial(proof), unavailable: atOwner })
-        : { ...emptyReply('SERVFAIL'), unavailable: atOwner };
+      return { ...(atOwner.isNodata ? denied(proof) : emptyReply('SERVFAIL')), unavailable: atOwner };
     }
     const found = isSynthesized ? { ...atOwner, owner: name, wildcard: owner } : atOwner;
     const answer = [...chain, ...signed(zone, found)];
@@ -210,6 +219,11 @@ function withProofs(authority: readonly RRset[], proofs: readonly (readonly RRse
     if (!all.some(({ type, owner }) => type === types.NSEC && owner === proof[0]?.owner)) all.push(...proof);
   }
   return all;
+}
+
+/** A resolver may deny names by an NSEC record that it has cached (RFC 8198). */
+function isWithheld(withheld: ZoneSet['withheld'], type: number): boolean {
+  return withheld === 'everything' || (withheld === 'denials' && type === types.NSEC);
 }
 
 /** Whether the zone waits for its key or, for DS queries, the zone below: a missing DS would declare that zone unsigned. */

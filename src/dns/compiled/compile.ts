@@ -19,7 +19,7 @@ import { headerBytes } from '../protocol/wire.ts';
 import { closestZone, cutAbove, matchingNode, type Zone, type ZoneNode } from '../zones/zone.ts';
 import type { CompiledAnswerSet, CompiledAnswers, CompiledName, CompiledVariant, SelectionKey } from './compiled-name.ts';
 import { type ResponseTemplate, responseTemplateOf } from './compiled-name.ts';
-import { compileLoadBalancedName, isPlainLoadBalancedName } from './load-balanced-names.ts';
+import { compileLoadBalancedName, isPlainLoadBalancedName, withheldName } from './load-balanced-names.ts';
 import { withRegions } from './with-regions.ts';
 
 export interface Compiler {
@@ -53,6 +53,7 @@ export function createCompiler(source: AnswerSource): Compiler {
   const responder = createResponder(trackedSource, undefined, false);
   const compiler: Compiler = {
     compile(zone, name) {
+      if (source.zones.withheld === 'everything') return withheldName;
       const service = isPlainLoadBalancedName(zone, name, source) ? zone.nodes.get(name)?.service : undefined;
       return service === undefined ? compiler.compileFromReference(zone, name) : compileLoadBalancedName(zone, name, service, source);
     },
@@ -78,7 +79,8 @@ export function createCompiler(source: AnswerSource): Compiler {
         const [below, wildcard] = [nameBelow(zone, name), wildcardBelow(name)];
         const isSameForAll = cutAbove(zone, name) !== undefined || source.dnssec?.waitsForKey(zone) === true;
         if (isSameForAll) return { entries: [], otherTypes: compileType(typeOfOthers, below) };
-        return zone.nodes.has(wildcard) ? answersOf(wildcard, below) : undefined;
+        if (zone.nodes.has(wildcard)) return answersOf(wildcard, below);
+        return source.zones.withheld === undefined ? undefined : withheldName.below;
       };
       const own = answersOf(name, name);
       const below = answersBelow();
@@ -150,7 +152,7 @@ function candidateTypes(zone: Zone, name: Name, { zones, dnssec }: AnswerSource)
   const queryTypes = new Set<number>([types.ANY]);
   const cut = cutAbove(zone, name);
   if (cut !== undefined) return cut === name ? new Set([types.DS]) : new Set();
-  const signing = dnssec === undefined ? [] : [types.NSEC, types.RRSIG];
+  const signing = dnssec === undefined && zones.withheld === undefined ? [] : [types.NSEC, types.RRSIG];
   for (const type of signing) queryTypes.add(type);
   const ofApex = [types.SOA, types.DS, types.DNSKEY, types.CDS, types.CDNSKEY];
   const chain = aliasChain(zones.zones, name);

@@ -13,6 +13,8 @@
  * | ANY          | A or AAAA, as above      | the same, A first                                    |
  * | NSEC, RRSIG  | -                        | in a signed zone the name's own; otherwise as other types |
  * | others       | -                        | NODATA, with proof if the zone is signed             |
+ *
+ * While denials are withheld, SERVFAIL takes the place of NODATA, of NSEC, and of NXDOMAIN for the names below.
  */
 
 import { type Family, families } from '../../projections/answers/address-family.ts';
@@ -35,23 +37,25 @@ import { withRegions } from './with-regions.ts';
 export function isPlainLoadBalancedName(zone: Zone, name: Name, source: AnswerSource): boolean {
   const node = zone.nodes.get(name);
   if (node?.service === undefined || node.rrsets.size > 0 || source.answerOf(node.service)?.cname !== undefined) return false;
-  if (source.dnssec?.waitsForKey(zone) || zone.nodes.has(wildcardBelow(name))) return false;
+  if (source.zones.withheld === 'everything' || source.dnssec?.waitsForKey(zone) || zone.nodes.has(wildcardBelow(name))) return false;
   return name !== zone.apex && zone.apex !== rootName && cutAbove(zone, name) === undefined;
 }
 
 /** `isPlainLoadBalancedName` must be true for the name. */
 export function compileLoadBalancedName(zone: Zone, name: Name, service: string, source: AnswerSource): CompiledName {
   const proof = proofAt(zone, name, source);
-  const otherTypes = nodata(zone, name, proof);
+  const isDenying = source.zones.withheld === undefined;
+  const otherTypes = isDenying ? nodata(zone, name, proof) : failure;
   const entries = addressEntries(zone, name, service, source);
   if (proof !== undefined) {
     const signatures = signatureRecords(proof.nsec, proof.signatures);
     const ofRrsig = { type: types.RRSIG, answerSet: fixedAnswer(answered([signatures])) };
     const ofNsec = { type: types.NSEC, answerSet: fixedAnswer(answered([proof.nsec]), answered([proof.nsec, signatures])) };
     // Before ANY.
-    entries.splice(-1, 0, ofRrsig, ofNsec);
+    entries.splice(-1, 0, ofRrsig, ...(isDenying ? [ofNsec] : []));
   }
-  return { entries, otherTypes, below: undefined, dependsOn: noNames, proof };
+  if (isDenying) return { entries, otherTypes, below: undefined, dependsOn: noNames, proof };
+  return { ...withheldName, entries: entries.filter(({ answerSet }) => answerSet !== failure), proof };
 }
 
 const noNames: ReadonlySet<Name> = new Set();
@@ -75,7 +79,7 @@ export function addressEntries(
   const answer = source.answerOf(service);
   const entries: { readonly type: number; readonly answerSet: CompiledAnswerSet }[] = [];
   for (const family of families) {
-    if (answer === undefined) entries.push({ type: types[family], answerSet: fixedAnswer(unavailable) });
+    if (answer === undefined) entries.push({ type: types[family], answerSet: failure });
     else if (answer.families[family] !== undefined) {
       entries.push({ type: types[family], answerSet: compileFamily(zone, name, service, family, answer, source) });
     }
@@ -98,7 +102,7 @@ function compileFamily(
   const rdataByAddress = new Map<string, Uint8Array>();
   const rdataOf = (address: string) => getOrCreate(rdataByAddress, address, () => addressRdata(family, address));
   const templatesByAddresses = new Map<string, Pick<CompiledVariant, 'plain' | 'signed'>>();
-  const denied = () => nodata(zone, name, proofAt(zone, name, source, types[family]));
+  const denied = () => (source.zones.withheld === undefined ? nodata(zone, name, proofAt(zone, name, source, types[family])) : failure);
   const compileVariant = ({ addresses, weight }: AnswerVariant): CompiledVariant => {
     const { plain, signed } = getOrCreate(templatesByAddresses, addresses.join(), () => {
       if (addresses.length === 0) return denied().variants[0] as CompiledVariant;
@@ -109,7 +113,7 @@ function compileFamily(
     });
     return { weight, plain, signed, decision: addresses.length === 0 ? undefined : { service, algorithm, addresses } };
   };
-  const withoutAddresses = ({ isNodata }: AnswerSet) => (isNodata ? denied() : fixedAnswer(unavailable));
+  const withoutAddresses = ({ isNodata }: AnswerSet) => (isNodata ? denied() : failure);
   let counters = 0;
   const compileSet = (region: string | undefined, answerSet: AnswerSet): CompiledAnswerSet => {
     const firstCounter = counters;
@@ -128,7 +132,15 @@ function fixedAnswer(plain: ResponseTemplate, signed = plain): CompiledAnswerSet
 }
 
 const noBytes = new Uint8Array(0);
-const unavailable = partsOf(rcodes.SERVFAIL, { body: noBytes });
+const failure = fixedAnswer(partsOf(rcodes.SERVFAIL, { body: noBytes }));
+
+/** SERVFAIL for every type, and for all names below. */
+export const withheldName: CompiledName = {
+  entries: [],
+  otherTypes: failure,
+  below: { entries: [], otherTypes: failure },
+  dependsOn: noNames,
+};
 
 function answered(rrsets: readonly RRset[]): ResponseTemplate {
   const body = bodyOf(rrsets);

@@ -18,15 +18,18 @@ import { type AnswerTable, createAnswerTable } from '../compiled/answer-table.ts
 import type { TableWriter } from '../compiled/table-writer.ts';
 import { createGeography } from '../geography/geography.ts';
 import { nameOf } from '../protocol/names.ts';
+import type { ZoneSet } from '../zones/zone.ts';
 import { checkedZoneSet } from '../zones/zones.ts';
 import type { Presigner } from './presigner.ts';
 import { createSlicedPublisher } from './sliced-publisher.ts';
 import { createZonePublisher } from './zone-publisher.ts';
 
+type Withheld = ZoneSet['withheld'];
+
 /** Builds the answer table from the state. */
-export function answersOf(state: State, signed: ZoneSigningSource, geography = createGeography(state)): AnswerTable {
+export function answersOf(state: State, signed: ZoneSigningSource, geography = createGeography(state), withheld?: Withheld): AnswerTable {
   const active = state.configuration as ActiveConfiguration;
-  const table = createAnswerTable(zonesOf(state), signed, (zone) => serialOf(state.intent, zone.name));
+  const table = createAnswerTable({ ...zonesOf(state), withheld }, signed, (zone) => serialOf(state.intent, zone.name));
   table.setClients(geography.clients());
   table.publish(answersFor(active.domains.keys(), state));
   return table;
@@ -38,7 +41,7 @@ export interface AnswerPublisher {
   begin(table: TableWriter): void;
   /** The country database changed. */
   updateClients(): void;
-  /** The addresses of the machine changed, which zones without configured nameservers name. */
+  /** The addresses of the machine changed, which zones without configured nameservers name; or what is withheld. */
   replaceZones(): void;
   /** Serves these ACME challenges from now on. */
   setChallenges(challenges: readonly Challenge[]): void;
@@ -71,7 +74,12 @@ interface Unpublished {
  * Publishes changed answers in the microtask after the events that changed them, once per service, before a command is confirmed.
  * If a configuration or a drain changes many answers or serials, they are published in slices.
  */
-export function answerPublisher(state: State, geography = createGeography(state), presigner?: Presigner): AnswerPublisher {
+export function answerPublisher(
+  state: State,
+  geography = createGeography(state),
+  presigner?: Presigner,
+  withheld = (): Withheld => undefined,
+): AnswerPublisher {
   let table: TableWriter | undefined;
   let isDue = false;
   const changed: Unpublished = { services: new Set(), isLarge: false, zones: false, serials: new Set(), latencies: [] };
@@ -102,7 +110,7 @@ export function answerPublisher(state: State, geography = createGeography(state)
       services.clear();
     }
     changed.isLarge = false;
-    if (changed.zones) zones.publishZones(table, zonesOf(state), slices.publishNew());
+    if (changed.zones) zones.publishZones(table, { ...zonesOf(state), withheld: withheld() }, slices.publishNew());
     else zones.publishChallenges(table);
     changed.zones = false;
     updateClients();

@@ -20,7 +20,7 @@ import { recordsToSign } from '../authority/zone-contents.ts';
 import type { TableWriter } from '../compiled/table-writer.ts';
 import type { Keys } from '../dnssec/keys/keys.ts';
 import { createServedKeyChanges } from '../dnssec/keys/served-key-changes.ts';
-import { openKeys } from '../dnssec/keys/zone-keys.ts';
+import { type Membership, openKeys } from '../dnssec/keys/zone-keys.ts';
 import { signMany } from '../dnssec/sign-many.ts';
 import { createSignatureStore, signatureTimes } from '../dnssec/signatures.ts';
 import type { Name } from '../protocol/names.ts';
@@ -34,6 +34,7 @@ export interface SigningParts {
   /** `DATA_DIR/secrets`. */
   readonly secrets: string;
   readonly logger: Pick<Logger, 'info' | 'warn' | 'error'>;
+  readonly membership?: Membership;
 }
 
 export interface Signing {
@@ -53,7 +54,7 @@ export interface Signing {
 const namesPerTurn = 256;
 
 /** Rejects with a `SecretsError` if a required key is not available. */
-export async function openSigning({ engine, clock, random, secrets, logger }: SigningParts): Promise<Signing> {
+export async function openSigning({ engine, clock, random, secrets, logger, membership }: SigningParts): Promise<Signing> {
   const { state } = engine;
   let table: TableWriter | undefined;
   let working: Promise<void> | undefined;
@@ -83,7 +84,7 @@ export async function openSigning({ engine, clock, random, secrets, logger }: Si
     servedChanges.changed(zone);
     requestWork('layout');
   };
-  const keys = await openKeys({ engine, clock, secrets, logger, onChange, servedSince: servedChanges.servedSince });
+  const keys = await openKeys({ engine, clock, secrets, logger, membership, onChange, servedSince: servedChanges.servedSince });
   const signingOf: ZoneSigningSource['signingOf'] = (zone) => keys.signingOf(zone.name);
   const waitsForKey: ZoneSigningSource['waitsForKey'] = (zone) => isSigned(state, zone.name) && keys.signingOf(zone.name) === undefined;
   const otherNow = (): number | undefined => (clock.trust?.isConfirmed() === false ? state.at : undefined);

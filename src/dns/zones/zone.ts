@@ -31,6 +31,8 @@ export interface Zone {
 
 export interface ZoneSet {
   readonly zones: ReadonlyMap<Name, Zone>;
+  /** What gets SERVFAIL, because the node may lack names. Omitted: nothing. */
+  readonly withheld?: 'denials' | 'everything' | undefined;
   /** Errors, which reject the configuration. */
   readonly problems: readonly string[];
   /** Warnings about probable mistakes. */

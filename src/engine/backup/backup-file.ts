@@ -3,6 +3,7 @@
  *
  *     backup.json                          the format, the node, and the beginning and end of its log
  *     secrets/..., lease-*.json            as in the data directory
+ *     credentials/...                      as in the data directory; from format 2 on, which only a backup with these has
  *     uptime/...                           as in the data directory; only monitor nodes have it
  *     traffic/...                          as in the data directory; only overwatches have it
  *     events/0000000000000001.batches      the stored batches from this position on, as a packed record (`engine/log/packed-records.ts`)
@@ -18,14 +19,15 @@ import { ProgramError } from '../../base/program-error.ts';
 import { sha256, timestamp } from '../../base/values/scalars.ts';
 import { decompressed } from '../log/ndjson-source.ts';
 
-export const backupFormat = 1;
+/** The newest format. */
+export const backupFormat = 2;
 export const headerName = 'backup.json';
 const checksumsName = 'SHA256SUMS';
 
 /** Later versions may add fields. */
-export const backupHeader = z.object({
+export const backupHeaderV1 = z.object({
   /** Version of the format. */
-  backup: z.literal(backupFormat),
+  backup: z.literal(1),
   /** Version of the program that wrote it, and when. */
   version: z.string(),
   createdAt: timestamp,
@@ -38,6 +40,8 @@ export const backupHeader = z.object({
   at: timestamp,
   hash: sha256,
 });
+/** Format 2 differs in its entries only. */
+export const backupHeader = backupHeaderV1.extend({ backup: z.literal([1, backupFormat]) });
 export type BackupHeader = z.output<typeof backupHeader>;
 
 export class BackupError extends ProgramError {}

@@ -117,5 +117,8 @@ function headerOf(entry: Entry | undefined, file: string): BackupHeader {
 
 /** No entry may name a place outside these. */
 function isDataFile(name: string): boolean {
-  return /^lease-(?:notes|values)\.json$/.test(name) || /^(?:secrets|security|uptime|traffic)(?:\/(?!\.\.?(?:\/|$))[^/\\\0]+)+$/.test(name);
+  return (
+    /^lease-(?:notes|values)\.json$/.test(name) ||
+    /^(?:secrets|credentials|security|uptime|traffic)(?:\/(?!\.\.?(?:\/|$))[^/\\\0]+)+$/.test(name)
+  );
 }

@@ -2,11 +2,11 @@
  * Restores a backup to a data directory. The backup is verified and unpacked beside the existing data, which is moved aside and never
  * deleted. A running node makes the exchange itself (`staged-restore.ts`).
  */
-import { existsSync, lchownSync, linkSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, lchownSync, linkSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { removeAtExit } from '../../platform/remove-at-exit.ts';
-import { makeSyncedFolder, renameSynced, syncFolder, timeInName, writeSynced } from '../../platform/synced-files.ts';
+import { makeSyncedFolder, renameSynced, replaceSynced, syncFolder, timeInName, writeSynced } from '../../platform/synced-files.ts';
 import { type LevelLogWriter, openLevelLog, writeLevelLog } from '../log/level-log.ts';
 import { openLiveCopy } from '../log/live-copy.ts';
 import type { LogError } from '../log/log.ts';
@@ -14,6 +14,7 @@ import { fileChunks, kindOfInput, rejectUrl } from '../log/ndjson-source.ts';
 import { BackupError } from './backup-file.ts';
 import { type BackupContents, keyFolder, readBackup, startOf } from './read-backup.ts';
 import { changeState, completeRestores, endRestore, previousDataOf, restoredFolders, type StagedRestore } from './staged-restore.ts';
+import { writeMark } from './unconfirmed-mark.ts';
 
 export interface RestoreOptions {
   /** The data directory; it is created if necessary. */
@@ -54,7 +55,9 @@ export async function restoreBackup(file: string, options: RestoreOptions): Prom
   try {
     const contents = await unpackTo(partial, file, options);
     if (!options.force) rejectLaterKeys(folder, contents);
+    writeMark(partial, 'restored');
     takeOwner(partial, folder);
+    addCredentials(partial, folder);
     let staged = join(folder, `restore-${timeInName(now)}`);
     while (existsSync(previousDataOf(staged))) staged += '-2';
     const restarted = await exchange(partial, staged, options);
@@ -129,6 +132,24 @@ function takeOwner(path: string, folder: string): void {
   if (process.getuid?.() !== 0) return;
   const { uid, gid } = statSync(join(folder, 'secrets'), { throwIfNoEntry: false }) ?? statSync(folder);
   for (const name of [...readdirSync(path, { recursive: true, encoding: 'utf8' }), '.']) lchownSync(join(path, name), uid, gid);
+}
+
+/** Adds only those that the node lacks: the backup must not bring back a token that was replaced, or forget a later peer. */
+function addCredentials(partial: string, folder: string): void {
+  const [source, target] = [join(partial, 'credentials'), join(folder, 'credentials')];
+  if (!existsSync(source)) return;
+  if (!existsSync(target)) {
+    renameSynced(source, target);
+    return;
+  }
+  const { uid, gid } = statSync(source);
+  for (const name of readdirSync(source)) {
+    if (lstatSync(join(target, name), { throwIfNoEntry: false }) !== undefined) continue;
+    // The folder may be a volume of its own.
+    replaceSynced(join(target, name), readFileSync(join(source, name)), 0o600);
+    if (process.getuid?.() === 0) lchownSync(join(target, name), uid, gid);
+  }
+  rmSync(source, { recursive: true });
 }
 
 /** Returns whether a running node has made the exchange. */

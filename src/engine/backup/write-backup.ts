@@ -4,7 +4,7 @@
  * A key is on disk before the event that refers to it, and is deleted after the event that retires it. So secrets that are the same before
  * and after the log was copied belong to that copy.
  */
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { parseJson } from '../../platform/parse-json.ts';
@@ -15,7 +15,7 @@ import { openLiveCopy } from '../log/live-copy.ts';
 import type { EventLog, LogEnd, StoredLog } from '../log/log.ts';
 import { pack } from '../log/packed-records.ts';
 import { writeAndRead } from '../log/read-back.ts';
-import { BackupError, type BackupHeader, backupFormat, type Entry, headerName, packEntries } from './backup-file.ts';
+import { BackupError, type BackupHeader, type Entry, headerName, packEntries } from './backup-file.ts';
 import { type BackupContents, readBackup } from './read-backup.ts';
 
 export interface BackupOptions {
@@ -37,13 +37,16 @@ const entryBytesMin = 1024 * 1024;
 export async function writeBackup({ folder, version, now, write, onProgress }: BackupOptions): Promise<BackupContents> {
   // First, because they must be ahead of neither the log nor the summaries. The node replaces summaries that are ahead of them.
   const openHours = await Promise.all(openHoursNames.map((name) => unlessMissing(readFile(join(folder, name)))));
+  // Before the log too: the membership record must not be ahead of it.
+  const credentials = await readCredentials(folder);
   const { log, secrets } = await openWithSecrets(folder);
   try {
     const stored = log.stored();
     const { node, start, end } = stored;
     if (end.position === 0) throw new BackupError(`the log in ${folder} has no events`, 'wait until the node has started');
     const header: BackupHeader = {
-      backup: backupFormat,
+      // Earlier releases can restore a backup without credentials.
+      backup: credentials.length === 0 ? 1 : 2,
       version,
       createdAt: now.getTime(),
       node,
@@ -56,6 +59,7 @@ export async function writeBackup({ folder, version, now, write, onProgress }: B
     async function* entries(): AsyncGenerator<Entry> {
       yield { name: headerName, bytes: Buffer.from(`${JSON.stringify(header, null, 2)}\n`) };
       yield* secrets;
+      yield* credentials;
       yield* fileAt(folder, 'lease-notes.json');
       yield* fileAt(folder, 'lease-values.json');
       for (const [index, bytes] of openHours.entries()) if (bytes !== undefined) yield { name: openHoursNames[index]!, bytes };
@@ -88,6 +92,16 @@ async function openWithSecrets(folder: string): Promise<{ readonly log: EventLog
     await log.close();
   }
   throw new BackupError(`the keys in ${folder} changed during each of ${attemptsMax} attempts`, 'repeat the command');
+}
+
+/** Follows links, with which configuration management may provide them. */
+async function readCredentials(folder: string): Promise<readonly Entry[]> {
+  const entries: Entry[] = [];
+  for (const name of ((await unlessMissing(readdir(join(folder, 'credentials')))) ?? []).sort()) {
+    const isFile = (await unlessMissing(stat(join(folder, 'credentials', name))))?.isFile() === true;
+    if (isFile && !name.endsWith('.new')) for await (const entry of fileAt(folder, `credentials/${name}`)) entries.push(entry);
+  }
+  return entries;
 }
 
 async function* filesBelow(folder: string, path: string): AsyncGenerator<Entry> {

@@ -212,6 +212,8 @@ export const overwatch = z.strictObject({
       algorithm: z.enum(['ECDSAP256SHA256', 'ECDSAP384SHA384']).default('ECDSAP256SHA256'),
       /** With peers: this node may create the first key of a zone. Set it on exactly one node. */
       bootstrap: z.boolean().default(false),
+      /** Whether the DS of a new zone is shown only when all peers respond with its key, during its first day. Left out: no. */
+      ds_requires_peers: z.boolean().optional(),
       /** Interval between automatic key rotations, at least a day. Left out: only an operator starts a rotation. */
       rotate_every: duration(86_400_000).optional(),
       /**

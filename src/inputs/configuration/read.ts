@@ -5,6 +5,7 @@
  * be a consequence of earlier ones are omitted.
  */
 
+import { resolve } from 'node:path';
 import { defaultEngineAddress } from '../../base/values/engine-address.ts';
 import { configuredChecks } from '../../commands/settings/health-checks.ts';
 import { type ConfigurationProblem, error } from '../../commands/settings/problem.ts';
@@ -64,6 +65,15 @@ export function readConfigurationAgain(options: ReadConfigurationOptions): ReadC
   if (!isPipe(options.path)) return readConfiguration(options);
   const explanation = { message: 'is a pipe, which cannot be read again', remedy: 'restart the node; start it with a file to use reloads' };
   throw new ConfigurationError([{ file: options.path, line: 1, column: 1, path: '', ...explanation }]);
+}
+
+/** `overwatch.data_dir` of a file that may have problems; undefined: it names none. */
+export function writtenDataFolder(path: string, environment: Environment): string | undefined {
+  const ignored = { report: () => {}, warn: () => {} };
+  const { tree } = readSources({ path, environment, ...ignored, withLocations: false });
+  const written = tree && typedValue(tree, configurationSchema, { environment, folder: '.', ...ignored });
+  const folder: unknown = Object(Object(written).overwatch).data_dir;
+  return typeof folder === 'string' ? resolve(folder) : undefined;
 }
 
 /** Undefined if there is any problem or warning. */

@@ -33,6 +33,8 @@ const replaced: ReadonlySet<string> = new Set([
   'overwatch.peer_address',
   'overwatch.nameserver_address',
   'overwatch.dnssec.bootstrap',
+  // `join` writes it itself, and that of an earlier release would reject it.
+  'overwatch.dnssec.ds_requires_peers',
   'overwatch.dnssec.key_sync.listen_address',
   'overwatch.dnssec.key_sync.peers',
   'overwatch.gossip.bind_address',

@@ -1,7 +1,7 @@
 /**
  * The place of a new node on this host: its addresses, and its files. Nothing is overwritten, and everything that can be checked is checked
- * before a join token is used up. Secrets are in the data directory, which systemd hands to the user of the unit, and outside of `secrets`,
- * so that a backup contains no API token. The configuration only refers to them, and all users can read it.
+ * before a join token is used up. Secrets are in the data directory, which systemd hands to the user of the unit, and in its backups.
+ * The configuration only refers to them, and all users can read it.
  */
 import { once } from 'node:events';
 import { chmodSync, existsSync, lstatSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';

@@ -81,6 +81,7 @@ export function overwatchFiles(
       peer_address: listenAddress(node, 'peer'),
       ...(peers.length > 0 && { peers }),
       ...overwatch,
+      dnssec: { ...overwatch?.dnssec, ds_requires_peers: true },
       gossip: overwatch?.gossip && { ...gossipAddresses(node), ...overwatch.gossip },
     },
     log: { ...log, max_downtime: '180d' },

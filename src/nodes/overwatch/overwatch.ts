@@ -6,6 +6,7 @@
 import { resolve } from 'node:path';
 import { CodedError } from '../../base/program-error.ts';
 import { followCauses } from '../../cluster/peers/current-causes.ts';
+import { needsConfirmation } from '../../cluster/recovery/data-status.ts';
 import { startSpareThreads } from '../../dns/server/spare-threads.ts';
 import { threadsFor } from '../../dns/server/table-server.ts';
 import { zoneSet } from '../../dns/zones/zones.ts';
@@ -31,6 +32,7 @@ import { setupPeers } from '../features/peers/setup.ts';
 import { type OverwatchFacts, setupProblems } from '../features/problems/setup.ts';
 import { openTraefik, setupPublishers, setupTraefik } from '../features/publishers/setup.ts';
 import { setupReadiness } from '../features/readiness/setup.ts';
+import { setupRecovery } from '../features/recovery/setup.ts';
 import { setupTraffic } from '../features/traffic/setup.ts';
 import { setupTrafficMoves } from '../features/traffic-moves/setup.ts';
 import type { NodeOptions, RunningNode } from '../node-runner.ts';
@@ -54,14 +56,15 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
     const exports = prepareExports(configuration);
     const nodeId = configuration.overwatch.identity.node_id;
     const { node, readiness, configure, serve, reportReady } = await runner.open({ folder, nodeId, firstNeeded: exports.firstNeeded });
+    const recovery = setupRecovery(node);
     setupTraefik(node, traefik);
     const isUpgrade = node.engine.state.configuration !== undefined && node.engine.state.intent.size === 0;
     const dnsNames = await setupDnsNames(node, configure);
-    const peers = await setupPeers(node, isUpgrade);
+    const peers = await setupPeers(node, isUpgrade, recovery);
 
     const countries = await setupGeography(node);
-    const dnssec = await setupDnssec(node, peers.channel);
-    const answers = await setupAnswers(node, { countries, dnssec });
+    const dnssec = await setupDnssec(node, peers.channel, recovery);
+    const answers = await setupAnswers(node, { countries, dnssec, recovery });
     setupAudit(node);
     const checks = setupChecks(node);
     const { agents, facts: agentFacts } = await setupAgents(node, peers);
@@ -82,16 +85,19 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
     const updates = setupAcme(node, peers, answers.publisher);
     const traffic = setupTraffic(node, answers.readers, peers, connections);
     const { preview: previewReadiness, facts: loadFacts } = setupReadiness(node, traffic);
+    recovery.start({ fetchKeys: dnssec.fetchKeys, isChecked: checks.isReady, isPublished: answers.publisher.isCurrent });
     await peers.open(answers.publisher.isCurrent);
     const dnsPort = await setupDns(node, answers, dnsThreads, updates);
     const publishers = setupPublishers(node, {
       answerOf: answers.readers.writer.answerOf,
-      isReady: checks.isReady,
+      // It would delete the records of names that it does not know.
+      isReady: () => checks.isReady() && !needsConfirmation(recovery.status()),
       permission: leases.permission,
       traefik,
     });
     const facts: OverwatchFacts = {
       unready: () => unreadyReasons(readiness()),
+      dataStatus: recovery.status,
       databaseErrors: () => countries.geography.problems,
       failedLookups: () => dnsNames.problems,
       ...dnssec.facts,

@@ -78,6 +78,7 @@ const treatments: Treatments<Configuration> = {
       security_acknowledgment: 'no-answers',
       algorithm: 'compared',
       bootstrap: 'of-node',
+      ds_requires_peers: 'no-answers',
       rotate_every: 'of-node',
       dnskey_ttl: 'compared',
       parent_interval: 'of-node',

@@ -8,6 +8,8 @@ export interface Facts {
   readonly node: string;
   /** Why the node is not ready; empty: it is. */
   readonly unready: readonly string[];
+  /** `restored` and `recovering` wait for a peer or a person. */
+  readonly dataStatus: 'complete' | 'new' | 'restored' | 'recovering';
   readonly isLogWritable: boolean;
   /** Whether the last reload was. */
   readonly isReloadRejected: boolean;

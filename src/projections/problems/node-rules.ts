@@ -30,6 +30,28 @@ export const nodeRules = {
       return [{ subject: thisNode, title: 'The log is not writable', text: shortcomingsText({ isLogWritable }) }];
     },
   },
+  'node-recovering': {
+    meaning: 'The overwatch has lost its log, and answers SERVFAIL until it has the data of a peer',
+    severities: ['critical'],
+    remedy: 'Start a peer, or restore a backup. If neither is left, run "opengslb peers begin-alone".',
+    runbook: 'replace-an-overwatch.md#a-disk-is-lost',
+    find({ dataStatus }) {
+      if (dataStatus !== 'recovering') return [];
+      const text = 'recovering: its log was lost, so it answers SERVFAIL until it has the data of a peer';
+      return [{ subject: thisNode, title: 'This node has lost its data', text, command: 'opengslb peers list' }];
+    },
+  },
+  'restore-unconfirmed': {
+    meaning: 'The overwatch has older data than it had, and answers SERVFAIL instead of a denial until a peer confirms them',
+    severities: ['critical'],
+    remedy: 'Start a peer. If none is left, run "opengslb peers begin-alone".',
+    runbook: 'replace-an-overwatch.md#all-hosts-are-lost',
+    find({ dataStatus }) {
+      if (dataStatus !== 'restored') return [];
+      const text = 'restored: no peer has confirmed its data, so it answers SERVFAIL for names and types that it does not know';
+      return [{ subject: thisNode, title: 'No peer has confirmed the restored data', text, command: 'opengslb peers list' }];
+    },
+  },
   'geo-database-unusable': {
     meaning: 'A geolocation database is missing or cannot be used',
     severities: ['warning'],

@@ -4,11 +4,13 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { isRejection } from '../../../src/commands/command.ts';
+import { dsRecordOf } from '../../../src/dns/dnssec/keys/key-records.ts';
 import type { Member } from '../../../src/projections/intent/peers.ts';
 import { keysOf } from '../../../src/projections/keys/key-rotation.ts';
 import { app, someone } from '../../support/given.ts';
 import { until } from '../../support/until.ts';
 import { day, eachTurn, hour, newFolder } from './node.ts';
+import { startParentServer } from './parent-server.ts';
 import { identityIn, runSyncNode, type SyncNode } from './sync-node.ts';
 
 const minute = 60_000;
@@ -259,5 +261,38 @@ describe('unrelated key of a peer', () => {
     assert.match(facts[0]?.reason ?? '', /does not succeed the active key/);
     assert.deepEqual(filesOf(one), [`${app}+${own}`]);
     assert.equal(two.logged.filter((line) => line.includes('sent private keys')).length, 0, 'it was not requested');
+  });
+
+  it('replaces the own key only if the DS at the parent names it, and hides the DS until then', async (test) => {
+    const parent = await startParentServer(test);
+    const dnssec = { parents: [{ zone: 'example.com', servers: [parent.address] }] };
+    const [one, two] = [await runSyncNode(test, { name: 'one', dnssec }), await runSyncNode(test, { name: 'two', dnssec })];
+    await one.knows(two.peer);
+    await two.knows(one.peer);
+    const [ofOne, ofTwo] = [one, two].map((node) => keysOf(node.engine.state, app)[0]);
+    async function signersWith(...atParent: (typeof ofOne)[]) {
+      parent.records = atParent.map((key) => dsRecordOf(key, 2));
+      await Promise.all([one.sync.syncNow(), two.sync.syncNow()]);
+      return [signsWith(one), signsWith(two)];
+    }
+    assert.deepEqual(await signersWith(), [ofOne.keyTag, ofTwo.keyTag]);
+    assert.equal(await one.conflicts.isContradicted(app), false);
+    assert.deepEqual(await signersWith(ofOne, ofTwo), [ofOne.keyTag, ofTwo.keyTag]);
+    assert.deepEqual([...(await one.sync.disagreements([app]))], [[app, `${two.peer.url} signs with another key`]]);
+    assert.deepEqual(await signersWith(ofTwo), [ofTwo.keyTag, ofTwo.keyTag]);
+    assert.deepEqual(filesOf(one), [`${app}+${ofTwo.keyTag}`]);
+    assert.deepEqual([...(await one.sync.disagreements([app]))], []);
+  });
+
+  it('replaces the key of a backup that is two rotations old, without the parent', async (test) => {
+    const restored = await runSyncNode(test, { name: 'one', isConfirmed: false });
+    const peer = await runSyncNode(test, { name: 'two', at: restored.clock.now() + day });
+    const successor = await rotate(peer);
+    const key = keysOf(peer.engine.state, app)[1];
+    await peer.give({ ...key, kind: 'importKey', signs: true, takesOver: true });
+    await restored.knows(peer.peer);
+    await peer.knows(restored.peer);
+    await restored.sync.syncNow();
+    assert.deepEqual([stagesOf(restored), signsWith(restored)], [stagesOf(peer), successor]);
   });
 });

@@ -4,6 +4,7 @@ import type { TestContext } from 'node:test';
 import { pino } from 'pino';
 import { type OwnIdentity, openIdentity } from '../../../src/cluster/identity/own-certificate.ts';
 import { openChannel } from '../../../src/cluster/peers/channel.ts';
+import { createKeyConflicts, type KeyConflicts } from '../../../src/dns/dnssec/key-sync/key-conflicts.ts';
 import { type KeySync, openKeySync } from '../../../src/dns/dnssec/key-sync/key-sync.ts';
 import type { Member } from '../../../src/projections/intent/peers.ts';
 import { applying } from '../../support/given.ts';
@@ -11,6 +12,7 @@ import { type KeyNode, newFolder, runNode, start, withDnssec } from './node.ts';
 
 export interface SyncNode extends KeyNode {
   readonly sync: KeySync;
+  readonly conflicts: KeyConflicts;
   readonly folder: string;
   /** Its entry in the configuration of peers. */
   readonly peer: Member;
@@ -26,6 +28,7 @@ export interface SyncOptions {
   readonly timeout?: string;
   /** More settings of `overwatch.dnssec`. */
   readonly dnssec?: object;
+  readonly isConfirmed?: boolean;
 }
 
 /** A parent that never responds. The tests confirm the DS instead. */
@@ -33,7 +36,7 @@ const silentParent = [{ zone: 'com', servers: ['127.0.0.1:9'] }];
 
 export async function runSyncNode(
   test: TestContext,
-  { name, folder = newFolder(test), peers = [], at = start, timeout = '5s', dnssec = {} }: SyncOptions,
+  { name, folder = newFolder(test), peers = [], at = start, timeout = '5s', dnssec = {}, isConfirmed = true }: SyncOptions,
 ): Promise<SyncNode> {
   const configured = (named: readonly Member[]) =>
     withDnssec({
@@ -46,12 +49,14 @@ export async function runSyncNode(
   const logged = node.logged as string[];
   const logger = pino({ level: 'debug' }, { write: (line) => logged.push(line) });
   const channel = openChannel({ state: engine.state, clock, secrets: `${folder}/secrets`, node: name, logger });
-  const sync = await openKeySync({ engine, clock, random: () => 0, keys, channel, node: name, logger });
+  const conflicts = createKeyConflicts(engine.state, () => isConfirmed);
+  const sync = await openKeySync({ engine, clock, random: () => 0, keys, channel, node: name, logger, yieldsTo: conflicts.yieldsTo });
   await channel.listen();
   node.closing(() => sync.stop());
   return {
     ...node,
     sync,
+    conflicts,
     folder,
     peer: { url: `https://127.0.0.1:${sync.port()}`, fingerprint: sync.fingerprint() as string },
     knows: async (...named) => void (await node.give(applying(configured(named), { force: true }))),

@@ -79,6 +79,7 @@ const accesses: Readonly<Record<string, 'open' | Role>> = {
   'GET /drift/sections/{section}': 'viewer',
   'POST /invitations': 'admin',
   'DELETE /invitations': 'admin',
+  'POST /recovery/begin-alone': 'admin',
   'DELETE /peers/{peer}': 'admin',
   'GET /peers': 'viewer',
   'GET /peers/{peer}/read': 'viewer',

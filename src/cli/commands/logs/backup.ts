@@ -1,5 +1,5 @@
 /** `opengslb backup` and `opengslb restore`: save and restore the data directory of a running or stopped node on this host. */
-import { resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { type Command, Option } from 'commander';
 import { type BackupContents, readBackup } from '../../../engine/backup/read-backup.ts';
@@ -81,7 +81,7 @@ async function restore(file: string, flags: RestoreFlags): Promise<void> {
     else process.stdout.write(`${style.good('valid')}: ${contentsText(file, contents)}nothing was changed\n`);
     return;
   }
-  const folder = await selectedFolder(flags);
+  const folder = await selectedFolder(flags).catch((error) => folderOfLostNode(flags, error));
   const onRestart = () => {
     line.clear();
     warn('waiting for the running node to restart');
@@ -101,6 +101,14 @@ async function selectedFolder({ dataDir, config }: BackupFlags): Promise<string>
   if (configuration.mode === 'agent')
     throw new CommandFailure('an agent has no log', exitCodes.usage, 'copy its agent.state_dir and its certificate');
   return dataFolderOf(configuration);
+}
+
+/** The configuration of a node that has lost its disk refers to credentials that only the restore brings back. */
+async function folderOfLostNode({ config }: BackupFlags, error: unknown): Promise<string> {
+  const { writtenDataFolder } = await import('../../../inputs/configuration/read.ts');
+  const folder = config === undefined ? undefined : writtenDataFolder(config, process.env);
+  if (folder === undefined || !String(error).includes(join(folder, 'credentials'))) throw error;
+  return folder;
 }
 
 const remedies: Readonly<Record<string, string>> = {

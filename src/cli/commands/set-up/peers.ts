@@ -1,6 +1,7 @@
-/** `opengslb peers`: lists the peers of an overwatch, and removes one for good. */
+/** `opengslb peers`: lists the peers of an overwatch, removes one for good, or lets it begin without them. */
 import type { Command } from 'commander';
 import { listPeers } from '../../../api/operations/peers/peers.ts';
+import { beginAlone } from '../../../api/operations/peers/recovery.ts';
 import { removePeer } from '../../../api/operations/peers/removal.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
@@ -8,7 +9,10 @@ import { requestOne } from '../../terminal/node-selection.ts';
 import { ago, filledColumns, plain, style } from '../../terminal/table.ts';
 
 export function peersCommand(): Command {
-  return commandWith('peers', 'List or remove overwatches', 'opengslb peers list').addCommand(listCommand()).addCommand(removeCommand());
+  return commandWith('peers', 'List or remove overwatches', 'opengslb peers list')
+    .addCommand(listCommand())
+    .addCommand(removeCommand())
+    .addCommand(beginAloneCommand());
 }
 
 function listCommand(): Command {
@@ -26,6 +30,25 @@ function listCommand(): Command {
     const table = filledColumns([`peer of ${plain(list.node)}`, 'url', 'connection', 'last sync', 'clock offset', 'error'], rows);
     process.stdout.write(`${rows.length > 0 ? table : `${plain(list.node)} has no peers. Add one: opengslb invite overwatch`}\n`);
     if (list.identity_problem) process.stdout.write(`${style.bad(plain(list.identity_problem))}\n`);
+  });
+}
+
+const beginnings: Readonly<Record<string, string>> = {
+  recovering:
+    'It answers with its configuration file alone, and denies all other names: apply them again.\nIf it has lost a zone key, it needs a new one, and so does the parent: compare "opengslb dnssec ds" with the DS there.',
+  restored: 'It answers with the data of its backup, and denies all other names: repeat the later changes.',
+};
+
+function beginAloneCommand(): Command {
+  const command = commandWith('begin-alone', 'End a recovery without a peer', 'opengslb peers begin-alone');
+  return withNodeFlags(command).action(async (flags: NodeFlags) => {
+    const answer = await requestOne(flags, (client) => client.call(beginAlone));
+    if (flags.json) return printJson(answer);
+    const text =
+      answer.was === null
+        ? 'does not wait for a peer: nothing was changed.'
+        : `no longer waits for a peer. ${beginnings[answer.was] ?? ''}`;
+    process.stdout.write(`The overwatch ${text}\n`);
   });
 }
 

@@ -98,6 +98,8 @@ export function createNameBlocks(
       const memory = store.memory();
       const pointer = pointerTo(memory, name);
       if (zone === undefined || pointer === undefined || !isPlainLoadBalancedName(zone, name, source)) return false;
+      // Such a block has answers for the names below, which would not be moved.
+      if (source.zones.withheld !== undefined) return false;
       buildWithAddresses(builder, memory, memory.words[pointer]!, addressEntries(zone, name, service, source), numbers);
       store.replace(pointer, builder);
       return true;

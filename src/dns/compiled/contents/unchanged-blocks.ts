@@ -27,6 +27,7 @@ export function unchangedBlocks(
 ): { readonly name: number; readonly denial: number } | undefined {
   const [before, zone] = [layout.zones[number], next.layout.zones[number] as Zone];
   if (before?.apex !== zone.apex || before.nodes.get(name) !== zone.nodes.get(name)) return undefined;
+  if (source.zones.withheld !== next.source.zones.withheld) return undefined;
   if (!isPlainLoadBalancedName(before, name, source) || !isPlainLoadBalancedName(zone, name, next.source)) return undefined;
   const indexBefore = layout.chains[number]?.indexOf(name);
   const pointer = pointerTo(memory, name);

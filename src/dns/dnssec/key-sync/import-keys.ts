@@ -20,7 +20,7 @@ import { keySyncLimits } from './protocol.ts';
 
 export interface ImportOptions {
   readonly engine: Pick<Engine, 'state' | 'execute'>;
-  readonly keys: Pick<Keys, 'importKey' | 'errorOf'>;
+  readonly keys: Pick<Keys, 'importKey' | 'errorOf' | 'canSign' | 'restoreFile'>;
   readonly client: KeySyncClient;
   /** The peer's name in events. */
   readonly from: string;
@@ -43,6 +43,37 @@ export async function importKeys(parts: ImportOptions, listed: readonly ListedZo
     for (const zone of some) await followPeer(parts, zone);
   }
   return imported;
+}
+
+/** Replaces the keys of a zone by the unrelated ones of the peer. Returns the number of imported keys. */
+export async function replaceKeys(parts: ImportOptions, zone: ListedZone): Promise<number> {
+  const wanted = offersOf(zone, [], parts.from).map((offer, index) => ({ zone, offer: { ...offer, replaces: index === 0 } }));
+  const privateKeys = await fetchPrivateKeys(parts, wanted);
+  let imported = 0;
+  for (const [index, { offer }] of wanted.entries()) {
+    if (!isRejection(await parts.keys.importKey(offer, privateKeys[index] as KeyObject))) imported += 1;
+  }
+  return imported;
+}
+
+/** Fetches the private keys that the log refers to, and whose files are lost. Returns their number. */
+export async function restoreKeyFiles({ engine, keys, client }: ImportOptions, listed: readonly ListedZone[]): Promise<number> {
+  const lost = listed.flatMap(({ zone, keys: theirs }) =>
+    keysOf(engine.state, zone)
+      .filter((own) => keys.errorOf(zone) !== undefined && !keys.canSign(own))
+      .flatMap((own) => theirs.filter((key) => key.public_key === own.publicKey).map((key) => ({ zone, key }))),
+  );
+  let restored = 0;
+  for (const some of chunksOf(lost, keySyncLimits.privateKeysPerRequest)) {
+    const texts = await client.privateKeys(some.map(({ zone, key }) => ({ zone, key_tag: key.key_tag })));
+    for (const [index, { zone, key }] of some.entries()) {
+      const privateKey = readPrivateKey(texts[index] ?? '', key);
+      if (privateKey === undefined) continue;
+      keys.restoreFile(zone, privateKey);
+      restored += 1;
+    }
+  }
+  return restored;
 }
 
 const isStorable =

@@ -14,8 +14,9 @@ import type { Logger } from '../../../platform/logger.ts';
 import { membersOf } from '../../../projections/intent/peers.ts';
 import { isSigned, keysOf } from '../../../projections/keys/key-rotation.ts';
 import type { Keys } from '../keys/keys.ts';
+import { disagreements } from './agreement.ts';
 import { createKeySyncClient } from './client.ts';
-import { chunksOf, importKeys } from './import-keys.ts';
+import { chunksOf, type ImportOptions, importKeys, replaceKeys } from './import-keys.ts';
 import { listingOf, privateKeysOf } from './listing.ts';
 import { createPeerState, type PeerState, rotationBlockedBy } from './peers.ts';
 import { fetchPrivateKeys, keySyncLimits, type ListedZone, listKeys } from './protocol.ts';
@@ -30,6 +31,8 @@ export interface KeySyncParts {
   /** The name of this node. */
   readonly node: string;
   readonly logger: Pick<Logger, 'info' | 'warn' | 'error'>;
+  /** Whether the unrelated keys of a peer replace those of this node. Omitted: never. */
+  readonly yieldsTo?: (listed: ListedZone) => Promise<boolean>;
 }
 
 /** Result of one round of requests to all peers. */
@@ -53,16 +56,21 @@ export interface KeySync {
   readonly unknownPeerRequests: () => number;
   /** Polls every peer now. Concurrent calls share one round. */
   syncNow(): Promise<SyncResult>;
+  /** Polls one peer now, and resolves to whether that succeeded. */
+  fetchKeys(peer: Peer): Promise<boolean>;
+  /** Asks the peers now. For each of the zones whose DS must not be shown, the reason. */
+  disagreements(zones: readonly string[]): Promise<ReadonlyMap<string, string>>;
   /** Starts periodic polling. */
   start(): void;
   stop(): Promise<void>;
 }
 
-export async function openKeySync({ engine, clock, random, keys, channel, node, logger }: KeySyncParts): Promise<KeySync> {
+export async function openKeySync({ engine, clock, random, keys, channel, node, logger, yieldsTo }: KeySyncParts): Promise<KeySync> {
   const { state } = engine;
   const peerStates = new WeakMap<Peer, PeerState>();
   let round: Promise<SyncResult> | undefined;
   let failedRounds = 0;
+  let hasConflict = false;
   let isStopped = false;
   let cancel = () => {};
 
@@ -80,17 +88,34 @@ export async function openKeySync({ engine, clock, random, keys, channel, node, 
   };
   const signedZones = () => [...(state.configuration?.zones ?? [])].filter((zone) => isSigned(state, zone));
 
+  /** Reports unrelated keys only if both stay. */
+  async function importOrReplace(options: ImportOptions, listed: readonly ListedZone[]): Promise<number> {
+    const rejected: Parameters<ImportOptions['onRejected']>[] = [];
+    let imported = await importKeys({ ...options, onRejected: (...rejection) => void rejected.push(rejection) }, listed);
+    for (const [offer, rejection] of rejected) {
+      const zone = listed.find((each) => each.zone === offer.zone) as ListedZone;
+      if (offer.signs && (await yieldsTo?.(zone))) {
+        imported += await replaceKeys(options, zone);
+        logger.warn({ zone: offer.zone, keyTag: offer.keyTag, peer: options.from }, 'zone key replaced by that of a peer');
+      } else {
+        hasConflict ||= yieldsTo !== undefined;
+        options.onRejected(offer, rejection);
+      }
+    }
+    return imported;
+  }
+
   /** Requests the keys of all zones from a peer and imports what is needed; returns the number of imported keys. */
   async function syncWith(peer: Peer): Promise<number> {
     const requested = signedZones();
     if (requested.length === 0) return 0;
     const client = createKeySyncClient(peer, settings().timeoutMs);
-    const onRejected = stateOf(peer).onRejectedKey(engine.observe);
+    const report = stateOf(peer).onRejectedKey(engine.observe);
     const zones = new Map<string, ListedZone>();
     let imported = 0;
     for (const names of chunksOf(requested, keySyncLimits.zonesPerRequest)) {
       const listed = await client.zones(names);
-      imported += await importKeys({ engine, keys, client, from: peer.url, onRejected }, listed);
+      imported += await importOrReplace({ engine, keys, client, from: peer.url, onRejected: report }, listed);
       for (const one of listed) if (keysOf(state, one.zone).length > 1) zones.set(one.zone, one);
     }
     stateOf(peer).answered(clock.now(), zones);
@@ -99,6 +124,7 @@ export async function openKeySync({ engine, clock, random, keys, channel, node, 
 
   async function syncAll(): Promise<SyncResult> {
     const failures: string[] = [];
+    hasConflict = false;
     const requested = signingPeers();
     const counts = await Promise.all(
       requested.map(async (peer) => {
@@ -113,7 +139,7 @@ export async function openKeySync({ engine, clock, random, keys, channel, node, 
     );
     const imported = counts.reduce((sum, count) => sum + count, 0);
     if (imported > 0) logger.info({ keys: imported }, 'imported keys from peers');
-    failedRounds = failures.length > 0 || keys.waiting().length > 0 ? failedRounds + 1 : 0;
+    failedRounds = failures.length > 0 || hasConflict || keys.waiting().length > 0 ? failedRounds + 1 : 0;
     return { requested: requested.length, imported, failures };
   }
 
@@ -153,6 +179,16 @@ export async function openKeySync({ engine, clock, random, keys, channel, node, 
     peers,
     unknownPeerRequests: channel.unknownPeerRequests,
     syncNow,
+    async fetchKeys(peer) {
+      try {
+        await syncWith(peer);
+        return true;
+      } catch (error) {
+        if (!isStopped) stateOf(peer).failed(clock.now(), error instanceof Error ? error.message : String(error));
+        return false;
+      }
+    },
+    disagreements: (zones) => disagreements(state, signingPeers(), zones, clock.now()),
     start: () => pollAt(clock.now()),
     async stop() {
       isStopped = true;
@@ -170,7 +206,7 @@ export async function openKeySync({ engine, clock, random, keys, channel, node, 
 
 export interface PollOptions {
   readonly intervalMs: number;
-  /** Consecutive rounds with a failure or a missing key. */
+  /** Consecutive rounds with a failure, or a missing or unrelated key. */
   readonly failures: number;
   /** From 0 to 1. */
   readonly random: number;

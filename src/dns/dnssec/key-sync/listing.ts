@@ -20,6 +20,7 @@ export function listingOf(
     zones: [...new Set(zones)].map((zone) => ({
       zone,
       signed: isSigned(state, zone),
+      ...(!state.keys.has(zone) && { bootstrap: state.configuration?.configuration.overwatch.dnssec.bootstrap }),
       keys: keysOf(state, zone).map((key) => ({ ...listed(key, now), kept_seconds: cachedSecondsOf(key) })),
     })),
   };

@@ -28,6 +28,8 @@ export const keySyncLimits = {
   jitter: 0.2,
   /** Rejected keys of one peer that are recorded as events; the others are counted. */
   rejectedKeyEventsMax: 1_000,
+  /** Timeout of the requests that a start, a new zone or the list of DS records waits for. */
+  missingKeysMsMax: 2_000,
   /** Timeout of a sync command. */
   syncNowMsMax: 8_000,
 } as const;
@@ -66,6 +68,8 @@ const listedZone = z.object({
   zone: domainName,
   /** Whether it is signed there. */
   signed: z.boolean(),
+  /** Only for a zone without keys: whether the node has `bootstrap`. Earlier releases omit it. */
+  bootstrap: z.boolean().optional(),
   keys: z.array(listedKey).max(keysPerZone),
 });
 export type ListedZone = z.output<typeof listedZone>;

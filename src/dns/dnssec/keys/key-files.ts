@@ -1,6 +1,6 @@
 /**
  * Private key files of zones: `secrets/dnssec/ZONE+TAG`, PKCS#8 in PEM, readable by this user only. A key is on disk
- * before it is used or recorded. A missing, damaged or exposed key stops the start: signing with a replacement would make
+ * before it is used or recorded. A missing, damaged or exposed key is never replaced by a new one, which would make
  * the zone bogus for resolvers that have the DS of the first.
  */
 import { createPrivateKey, generateKeyPairSync, type KeyObject } from 'node:crypto';

@@ -13,6 +13,8 @@ export interface KeySchedule {
   checkAt(zone: string, time: number): void;
   /** For a zone that waits for its parent or for peers, or has an error. */
   retry(zone: string): void;
+  /** Runs the work now. A disk error is logged, and the zones are retried. */
+  retryOnError(zones: readonly string[], work: (zones: readonly string[]) => Promise<void>): Promise<void>;
   start(zones: Iterable<string>): void;
   isRunning(): boolean;
   /** Returns the check that is still running. */
@@ -76,6 +78,7 @@ export function createKeySchedule(clock: Clock, options: KeyScheduleOptions): Ke
 
   return {
     check,
+    retryOnError,
     checkAt(zone, time) {
       timers.get(zone)?.();
       const fire = (): void => {

@@ -26,6 +26,16 @@ export interface Keys {
   rotate(zone: string, sender: Sender): Promise<Rejection | { readonly events: readonly Event[]; readonly repeated: boolean }>;
   /** Imports a key that matches the command: stores it on disk and records an event. */
   importKey(command: Omit<ImportKey, 'kind'>, privateKey: KeyObject): Promise<Outcome>;
+  /** Whether missing keys are left to `key-sync/missing-keys.ts`, because a peer may have them. */
+  needPeers(): boolean;
+  /** Creates the first key of each of these zones that has none. */
+  addFirstKeys(zones: readonly string[]): Promise<void>;
+  /** Stores a key that the log refers to again. Throws `SecretsError`. */
+  restoreFile(zone: string, privateKey: KeyObject): void;
+  /** The zone is not signed with these keys until the node is confirmed. */
+  suspend(zone: string, keys: readonly ZoneKey[]): void;
+  /** Checks the keys of all zones again, because the node was confirmed. */
+  checkAll(): void;
   /** Returns a key of this node for signing. */
   signingKeyOf(zone: string, keyTag: number): SigningKey | undefined;
   /** Registers a check that can delay rotations, because other overwatches of the zone may not have the key yet. */

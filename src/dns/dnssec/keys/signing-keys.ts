@@ -13,6 +13,8 @@ export interface SigningKeys extends Pick<Keys, 'signingOf' | 'canSign' | 'witho
   /** Throws `SecretsError` if the file of the key is missing or damaged. */
   open(key: ZoneKey): SigningKey;
   forget(key: KeyName): void;
+  /** Reads the files of the zone again. */
+  reopen(zone: string): void;
 }
 
 type KeyName = Pick<ZoneKey, 'zone' | 'keyTag'>;
@@ -23,7 +25,12 @@ export function signedZones(state: State): readonly string[] {
   return [...(state.configuration?.zones ?? [])].filter((zone) => isSigned(state, zone));
 }
 
-export function createSigningKeys(state: State, files: Pick<KeyFiles, 'open'>, errors: Pick<KeyErrors, 'of' | 'orLog'>): SigningKeys {
+export function createSigningKeys(
+  state: State,
+  files: Pick<KeyFiles, 'open'>,
+  errors: Pick<KeyErrors, 'of' | 'orLog'>,
+  isSuspended: (zone: string) => boolean,
+): SigningKeys {
   const opened = new Map<string, SigningKey>();
   const signings = new Map<string, { readonly of: readonly ZoneKey[]; readonly ttl: string; readonly signing: ZoneSigning | undefined }>();
 
@@ -35,7 +42,7 @@ export function createSigningKeys(state: State, files: Pick<KeyFiles, 'open'>, e
   }
 
   function signingOf(zone: string): ZoneSigning | undefined {
-    if (!isSigned(state, zone)) return undefined;
+    if (!isSigned(state, zone) || isSuspended(zone)) return undefined;
     const keys = keysOf(state, zone);
     const { configuration } = state.configuration as ActiveConfiguration;
     const ttl = configuration.overwatch.dnssec.dnskey_ttl;
@@ -51,6 +58,7 @@ export function createSigningKeys(state: State, files: Pick<KeyFiles, 'open'>, e
   return {
     open,
     forget: (key) => void opened.delete(nameOfKey(key)),
+    reopen: (zone) => void signings.delete(zone),
     signingOf,
     canSign: (key) => opened.has(nameOfKey(key)),
     withoutKey,

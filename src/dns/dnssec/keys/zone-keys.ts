@@ -9,8 +9,9 @@ import type { Engine, Listener } from '../../../engine/engine.ts';
 import type { Event, EventOf } from '../../../events/event.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import type { Logger } from '../../../platform/logger.ts';
+import type { SecretsError } from '../../../platform/secrets-folder.ts';
 import { changesConfiguration } from '../../../projections/configuration/runtime-changes.ts';
-import { isSigned, keysOf, successorOf } from '../../../projections/keys/key-rotation.ts';
+import { isSigned, keysOf, mayMakeKeys, successorOf, type ZoneKey } from '../../../projections/keys/key-rotation.ts';
 import { createFirstKeys, stopsStart } from './first-keys.ts';
 import { createKeyChanges } from './key-changes.ts';
 import { createKeyErrors } from './key-errors.ts';
@@ -35,28 +36,43 @@ export interface KeysParts {
   readonly servedSince?: (zone: string, eventAt: number) => number | undefined;
   /** Finds the servers of parents. Default: the system resolver. */
   readonly resolver?: ParentResolver;
+  /** Omitted: nothing asks peers for missing keys. */
+  readonly membership?: Membership | undefined;
 }
+
+export interface Membership {
+  isMember(): boolean;
+  /** Whether the log is known to be the latest. Otherwise no key is created, and no rotation continues. */
+  isConfirmed(): boolean;
+}
+
+const alone: Membership = { isMember: () => false, isConfirmed: () => true };
 
 /** Rejects with a `SecretsError` if a required key is missing; no other key replaces it. */
 export async function openKeys({ engine, clock, secrets, logger, onChange, resolver, ...parts }: KeysParts): Promise<Keys> {
   const { state } = engine;
-  const { servedSince = (_zone: string, eventAt: number) => eventAt } = parts;
+  const { servedSince = (_zone: string, eventAt: number) => eventAt, membership = alone } = parts;
+  const { isMember, isConfirmed } = membership;
+  const mayCreate = (): boolean => !isMember() && isConfirmed() && mayMakeKeys(state);
+  const suspended = new Map<string, readonly ZoneKey[]>();
+  const isSuspended = (zone: string): boolean => suspended.get(zone) === keysOf(state, zone) && !isConfirmed();
   const settings = () => state.configuration?.configuration.overwatch.dnssec;
   const intervalMs = (): number => durationMs(settings()?.parent_interval ?? '5m');
   const zonesWithoutKeys = (): readonly string[] => signedZones(state).filter((zone) => keysOf(state, zone).length === 0);
   const files = openKeyFiles(secrets);
   const parentMonitor = createParentMonitor({ clock, resolver, parents: () => settings()?.parents, intervalMs });
   const errors = createKeyErrors(logger);
-  const { open, forget, ...signingKeys } = createSigningKeys(state, files, errors);
+  const { open, forget, reopen, ...signingKeys } = createSigningKeys(state, files, errors, isSuspended);
   const schedule: KeySchedule = createKeySchedule(clock, {
     errors,
     retryMs: () => Math.min(keyLimits.retryMs, intervalMs()),
     zonesWithoutKeys,
-    addFirstKeys: (zones) => createFirstKeys(zones, firstKeysOptions),
-    step: (zone) => rotation.step(zone),
+    addFirstKeys: (zones) => createFirstKeys(zones, firstKeysOptions, mayCreate()),
+    step: async (zone) => (isConfirmed() ? rotation.step(zone) : undefined),
   });
   const changes = createKeyChanges(engine, { files, logger, retry: schedule.retry });
-  const firstKeysOptions = { state, clock, logger, files, errors, changes, schedule };
+  const isFatal = (error: SecretsError): boolean => !schedule.isRunning() && stopsStart(error, isMember());
+  const firstKeysOptions = { state, clock, logger, files, errors, changes, schedule, isFatal };
   const rotation = createRotationSteps(state, { clock, logger, changes, schedule, parentMonitor, servedSince });
 
   function removeKey(zone: string, keyTag: number): void {
@@ -86,9 +102,9 @@ export async function openKeys({ engine, clock, secrets, logger, onChange, resol
     schedule.check([zone]);
   };
 
-  for (const zone of signedZones(state)) errors.orLog(zone, () => keysOf(state, zone).forEach(open), stopsStart);
-  await createFirstKeys(zonesWithoutKeys(), firstKeysOptions);
-  for (const zone of signingKeys.waiting())
+  for (const zone of signedZones(state)) errors.orLog(zone, () => keysOf(state, zone).forEach(open), isFatal);
+  await createFirstKeys(zonesWithoutKeys(), firstKeysOptions, mayCreate());
+  for (const zone of mayMakeKeys(state) ? [] : signingKeys.waiting())
     logger.warn({ zone, remedy: 'without peers, set overwatch.dnssec.bootstrap on one overwatch' }, 'waiting for zone key from peer');
 
   return {
@@ -96,6 +112,22 @@ export async function openKeys({ engine, clock, secrets, logger, onChange, resol
     listener,
     rotate: changes.rotate,
     importKey: changes.importKey,
+    needPeers: isMember,
+    async addFirstKeys(zones) {
+      const missing = zones.filter((zone) => keysOf(state, zone).length === 0);
+      await schedule.retryOnError(missing, () => createFirstKeys(missing, firstKeysOptions, true));
+    },
+    restoreFile(zone, privateKey) {
+      files.add(zone, privateKey);
+      errors.remove(zone);
+      reopen(zone);
+      onChange?.(zone);
+    },
+    suspend(zone, keys) {
+      suspended.set(zone, keys);
+      onChange?.(zone);
+    },
+    checkAll: () => schedule.check(signedZones(state)),
     blockedBy: rotation.blockedBy,
     setRotationGuard: rotation.setRotationGuard,
     servedSince: ({ zone, since }) => servedSince(zone, since),

@@ -17,6 +17,7 @@ import { cookieSecretsOf, rateLimitOf } from '../../../inputs/configuration/dns-
 import { openKeyFile } from '../../../platform/secrets-folder.ts';
 import type { Node } from '../../node.ts';
 import type { Countries } from '../geography/setup.ts';
+import type { Recovery } from '../recovery/setup.ts';
 import { dnsMetrics } from './metrics.ts';
 import { trafficRoutes } from './routes.ts';
 
@@ -25,17 +26,25 @@ export interface Answers {
   readonly publisher: AnswerPublisher;
 }
 
+const withheldWhile = { complete: undefined, new: undefined, restored: 'denials', recovering: 'everything' } as const;
+
 /** Opens the answer table with all records signed, and keeps it current. Changes in the meantime are published afterwards. */
 export async function setupAnswers(
   node: Node,
-  { countries, dnssec }: { readonly countries: Countries; readonly dnssec: Signing },
+  { countries, dnssec, recovery }: { readonly countries: Countries; readonly dnssec: Signing; readonly recovery: Recovery },
 ): Promise<Answers> {
   const { state } = node.engine;
-  const publisher = answerPublisher(state, countries.geography, dnssec.presigner);
+  let withheld = withheldWhile[recovery.status()];
+  const publisher = answerPublisher(state, countries.geography, dnssec.presigner, () => withheld);
+  recovery.onChange(() => {
+    const before = withheld;
+    withheld = withheldWhile[recovery.status()];
+    if (withheld !== before) publisher.replaceZones();
+  });
   countries.onChange(publisher.updateClients);
   node.onChange(publisher.listener);
   node.onChange(dnssec.listener);
-  const answers = answersOf(state, dnssec.signed, countries.geography);
+  const answers = answersOf(state, dnssec.signed, countries.geography, withheld);
   await dnssec.signAll(answers);
   const readers = createTableReaders(answers, threadsFor(node.configuration.dns.workers));
   node.onStop(() => {

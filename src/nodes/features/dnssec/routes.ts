@@ -120,11 +120,18 @@ function readRoutes(api: Api, context: DnssecContext): void {
   const wanted = (name: string | undefined) => (name === undefined ? [...state.keys.keys()] : [findZone(context, name)]);
   const shown = (zones: readonly string[]) => zones.flatMap((name) => keysOf(state, name).map((key) => encodeKey(context, key)));
 
-  serve(api, listDsRecords, ({ query }) => ({
-    ...enabledOf(context),
-    ds_records: wanted(query.zone).flatMap((name) => encodeDs(keysOf(state, name))),
-    generated_at: generatedAt(),
-  }));
+  serve(api, listDsRecords, async ({ query }) => {
+    const zones = wanted(query.zone);
+    const withheld = await context.keySync.disagreements(zones);
+    const { enabled, message } = enabledOf(context);
+    const notes = [...(message === undefined ? [] : [message]), ...withheldText(withheld)];
+    return {
+      enabled,
+      ...(notes.length > 0 && { message: notes.join('; ') }),
+      ds_records: zones.flatMap((name) => (withheld.has(name) ? [] : encodeDs(keysOf(state, name)))),
+      generated_at: generatedAt(),
+    };
+  });
 
   serve(api, listZoneKeys, ({ query }) => ({
     ...enabledOf(context),
@@ -142,6 +149,11 @@ function readRoutes(api: Api, context: DnssecContext): void {
       generated_at: generatedAt(),
     };
   });
+}
+
+function withheldText(reasons: ReadonlyMap<string, string>): readonly string[] {
+  const first = [...reasons].slice(0, 5).map(([zone, reason]) => `no DS of ${zone} until the peers agree: ${reason}`);
+  return reasons.size > first.length ? [...first, `nor of ${reasons.size - first.length} more zones`] : first;
 }
 
 function changeRoutes(api: Api, context: DnssecContext): void {

@@ -12,6 +12,7 @@ import type { Sharing } from '../../../cluster/peers/sharing.ts';
 import { openFirstMerge } from '../../../cluster/peers/upgrade-merge.ts';
 import { isRaiseDue } from '../../../projections/intent/serials.ts';
 import type { Node } from '../../node.ts';
+import type { Recovery } from '../recovery/setup.ts';
 import { changeRoutes } from './change-routes.ts';
 import { setupMembership } from './membership-setup.ts';
 import { openRelay } from './relay-routes.ts';
@@ -29,13 +30,14 @@ export interface NodePeers extends Sharing {
 }
 
 /** `isUpgrade`: whether a release without intent wrote the log until this start. */
-export async function setupPeers(node: Node, isUpgrade: boolean): Promise<NodePeers> {
+export async function setupPeers(node: Node, isUpgrade: boolean, recovery: Recovery): Promise<NodePeers> {
   const { engine, world, logger } = node;
   const { state } = engine;
   const { clock } = world;
   const origin = { node: world.log.node, id: randomBytes(6).toString('hex') };
   const channel = openChannel({ state, clock, secrets: join(node.folder, 'secrets'), node: origin.node, logger });
   node.onStop(channel.close);
+  await recovery.meetPeers(channel);
   const actor = { kind: 'system', name: 'overwatch' } as const;
   const raiseSerials = () => engine.execute({ actor, origin, command: { kind: 'raiseSerials' } }, { mayBuffer: true });
   const firstMerge = await openFirstMerge({ engine, log: world.log, clock, channel, origin, logger }, isUpgrade);
@@ -43,7 +45,16 @@ export async function setupPeers(node: Node, isUpgrade: boolean): Promise<NodePe
   const outdated = serveOutdatedPeers({ engine, clock, channel, logger, beforeMerge: firstMerge.beforeMerge, raiseSerials });
   const upgrade = { beforeMerge: firstMerge.beforeMerge, fetchCommands: outdated.fetchCommands, isTooLarge: outdated.isTooLarge };
   let isPublished = () => true;
-  const exchange = createExchange({ engine, clock, channel, node: origin.node, logger, upgrade, isPublished: () => isPublished() });
+  const exchange = createExchange({
+    engine,
+    clock,
+    channel,
+    node: origin.node,
+    logger,
+    upgrade,
+    recovery,
+    isPublished: () => isPublished(),
+  });
   node.onChange(exchange.listener);
   node.onStop(exchange.stop);
 

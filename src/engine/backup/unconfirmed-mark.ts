@@ -1,0 +1,24 @@
+/**
+ * The file `log/UNCONFIRMED`: the log is from a backup, or was lost, and neither a peer nor a person has confirmed it since. It is in the
+ * folder of the log, so that it is replaced and moved together with it.
+ */
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { replaceSynced, syncFolder } from '../../platform/synced-files.ts';
+
+type Mark = 'restored' | 'recovering';
+
+const pathIn = (dataFolder: string): string => join(dataFolder, 'log', 'UNCONFIRMED');
+
+export function readMark(dataFolder: string): Mark | undefined {
+  if (!existsSync(pathIn(dataFolder))) return undefined;
+  return readFileSync(pathIn(dataFolder), 'utf8').trim() === 'recovering' ? 'recovering' : 'restored';
+}
+
+/** Undefined removes it. */
+export function writeMark(dataFolder: string, mark: Mark | undefined): void {
+  if (mark === readMark(dataFolder)) return;
+  if (mark === undefined) rmSync(pathIn(dataFolder));
+  else replaceSynced(pathIn(dataFolder), `${mark}\n`, 0o600);
+  syncFolder(join(dataFolder, 'log'));
+}

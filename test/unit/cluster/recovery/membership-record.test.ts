@@ -1,0 +1,51 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { it, type TestContext } from 'node:test';
+import { overwatchPaths } from '../../../../src/cluster/identity/node-identity.ts';
+import { openIdentity, rotateIdentity } from '../../../../src/cluster/identity/own-certificate.ts';
+import { readMembership, recordPath, restoreIdentity, writeMembership } from '../../../../src/cluster/recovery/membership-record.ts';
+
+const now = Date.UTC(2026, 11, 1);
+const logger = { warn() {} };
+
+async function recorded(test: TestContext) {
+  const folder = mkdtempSync(join(tmpdir(), 'opengslb-record-'));
+  test.after(() => rmSync(folder, { recursive: true }));
+  const paths = overwatchPaths(join(folder, 'secrets'), 'ns1');
+  const first = openIdentity(paths, now);
+  const older = [paths.certPath, paths.keyPath].map((path) => [path, readFileSync(path)] as const);
+  const { fingerprint } = rotateIdentity(paths, first, now).certificate;
+  await writeMembership(folder, { node: 'ns1', position: 7, members: [] });
+  function afterStart() {
+    restoreIdentity(folder, readMembership(folder, 'ns1', logger) ?? assert.fail());
+    return openIdentity(paths, now);
+  }
+  return { folder, paths, older, fingerprint, afterStart };
+}
+
+it('brings back each lost file of the identity', async (test) => {
+  const { paths, fingerprint, afterStart } = await recorded(test);
+  for (const path of [paths.keyPath, paths.certPath, `${paths.certPath}.previous`]) {
+    rmSync(path);
+    const { certificate, rotation } = afterStart();
+    assert.deepEqual([certificate.fingerprint, rotation !== null], [fingerprint, true]);
+  }
+});
+
+it('replaces the identity of a backup from before its renewal, and keeps any other', async (test) => {
+  const { paths, older, fingerprint, afterStart } = await recorded(test);
+  for (const [path, content] of older) writeFileSync(path, content);
+  assert.equal(afterStart().certificate.fingerprint, fingerprint);
+  for (const [path] of older) rmSync(path);
+  const other = openIdentity(paths, now).certificate.fingerprint;
+  assert.equal(afterStart().certificate.fingerprint, other);
+});
+
+it('ignores the record of another node, but not a damaged one', async (test) => {
+  const { folder } = await recorded(test);
+  assert.equal(readMembership(folder, 'ns2', logger), undefined);
+  writeFileSync(recordPath(folder), '{"version":1,');
+  assert.equal(readMembership(folder, 'ns1', logger)?.position, 0);
+});
