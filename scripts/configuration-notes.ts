@@ -89,6 +89,7 @@ export const ownSettings: readonly string[] = [
   'overwatch.dnssec.dnskey_ttl',
   'overwatch.dnssec.parent_interval',
   'overwatch.dnssec.parents',
+  'overwatch.delegation',
   'overwatch.dnssec.key_sync.listen_address',
   'overwatch.dnssec.key_sync.peers[].fingerprint',
   'dns.apex_ttl',

@@ -49,6 +49,7 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
   'unknown-mapping': ['The network has no mapping', 'See `opengslb geo list`'],
   'unknown-override': ['The target has no override', 'See `opengslb overrides list`'],
   'unknown-webhook': ['There is no webhook with this name', 'See `GET /api/v1/webhooks`'],
+  'zone-not-served': ['The node has no such zone, or none that contains the name', 'See `opengslb zones list`'],
   'unknown-zone': ['This node does not sign the zone', 'See `opengslb dnssec status`'],
   'unknown-region': [
     'The service or the configuration has no such region, or the service has several',

@@ -172,6 +172,22 @@ groups:
         annotations:
           summary: "{{ $labels.name }} is down"
           runbook: docs/runbooks/monitor-down.md
+      - alert: OpengslbDelegationBroken
+        expr: opengslb_problems{code="delegation-differs",severity="critical"} > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: Resolvers fail for a zone of {{ $labels.instance }}, because of its delegation
+          runbook: docs/runbooks/delegation-wrong.md
+      - alert: OpengslbDelegationWrong
+        expr: opengslb_problems{code=~"delegation-differs|delegation-unchecked",severity="warning"} > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The delegation of a zone of {{ $labels.instance }} has a fault: {{ $labels.code }}"
+          runbook: docs/runbooks/delegation-wrong.md
       - alert: OpengslbRegionLossNotSurvived
         expr: opengslb_readiness_problems{problem!="single_region"} > 0
         for: 5m

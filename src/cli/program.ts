@@ -10,7 +10,7 @@ import { version } from '../platform/version.ts';
 import { addCompatibility } from './terminal/compatibility.ts';
 
 const exitCodesHelp =
-  '\nExit codes: 0 success, 1 failed or rejected, 2 wrong usage, 3 unreachable, 4 difference found or\nnot ready, 5 shift aborted, 6 readiness unknown.\n';
+  '\nExit codes: 0 success, 1 failed or rejected, 2 wrong usage, 3 unreachable, 4 difference found or\nnot ready, 5 shift aborted, 6 result unknown.\n';
 const example = '\nExample:\n  opengslb demo\n  opengslb status --api http://127.0.0.1:8080\n';
 
 type Load = () => Promise<Command>;
@@ -34,6 +34,7 @@ const groups: Readonly<Record<string, Readonly<Record<string, Load>>>> = {
     explain: async () => (await import('./commands/inspect/explain.ts')).explainCommand(),
     traffic: async () => (await import('./commands/inspect/traffic.ts')).trafficCommand(),
     readiness: async () => (await import('./commands/inspect/readiness.ts')).readinessCommand(),
+    zones: async () => (await import('./commands/inspect/zones.ts')).zonesCommand(),
     state: async () => (await import('./commands/inspect/state.ts')).stateCommand(),
     diff: async () => (await import('./commands/inspect/diff.ts')).diffCommand(),
     changes: async () => (await import('./commands/inspect/changes.ts')).changesCommand(),

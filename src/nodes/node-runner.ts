@@ -16,7 +16,7 @@ import { hasOldWords } from '../base/compatibility/mode.ts';
 import { durationMs } from '../base/values/duration.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Configuration } from '../events/settings/configuration.ts';
-import { createReload, type Reload, type ReloadOutcome } from '../inputs/configuration/reload.ts';
+import { createReload, type Reload, type ReloadGuard, type ReloadOutcome } from '../inputs/configuration/reload.ts';
 import { redactSecrets } from '../inputs/configuration/secrets.ts';
 import { limitRetainedMemory } from '../native/free-memory.ts';
 import { listenMetrics } from '../outputs/metrics/listen.ts';
@@ -127,6 +127,7 @@ async function openNode(options: NodeOptions, { folder, nodeId, firstNeeded }: D
   const routes: Routes[] = [];
   const conditions: Record<keyof Readiness, (() => boolean)[]> = { dns: [], health: [] };
   const preparers: Parameters<Node['beforeReload']>[0][] = [];
+  const guards: ReloadGuard[] = [];
   const reloaders: Parameters<Node['onReload']>[0][] = [];
   const starters: Parameters<Node['onStart']>[] = [];
   const node: Node = {
@@ -144,6 +145,7 @@ async function openNode(options: NodeOptions, { folder, nodeId, firstNeeded }: D
     routes: (register) => void routes.push(register),
     metrics: (register) => metrics?.add(register),
     readiness: (name, isReady) => void conditions[name].push(isReady),
+    guardReload: (guard) => void guards.push(guard),
     beforeReload: (prepare) => void preparers.push(prepare),
     onReload: (apply) => void reloaders.push(apply),
     onStart: (...starter) => void starters.push(starter),
@@ -158,7 +160,7 @@ async function openNode(options: NodeOptions, { folder, nodeId, firstNeeded }: D
   const reloadFile: Reload =
     path === undefined
       ? async () => ({ applied: true, position: null, replaced: [], needRestart: [], variables: [] })
-      : createReload({ path, engine, redactionKey, logger, started: configuration, secrets, beforeApplying, onOutcome });
+      : createReload({ path, engine, redactionKey, logger, started: configuration, secrets, guards, beforeApplying, onOutcome });
   const reload: Reload = (request) =>
     supervisor.whileReloading(async () => {
       const outcome = await reloadFile(request);

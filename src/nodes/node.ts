@@ -8,7 +8,7 @@ import type { Readiness, Routes } from '../api/route-context.ts';
 import type { RecentQueries } from '../dns/server/recent-queries.ts';
 import type { Runtime } from '../engine/runtime.ts';
 import type { SnapshotPlace } from '../history/open-history.ts';
-import type { ActiveSecrets } from '../inputs/configuration/reload.ts';
+import type { ActiveSecrets, ReloadGuard } from '../inputs/configuration/reload.ts';
 import type { RegisterMetrics } from '../outputs/metrics/metrics.ts';
 
 export interface Node extends Runtime {
@@ -22,6 +22,8 @@ export interface Node extends Runtime {
   routes(register: Routes): void;
   /** Not called if metrics are disabled. */
   metrics(register: RegisterMetrics): void;
+  /** Asked before a reload without force; never at a start. */
+  guardReload(guard: ReloadGuard): void;
   /** The node is ready while all its conditions hold. */
   readiness(name: keyof Readiness, isReady: () => boolean): void;
 }

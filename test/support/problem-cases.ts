@@ -238,6 +238,22 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
     line: 'zones: DNSSEC is disabled: overwatch.dnssec.enabled is false',
     row: 'Answers are not signed',
   },
+  'delegation-differs': {
+    facts: { delegations: [{ zone: 'example.com', status: 'differs', messages: ['com does not delegate to ns2', 'more'], since: 0 }] },
+    line: 'example.com: the delegation differs from the zone: com does not delegate to ns2 (and 1 more)',
+    row: 'The delegation of example.com differs from the zone',
+  },
+  'delegation-unchecked': {
+    facts: { delegations: [{ zone: 'example.com', status: 'nameserver-silent', messages: ['cannot ask ns2'], since: 0 }] },
+    line: 'example.com: the delegation has a nameserver that does not respond: cannot ask ns2',
+    row: 'The delegation of example.com has a nameserver that does not respond',
+  },
+  'zone-not-delegated': {
+    facts: { delegations: [{ zone: 'example.com', status: 'not-delegated', messages: ['com has no NS records'], since: 0 }] },
+    severity: 'notice',
+    line: 'example.com: the delegation is not set up yet: com has no NS records',
+    row: 'The delegation of example.com is not set up yet',
+  },
   'clock-offset': {
     facts: { clockOffsetSeconds: 90 },
     severity: 'notice',

@@ -22,6 +22,7 @@ import { createExchange } from '../../src/cluster/peers/exchange.ts';
 import { openInvitations } from '../../src/cluster/peers/invitations.ts';
 import { serveOutdatedPeers } from '../../src/cluster/peers/outdated-peers.ts';
 import { isRejection } from '../../src/commands/command.ts';
+import { openDelegationChecker } from '../../src/dns/delegation/checker.ts';
 import { openKeySync } from '../../src/dns/dnssec/key-sync/key-sync.ts';
 import { openKeys } from '../../src/dns/dnssec/keys/zone-keys.ts';
 import type { Databases } from '../../src/dns/geography/databases.ts';
@@ -46,6 +47,7 @@ import { agentTokenRoutes } from '../../src/nodes/features/agents/token-routes.t
 import { backendRoutes } from '../../src/nodes/features/checks/backend-routes.ts';
 import { healthRoutes } from '../../src/nodes/features/checks/routes.ts';
 import { connectionRoutes } from '../../src/nodes/features/connections/routes.ts';
+import { delegationRoutes } from '../../src/nodes/features/delegation/routes.ts';
 import { trafficRoutes } from '../../src/nodes/features/dns/routes.ts';
 import { dnssecRoutes } from '../../src/nodes/features/dnssec/routes.ts';
 import { drainDecayRoutes } from '../../src/nodes/features/drain-decay/routes.ts';
@@ -182,6 +184,9 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
   };
   const { rankings, list } = setupProblems(node, { unready: () => unreadyReasons(readiness()) }, causes);
   const { problems = { list } } = options;
+  // Unconfirmed, so that it sends no queries.
+  const isConfirmed = () => false;
+  const delegations = await openDelegationChecker({ state: engine.state, clock, logger, path: join(folder, 'delegated'), isConfirmed });
   const ofFeatures: Routes = (api, context) => {
     if (history !== undefined) uptimeRoutes(api, context, createUptime(history, clock));
     if (monitors !== undefined) problemRoutes(api, context, problems);
@@ -202,6 +207,7 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
     backendRoutes(api, { ...context, checkNow });
     connectionRoutes(api, context, async () => []);
     dnssecRoutes(api, { ...context, keys, keySync });
+    delegationRoutes(api, context, delegations);
     drainDecayRoutes(api, context);
     driftRoutes(api, context, drift, () => null);
     webhookRoutes(api, { webhooks: () => [], test: async () => undefined });

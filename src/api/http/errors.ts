@@ -35,6 +35,7 @@ const apiStatuses = {
   'tokens-needed': 403,
   'unknown-monitor': 404,
   'unknown-webhook': 404,
+  'zone-not-served': 404,
   'unknown-route': 404,
   'method-not-allowed': 405,
   'request-timeout': 408,

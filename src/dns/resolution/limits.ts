@@ -6,6 +6,9 @@ export const resolutionLimits = {
   parallelMax: 32,
   /** Time for a lookup, with all attempts. */
   lookupMs: 5_000,
+  /** Timeout of each attempt of a query to one server, such as that of a parent, and the number of attempts. */
+  answerMs: 3_000,
+  attempts: 2,
   /** A name is looked up again after the TTL of its addresses, but not earlier or later than this. */
   refreshMsMin: 5_000,
   refreshMsMax: 300_000,

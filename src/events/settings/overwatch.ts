@@ -226,8 +226,8 @@ export const overwatch = z.strictObject({
       /** Interval between queries for a new DS record in the parent zone. Two queries in a row must find it. At least 1s. */
       parent_interval: duration(1000).default('5m'),
       /**
-       * Nameservers of parent zones that are queried for a new DS record. Default: those that this host's resolver returns. List
-       * all nameservers of the parent.
+       * Nameservers of parent zones that are queried for a new DS record and for the delegation. Default: those that this host's
+       * resolver returns. List all nameservers of the parent.
        */
       parents: z
         .array(
@@ -254,6 +254,15 @@ export const overwatch = z.strictObject({
         .prefault({}),
     })
     .prefault({}),
+  /** Checks of the [delegation](delegation.md) of the zones. `init` and `join` write both settings. Left out: only on request. */
+  delegation: z
+    .strictObject({
+      /** Interval between checks, at least 1s. A difference is a problem. Left out: the node does not check by itself. */
+      check_interval: duration(1000).optional(),
+      /** Whether a reload needs force to remove a zone or to disable DNSSEC while the parent may still rely on it. Default `false`. */
+      guard: z.boolean().optional(),
+    })
+    .optional(),
   /** Locations of clients, for `geolocation`. */
   geolocation: z
     .strictObject({

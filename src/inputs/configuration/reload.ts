@@ -41,8 +41,11 @@ export interface ActiveSecrets {
   current: RedactedConfiguration['secrets'];
 }
 
-/** Applies the current file. `force` skips the check for names without a healthy server. */
+/** Applies the current file. `force` skips the guards, and the check for names without a healthy server. */
 export type Reload = (request: Sender & { readonly force: boolean }) => Promise<ReloadOutcome>;
+
+/** Resolves to the reason for which a valid configuration is rejected, if there is one. */
+export type ReloadGuard = (configuration: Configuration) => Promise<PreparationProblem | undefined>;
 
 export interface ReloadOptions {
   readonly path: string;
@@ -53,6 +56,8 @@ export interface ReloadOptions {
   readonly started: Configuration;
   /** Plaintext of the digests in the active configuration. */
   readonly secrets: ActiveSecrets;
+  /** Default: none. */
+  readonly guards?: readonly ReloadGuard[];
   /** Called with a valid configuration before it is applied. Default: nothing. */
   readonly beforeApplying?: (configuration: Configuration) => Promise<void>;
   /** Called after each attempt. */
@@ -67,6 +72,10 @@ export function createReload(options: ReloadOptions): Reload {
     if ('error' in prepared) return rejected(prepared.error, prepared.remedy);
     const { configuration, digest, warnings, needRestart, variables } = prepared;
     for (const warning of warnings) logger.warn(warning);
+    for (const guard of force ? [] : (options.guards ?? [])) {
+      const problem = await guard(configuration);
+      if (problem !== undefined) return rejected(problem.error, problem.remedy);
+    }
     await options.beforeApplying?.(configuration);
     const before = secrets.current;
     // Keep both until the command is decided, because applied events look up secrets immediately.

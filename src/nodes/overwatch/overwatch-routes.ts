@@ -19,6 +19,7 @@ import { settingsRoutes } from '../features/compat/setting-routes.ts';
 import { applyRoute } from '../features/configuration/apply-routes.ts';
 import { recordRoutes } from '../features/configuration/record-routes.ts';
 import { domainAndRegionRoutes } from '../features/configuration/routes.ts';
+import { originRoute } from '../features/delegation/routes.ts';
 import { bundleRoutes } from '../features/history/bundle-routes.ts';
 import { historyRoutes } from '../features/history/routes.ts';
 import { readyRoute } from '../features/node/routes.ts';
@@ -43,6 +44,7 @@ const subjects = [
   overrideRoutes,
   serviceRoutes,
   historyRoutes,
+  originRoute,
   availabilityRoutes,
   bundleRoutes,
   serverRoutes,

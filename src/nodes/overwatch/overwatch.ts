@@ -18,6 +18,7 @@ import { setupAgents } from '../features/agents/setup.ts';
 import { setupAudit } from '../features/audit/setup.ts';
 import { setupChecks } from '../features/checks/setup.ts';
 import { setupConnections } from '../features/connections/setup.ts';
+import { setupDelegation } from '../features/delegation/setup.ts';
 import { setupAnswers, setupDns } from '../features/dns/setup.ts';
 import { setupDnsNames } from '../features/dns-names/setup.ts';
 import { setupDnssec } from '../features/dnssec/setup.ts';
@@ -59,6 +60,7 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
     const recovery = setupRecovery(node);
     setupTraefik(node, traefik);
     const isUpgrade = node.engine.state.configuration !== undefined && node.engine.state.intent.size === 0;
+    const delegation = await setupDelegation(node, recovery);
     const dnsNames = await setupDnsNames(node, configure);
     const peers = await setupPeers(node, isUpgrade, recovery);
 
@@ -101,6 +103,7 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
       databaseErrors: () => countries.geography.problems,
       failedLookups: () => dnsNames.problems,
       ...dnssec.facts,
+      ...delegation.facts,
       ...checks.facts,
       ...agentFacts,
       ...leases.facts,

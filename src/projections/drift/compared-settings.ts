@@ -85,6 +85,7 @@ const treatments: Treatments<Configuration> = {
       parents: 'of-node',
       key_sync: 'of-node',
     },
+    delegation: 'no-answers',
     geolocation: {
       database_path: 'of-node',
       ipv6_database_path: 'of-node',

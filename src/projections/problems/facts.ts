@@ -37,12 +37,22 @@ export interface Facts {
   }[];
   /** Signed zones that are not answered. `error` is undefined while a zone waits for the key of a peer. */
   readonly zonesWithoutKey: readonly { readonly zone: string; readonly error: string | undefined }[];
+  /** Zones whose repeated check of the delegation found something. */
+  readonly delegations: readonly DelegationFacts[];
   readonly publishers: readonly {
     readonly name: string;
     readonly problems: readonly { readonly message: string; readonly remedy: string }[];
   }[];
   readonly webhooks: readonly Attempt[];
   readonly leases: readonly LeaseFacts[];
+}
+
+export interface DelegationFacts {
+  readonly zone: string;
+  readonly status: 'broken' | 'differs' | 'nameserver-silent' | 'unchecked' | 'not-delegated';
+  /** The worst first. */
+  readonly messages: readonly string[];
+  readonly since: number;
 }
 
 interface Attempt {

@@ -7,6 +7,7 @@ import { type Causes, causesOf } from '../causes/causes.ts';
 import { servicesOf } from '../configuration/configuration.ts';
 import { emptiedNames } from '../drift/emptied-names.ts';
 import type { State } from '../state.ts';
+import { delegationRules } from './delegation-rules.ts';
 import { dependencyRules } from './dependency-rules.ts';
 import type { Facts } from './facts.ts';
 import { nodeRules } from './node-rules.ts';
@@ -16,7 +17,7 @@ import type { Description, Evidence, Rule } from './rule.ts';
 import { serviceRules } from './service-rules.ts';
 import { type Severity, severities } from './severities.ts';
 
-const table = { ...nodeRules, ...serviceRules, ...peerRules, ...dependencyRules };
+const table = { ...nodeRules, ...serviceRules, ...peerRules, ...dependencyRules, ...delegationRules };
 export type ProblemCode = keyof typeof table;
 
 /** Problems of one severity are listed in this order. */

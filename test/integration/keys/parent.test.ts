@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { describe, it, type TestContext } from 'node:test';
 import { type Answer, AUTHORITATIVE_ANSWER, decode, encode } from 'dns-packet';
 import fc from 'fast-check';
-import { type DsRecord, parseDsAnswer, queryDs } from '../../../src/dns/dnssec/keys/ds-query.ts';
+import { type DsRecord, queryDs } from '../../../src/dns/dnssec/keys/ds-query.ts';
 import { dsRecordOf, dsRecordsOf, dsText } from '../../../src/dns/dnssec/keys/key-records.ts';
 import {
   checkParent,
@@ -15,6 +15,7 @@ import {
   type ParentResolver,
   parentCheckOf,
 } from '../../../src/dns/dnssec/keys/parent-check.ts';
+import { decodeQueryResult } from '../../../src/dns/resolution/query-server.ts';
 import { startParentServer } from './parent-server.ts';
 
 const zone = 'app.example.com';
@@ -49,8 +50,8 @@ describe('DS record of a key', () => {
 
 describe('nameserver of a parent', () => {
   for (const [manner, expected] of [
-    ['well', { records: [old, wanted], ttlSeconds: 600 }],
-    ['truncated', { records: [old, wanted], ttlSeconds: 600 }],
+    ['well', { records: [old, wanted], ttlSeconds: 600, isParentSigned: false }],
+    ['truncated', { records: [old, wanted], ttlSeconds: 600, isParentSigned: false }],
     ['lame', { failure: 'response is not authoritative' }],
     ['servfail', { failure: 'response code SERVFAIL' }],
     ['garbage', { failure: 'invalid response' }],
@@ -66,7 +67,7 @@ describe('nameserver of a parent', () => {
 
   it('can return no DS', async (test) => {
     const server = await startParentServer(test);
-    assert.deepEqual(await queryDs(at(server.port), zone), { records: [], ttlSeconds: 0 });
+    assert.deepEqual(await queryDs(at(server.port), zone), { records: [], ttlSeconds: 0, isParentSigned: false });
   });
 
   for (const manner of ['silent', 'foreign'] as const) {
@@ -90,8 +91,14 @@ describe('nameserver of a parent', () => {
     assert('failure' in (await asked));
   });
 
+  it('fails without an exception if this machine cannot send to its address', async () => {
+    // The kernel rejects the broadcast address before it sends anything, as it does an address without a route.
+    const answer = await queryDs({ address: '127.255.255.255', port: 53 }, zone);
+    assert('failure' in answer && /connect EACCES/.test(answer.failure), JSON.stringify(answer));
+  });
+
   it('can send arbitrary bytes without causing an exception', () => {
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => void parseDsAnswer(Buffer.from(bytes), zone)));
+    fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => void decodeQueryResult(Buffer.from(bytes))));
   });
 });
 

@@ -13,7 +13,7 @@ export const reloadFile = operation({
   access: 'admin',
   query: requireReasonWithForce(
     z.strictObject({
-      force: flag.describe('Skips the protection of the last healthy server.'),
+      force: flag.describe('Skips the protection of the last healthy server, and that of delegations.'),
       reason: reasonText.optional().describe('Required with `force`; written to the log output of the node.'),
     }),
   ),

@@ -6,12 +6,10 @@
  *     all servers have the DS of a key of the peer, and one has none of this node    the same
  *     any other, also no DS and no response                                          both stay, and a person decides
  */
-import { Resolver } from 'node:dns/promises';
 import { activeKeyOf, keysOf } from '../../../projections/keys/key-rotation.ts';
 import type { State } from '../../../projections/state.ts';
 import { dsRecordsOf } from '../keys/key-records.ts';
-import { keyLimits } from '../keys/limits.ts';
-import { checkParent, type ParentCheck } from '../keys/parent-check.ts';
+import { checkParent, type ParentCheck, systemResolver } from '../keys/parent-check.ts';
 import type { ListedZone } from './protocol.ts';
 
 export interface KeyConflicts {
@@ -25,7 +23,7 @@ export interface KeyConflicts {
 
 export function createKeyConflicts(state: State, isConfirmed: () => boolean): KeyConflicts {
   const stopping = new AbortController();
-  const resolver = new Resolver({ timeout: keyLimits.answerMs, tries: keyLimits.attempts });
+  const resolver = systemResolver();
 
   function askParent(zone: string, keys: readonly Parameters<typeof dsRecordsOf>[0][]): Promise<ParentCheck> {
     const parents = state.configuration?.configuration.overwatch.dnssec.parents;

@@ -6,9 +6,11 @@ import { dnskeyRdata, dnskeyRRset, parentRequest } from '../signing-key.ts';
 import type { SigningKey, ZoneSigning } from '../zone-signing.ts';
 import type { DsRecord } from './ds-query.ts';
 
-/** Digests that parents use (RFC 8624 section 3.3), the preferred one first. SHA-1 is insecure. */
-const digests = { 2: 'sha256', 4: 'sha384' } as const;
+/** Digests that parents use (RFC 8624 section 3.3). SHA-1 is insecure: it is only recognized, and continues no rotation. */
+const digests = { 1: 'sha1', 2: 'sha256', 4: 'sha384' } as const;
 export type DigestType = keyof typeof digests;
+
+export const isKnownDigest = (type: number): type is DigestType => type in digests;
 
 type PublicKey = Pick<ZoneKey, 'zone' | 'keyTag' | 'algorithm' | 'publicKey'>;
 
@@ -33,8 +35,11 @@ const dsTtlSeconds = 3_600;
 
 /** `example.com. 3600 IN DS 12345 13 2 HEX`, as registrars take it. */
 export function dsText(key: PublicKey): string {
-  const { keyTag, algorithm, digestType, digest } = dsRecordOf(key, 2);
-  return `${key.zone}. ${dsTtlSeconds} IN DS ${keyTag} ${algorithm} ${digestType} ${digest.toUpperCase()}`;
+  return `${key.zone}. ${dsTtlSeconds} IN DS ${dsData(dsRecordOf(key, 2))}`;
+}
+
+export function dsData({ keyTag, algorithm, digestType, digest }: DsRecord): string {
+  return `${keyTag} ${algorithm} ${digestType} ${digest.toUpperCase()}`;
 }
 
 /*

@@ -13,10 +13,6 @@ export const keyLimits = {
    * forged.
    */
   checksInRow: 2,
-  /** Timeout of a query to a parent's server. */
-  answerMs: 3_000,
-  /** Attempts over UDP. */
-  attempts: 2,
   /** Longest response over TCP; a DS response has a few hundred bytes. */
   answerBytesMax: 65_535,
   /** Nameservers of a parent, which are queried in parallel. A parent with more is not checked, because all must respond. */

@@ -9,7 +9,9 @@ import type { Configuration } from '../../../events/settings/configuration.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import type { ZoneKey } from '../../../projections/keys/key-rotation.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
-import { type DsAnswer, type DsRecord, type DsServer, queryDs } from './ds-query.ts';
+import { resolutionLimits } from '../../resolution/limits.ts';
+import type { ServerAddress } from '../../resolution/query-server.ts';
+import { type DsAnswer, type DsRecord, isSameDs, queryDs } from './ds-query.ts';
 import { dsRecordsOf } from './key-records.ts';
 import { keyLimits } from './limits.ts';
 
@@ -52,7 +54,7 @@ export function createParentMonitor({ clock, intervalMs, parents, resolver: give
   const counts = { published: 0, waiting: 0, failed: 0 };
   const lastChecks = new Map<string, LastParentCheck>();
   const stopping = new AbortController();
-  const own = given === undefined ? new Resolver({ timeout: keyLimits.answerMs, tries: keyLimits.attempts }) : undefined;
+  const own = given === undefined ? systemResolver() : undefined;
   const resolver = given ?? (own as ParentResolver);
 
   return {
@@ -140,7 +142,7 @@ async function queryNameserver(
 ): Promise<NameserverAnswers> {
   const answers = addresses.map(async (server) => ({
     from: endpointText(server.address, server.port),
-    ...(await queryDs(server, zone, signal === undefined ? {} : { signal })),
+    ...(await queryDs(server, zone, { signal })),
   }));
   return { name, answers: await Promise.all(answers) };
 }
@@ -154,7 +156,7 @@ export function parentCheckOf(parent: string, expected: readonly DsRecord[], res
   for (const { name, answers } of responses) {
     const variant = answers.flatMap((answer) => ('failure' in answer ? [] : [answer]));
     for (const { from, records } of variant) {
-      if (!records.some((record) => expected.some((one) => isSame(one, record))))
+      if (!records.some((record) => expected.some((one) => isSameDs(one, record))))
         return { result: 'waiting', ttlSeconds, message: waiting(name, from, records) };
     }
     const [first] = answers;
@@ -164,12 +166,6 @@ export function parentCheckOf(parent: string, expected: readonly DsRecord[], res
   const names = responses.map(({ name }) => name);
   const shortList = names.length > 8 ? `${names.slice(0, 8).join(', ')} and ${names.length - 8} more` : names.join(', ');
   return { result: 'published', ttlSeconds, message: `the parent ${parent} publishes the DS: ${shortList}` };
-}
-
-function isSame(one: DsRecord, other: DsRecord): boolean {
-  return (
-    one.keyTag === other.keyTag && one.algorithm === other.algorithm && one.digestType === other.digestType && one.digest === other.digest
-  );
 }
 
 function waiting(name: string, from: string, records: readonly DsRecord[]): string {
@@ -190,10 +186,14 @@ export interface ParentResolver {
   resolve6(name: string): Promise<string[]>;
 }
 
+export function systemResolver(): Resolver {
+  return new Resolver({ timeout: resolutionLimits.answerMs, tries: resolutionLimits.attempts });
+}
+
 /** One nameserver with all its addresses. */
 export interface ParentServer {
   readonly name: string;
-  readonly addresses: readonly DsServer[];
+  readonly addresses: readonly ServerAddress[];
 }
 
 export interface Parent {
@@ -202,8 +202,8 @@ export interface Parent {
   readonly servers: readonly ParentServer[];
 }
 
-const dnsPort = 53;
-type ConfiguredParents = Configuration['overwatch']['dnssec']['parents'];
+export const dnsPort = 53;
+export type ConfiguredParents = Configuration['overwatch']['dnssec']['parents'];
 
 /** Rejects with a sentence if there are no nameservers, or too many. */
 export async function findParent(zone: string, configured: ConfiguredParents, resolver: ParentResolver): Promise<Parent> {
@@ -217,19 +217,19 @@ export async function findParent(zone: string, configured: ConfiguredParents, re
     if (names.length === 0) continue;
     if (names.length > keyLimits.serversMax)
       throw new Error(`${candidate} has ${names.length} nameservers, more than the supported ${keyLimits.serversMax}`);
-    const servers = await Promise.all(names.map(async (name) => ({ name, addresses: await addressesOf(name, dnsPort, resolver) })));
+    const servers = await Promise.all(names.map(async (name) => ({ name, addresses: await resolveServer(name, dnsPort, resolver) })));
     return { zone: candidate, servers };
   }
   throw new Error(`no nameservers found above ${zone}`);
 }
 
 /** `b.example.com` for `a.b.example.com`, then `example.com`, `com` and the root. */
-function namesAbove(zone: string): readonly string[] {
+export function namesAbove(zone: string): readonly string[] {
   const labels = zone.split('.');
   return labels.map((_label, index) => labels.slice(index + 1).join('.') || '.');
 }
 
-function closestAbove(zone: string, configured: NonNullable<ConfiguredParents>) {
+export function closestAbove<T extends { readonly zone: string }>(zone: string, configured: readonly T[]): T | undefined {
   for (const name of namesAbove(zone)) {
     const parent = configured.find((entry) => entry.zone === name);
     if (parent !== undefined) return parent;
@@ -239,10 +239,11 @@ function closestAbove(zone: string, configured: NonNullable<ConfiguredParents>) 
 
 async function configuredServer(text: string, resolver: ParentResolver): Promise<ParentServer> {
   const { host, port = 53 } = splitHostPort(text);
-  return { name: text, addresses: isIP(host) === 0 ? await addressesOf(host, port, resolver) : [{ address: host, port }] };
+  return { name: text, addresses: isIP(host) === 0 ? await resolveServer(host, port, resolver) : [{ address: host, port }] };
 }
 
-async function addressesOf(name: string, port: number, resolver: ParentResolver): Promise<readonly DsServer[]> {
+/** Rejects if the resolver fails. */
+export async function resolveServer(name: string, port: number, resolver: ParentResolver): Promise<readonly ServerAddress[]> {
   const found = await Promise.all([orNone(resolver.resolve4(name)), orNone(resolver.resolve6(name))]);
   return found.flat().map((address) => ({ address, port }));
 }

@@ -1,0 +1,93 @@
+/** The zones of an overwatch, their delegation, and the origin of an answer that a resolver gave. */
+import { z } from 'zod';
+import { exact } from '../../base/compatibility/response-marks.ts';
+import { domainName, isoTime } from '../../base/values/scalars.ts';
+import { checkResults, findingKinds, origins } from '../../dns/delegation/findings.ts';
+import { operation } from './operation.ts';
+
+/** Load-balanced names that a list shows of each zone. */
+export const namesShown = 20;
+
+const nameservers = z.array(z.strictObject({ name: z.string(), addresses: z.array(z.string()) }));
+const result = exact(z.enum(checkResults)).describe('`unknown`: no difference was found, but a server could not be asked.');
+
+export const listZones = operation({
+  method: 'GET',
+  path: '/zones',
+  summary: 'List zones with their nameservers',
+  access: 'viewer',
+  responses: {
+    200: z.strictObject({
+      zones: z.array(
+        z.strictObject({
+          name: z.string(),
+          nameservers,
+          signed: z.boolean(),
+          names: z.array(z.string()).describe(`The first ${namesShown} load-balanced names, without wildcards.`),
+          name_count: z.int().describe('Number of all these names.'),
+          check_repeated: z.boolean().describe('Whether the node checks the delegation by itself.'),
+          last_check: z.strictObject({ result, at: isoTime }).nullable().describe('null: none since the start.'),
+        }),
+      ),
+      generated_at: isoTime,
+    }),
+  },
+});
+
+export const checkDelegation = operation({
+  method: 'GET',
+  path: '/zones/:zone/delegation',
+  summary: 'Compare the delegation of a zone with its nameservers',
+  access: 'viewer',
+  params: z.strictObject({ zone: domainName }),
+  responses: {
+    200: z.strictObject({
+      zone: z.string(),
+      result,
+      parent: z.string().nullable().describe('Name of the parent zone; null: not found.'),
+      parent_servers: z.array(z.string()).describe('Addresses of the parent that responded.'),
+      nameservers: nameservers.describe('As this node serves them.'),
+      findings: z
+        .array(
+          z.strictObject({
+            kind: z.enum(findingKinds),
+            severity: exact(z.enum(['critical', 'warning', 'unknown', 'notice'])).describe('The first two are differences.'),
+            message: z.string(),
+            remedy: z.string().describe('What to do, and where.'),
+            add: z.array(z.string()).describe('Records to enter there.'),
+            remove: z.array(z.string()).describe('Records to delete there.'),
+          }),
+        )
+        .describe('The worst first.'),
+      checked_at: isoTime,
+    }),
+  },
+});
+
+export const findOrigins = operation({
+  method: 'GET',
+  path: '/names/:name/origins',
+  summary: 'Find when this node last answered a name with given addresses',
+  access: 'viewer',
+  params: z.strictObject({ name: domainName }),
+  query: z.strictObject({
+    answers: z.string().max(8_000).default('').describe('Addresses or targets of a CNAME, separated by commas.'),
+  }),
+  responses: {
+    200: z.strictObject({
+      name: z.string(),
+      current: z.array(z.string()).describe('What any client may receive now.'),
+      answers: z.array(
+        z.strictObject({
+          answer: z.string(),
+          origin: exact(z.enum(origins)).describe(
+            '`cached` and `expired`: an earlier answer, within its TTL or after it. `unknown`: the log cannot tell.',
+          ),
+          until: isoTime.nullable().describe('When it left the answers; null: it has not, or that is not in the log.'),
+          text: z.string(),
+        }),
+      ),
+      generated_at: isoTime,
+    }),
+  },
+});

@@ -1,0 +1,113 @@
+/** `opengslb zones`: lists the zones of an overwatch, and checks their delegation. The exit code of a check is its result. */
+import { type Command, InvalidArgumentError } from 'commander';
+import { checkDelegation, listZones } from '../../../api/operations/zones.ts';
+import { domainName } from '../../../base/values/scalars.ts';
+import type { CheckResult } from '../../../dns/delegation/findings.ts';
+import type { Answer, NodeClient } from '../../client/client.ts';
+import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
+import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
+import { requestOne } from '../../terminal/node-selection.ts';
+import { columns, minuteOf, plain, style } from '../../terminal/table.ts';
+import { checkResolver, resolverArgument, resolverText } from './zones-resolver.ts';
+
+interface CheckFlags extends NodeFlags {
+  readonly resolver?: string;
+}
+
+type Zone = Answer<typeof listZones>['zones'][number];
+type Check = Answer<typeof checkDelegation>;
+
+const results = {
+  matches: { paint: style.good, exitCode: exitCodes.done, text: 'the parent and all nameservers agree' },
+  differs: { paint: style.bad, exitCode: exitCodes.difference, text: 'the delegation differs from the zone' },
+  unknown: { paint: style.odd, exitCode: exitCodes.unknown, text: 'unknown, because not every server could be asked' },
+} as const;
+
+const severityStyles = { critical: style.bad, warning: style.odd, unknown: style.odd, notice: style.dim } as const;
+
+/** A check waits for servers that do not respond, and a search in a long log takes longer still. */
+const timeout = '2m';
+
+export function zonesCommand(): Command {
+  const examples = ['opengslb zones check', 'opengslb zones check app.example.com --resolver 127.0.0.1'];
+  return commandWith('zones', 'List zones and check their delegation', 'opengslb zones list')
+    .addCommand(withNodeFlags(commandWith('list', 'List zones', 'opengslb zones list')).action(list))
+    .addCommand(
+      withNodeFlags(commandWith('check', 'Check the delegation of zones', ...examples))
+        .argument('[zone]', 'zone name; with --resolver also a name in a zone (default: all zones)', zoneArgument)
+        .option('--resolver <address>', 'resolver whose answers are compared with the log instead', resolverArgument)
+        .addHelpText('after', 'Exit codes: 0 no difference, 4 difference found, 6 a server could not be asked.\n')
+        .action(check),
+    );
+}
+
+function zoneArgument(text: string): string {
+  const { data } = domainName.safeParse(text);
+  if (data === undefined) throw new InvalidArgumentError('Expected a DNS name such as gslb.example.com.');
+  return data;
+}
+
+async function list(flags: NodeFlags): Promise<void> {
+  const shown = await requestOne(flags, (client) => client.call(listZones));
+  if (flags.json) return printJson(shown);
+  const rows = shown.zones.map((zone) => [plain(zone.name), nameserversText(zone), zone.signed ? 'yes' : 'no', lastCheckText(zone)]);
+  process.stdout.write(`${rows.length === 0 ? 'no zones' : columns(['zone', 'nameservers', 'signed', 'delegation'], rows)}\n`);
+}
+
+function nameserversText({ nameservers }: Pick<Zone, 'nameservers'>): string {
+  return plain(nameservers.map(({ name, addresses }) => (addresses.length === 0 ? name : `${name} (${addresses.join(', ')})`)).join(', '));
+}
+
+function lastCheckText({ last_check: last, check_repeated: isRepeated }: Zone): string {
+  if (last === null) return isRepeated ? 'not checked yet' : 'checked only on request';
+  return `${results[last.result].paint(last.result)} at ${minuteOf(last.at)}`;
+}
+
+function worstOf(checks: readonly { readonly result: CheckResult }[]): CheckResult {
+  if (checks.some(({ result }) => result === 'differs')) return 'differs';
+  return checks.every(({ result }) => result === 'matches') ? 'matches' : 'unknown';
+}
+
+async function check(name: string | undefined, { resolver, ...flags }: CheckFlags): Promise<void> {
+  if (resolver !== undefined) {
+    const names = await requestOne({ timeout, ...flags }, (client) => checkResolver(client, resolver, name));
+    return report(flags, { result: worstOf(names), resolver, names }, resolverText(resolver, names));
+  }
+  const zones = await requestOne({ timeout, ...flags }, (client) => checkZones(client, name));
+  report(flags, { result: worstOf(zones), zones }, zones.map(checkText).join('\n\n'));
+}
+
+function report<T extends { readonly result: CheckResult }>({ json }: NodeFlags, shown: T, text: string): void {
+  process.exitCode = results[shown.result].exitCode;
+  if (json) printJson(shown);
+  else process.stdout.write(`${text}\n`);
+}
+
+async function checkZones(client: NodeClient, name: string | undefined): Promise<readonly Check[]> {
+  const names = name === undefined ? (await client.call(listZones)).zones.map((zone) => zone.name) : [name];
+  if (names.length === 0) throw new CommandFailure('the node has no zones', exitCodes.failed, 'add one to dns.zones');
+  const checks: Check[] = [];
+  for (const zone of names) checks.push(await client.call(checkDelegation, { params: { zone } }));
+  return checks;
+}
+
+function checkText(checked: Check): string {
+  const { zone, result, parent, parent_servers: servers, findings } = checked;
+  const { paint, text } = results[result];
+  const asked = servers.length > 3 ? `${servers.length} addresses` : servers.join(', ');
+  const lines = [
+    ...(parent === null ? [] : [`${style.dim('parent')}       ${plain(`${parent} (${asked || 'no response'})`)}`]),
+    `${style.dim('nameservers')}  ${nameserversText(checked)}`,
+    ...findings.flatMap(findingLines),
+  ];
+  return [`${style.strong(plain(zone))}: ${paint(text)}`, ...lines.map((line) => `  ${line}`)].join('\n');
+}
+
+function findingLines({ severity, message, remedy, add, remove }: Check['findings'][number]): readonly string[] {
+  const details = [
+    `${style.dim('what to do:')} ${plain(remedy)}`,
+    ...remove.map((record) => `${style.dim('remove')}  ${plain(record)}`),
+    ...add.map((record) => `${style.dim('add')}     ${plain(record)}`),
+  ];
+  return [`${severityStyles[severity](severity.padEnd(11))}  ${plain(message)}`, ...details.map((line) => `${' '.repeat(13)}${line}`)];
+}

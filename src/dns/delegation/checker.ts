@@ -1,0 +1,196 @@
+/**
+ * Checks delegations on request and, with `overwatch.delegation.check_interval`, repeatedly: one zone after the other. A file keeps the
+ * names of the zones that were ever delegated here, so that a lost delegation differs from one that is still to come, also after a restart.
+ */
+import { readFile } from 'node:fs/promises';
+import { durationMs } from '../../base/values/duration.ts';
+import type { Clock } from '../../platform/clock.ts';
+import { errorCode } from '../../platform/error-code.ts';
+import type { Logger } from '../../platform/logger.ts';
+import { replaceInBackground } from '../../platform/synced-files.ts';
+import type { DelegationFacts } from '../../projections/problems/facts.ts';
+import type { State } from '../../projections/state.ts';
+import type { ConfiguredParents } from '../dnssec/keys/parent-check.ts';
+import { compareDelegation, pointsHere } from './compare.ts';
+import { type Finding, findingSeverities, isDifference } from './findings.ts';
+import { delegationLimits } from './limits.ts';
+import { type Observation, observe, withQueries } from './observe.ts';
+import { mayHaveParent, type OwnZone, ownZones } from './own-zones.ts';
+
+export interface DelegationCheck {
+  readonly zone: OwnZone;
+  readonly at: number;
+  readonly observation: Observation;
+  readonly findings: readonly Finding[];
+}
+
+export interface DelegationChecker {
+  /** `zone`: a served one. Concurrent requests share one check. */
+  check(zone: string): Promise<DelegationCheck>;
+  lastCheck(zone: string): Pick<DelegationCheck, 'at' | 'findings'> | undefined;
+  isRepeated(zone: OwnZone): boolean;
+  /** Of the zones whose check is repeated. */
+  facts(): readonly DelegationFacts[];
+  /** Begins a round now, or after the running one. */
+  restart(): void;
+  stop(): void;
+}
+
+export interface CheckerOptions {
+  readonly state: State;
+  readonly clock: Clock;
+  readonly logger: Pick<Logger, 'info' | 'warn' | 'error'>;
+  /** Of the file with the delegated zones. */
+  readonly path: string;
+  /** Whether the node has the nameservers and keys of its peers. Without them, its advice would break the delegation. */
+  readonly isConfirmed: () => boolean;
+  /** Default: real queries. */
+  readonly observeZone?: typeof observe;
+}
+
+interface LastCheck extends Pick<DelegationCheck, 'at' | 'findings'> {
+  readonly facts: DelegationFacts | undefined;
+}
+
+const notObserved: Observation = { parent: { zone: undefined, views: [], failures: [] }, lookups: new Map(), served: new Map() };
+const unconfirmed: Finding = {
+  kind: 'data-unconfirmed',
+  message: 'this node waits for the data of a peer, so it may lack nameservers and keys',
+  remedy: 'check from another overwatch, or see "opengslb status"',
+};
+
+export async function openDelegationChecker(options: CheckerOptions): Promise<DelegationChecker> {
+  const { state, clock, logger, observeZone = observe } = options;
+  const delegated = await openDelegatedZones(options);
+  const lastChecks = new Map<string, LastCheck>();
+  const running = new Map<string, Promise<DelegationCheck>>();
+  const stopping = new AbortController();
+  const parents = (): ConfiguredParents => state.configuration?.configuration.overwatch.dnssec.parents;
+  const interval = (): string | undefined => state.configuration?.configuration.overwatch.delegation?.check_interval;
+  const isServed = (name: string): boolean => state.configuration?.zones.has(name) === true;
+  const isRepeated = (zone: OwnZone): boolean => interval() !== undefined && mayHaveParent(zone, parents());
+
+  async function compare(zone: OwnZone): Promise<DelegationCheck> {
+    if (!options.isConfirmed()) return { zone, at: clock.now(), observation: notObserved, findings: [unconfirmed] };
+    const observation = await withQueries(parents(), delegationLimits.checkMs, stopping.signal, (queries) => observeZone(zone, queries));
+    return { zone, at: clock.now(), observation, findings: compareDelegation(zone, observation) };
+  }
+
+  async function checkNow(zone: OwnZone): Promise<DelegationCheck> {
+    const result = await compare(zone);
+    if (stopping.signal.aborted) return result;
+    if (isRepeated(zone) && pointsHere(zone, result.observation)) await delegated.set(zone.name, true);
+    const before = lastChecks.get(zone.name)?.facts;
+    const facts = isRepeated(zone) ? factsOf(result, delegated.names.has(zone.name), before) : undefined;
+    lastChecks.set(zone.name, { at: result.at, findings: result.findings, facts });
+    if (facts?.status !== before?.status) logger.info({ zone: zone.name, status: facts?.status ?? 'matches' }, 'delegation status changed');
+    return result;
+  }
+
+  function check(zone: OwnZone): Promise<DelegationCheck> {
+    const result = running.get(zone.name) ?? checkNow(zone).finally(() => running.delete(zone.name));
+    running.set(zone.name, result);
+    return result;
+  }
+
+  const ownZone = (name: string): OwnZone => ownZones(state, [name])[0] as OwnZone;
+
+  async function checkAll(): Promise<void> {
+    for (const name of lastChecks.keys()) if (!isServed(name)) lastChecks.delete(name);
+    for (const name of delegated.names) if (!isServed(name)) await delegated.set(name, false);
+    for (const name of state.configuration?.zones ?? []) {
+      if (stopping.signal.aborted || interval() === undefined) return;
+      const zone = isServed(name) ? ownZone(name) : undefined;
+      if (zone !== undefined && isRepeated(zone)) await check(zone);
+      else lastChecks.delete(name);
+    }
+  }
+
+  let cancel = (): void => {};
+  let round: 'none' | 'running' | 'repeated' = 'none';
+  async function run(): Promise<void> {
+    cancel();
+    const isRunning = round !== 'none';
+    round = isRunning ? 'repeated' : 'running';
+    if (isRunning) return;
+    await checkAll().catch((error: unknown) => logger.error({ err: error }, 'delegation check failed'));
+    const every = interval();
+    const isDue = round === 'repeated';
+    round = 'none';
+    if (every !== undefined && !stopping.signal.aborted) cancel = clock.schedule(clock.now() + (isDue ? 0 : waitMs(every)), run);
+  }
+
+  const currentFacts = (): readonly DelegationFacts[] =>
+    interval() === undefined ? [] : [...lastChecks].flatMap(([name, last]) => (last.facts && isServed(name) ? last.facts : []));
+
+  function waitMs(every: string): number {
+    const ageMs = currentFacts().reduce((least, { since }) => Math.min(least, clock.now() - since), Number.POSITIVE_INFINITY);
+    return Math.min(durationMs(every), Math.max(ageMs, delegationLimits.recheckMsMin));
+  }
+
+  return {
+    check: (name) => check(ownZone(name)),
+    lastCheck: (name) => lastChecks.get(name),
+    isRepeated,
+    facts: currentFacts,
+    restart: () => void run(),
+    stop() {
+      stopping.abort();
+      cancel();
+    },
+  };
+}
+
+/**
+ *     the parent          ever delegated here   findings                    status
+ *     does not respond    any                   any                         as before if that was a difference; else as below
+ *     responds            no                    any                         not-delegated
+ *     any                 yes                   a difference                broken if it is critical or nothing points here; else differs
+ *     any                 yes                   a nameserver is silent      nameserver-silent
+ *     any                 any                   another unknown one         unchecked
+ *     responds            yes                   none, or notices            -
+ */
+function factsOf(check: DelegationCheck, wasDelegated: boolean, before: DelegationFacts | undefined): DelegationFacts | undefined {
+  const { zone, at, observation, findings } = check;
+  const isHere = pointsHere(zone, observation);
+  if (isHere === undefined && (before?.status === 'broken' || before?.status === 'differs')) return before;
+  const facts = (status: DelegationFacts['status'], shown: readonly Finding[]): DelegationFacts => {
+    const since = before?.status === status ? before.since : at;
+    return { zone: zone.name, status, messages: shown.map(({ message }) => message), since };
+  };
+  const differences = findings.filter(isDifference);
+  if (isHere === false && !wasDelegated) return facts('not-delegated', differences);
+  if (wasDelegated && differences.length > 0) {
+    const isBroken = isHere === false || differences.some(({ kind }) => findingSeverities[kind] === 'critical');
+    return facts(isBroken ? 'broken' : 'differs', differences);
+  }
+  const silent = findings.filter(({ kind }) => kind === 'nameserver-unreachable');
+  if (isHere && silent.length > 0) return facts('nameserver-silent', silent);
+  const unknown = findings.filter(({ kind }) => findingSeverities[kind] === 'unknown');
+  return unknown.length > 0 ? facts('unchecked', unknown) : undefined;
+}
+
+interface DelegatedZones {
+  readonly names: ReadonlySet<string>;
+  set(name: string, isDelegated: boolean): Promise<void>;
+}
+
+/** One name in each line. Without the file, a lost delegation is only a notice, so its errors are logged and end nothing. */
+async function openDelegatedZones({ path, logger }: CheckerOptions): Promise<DelegatedZones> {
+  const warn = (error: unknown): string => {
+    if (errorCode(error) !== 'ENOENT') logger.warn({ err: error, path }, 'cannot keep the delegated zones');
+    return '';
+  };
+  const names = new Set((await readFile(path, 'utf8').catch(warn)).split('\n').filter((name) => name !== ''));
+  let written: Promise<unknown> = Promise.resolve();
+  return {
+    names,
+    async set(name, isDelegated) {
+      if (names.has(name) === isDelegated) return;
+      if (isDelegated) names.add(name);
+      else names.delete(name);
+      written = written.then(() => replaceInBackground(path, Buffer.from([...names, ''].join('\n')))).catch(warn);
+      await written;
+    },
+  };
+}

@@ -1,0 +1,76 @@
+/**
+ * Compares the DS records of one server of the parent with the keys of a zone. Pure. The wanted key is the announced one during a
+ * rotation, and otherwise the active one. A record counts if its digest is known, and one with SHA-1 only if there is no other
+ * (RFC 4509 section 3).
+ *
+ *     the zone        DS records                                 finding
+ *     any             could not be asked                         parent-unknown
+ *     unsigned        none                                       -
+ *     unsigned        any                                        ds-without-signatures
+ *     awaits its key  any                                        key-unknown
+ *     signed          none, and the parent is unsigned           parent-unsigned
+ *     signed          some count, and none of these is of a key  ds-mismatch
+ *     signed          none of the wanted key                     ds-missing; ds-awaited if a rotation waits for it beside the active key
+ *     signed          also some of no key                        ds-extra
+ */
+import { signingPlanOf, type ZoneKey } from '../../projections/keys/key-rotation.ts';
+import { firstOf } from '../../projections/problems/words.ts';
+import { type DsAnswer, type DsRecord, isSameDs } from '../dnssec/keys/ds-query.ts';
+import { dsData, dsRecordOf, dsText, isKnownDigest } from '../dnssec/keys/key-records.ts';
+import type { Finding } from './findings.ts';
+import type { OwnZone } from './own-zones.ts';
+import { inParent, parentUnknown } from './record-texts.ts';
+
+const sha1 = 1;
+const consequence = 'so validating resolvers answer SERVFAIL for all its names';
+
+export function compareDs(zone: OwnZone, ds: DsAnswer, parent: string): readonly Finding[] {
+  if ('failure' in ds) return [parentUnknown(`the query for DS records failed: ${ds.failure}`)];
+  const records = ds.records.toSorted((a, b) => (dsData(a) < dsData(b) ? -1 : 1));
+  const remedy = inParent(parent);
+  const texts = (some: readonly DsRecord[]): readonly string[] => some.map((record) => `${zone.name}. IN DS ${dsData(record)}`);
+  if (!zone.isSigned) {
+    const message = `${parent} has a DS record, but the zone is not signed, ${consequence}`;
+    const orEnable = `set overwatch.dnssec.enabled again, or ${remedy}`;
+    return records.length === 0 ? [] : [{ kind: 'ds-without-signatures', message, remedy: orEnable, remove: texts(records) }];
+  }
+  const plan = signingPlanOf(zone.keys);
+  if (plan === undefined)
+    return [{ kind: 'key-unknown', message: 'this node has no key of the zone yet', remedy: 'see "opengslb dnssec status"' }];
+  if (records.length === 0 && !ds.isParentSigned) {
+    const message = `${parent} is not signed, so resolvers cannot validate the zone`;
+    return [{ kind: 'parent-unsigned', message, remedy: `sign ${parent} before you add a DS record` }];
+  }
+
+  const wanted = plan.announced ?? plan.signsData;
+  const counted = countedRecords(records);
+  const hasRecord = (key: ZoneKey): boolean => counted.some((record) => isOfKey(record, key));
+  const others = records.filter((record) => !zone.keys.some((key) => isOfKey(record, key)));
+  const tags = firstOf([...new Set(others.map(({ keyTag }) => String(keyTag)))]);
+  if (counted.length > 0 && !zone.keys.some(hasRecord)) {
+    const message = `the DS record in ${parent} (key tag ${tags}) matches no key of the zone, ${consequence}`;
+    return [{ kind: 'ds-mismatch', message, remedy, add: [dsText(wanted)], remove: texts(others) }];
+  }
+  const findings: Finding[] = [];
+  if (!hasRecord(wanted)) {
+    const isAwaited = wanted.stage === 'announced' && hasRecord(plan.signsData);
+    const effect = counted.length === 0 ? ', so resolvers do not validate the zone' : '';
+    const message = `${parent} has no DS record of key ${wanted.keyTag}${isAwaited ? ', for which the rotation waits' : effect}`;
+    findings.push({ kind: isAwaited ? 'ds-awaited' : 'ds-missing', message, remedy, add: [dsText(wanted)] });
+  }
+  if (others.length > 0) {
+    const message = `${parent} has a DS record that matches no key of the zone (key tag ${tags})`;
+    findings.push({ kind: 'ds-extra', message, remedy, remove: texts(others) });
+  }
+  return findings;
+}
+
+function countedRecords(records: readonly DsRecord[]): readonly DsRecord[] {
+  const known = records.filter(({ digestType }) => isKnownDigest(digestType));
+  const strong = known.filter(({ digestType }) => digestType !== sha1);
+  return strong.length > 0 ? strong : known;
+}
+
+function isOfKey(record: DsRecord, key: ZoneKey): boolean {
+  return isKnownDigest(record.digestType) && isSameDs(record, dsRecordOf(key, record.digestType));
+}

@@ -1,0 +1,60 @@
+/** The results of a delegation check. Clients load this file, so it imports nothing. */
+
+/**
+ * By kind, the worst first. `critical`: resolvers fail. `warning`: a difference. `unknown`: a server could not be asked, which is neither
+ * a match nor a mistake. `notice`: nothing needs to change yet.
+ */
+export const findingSeverities = {
+  'not-delegated': 'critical',
+  'parent-serves-zone': 'critical',
+  'ds-mismatch': 'critical',
+  'ds-without-signatures': 'critical',
+  'nameserver-lame': 'warning',
+  'nameserver-other-key': 'warning',
+  'nameserver-other-records': 'warning',
+  'nameserver-without-udp': 'warning',
+  'nameserver-without-tcp': 'warning',
+  'nameserver-address-differs': 'warning',
+  'ns-missing': 'warning',
+  'ns-extra': 'warning',
+  'glue-missing': 'warning',
+  'glue-wrong': 'warning',
+  'ds-missing': 'warning',
+  'ds-extra': 'warning',
+  'data-unconfirmed': 'unknown',
+  'parent-unknown': 'unknown',
+  'nameserver-unreachable': 'unknown',
+  'address-unreachable': 'unknown',
+  'address-unknown': 'unknown',
+  'key-unknown': 'unknown',
+  'ds-awaited': 'notice',
+  'parent-unsigned': 'notice',
+} as const;
+
+export type FindingKind = keyof typeof findingSeverities;
+export const findingKinds = Object.keys(findingSeverities) as FindingKind[];
+
+export interface Finding {
+  readonly kind: FindingKind;
+  /** One sentence without a full stop. */
+  readonly message: string;
+  /** What to do, and where. */
+  readonly remedy: string;
+  /** Records to enter and to delete there, as in a zone file. */
+  readonly add?: readonly string[];
+  readonly remove?: readonly string[];
+}
+
+export const checkResults = ['matches', 'differs', 'unknown'] as const;
+export type CheckResult = (typeof checkResults)[number];
+
+export const isDifference = ({ kind }: Pick<Finding, 'kind'>): boolean => ['critical', 'warning'].includes(findingSeverities[kind]);
+
+export function delegationResultOf(findings: readonly Finding[]): CheckResult {
+  if (findings.some(isDifference)) return 'differs';
+  return findings.some(({ kind }) => findingSeverities[kind] === 'unknown') ? 'unknown' : 'matches';
+}
+
+/** Where an address in the answer of a resolver comes from: `history/answer-origins.ts`. */
+export const origins = ['current', 'cached', 'expired', 'never', 'unknown'] as const;
+export type Origin = (typeof origins)[number];

@@ -1,0 +1,98 @@
+/** What this node serves about the delegation of its zones: nameservers, their addresses, and keys. */
+import ipaddr from 'ipaddr.js';
+import { canonicalAddress } from '../../base/values/addresses.ts';
+import type { Zone } from '../../events/settings/zones.ts';
+import { reachableListenAddresses } from '../../platform/listen.ts';
+import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
+import { zonesWithNameservers } from '../../projections/intent/peers.ts';
+import { isSigned, keysOf, type ZoneKey } from '../../projections/keys/key-rotation.ts';
+import type { State } from '../../projections/state.ts';
+import { type ConfiguredParents, closestAbove, namesAbove } from '../dnssec/keys/parent-check.ts';
+import { types } from '../protocol/codes.ts';
+import { type Name, nameOfWire, textOf, wireNameOf } from '../protocol/names.ts';
+import { addressesOf, nameserverHostsOf, type ZoneSet } from '../zones/zone.ts';
+import { checkedZoneSet } from '../zones/zones.ts';
+
+export interface Nameserver {
+  readonly name: string;
+  /** Canonical. */
+  readonly addresses: readonly string[];
+}
+
+export interface OwnZone {
+  readonly name: string;
+  /** One outside the zone has addresses only if the configuration has them. */
+  readonly nameservers: readonly Nameserver[];
+  /** Of the NS records and addresses. */
+  readonly ttlSeconds: number;
+  readonly isSigned: boolean;
+  readonly keys: readonly ZoneKey[];
+  /** The closest zone above it that this node serves too. */
+  readonly inside: string | undefined;
+}
+
+/** `names`: of served zones. */
+export function ownZones(state: State, names: readonly string[]): readonly OwnZone[] {
+  const { configuration, zones } = state.configuration as ActiveConfiguration;
+  const build = zoneBuilder(state);
+  return names.map((name) => {
+    const { zone, built } = build(name);
+    const apex = wireNameOf(name);
+    const records = built.get(apex)?.nodes.get(apex)?.rrsets.get(types.NS);
+    const nameservers = (records === undefined ? [] : nameserverHostsOf(records)).map((host) => {
+      const served = staticAddresses(built, host);
+      return { name: textOf(host), addresses: [...new Set([...served, ...configuredAddresses(zone, textOf(host))])] };
+    });
+    return {
+      name,
+      nameservers,
+      ttlSeconds: configuration.dns.apex_ttl,
+      isSigned: isSigned(state, name),
+      keys: keysOf(state, name),
+      inside: namesAbove(name).find((above) => zones.has(above)),
+    };
+  });
+}
+
+/** The addresses of a name in static records, or the target of its CNAME. */
+export function staticAnswersOf(state: State, zone: string, name: string): readonly string[] {
+  const { built } = zoneBuilder(state)(zone);
+  const owner = wireNameOf(name);
+  const targets = built.get(wireNameOf(zone))?.nodes.get(owner)?.rrsets.get(types.CNAME)?.rdata ?? [];
+  return [...staticAddresses(built, owner), ...targets.map((rdata) => textOf(nameOfWire(Buffer.from(rdata))))];
+}
+
+/** Builds one zone as DNS serves it, without its load-balanced names. */
+function zoneBuilder(state: State): (name: string) => { readonly zone: Zone; readonly built: ZoneSet['zones'] } {
+  const { dns } = (state.configuration as ActiveConfiguration).configuration;
+  const configured = new Map(zonesWithNameservers(state).map((zone) => [zone.name, zone]));
+  const listenAddresses = reachableListenAddresses(dns.listen_address);
+  return (name) => {
+    const zone = configured.get(name) ?? { name, nameservers: [], records: [] };
+    return { zone, built: checkedZoneSet({ dns: { ...dns, zones: [zone] }, domains: [] }, listenAddresses).zones };
+  };
+}
+
+function staticAddresses(zones: ZoneSet['zones'], name: Name): readonly string[] {
+  return addressesOf(zones, name).flatMap(({ rdata }) => rdata.map(addressText));
+}
+
+function addressText(rdata: Uint8Array): string {
+  const text = ipaddr.fromByteArray([...rdata]).toString();
+  return canonicalAddress(text) ?? text;
+}
+
+function configuredAddresses({ nameservers }: Zone, host: string): readonly string[] {
+  return nameservers.flatMap(({ name, address }) => (name === host && address !== undefined ? [address] : []));
+}
+
+export function addressesIn(nameservers: readonly Nameserver[], host: string): readonly string[] {
+  return nameservers.find(({ name }) => name === host)?.addresses ?? [];
+}
+
+/** No public parent delegates to loopback addresses, so a trial on one machine sends no query by itself, unless its parent is configured. */
+export function mayHaveParent({ name, nameservers }: OwnZone, parents: ConfiguredParents = []): boolean {
+  const isLocal = (addresses: readonly string[]): boolean =>
+    addresses.length > 0 && addresses.every((address) => ipaddr.parse(address).range() === 'loopback');
+  return closestAbove(name, parents) !== undefined || !nameservers.every(({ addresses }) => isLocal(addresses));
+}

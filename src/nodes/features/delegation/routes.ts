@@ -1,0 +1,86 @@
+/** The zones of an overwatch, and the check of their delegation. */
+import { identityOf } from '../../../api/http/authentication.ts';
+import { ApiError } from '../../../api/http/errors.ts';
+import type { Api } from '../../../api/http/server.ts';
+import { checkDelegation, findOrigins, listZones, namesShown } from '../../../api/operations/zones.ts';
+import type { OverwatchContext, RouteContext } from '../../../api/route-context.ts';
+import { serve } from '../../../api/serve.ts';
+import { formatTime } from '../../../base/format-time.ts';
+import { canonicalAddress } from '../../../base/values/addresses.ts';
+import type { DelegationChecker } from '../../../dns/delegation/checker.ts';
+import { delegationResultOf, findingSeverities } from '../../../dns/delegation/findings.ts';
+import { type OwnZone, ownZones } from '../../../dns/delegation/own-zones.ts';
+import { namesAbove } from '../../../dns/dnssec/keys/parent-check.ts';
+import { currentAnswersOf, originsOf } from '../../../history/answer-origins.ts';
+import { servicesOf } from '../../../projections/configuration/configuration.ts';
+import { getOrCreate } from '../../../projections/servers/endpoint.ts';
+import type { State } from '../../../projections/state.ts';
+
+const listRemedy = 'see the zones with "opengslb zones list"';
+
+export function delegationRoutes(api: Api, { engine: { state }, generatedAt }: RouteContext, checker: DelegationChecker): void {
+  serve(api, listZones, () => {
+    const names = new Map<string | undefined, string[]>();
+    for (const name of servicesOf(state.configuration))
+      if (!name.startsWith('*.')) getOrCreate(names, zoneOf(state, name), () => []).push(name);
+    const zones = ownZones(state, [...(state.configuration?.zones ?? [])]).map((zone) => {
+      const last = checker.lastCheck(zone.name);
+      return {
+        name: zone.name,
+        nameservers: nameserversOf(zone),
+        signed: zone.isSigned,
+        names: names.get(zone.name)?.slice(0, namesShown) ?? [],
+        name_count: names.get(zone.name)?.length ?? 0,
+        check_repeated: checker.isRepeated(zone),
+        last_check: last === undefined ? null : { result: delegationResultOf(last.findings), at: formatTime(last.at) },
+      };
+    });
+    return { zones, generated_at: generatedAt() };
+  });
+
+  serve(api, checkDelegation, async ({ params }) => {
+    const containing = zoneOf(state, params.zone);
+    if (containing !== params.zone) {
+      const remedy = containing === undefined ? listRemedy : `check ${containing}, which contains this name`;
+      throw new ApiError('zone-not-served', `${params.zone} is not a zone of this node`, remedy);
+    }
+    const { zone, at, observation, findings } = await checker.check(params.zone);
+    return {
+      zone: zone.name,
+      result: delegationResultOf(findings),
+      parent: observation.parent.zone ?? null,
+      parent_servers: observation.parent.views.map(({ from }) => from),
+      nameservers: nameserversOf(zone),
+      findings: findings.map(({ add = [], remove = [], ...finding }) => ({
+        ...finding,
+        severity: findingSeverities[finding.kind],
+        add: [...add],
+        remove: [...remove],
+      })),
+      checked_at: formatTime(at),
+    };
+  });
+}
+
+export function originRoute(api: Api, { engine: { state }, log, clock, history, generatedAt }: OverwatchContext): void {
+  serve(api, findOrigins, async (request) => {
+    const { name } = request.params;
+    const zone = zoneOf(state, name);
+    if (zone === undefined) throw new ApiError('zone-not-served', `${name} is in no zone of this node`, listRemedy);
+    const texts = request.query.answers.split(',').filter((text) => text !== '');
+    const asked = texts.map((text) => canonicalAddress(text) ?? text.toLowerCase());
+    const current = currentAnswersOf(state, log.node, zone, name);
+    const answers = await originsOf(asked, current, { oldest: log.oldest, now: clock.now() }, (...period) =>
+      history(identityOf(request), request.socket, (past) => past.timeline(...period)),
+    );
+    return { name, current: [...current.answers], answers: [...answers], generated_at: generatedAt() };
+  });
+}
+
+function zoneOf({ configuration }: State, name: string): string | undefined {
+  return [name, ...namesAbove(name)].find((candidate) => configuration?.zones.has(candidate));
+}
+
+function nameserversOf({ nameservers }: OwnZone): { name: string; addresses: string[] }[] {
+  return nameservers.map(({ name, addresses }) => ({ name, addresses: [...addresses] }));
+}

@@ -1,0 +1,58 @@
+/** Checks the delegation of the zones, and guards it against a new configuration. Set up before the first configuration is applied. */
+import { join } from 'node:path';
+import { openDelegationChecker } from '../../../dns/delegation/checker.ts';
+import { type Consequence, consequencesOf, type Withdrawals, withdrawalsOf } from '../../../dns/delegation/withdrawals.ts';
+import { peerSettings } from '../../../projections/intent/peers.ts';
+import type { FactSources } from '../../fact-sources.ts';
+import type { Node } from '../../node.ts';
+import type { Recovery } from '../recovery/setup.ts';
+import { delegationRoutes } from './routes.ts';
+
+export async function setupDelegation(
+  node: Node,
+  recovery: Pick<Recovery, 'status' | 'onChange'>,
+): Promise<{ readonly facts: FactSources<'delegations'> }> {
+  const { engine, world, logger } = node;
+  const { state } = engine;
+  const { overwatch } = node.configuration;
+  const learnsNameservers = overwatch.nameserver_address !== undefined && peerSettings(overwatch).peers.length > 0;
+  const isConfirmed = (): boolean => recovery.status() === 'complete' || (recovery.status() === 'new' && !learnsNameservers);
+  const path = join(node.folder, 'delegated-zones.txt');
+  const checker = await openDelegationChecker({ state, clock: world.clock, logger, path, isConfirmed });
+  const stopping = new AbortController();
+  node.onStop(() => {
+    stopping.abort();
+    checker.stop();
+  });
+
+  node.guardReload(async (next) => {
+    if (next.overwatch.delegation?.guard !== true) return undefined;
+    const withdrawals = withdrawalsOf(state, next);
+    const asked = withdrawals.listed.filter(({ isAsked }) => isAsked);
+    const [first, ...others] = await consequencesOf({ ...withdrawals, listed: asked }, stopping.signal);
+    if (first === undefined) return undefined;
+    const more = others.length === 0 ? '' : ` (and ${others.length} more)`;
+    return { error: `${first.message}${more}`, remedy: `${first.remedy}; or use force with a reason` };
+  });
+
+  let pending: Withdrawals | undefined;
+  node.beforeReload(async (next) => {
+    pending = withdrawalsOf(state, next);
+  });
+  const warn = ({ message, remedy }: Consequence): void => logger.warn({ reason: message, remedy }, 'configuration may break a delegation');
+  /** Neither a start nor a reload waits for the parent. */
+  function applied(): void {
+    if (pending !== undefined)
+      void consequencesOf(pending, stopping.signal).then((found) => stopping.signal.aborted || found.forEach(warn));
+    pending = undefined;
+    checker.restart();
+  }
+  node.onStart(() => {
+    applied();
+    recovery.onChange(checker.restart);
+  });
+  node.onReload((isApplied) => (isApplied ? applied() : undefined));
+
+  node.routes((api, context) => delegationRoutes(api, context, checker));
+  return { facts: { delegations: checker.facts } };
+}

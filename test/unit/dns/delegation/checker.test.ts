@@ -1,0 +1,110 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { openDelegationChecker } from '../../../../src/dns/delegation/checker.ts';
+import { virtualClock } from '../../../../src/platform/clock.ts';
+import { acknowledgment } from '../../../e2e/overwatch-process.ts';
+import { at, configurationOf, configured, stateOf } from '../../../support/given.ts';
+import { until } from '../../../support/until.ts';
+import { dsOf, ns1, ns2, observed, silent, view } from './delegated-zone.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'opengslb-delegation-'));
+after(() => rmSync(folder, { recursive: true, force: true }));
+
+const minute = 60_000;
+const delegating = (...nameservers) => ({ views: [view({ nameservers, ds: dsOf() })] });
+const right = delegating(ns1, ns2);
+const unreachable = { views: [], failures: ['timeout'] };
+
+async function open(file: string, { delegation = { check_interval: '10m' }, hosts = [ns1, ns2], parents = undefined } = {}) {
+  const zones = [{ name: 'example.com', nameservers: hosts.map(({ name, addresses: [address] }) => ({ name, address })) }];
+  const dnssec = { enabled: false, security_acknowledgment: acknowledgment, parents };
+  const state = stateOf(at(1, ...configured(configurationOf({ dns: { zones }, overwatch: { delegation, dnssec } }))));
+  const clock = virtualClock(0);
+  const world = { changes: delegating(), askedAt: [] as number[], isConfirmed: true };
+  const checker = await openDelegationChecker({
+    state,
+    clock,
+    logger: { info() {}, warn: assert.fail, error: assert.fail },
+    path: join(folder, file),
+    isConfirmed: () => world.isConfirmed,
+    async observeZone() {
+      world.askedAt.push(clock.now() / minute);
+      return observed(world.changes);
+    },
+  });
+  async function statusAfter(changes) {
+    world.changes = changes;
+    await checker.check('example.com');
+    return checker.facts()[0]?.status;
+  }
+  async function runFor(minutes: number) {
+    checker.restart();
+    await new Promise(setImmediate);
+    await clock.moveTo(clock.now() + minutes * minute);
+    return world.askedAt;
+  }
+  return { checker, statusAfter, runFor, world };
+}
+
+test('tells a delegation that is to come from one that differs, is lost or cannot be asked', async () => {
+  const { statusAfter } = await open('statuses');
+  for (const [changes, status] of [
+    [unreachable, 'unchecked'],
+    [{ ...delegating(), udp: silent }, 'not-delegated'],
+    [delegating({ name: 'ns.example.net', addresses: [] }), 'not-delegated'],
+    [delegating(ns1), 'differs'],
+    [unreachable, 'differs'],
+    [right, undefined],
+    [unreachable, 'unchecked'],
+    [{ ...right, udp: silent }, 'nameserver-silent'],
+    [{ views: [view()] }, 'broken'],
+    [delegating({ name: 'ns.example.net', addresses: [] }), 'broken'],
+  ])
+    assert.equal(await statusAfter(changes), status, JSON.stringify(changes));
+});
+
+test('knows after a restart that a zone was delegated', async () => {
+  await (await open('restart')).statusAfter(right);
+  assert.equal(await (await open('restart')).statusAfter(delegating()), 'broken');
+});
+
+test('gives no advice while the node waits for the data of a peer', async () => {
+  const { checker, world } = await open('unconfirmed');
+  world.isConfirmed = false;
+  const { findings } = await checker.check('example.com');
+  assert.deepEqual([findings.map(({ kind }) => kind), checker.facts()[0].status, world.askedAt], [['data-unconfirmed'], 'unchecked', []]);
+});
+
+test('checks a new problem again soon, then at the interval, and not after a stop', async () => {
+  const { runFor, checker } = await open('times');
+  assert.deepEqual(await runFor(40), [0, 1, 2, 4, 8, 16, 26, 36]);
+  checker.stop();
+  assert.equal((await runFor(40)).length, 8);
+});
+
+test('runs one check for concurrent requests, and another round after a reload during one', async () => {
+  const { checker, world, runFor } = await open('concurrent');
+  await Promise.all([checker.check('example.com'), checker.check('example.com')]);
+  assert.equal(world.askedAt.length, 1);
+  checker.restart();
+  await runFor(0);
+  await until(() => world.askedAt.length === 3);
+});
+
+test('sends no query and has no problem without the setting', async () => {
+  const { runFor, statusAfter } = await open('off', { delegation: {} });
+  assert.deepEqual(await runFor(60), []);
+  assert.equal(await statusAfter(delegating(ns1)), undefined);
+});
+
+test('checks a zone on loopback addresses only if its parent is configured', async () => {
+  const hosts = [
+    { ...ns1, addresses: ['127.0.2.53'] },
+    { ...ns2, addresses: ['::1'] },
+  ];
+  assert.deepEqual(await (await open('loopback', { hosts })).runFor(60), []);
+  assert.deepEqual(await (await open('loopback', { hosts, parents: [{ zone: 'com', servers: ['127.0.0.1'] }] })).runFor(0), [0]);
+});

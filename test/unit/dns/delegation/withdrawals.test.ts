@@ -1,0 +1,54 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { consequenceOf, consequencesOf, withdrawalsOf } from '../../../../src/dns/delegation/withdrawals.ts';
+import { acknowledgment } from '../../../e2e/overwatch-process.ts';
+import { at, configurationOf, configured, stateOf } from '../../../support/given.ts';
+import { dsOf, observed, silent, view, zone } from './delegated-zone.ts';
+
+const file = (zones: readonly string[], overwatch = {}) =>
+  configurationOf({ dns: { zones }, overwatch: { nameserver_address: '192.0.2.53', ...overwatch } });
+const unsigned = { dnssec: { enabled: false, security_acknowledgment: acknowledgment } };
+const guarded = { delegation: { guard: true } };
+const between = (before, next) => withdrawalsOf(stateOf(at(1, ...configured(before))), next);
+
+describe('a new configuration', () => {
+  const local = { ...guarded, nameserver_address: '127.0.0.1' };
+  for (const [what, before, next, expected] of [
+    ['adds a zone', file(['a.com']), file(['a.com', 'b.com']), ''],
+    ['removes a zone', file(['a.com', 'b.com']), file(['a.com']), 'b.com zone false'],
+    ['removes it with the guard', file(['a.com', 'b.com']), file(['a.com'], guarded), 'b.com zone true'],
+    ['removes one on loopback', file(['a.com', 'b.com'], local), file(['a.com'], local), 'b.com zone false'],
+    ['removes the last zone', file(['a.com']), file([]), 'a.com zone false'],
+    ['removes a zone inside another', file(['a.com', 'b.a.com']), file(['a.com']), ''],
+    ['does both', file(['a.com', 'b.com']), file(['a.com'], unsigned), 'a.com signatures false,b.com zone false'],
+    ['stays unsigned', file(['a.com'], unsigned), file(['a.com'], unsigned), ''],
+  ] as const) {
+    it(what, () =>
+      assert.equal(String(between(before, next).listed.map(({ zone, kind, isAsked }) => `${zone.name} ${kind} ${isAsked}`)), expected),
+    );
+  }
+
+  it('has a consequence for the zones beyond the limit', async () => {
+    const zones = Array.from({ length: 23 }, (_, index) => `zone${index}.com`);
+    const found = await consequencesOf(between(file(zones), file(zones, unsigned)), new AbortController().signal);
+    assert.deepEqual([found.length, /3 further zones/.test(found[20].message)], [21, true]);
+  });
+});
+
+describe('the consequence', () => {
+  const elsewhere = { views: [view({ nameservers: [{ name: 'ns.example.net', addresses: [] }] })] };
+  for (const [kind, what, changes, expected] of [
+    ['zone', 'delegates here', {}, /, but com still delegates it here: this node answers REFUSED/],
+    ['zone', 'delegates elsewhere', elsewhere, /^none$/],
+    ['zone', 'delegates to an unresolved name', { ...elsewhere, lookups: { 'ns.example.net': silent } }, /: if its parent .*cannot ask/],
+    ['zone', 'responds in part', { ...elsewhere, failures: ['timeout'] }, /: if its parent .*\(cannot ask the parent: timeout\)$/],
+    ['zone', 'is not asked', undefined, /: if its parent still delegates it here, .* is left$/],
+    ['signatures', 'has a DS record', {}, /, but com still has its DS record: validating resolvers answer SERVFAIL/],
+    ['signatures', 'has none', { views: [view({ ds: dsOf() })] }, /^none$/],
+    ['signatures', 'has that of another provider', elsewhere, /^none$/],
+    ['signatures', 'does not respond about DS records', { views: [view({ ds: silent })] }, /: if its parent .*cannot ask/],
+  ] as const) {
+    it(`for the ${kind} if the parent ${what}`, () =>
+      assert.match(consequenceOf({ zone, kind }, changes && observed(changes))?.message ?? 'none', expected));
+  }
+});
