@@ -32,8 +32,8 @@ export interface KnownOverwatchesOptions {
 
 const file = 'peers.json';
 const fileSchema = z.object({
-  /** The first overwatch that answered at each configured address. */
-  seeds: z.array(z.object({ address: z.string(), name: z.string(), isRemoved: z.boolean() })),
+  /** The first overwatch that answered at each configured address. `hasMoved`: its announced address has changed, so both are used. */
+  seeds: z.array(z.object({ address: z.string(), name: z.string(), isRemoved: z.boolean(), hasMoved: z.boolean().optional() })),
   /** `sources`: the overwatches that list it, and its id there. */
   announced: z.array(z.object({ name: z.string(), address: z.string(), sources: z.array(z.object({ name: z.string(), id: z.string() })) })),
   removed: z.array(z.string()),
@@ -53,7 +53,8 @@ export function openKnownOverwatches({ folder, pins, configured, logger }: Known
   /** None if the configuration has no address left from which they were learned. */
   const announced = () => (seeds().length === 0 ? [] : stored.announced);
   const isSeed = (name: string) => seeds().some((seed) => seed.name === name && !seed.isRemoved);
-  const indirect = () => announced().filter(({ name, address }) => !isSeed(name) && !direct().includes(address));
+  const hasMoved = (name: string) => seeds().some((seed) => seed.name === name && seed.hasMoved);
+  const indirect = () => announced().filter(({ name, address }) => (!isSeed(name) || hasMoved(name)) && !direct().includes(address));
   const addresses = () => [...new Set([...direct(), ...indirect().map(({ address }) => address)])];
   const isPinRemoved = (name: string, removed: readonly string[]) => removed.includes(peerIdOf(pins.fingerprintOf(name) ?? ''));
 
@@ -97,7 +98,12 @@ export function openKnownOverwatches({ folder, pins, configured, logger }: Known
       peers.set(name, { name, address, sources: [...others, { name: sender, id }].sort((a, b) => (a.name < b.name ? -1 : 1)) });
     }
     const marked = stored.seeds.map((seed) => (gone.has(seed.name) ? { ...seed, isRemoved: true } : seed));
-    return { seeds: marked, announced: [...peers.values()], removed };
+    const moved = announced().flatMap(({ name, address }) => ((peers.get(name)?.address ?? address) === address ? [] : [name]));
+    return {
+      seeds: marked.map((seed) => (moved.includes(seed.name) ? { ...seed, hasMoved: true } : seed)),
+      announced: [...peers.values()],
+      removed,
+    };
   }
 
   return {

@@ -40,6 +40,16 @@ it('adds no second address for a configured overwatch', () => {
   assert.equal(agentWith('a:1', 'b.example.com').hear('a', ['b']), 'a:1 b.example.com');
 });
 
+it('follows a configured overwatch whose announced address changes', () => {
+  const { known, hear, member } = agentWith('a:1');
+  hear('a', ['b']);
+  hear('b', ['a']);
+  const { id, overwatch } = member('a');
+  known.receive({ overwatch: 'b', members: [{ id, overwatch: { ...overwatch, address: 'a:2' } }], removed: [] });
+  assert.equal(hear('a', ['b']), 'a:1 b:1 a:2');
+  assert.equal(known.nameAt('a:2'), 'a');
+});
+
 it('ignores another overwatch that appears at a configured address', () => {
   const { enroll, hear } = agentWith('a:1', 'b:1');
   enroll('a:1', 'x');
