@@ -151,6 +151,11 @@ export const problemCases: Record<ProblemCode, ProblemCase> = {
     line: 'peer ams: differs in: drain, zone',
     row: 'Overwatch ams disagrees',
   },
+  'node-joining': {
+    facts: { node: 'ns2', joining: { waitsFor: ['the key of example.com has not arrived'], since: 0, isLate: true } },
+    line: 'join: not a nameserver yet: the key of example.com has not arrived',
+    row: 'Overwatch ns2 is still joining',
+  },
   'node-copied': {
     facts: { identityProblem: 'a copy runs at 127.0.0.2' },
     severity: 'critical',

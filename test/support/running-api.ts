@@ -217,7 +217,12 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
     leaseRoutes(api, context, () => []);
     peerRoutes(api, context, { channel, exchange, identityProblem: () => null });
     const self = () => ({ name: 'test', fingerprints: [], hasMerged: true });
-    membershipRoutes(api, context, { exchange, self, invitations: openInvitations('/dev/null/invitations.json', context.clock) });
+    membershipRoutes(api, context, {
+      exchange,
+      self,
+      joining: { acceptDifferences: () => [] },
+      invitations: openInvitations('/dev/null/invitations.json', context.clock),
+    });
     recoveryRoutes(api, { status: () => 'complete', beginAlone() {} });
     changeRoutes(api, context);
     challengeRoutes(api, context);

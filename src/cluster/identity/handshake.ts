@@ -193,6 +193,7 @@ export interface VerifiedEnrollment {
   readonly certificate: Certificate;
   /** Services whose token the agent has proven; a wildcard in place of the services that its token covers. */
   readonly services: readonly string[];
+  readonly declined: MessageOf<'accept'>['declined'];
   readonly mark: Mark;
   /** Authenticates all further messages between the two. */
   readonly key: Uint8Array;
@@ -280,6 +281,7 @@ export function verifyEnrollment(
     as,
     certificate,
     services: [...new Set(services.accepted.map(({ service }) => self.tokenNameOf(service)))],
+    declined: services.declined,
     mark: { boot: message.boot, sequence: message.sequence },
     key,
     accept: encodeAuthenticated(

@@ -7,6 +7,7 @@ import { isSame } from '../../projections/configuration/configuration.ts';
 import { toJson } from '../../projections/intent/intent-subjects.ts';
 import {
   certificatesOf,
+  hasJoinPending,
   type Member,
   type MemberValue,
   membersOf,
@@ -57,7 +58,7 @@ function freeNameserver(state: Configured, taken: readonly (string | undefined)[
   return `ns${number}`;
 }
 
-function ownMember(state: Configured, self: Self, url: string, isAnswering: boolean): Member {
+function ownMember(state: Configured, self: Self, url: string, isWhole: boolean): Member {
   const known = membersOf(state).find((member) => isSelf(member, self));
   const { nameserver_address: address } = state.configuration.configuration.overwatch;
   return {
@@ -65,18 +66,19 @@ function ownMember(state: Configured, self: Self, url: string, isAnswering: bool
     fingerprint: known?.fingerprint ?? (self.fingerprints[0] as string),
     name: self.name,
     nameserver: address && (known?.nameserver ?? freeNameserver(state)),
-    address: isAnswering ? address : undefined,
+    address: isWhole ? address : known?.address,
+    joining: isWhole ? undefined : known?.joining,
   };
 }
 
-function entriesFor({ fingerprint, url, name, nameserver, address }: Member, state: Configured): readonly IntentEntry[] {
-  const value = toJson({ url, name, nameserver, address } satisfies MemberValue);
+function entriesFor({ fingerprint, url, name, nameserver, address, joining }: Member, state: Configured): readonly IntentEntry[] {
+  const value = toJson({ url, name, nameserver, address, joining } satisfies MemberValue);
   const stored = storedMember(state.intent, fingerprint);
   return stored === null || isSame(stored, value) ? [] : [{ section: 'peer', name: fingerprint, value }];
 }
 
-/** What peers do not know about this node yet: a renewed certificate, and its nameserver. Empty without peers. */
-export function ownEntries(state: Configured, self: Self, isAnswering: boolean): readonly IntentEntry[] {
+/** What peers do not know about this node yet: a renewed certificate, its nameserver, and the end of its join. Empty without peers. */
+export function ownEntries(state: Configured, self: Self, isWhole: boolean): readonly IntentEntry[] {
   const members = membersOf(state);
   const [current, ...earlier] = self.fingerprints;
   if (current === undefined || members.length === 0) return [];
@@ -90,9 +92,8 @@ export function ownEntries(state: Configured, self: Self, isAnswering: boolean):
   const url = ownUrl(state, self);
   // Before a merge, it would not know the label that its inviter has reserved, or those that are taken.
   const takesLabel = self.hasMerged && state.configuration.configuration.overwatch.nameserver_address !== undefined;
-  return (known?.nameserver !== undefined || takesLabel) && url !== undefined
-    ? entriesFor(ownMember(state, self, url, isAnswering), state)
-    : [];
+  const describesItself = known?.nameserver !== undefined || known?.joining === true || takesLabel;
+  return describesItself && url !== undefined ? entriesFor(ownMember(state, self, url, isWhole), state) : [];
 }
 
 /** For the joiner, for this node and for the peers of its file, so that every member learns of all others. */
@@ -104,10 +105,13 @@ export function joinEntries(
 ): { readonly entries: readonly IntentEntry[]; readonly nameserver: string | undefined } {
   const known = membersOf(state).find((member) => isSelf(member, self));
   // The first overwatch is a nameserver already.
-  const own = ownMember(state, self, url, known?.nameserver === undefined || known.address !== undefined);
+  const own = ownMember(state, self, url, known === undefined || !hasJoinPending(known));
   const nameserver = own.nameserver && freeNameserver(state, [own.nameserver]);
   const listed = membersOf(state).filter((member) => !isSelf(member, self) && storedMember(state.intent, member.fingerprint) === undefined);
-  return { entries: [{ ...joiner, nameserver }, own, ...listed].flatMap((member) => entriesFor(member, state)), nameserver };
+  return {
+    entries: [{ ...joiner, nameserver, joining: true as const }, own, ...listed].flatMap((member) => entriesFor(member, state)),
+    nameserver,
+  };
 }
 
 /** `current`: the certificate that the peer last presented, which it may not have announced. */

@@ -2,6 +2,7 @@
  * Publishes changed answers and SOA serials to the DNS answer table after each change of state, before any other work.
  */
 
+import type { IncompleteServices } from '../../cluster/joining/joining.ts';
 import { challengeAliases } from '../../commands/settings/hidden-names.ts';
 import type { Change, Listener } from '../../engine/engine.ts';
 import { reachableListenAddresses } from '../../platform/listen.ts';
@@ -27,11 +28,17 @@ import { createZonePublisher } from './zone-publisher.ts';
 type Withheld = ZoneSet['withheld'];
 
 /** Builds the answer table from the state. */
-export function answersOf(state: State, signed: ZoneSigningSource, geography = createGeography(state), withheld?: Withheld): AnswerTable {
+export function answersOf(
+  state: State,
+  signed: ZoneSigningSource,
+  geography = createGeography(state),
+  withheld?: Withheld,
+  incomplete?: IncompleteServices,
+): AnswerTable {
   const active = state.configuration as ActiveConfiguration;
   const table = createAnswerTable({ ...zonesOf(state), withheld }, signed, (zone) => serialOf(state.intent, zone.name));
   table.setClients(geography.clients());
-  table.publish(answersFor(active.domains.keys(), state));
+  table.publish(answersFor(active.domains.keys(), state, incomplete));
   return table;
 }
 
@@ -79,12 +86,13 @@ export function answerPublisher(
   geography = createGeography(state),
   presigner?: Presigner,
   withheld = (): Withheld => undefined,
+  incomplete?: IncompleteServices,
 ): AnswerPublisher {
   let table: TableWriter | undefined;
   let isDue = false;
   const changed: Unpublished = { services: new Set(), isLarge: false, zones: false, serials: new Set(), latencies: [] };
   const zones = createZonePublisher(state, publish);
-  const currentAnswers = (services: Iterable<string>): Iterable<ServiceAnswer> => zones.withCopies(answersFor(services, state));
+  const currentAnswers = (services: Iterable<string>): Iterable<ServiceAnswer> => zones.withCopies(answersFor(services, state, incomplete));
   const slices = createSlicedPublisher(state, { currentTable: () => table, currentAnswers, presigner });
 
   function updateClients(): void {
@@ -125,6 +133,15 @@ export function answerPublisher(
     if (!isDue) queueMicrotask(publish);
     isDue = true;
   }
+
+  incomplete?.onChange((services) => {
+    for (const service of services) {
+      changed.services.add(service);
+      slices.discardPresigned(service);
+    }
+    changed.isLarge ||= changed.services.size > atOnceMax;
+    publishSoon();
+  });
 
   return {
     listener(change) {
@@ -173,13 +190,19 @@ function isEmpty({ services, serials, zones, latencies }: Unpublished): boolean 
 
 const noCandidates: ServiceAnswer['candidates'] = [];
 
-function* answersFor(services: Iterable<string>, state: State): Generator<ServiceAnswer> {
+/** As for a service without servers. */
+function servfailAnswer({ service, ttlSeconds, algorithm }: ServiceAnswer): ServiceAnswer {
+  const empty = { tier: undefined, answerSet: { variants: [], selection: 'sequence' } } as const;
+  return { service, ttlSeconds, algorithm, families: { A: empty, AAAA: empty }, candidates: noCandidates };
+}
+
+function* answersFor(services: Iterable<string>, state: State, incomplete: IncompleteServices | undefined): Generator<ServiceAnswer> {
   for (const service of services) {
     const answer = answerOf(state, service);
     // DNS has no records for a name behind a wildcard.
     if (answer === undefined || answer.behind !== undefined) continue;
     // Explanations are computed from the state on request; here they would only use memory.
-    const published = { ...answer, candidates: noCandidates };
+    const published = incomplete?.has(service) ? servfailAnswer(answer) : { ...answer, candidates: noCandidates };
     yield published;
     for (const alias of state.configuration?.domains.get(service)?.aliases ?? []) yield { ...published, service: alias };
     for (const alias of furtherAliases(state).get(service) ?? []) yield { ...published, service: alias };

@@ -10,7 +10,6 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { Gossip, MemberUpdate, UserMessage } from '../../cluster/gossip/host/gossip.ts';
-import type { OverwatchIdentity } from '../../cluster/identity/handshake.ts';
 import type { OwnIdentity } from '../../cluster/identity/own-certificate.ts';
 import type { Engine } from '../../engine/engine.ts';
 import type { AgentRejectionReason } from '../../events/agents/agents.ts';
@@ -24,7 +23,7 @@ import { createAgentMessenger } from './agent-messenger.ts';
 import { type Announcer, createAnnouncer } from './announcer.ts';
 import { createAgentCommandQueue } from './command-queue.ts';
 import { type ConnectionMessages, createConnectionMessages } from './connection-messages.ts';
-import { createEnrollmentHandler, type EnrollmentCounts } from './enrollment.ts';
+import { createEnrollmentHandler, type EnrollmentCounts, type EnrollmentOptions } from './enrollment.ts';
 import { createHeartbeatBatcher, createHeartbeatReceiver } from './heartbeats.ts';
 import { createLegacyAgents } from './legacy-agents.ts';
 import { createLogBudget, executeOnBudget } from './limits.ts';
@@ -73,7 +72,7 @@ export interface AgentCounts {
 }
 
 /** `configuration` contains secrets, and a section `overwatch.gossip`. */
-export interface AgentsOptions extends OverwatchGossipOptions {
+export interface AgentsOptions extends OverwatchGossipOptions, Pick<EnrollmentOptions, 'provenToPeers'> {
   readonly engine: Engine;
   /** Plaintext of the digests in the active configuration. */
   readonly secrets: () => ReadonlyMap<string, string>;
@@ -110,7 +109,9 @@ export async function openAgents(options: AgentsOptions): Promise<Agents> {
     recorded: log.backendsRejected,
   });
   const common = { state, clock, commands, budget, batcher, rejections, messenger, sessions };
-  const enrollment = createEnrollmentHandler({ ...common, self });
+  const hasReplacedToken = (service: string) =>
+    sharedTokensOf(state.intent, self().tokenNameOf(service)).some(({ isReplaced }) => isReplaced);
+  const enrollment = createEnrollmentHandler({ ...common, self, hasReplacedToken, provenToPeers: options.provenToPeers });
   const overwatch = world.log.node;
   const announcer = createAnnouncer({ ...common, overwatch, agents: () => state.trust.keys() });
   const heartbeats = createHeartbeatReceiver({
@@ -199,7 +200,7 @@ export async function openAgents(options: AgentsOptions): Promise<Agents> {
 }
 
 /** The certificate with the active tokens, which a reload may have changed. */
-function currentIdentity({ engine, world, identity, secrets, sharedSecret }: AgentsOptions): () => OverwatchIdentity {
+function currentIdentity({ engine, world, identity, secrets, sharedSecret }: AgentsOptions): EnrollmentOptions['self'] {
   const nonceKey = randomBytes(32);
   let tokens: ReadonlyMap<string, string> = new Map();
   let sources: readonly unknown[] = [];
@@ -207,16 +208,16 @@ function currentIdentity({ engine, world, identity, secrets, sharedSecret }: Age
     const { configuration } = engine.state;
     return configuration === undefined ? service : tokenNameOf(configuration, service);
   };
-  /** A replaced token enrolls no further agent, but those that proved it before keep working. */
-  const sharedTokens = (name: string, enrolled: string | undefined) => {
+  /** A replaced token enrolls no further agent, but those that proved it before, here or to a peer, keep working. */
+  const sharedTokens = (name: string, enrolled: string | undefined, toPeers: readonly string[]) => {
     const { configuration, intent, trust } = engine.state;
     if (!hasAgents(configuration, name)) return [];
-    const wasProven = enrolled !== undefined && trusted(trust, enrolled)?.services.includes(name);
+    const wasProven = toPeers.includes(name) || (enrolled !== undefined && trusted(trust, enrolled)?.services.includes(name));
     return sharedTokensOf(intent, name).flatMap(({ digest, isReplaced }) =>
       isReplaced && !wasProven ? [] : (sharedSecret?.(digest) ?? []),
     );
   };
-  return () => {
+  return (proven = []) => {
     const { configuration } = engine.state;
     const plaintexts = secrets();
     if (sources[0] !== configuration || sources[1] !== plaintexts) {
@@ -241,7 +242,7 @@ function currentIdentity({ engine, world, identity, secrets, sharedSecret }: Age
       nonceKey,
       replaceLostCertificate,
       tokenNameOf: nameOf,
-      sharedTokens,
+      sharedTokens: (name, enrolled) => sharedTokens(name, enrolled, proven),
     };
   };
 }

@@ -14,6 +14,8 @@
  * at that host. The repetition may just have been faster, or the member not known yet, so an address without a port is tested again: the
  * member is asked to enroll, and for a moment all challenges are sent to it.
  *
+ * If a declined service has a replaced token, the enrollment is verified again with the services that the agent has proven to the peers.
+ *
  * `verifyEnrollment` decides first; the command decides again against the state at its execution.
  *
  *     verifyEnrollment       commands                        answer
@@ -28,10 +30,12 @@
 
 import { hostOf } from '../../base/values/host-port.ts';
 import type { MessageMac, MessageOf } from '../../cluster/identity/agent-messages.ts';
+import { readCertificate } from '../../cluster/identity/certificate.ts';
 import {
   createChallenge,
   isOwnNonce,
   type OverwatchIdentity,
+  type RejectedEnrollment,
   type VerifiedEnrollment,
   verifyEnrollment,
 } from '../../cluster/identity/handshake.ts';
@@ -46,6 +50,7 @@ import { isReachable } from '../../projections/agents/agent-terms.ts';
 import { type AgentMessenger, type Sender, sourceText } from './agent-messenger.ts';
 import type { CommandQueue } from './command-queue.ts';
 import { agentLimits, createTokenBucket, type LogBudget } from './limits.ts';
+import type { AgentCertificate } from './peer-enrollments.ts';
 import type { RejectionLog } from './rejection-log.ts';
 import { recordEnrollment, type Session, type Sessions } from './sessions.ts';
 
@@ -66,8 +71,11 @@ export interface EnrollmentCounts {
 
 export interface EnrollmentOptions {
   readonly clock: Clock;
-  /** Identity with the current tokens. */
-  readonly self: () => OverwatchIdentity;
+  /** Identity with the current tokens, and with the replaced ones of the services `proven`. */
+  readonly self: (proven?: readonly string[]) => OverwatchIdentity;
+  /** The services that an agent has proven to the peers. Omitted: there are no peers. */
+  readonly provenToPeers?: ((agent: AgentCertificate) => Promise<readonly string[]>) | undefined;
+  readonly hasReplacedToken?: (service: string) => boolean;
   readonly sessions: Sessions;
   readonly commands: CommandQueue;
   readonly budget: LogBudget;
@@ -76,7 +84,7 @@ export interface EnrollmentOptions {
 }
 
 export function createEnrollmentHandler(options: EnrollmentOptions): EnrollmentHandler {
-  const { clock, self, sessions, commands, budget, rejections, messenger } = options;
+  const { clock, self, provenToPeers, hasReplacedToken, sessions, commands, budget, rejections, messenger } = options;
   const counts: EnrollmentCounts = { accepted: 0, skipped: 0, rejected: new Map() };
   const takeHello = createTokenBucket(clock, agentLimits.enrollmentBurst, agentLimits.enrollmentsPerSecond);
   const takeEnrollment = createTokenBucket(clock, agentLimits.enrollmentBurst, agentLimits.enrollmentsPerSecond);
@@ -86,8 +94,8 @@ export function createEnrollmentHandler(options: EnrollmentOptions): EnrollmentH
   const hellos = new WeakMap<Session, { readonly nonce: Uint8Array; readonly failed: number }>();
 
   /** Nonces are valid for one address only, which makes the address part of the proof. */
-  const identityAt = (address: string): OverwatchIdentity => {
-    const identity = self();
+  const identityAt = (address: string, proven?: readonly string[]): OverwatchIdentity => {
+    const identity = self(proven);
     return { ...identity, nonceKey: nonceKeyFor(identity.nonceKey, hostOf(address)) };
   };
 
@@ -143,6 +151,32 @@ export function createEnrollmentHandler(options: EnrollmentOptions): EnrollmentH
     messenger.answer(agent, from, 'accept', bytes);
   }
 
+  /** `proven`: undefined until the peers were asked. */
+  function enroll(decoded: Parameters<EnrollmentHandler['receiveEnroll']>[0], from: Sender, proven?: readonly string[]): undefined {
+    const { message } = decoded;
+    const { agent } = message;
+    const address = challengedAddress(message, from);
+    const result = verifyEnrollment(identityAt(address, proven), decoded, sessions.trustOf(agent, address), clock.systemNow());
+    if (
+      proven === undefined &&
+      provenToPeers !== undefined &&
+      declinedIn(result, message).some(({ service }) => hasReplacedToken?.(service))
+    ) {
+      // Tokens are verified after the MAC, so the agent has the key of this certificate.
+      const fingerprint = readCertificate(message.certificate)?.fingerprint as string;
+      return void provenToPeers({ agent, fingerprint }).then((services) => enroll(decoded, from, services));
+    }
+    if ('rejected' in result) return void reject(message, from, result.rejected);
+    if (result.as === 'first-use' && !takeNewAgent()) return void (counts.skipped += 1);
+    if (!budget.allows(agent, 'change')) return void reject(message, from, 'over-budget');
+    execute(
+      commandsFor(result, message, recordedAddress(result, message, address), sessions.get(agent)?.fingerprint),
+      message,
+      from,
+      result,
+    );
+  }
+
   return {
     counts,
     testAddress(agent, session) {
@@ -167,20 +201,18 @@ export function createEnrollmentHandler(options: EnrollmentOptions): EnrollmentH
     },
     receiveEnroll(decoded, from) {
       if (!takeEnrollment()) return void (counts.skipped += 1);
-      const { message } = decoded;
-      const address = challengedAddress(message, from);
-      const result = verifyEnrollment(identityAt(address), decoded, sessions.trustOf(message.agent, address), clock.systemNow());
-      if ('rejected' in result) return reject(message, from, result.rejected);
-      if (result.as === 'first-use' && !takeNewAgent()) return void (counts.skipped += 1);
-      if (!budget.allows(message.agent, 'change')) return reject(message, from, 'over-budget');
-      execute(
-        commandsFor(result, message, recordedAddress(result, message, address), sessions.get(message.agent)?.fingerprint),
-        message,
-        from,
-        result,
-      );
+      enroll(decoded, from);
     },
   };
+}
+
+/** The services whose tokens were not accepted, if nothing else is wrong. */
+function declinedIn(
+  result: VerifiedEnrollment | RejectedEnrollment,
+  { proofs }: MessageOf<'enroll'>,
+): readonly { readonly service: string }[] {
+  if (!('rejected' in result)) return result.declined;
+  return result.rejected === 'wrong-token' || result.rejected === 'unknown-service' ? proofs : [];
 }
 
 function commandsFor(

@@ -66,7 +66,7 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
 
     const countries = await setupGeography(node);
     const dnssec = await setupDnssec(node, peers.channel, recovery);
-    const answers = await setupAnswers(node, { countries, dnssec, recovery });
+    const answers = await setupAnswers(node, { countries, dnssec, recovery, incomplete: peers.joining.incomplete });
     setupAudit(node);
     const checks = setupChecks(node);
     const { agents, facts: agentFacts } = await setupAgents(node, peers);
@@ -102,6 +102,7 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
       dataStatus: recovery.status,
       databaseErrors: () => countries.geography.problems,
       failedLookups: () => dnsNames.problems,
+      joining: peers.joining.problem,
       ...dnssec.facts,
       ...delegation.facts,
       ...checks.facts,

@@ -11,7 +11,10 @@ import type { Zone } from '../../events/settings/zones.ts';
 import type { ActiveConfiguration } from '../configuration/configuration.ts';
 import { entriesOf, type Intent, wholeEntry } from './intent.ts';
 
-/** `nameserver`: its label in each zone, such as `ns2`. `address`: of that name; the node adds it when it answers. */
+/**
+ * `nameserver`: its label in each zone, such as `ns2`. `joining`: its answers have not equalled those of its peers yet. Then the node removes
+ * it, and sets `address`, that of the label.
+ */
 const memberValue = z.object({
   url: z.url(),
   name: z.string().optional(),
@@ -20,6 +23,7 @@ const memberValue = z.object({
     .regex(/^ns\d{1,4}$/)
     .optional(),
   address: address.optional(),
+  joining: z.literal(true).optional(),
 });
 export type MemberValue = z.output<typeof memberValue>;
 
@@ -51,6 +55,10 @@ export function peerSettings({ peers = [], peer_address: address, dnssec }: Conf
 }
 
 export const certificatesOf = ({ fingerprint, certificates }: Member): readonly string[] => certificates ?? [fingerprint];
+
+/** An inviter of an earlier release only reserves the label. */
+export const hasJoinPending = ({ joining, nameserver, address }: MemberValue): boolean =>
+  joining === true || (nameserver !== undefined && address === undefined);
 
 const renewedValue = z.array(sha256);
 

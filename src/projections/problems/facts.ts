@@ -25,6 +25,8 @@ export interface Facts {
   readonly peers: readonly PeerFacts[];
   /** With its remedy, if a copy of this node is running. */
   readonly identityProblem: string | null;
+  /** From a join until the node is whole. `waitsFor`: one sentence for each zone key and each name that differs. */
+  readonly joining: { readonly waitsFor: readonly string[]; readonly since: number; readonly isLate: boolean } | null;
   /** Subjects whose shared changes cannot apply on this node. */
   readonly suspensions: readonly { readonly section: string; readonly name: string; readonly reason: string }[];
   readonly rejectedAgents: readonly RejectedAgentFacts[];

@@ -5,6 +5,7 @@ import type { State } from '../state.ts';
 import type { PeerFacts } from './facts.ts';
 import type { Evidence, Occurrence, Rule } from './rule.ts';
 import { severities } from './severities.ts';
+import { firstOf } from './words.ts';
 
 export const peerRules = {
   'change-suspended': {
@@ -23,6 +24,18 @@ export const peerRules = {
       const remover = peers.find(({ hasRemovedThisNode }) => hasRemovedThisNode);
       if (remover === undefined) return [];
       return [{ subject: 'peers', title: `Overwatch ${node} was removed by its peers`, text: String(remover.error) }];
+    },
+  },
+  'node-joining': {
+    meaning: 'A new overwatch does not answer like its peers yet, so it responds with SERVFAIL for these names. A warning after a minute',
+    severities: ['notice', 'warning'],
+    remedy: 'Let the agents and the checks of this overwatch through the firewalls, or run "opengslb peers accept-differences" on it.',
+    runbook: 'reference/peers.md#joining-overwatches',
+    find({ joining, node }) {
+      if (!joining) return [];
+      const { waitsFor, since, isLate } = joining;
+      const text = `not a nameserver yet: ${waitsFor.length === 0 ? 'it is about to announce itself' : firstOf(waitsFor)}`;
+      return [{ severity: isLate ? 'warning' : 'notice', subject: 'join', title: `Overwatch ${node} is still joining`, text, since }];
     },
   },
   'node-cut-off': {

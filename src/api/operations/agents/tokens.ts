@@ -17,7 +17,7 @@ export const replaceAgentToken = operation({
   body: z.strictObject({ reason: reasonText }),
   responses: {
     200: z.strictObject({
-      agents: z.array(z.string()).describe('Enrolled here with an earlier token. They keep working, but cannot enroll at a new overwatch.'),
+      agents: z.array(z.string()).describe('Enrolled here with an earlier token. They keep working, also with a new overwatch.'),
       ...changeFields,
     }),
   },

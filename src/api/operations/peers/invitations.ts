@@ -1,4 +1,4 @@
-/** Join tokens, each of which admits one node. */
+/** Join tokens, each of which admits one node, and the end of a join. */
 import { z } from 'zod';
 import { durationMs } from '../../../base/values/duration.ts';
 import { duration, isoTime, port, serviceName } from '../../../base/values/scalars.ts';
@@ -42,4 +42,17 @@ export const cancelInvitations = operation({
   access: 'admin',
   rejectsBody: true,
   responses: { 200: z.strictObject({ cancelled: z.int() }) },
+});
+
+export const acceptDifferences = operation({
+  method: 'POST',
+  path: '/peers/accept-differences',
+  summary: 'Let a joining overwatch answer although it differs from its peers',
+  access: 'admin',
+  responses: {
+    200: z.strictObject({
+      node: z.string(),
+      differences: z.array(z.string()).describe('One for each name; empty: it waits for no answer.'),
+    }),
+  },
 });

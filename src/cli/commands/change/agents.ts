@@ -239,9 +239,7 @@ function replaceTokenCommand(): Command {
         },
         preview: (client) => client.preview(replaceAgentToken, { params: { service }, body: { reason: flags.reason } }),
         notes: async () =>
-          enrolled.size === 0
-            ? []
-            : [`these agents keep working, but need a new invitation before you add an overwatch: ${[...enrolled].join(', ')}`],
+          enrolled.size === 0 ? [] : [`these agents keep working, also with overwatches that join later: ${[...enrolled].join(', ')}`],
       });
     });
 }

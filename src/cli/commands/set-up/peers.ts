@@ -1,5 +1,6 @@
-/** `opengslb peers`: lists the peers of an overwatch, removes one for good, or lets it begin without them. */
+/** `opengslb peers`: lists the peers of an overwatch, removes one for good, or ends its wait for them. */
 import type { Command } from 'commander';
+import { acceptDifferences } from '../../../api/operations/peers/invitations.ts';
 import { listPeers } from '../../../api/operations/peers/peers.ts';
 import { beginAlone } from '../../../api/operations/peers/recovery.ts';
 import { removePeer } from '../../../api/operations/peers/removal.ts';
@@ -11,6 +12,7 @@ import { ago, filledColumns, plain, style } from '../../terminal/table.ts';
 export function peersCommand(): Command {
   return commandWith('peers', 'List or remove overwatches', 'opengslb peers list')
     .addCommand(listCommand())
+    .addCommand(acceptCommand())
     .addCommand(removeCommand())
     .addCommand(beginAloneCommand());
 }
@@ -49,6 +51,17 @@ function beginAloneCommand(): Command {
         ? 'does not wait for a peer: nothing was changed.'
         : `no longer waits for a peer. ${beginnings[answer.was] ?? ''}`;
     process.stdout.write(`The overwatch ${text}\n`);
+  });
+}
+
+function acceptCommand(): Command {
+  const command = commandWith('accept-differences', 'Let a joining overwatch answer as it is', 'opengslb peers accept-differences');
+  return withNodeFlags(command).action(async (flags: NodeFlags) => {
+    const answer = await requestOne(flags, (client) => client.call(acceptDifferences));
+    if (flags.json) return printJson(answer);
+    const { node, differences } = answer;
+    const head = differences.length === 0 ? `${node} waits for no answer.` : `${node} answers now, with these differences:`;
+    process.stdout.write(`${[head, ...differences.map((text) => `  ${text}`)].map(plain).join('\n')}\n`);
   });
 }
 

@@ -5,6 +5,7 @@ import { fingerprintOf } from '../../../cluster/gossip/host/gossip-keys.ts';
 import type { Agents } from '../../../inputs/agents/agents.ts';
 import { openAgents } from '../../../inputs/agents/agents.ts';
 import { openOverwatchKeys } from '../../../inputs/agents/overwatch-gossip.ts';
+import { servePeerEnrollments } from '../../../inputs/agents/peer-enrollments.ts';
 import { announcePeers } from '../../../inputs/agents/peer-list.ts';
 import { followSharedKeys } from '../../../inputs/agents/shared-keys.ts';
 import { openTailscaleMembers } from '../../../inputs/discovery/tailscale-members.ts';
@@ -62,6 +63,7 @@ async function joinGossip(node: Node, peers: NodePeers): Promise<Agents | undefi
     configuration: tailscale?.configuration ?? configuration,
     secrets: () => secrets.current,
     sharedSecret: peers.secrets.get,
+    provenToPeers: servePeerEnrollments(engine.state, peers.channel),
   };
   const keys = openOverwatchKeys(node);
   const agents = await openAgents({ engine, world, ...settings, keys, identity: peers.channel.identity, folder, version, logger });

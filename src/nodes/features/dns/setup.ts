@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { hasOldWords } from '../../../base/compatibility/mode.ts';
 import { oldQueryLine } from '../../../base/compatibility/old-outputs.ts';
 import { translate } from '../../../base/compatibility/translation.ts';
+import type { IncompleteServices } from '../../../cluster/joining/joining.ts';
 import { answerLog } from '../../../dns/publication/answer-log.ts';
 import type { AnswerPublisher } from '../../../dns/publication/published-answers.ts';
 import { answerPublisher, answersOf } from '../../../dns/publication/published-answers.ts';
@@ -26,16 +27,20 @@ export interface Answers {
   readonly publisher: AnswerPublisher;
 }
 
+interface AnswerSources {
+  readonly countries: Countries;
+  readonly dnssec: Signing;
+  readonly recovery: Recovery;
+  readonly incomplete: IncompleteServices;
+}
+
 const withheldWhile = { complete: undefined, new: undefined, restored: 'denials', recovering: 'everything' } as const;
 
 /** Opens the answer table with all records signed, and keeps it current. Changes in the meantime are published afterwards. */
-export async function setupAnswers(
-  node: Node,
-  { countries, dnssec, recovery }: { readonly countries: Countries; readonly dnssec: Signing; readonly recovery: Recovery },
-): Promise<Answers> {
+export async function setupAnswers(node: Node, { countries, dnssec, recovery, incomplete }: AnswerSources): Promise<Answers> {
   const { state } = node.engine;
   let withheld = withheldWhile[recovery.status()];
-  const publisher = answerPublisher(state, countries.geography, dnssec.presigner, () => withheld);
+  const publisher = answerPublisher(state, countries.geography, dnssec.presigner, () => withheld, incomplete);
   recovery.onChange(() => {
     const before = withheld;
     withheld = withheldWhile[recovery.status()];
@@ -44,7 +49,7 @@ export async function setupAnswers(
   countries.onChange(publisher.updateClients);
   node.onChange(publisher.listener);
   node.onChange(dnssec.listener);
-  const answers = answersOf(state, dnssec.signed, countries.geography, withheld);
+  const answers = answersOf(state, dnssec.signed, countries.geography, withheld, incomplete);
   await dnssec.signAll(answers);
   const readers = createTableReaders(answers, threadsFor(node.configuration.dns.workers));
   node.onStop(() => {

@@ -1,15 +1,16 @@
-/** Changes of the membership: join tokens, and the removal of a peer. */
+/** Changes of the membership: join tokens, the end of a join, and the removal of a peer. */
 import { commandEnvelope, executeChange } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
-import { cancelInvitations, createInvitations } from '../../../api/operations/peers/invitations.ts';
+import { acceptDifferences, cancelInvitations, createInvitations } from '../../../api/operations/peers/invitations.ts';
 import { removePeer } from '../../../api/operations/peers/removal.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { formatTime } from '../../../base/format-time.ts';
 import { ProgramError } from '../../../base/program-error.ts';
 import { durationMs } from '../../../base/values/duration.ts';
+import type { Joining } from '../../../cluster/joining/joining.ts';
 import type { Exchange } from '../../../cluster/peers/exchange.ts';
 import { formatJoinToken } from '../../../cluster/peers/join-protocol.ts';
 import type { Configured } from '../../../commands/intent/intent-values.ts';
@@ -22,9 +23,12 @@ import { findPeer } from './routes.ts';
 
 const pendingMax = 1_000;
 
-export type MembershipParts = Pick<AdmissionParts, 'invitations' | 'self'> & { readonly exchange: Exchange };
+export type MembershipParts = Pick<AdmissionParts, 'invitations' | 'self'> & {
+  readonly exchange: Exchange;
+  readonly joining: Pick<Joining, 'acceptDifferences'>;
+};
 
-export function membershipRoutes(api: Api, context: RouteContext, { invitations, self, exchange }: MembershipParts): void {
+export function membershipRoutes(api: Api, context: RouteContext, { invitations, self, exchange, joining }: MembershipParts): void {
   const { clock, logger } = context;
   const state = context.engine.state as Configured;
 
@@ -58,6 +62,13 @@ export function membershipRoutes(api: Api, context: RouteContext, { invitations,
   );
 
   serve(api, cancelInvitations, () => orRejected(() => ({ cancelled: invitations.cancelAll() })));
+
+  serve(api, acceptDifferences, (request) => {
+    const differences = joining.acceptDifferences();
+    if (differences.length > 0)
+      logger.warn({ actor: identityOf(request).actor.name, count: differences.length }, 'differences from peers accepted');
+    return { node: self().name, differences: [...differences] };
+  });
 
   serve(api, removePeer, async (request) => {
     const { name: ownName, fingerprints } = self();

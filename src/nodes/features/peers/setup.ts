@@ -10,21 +10,20 @@ import { createResumer } from '../../../cluster/peers/resume-suspended.ts';
 import { openSharedSecrets, type SharedSecrets } from '../../../cluster/peers/shared-secrets.ts';
 import type { Sharing } from '../../../cluster/peers/sharing.ts';
 import { openFirstMerge } from '../../../cluster/peers/upgrade-merge.ts';
+import { isUnconfirmed } from '../../../cluster/recovery/data-status.ts';
 import { isRaiseDue } from '../../../projections/intent/serials.ts';
 import type { Node } from '../../node.ts';
 import type { Recovery } from '../recovery/setup.ts';
 import { changeRoutes } from './change-routes.ts';
-import { setupMembership } from './membership-setup.ts';
+import { type Membership, setupMembership } from './membership-setup.ts';
 import { openRelay } from './relay-routes.ts';
 import { peerRoutes } from './routes.ts';
 import { syncRoutes } from './sync-routes.ts';
 
-export interface NodePeers extends Sharing {
+export interface NodePeers extends Sharing, Membership {
   readonly channel: Channel;
   readonly exchange: Exchange;
   readonly secrets: SharedSecrets;
-  /** With its remedy; null: none. */
-  readonly identityProblem: () => string | null;
   /** Opens the port, after all features have registered their operations. Returns when DNS may open. */
   open(isPublished: () => boolean): Promise<void>;
 }
@@ -76,7 +75,7 @@ export async function setupPeers(node: Node, isUpgrade: boolean, recovery: Recov
   const peers: NodePeers = {
     ...sharing,
     secrets,
-    identityProblem: setupMembership(node, { ...sharing, agentToken: secrets.agentToken }),
+    ...setupMembership(node, { ...sharing, agentToken: secrets.agentToken }, () => !isUnconfirmed(recovery.status())),
     async open(ofAnswers) {
       isPublished = ofAnswers;
       await channel.listen();

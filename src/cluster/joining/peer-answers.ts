@@ -1,0 +1,108 @@
+/** What the peers of a joining overwatch answer, and the names in which it differs from all of them. */
+import { z } from 'zod';
+import type { Steps } from '../../base/steps.ts';
+import type { Configured } from '../../commands/intent/intent-values.ts';
+import { runInSlices } from '../../platform/run-in-slices.ts';
+import { answerDifference, availableAddresses } from '../../projections/answers/answer-differences.ts';
+import { tokenNameOf } from '../../projections/configuration/wildcards.ts';
+import type { Exchange } from '../peers/exchange.ts';
+import { isUnsupported, type Operation, PeerError, type Peers } from '../peers/operation.ts';
+import type { PeerView } from '../peers/peer-links.ts';
+
+const answerList = z.array(z.tuple([z.string(), z.array(z.string())]));
+type AnswerList = z.output<typeof answerList>;
+
+/** Each service with its answered addresses. */
+const answers: Operation<null, AnswerList> = {
+  path: '/v1/answers',
+  request: z.null(),
+  response: answerList,
+  requestBytesMax: 64,
+  responseBytesMax: 64 * 1024 * 1024,
+};
+
+const servicesMax = 200;
+const serviceList = z.object({ services: z.array(z.string()).max(servicesMax) });
+/** Returns those of the services for which the peer has servers. 0.2.0 has only this one. */
+const answered: Operation<z.output<typeof serviceList>, z.output<typeof serviceList>> = {
+  path: '/v1/answered',
+  request: serviceList,
+  response: serviceList,
+  requestBytesMax: 64 * 1024,
+  responseBytesMax: 64 * 1024,
+};
+
+const responseMsMax = 30_000;
+
+/** A sentence for each service that differs. */
+export type Differences = ReadonlyMap<string, string>;
+
+/** Serves the answers of this node, and returns the comparison with the peers that `counts` selects. Undefined: none of them responds. */
+export function servePeerAnswers(
+  state: Configured,
+  channel: Peers,
+  exchange: Pick<Exchange, 'views'>,
+  isComplete: () => boolean,
+): (counts: (view: PeerView) => boolean) => Promise<Differences | undefined> {
+  channel.serve(answers, () => {
+    if (!isComplete()) throw new PeerError('it has lost data');
+    return runInSlices(answersOf(state));
+  });
+  channel.serve(answered, ({ services }) => ({ services: services.filter((service) => availableAddresses(state, service).length > 0) }));
+
+  return async (counts) => {
+    const views = exchange.views().filter((view) => view.connection === 'connected' && counts(view));
+    const results = await Promise.all(views.map((view) => compareWith(state, view)));
+    const exact = results.flatMap((result) => (result?.isExact ? [result.differences] : []));
+    const [first] = exact;
+    // Peers can differ from each other, so the answer of one is enough.
+    if (first !== undefined) return new Map([...first].filter(([service]) => exact.every((each) => each.has(service))));
+    return results.some(Boolean) ? new Map(results.flatMap((result) => [...(result?.differences ?? [])])) : undefined;
+  };
+}
+
+/** Undefined: the peer does not respond. */
+async function compareWith(state: Configured, view: PeerView): Promise<{ differences: Differences; isExact: boolean } | undefined> {
+  try {
+    const theirs = await view.peer
+      .request(answers, null, responseMsMax)
+      .catch((error) => (isUnsupported(error) ? undefined : Promise.reject(error)));
+    if (theirs === undefined) return { differences: await emptyAnswers(state, view), isExact: false };
+    return { differences: await runInSlices(differencesFrom(state, view.name, theirs)), isExact: true };
+  } catch (error) {
+    if (!(error instanceof PeerError)) throw error;
+    return undefined;
+  }
+}
+
+function* answersOf(state: Configured): Steps<AnswerList> {
+  const list: AnswerList = [];
+  for (const service of state.configuration.domains.keys()) {
+    list.push([service, availableAddresses(state, service)]);
+    yield;
+  }
+  return list;
+}
+
+function* differencesFrom(state: Configured, peer: string, theirs: AnswerList): Steps<Differences> {
+  const differences = new Map<string, string>();
+  for (const [service, addresses] of theirs) {
+    const difference = answerDifference(state, service, peer, addresses);
+    // The wildcard would answer for a name that an agent has not added yet.
+    const affected = state.configuration.domains.has(service) ? service : tokenNameOf(state.configuration, service);
+    if (difference !== undefined) differences.set(affected, difference);
+    yield;
+  }
+  return differences;
+}
+
+/** For a peer of 0.2.0: the services for which only it has servers. */
+async function emptyAnswers(state: Configured, { peer, name }: PeerView): Promise<Differences> {
+  const empty = (await runInSlices(answersOf(state))).flatMap(([service, addresses]) => (addresses.length === 0 ? [service] : []));
+  const differences = new Map<string, string>();
+  for (let first = 0; first < empty.length; first += servicesMax) {
+    const { services } = await peer.request(answered, { services: empty.slice(first, first + servicesMax) }, responseMsMax);
+    for (const service of services) differences.set(service, `${name} answers ${service}, which has no available server here`);
+  }
+  return differences;
+}
