@@ -7,10 +7,12 @@ import type { z } from 'zod';
 import { describeError } from '../../base/program-error.ts';
 import { address } from '../../base/values/addresses.ts';
 import { agentName, port } from '../../base/values/scalars.ts';
+import type { Zone } from '../../events/settings/zones.ts';
 import { readConfiguration } from '../../inputs/configuration/read.ts';
 import { checkContainerHost } from '../../nodes/install/container-host.ts';
 import { checkHost, type NewNode, type NodeFiles, writeFiles } from '../../nodes/install/new-node.ts';
 import type { OverwatchFiles } from '../../nodes/install/overwatch-files.ts';
+import type { OverwatchAdmission } from '../../nodes/install/redeem-token.ts';
 import { canUseSystemd, startUnit } from '../../nodes/install/systemd-unit.ts';
 import { hostPath } from '../../platform/host-path.ts';
 import { readSettingsFile } from '../contexts/settings-file.ts';
@@ -136,24 +138,19 @@ export interface Setup {
   /** The label of this overwatch in the zones that derive their nameservers. */
   readonly nameserver?: string | undefined;
   readonly notes?: readonly string[];
+  readonly replaced?: OverwatchAdmission['replaced'];
 }
 
 /** Writes the files, starts a unit, and prints what is left to do. */
-export function completeSetup({ mode, node, files, nameserver, notes = [] }: Setup, flags: SetupFlags): void {
-  const { name, address: ownAddress, config, dataDir } = node;
+export function completeSetup(setup: Setup, flags: SetupFlags): void {
+  const { mode, node, files, nameserver, notes = [], replaced } = setup;
+  const { name, config, dataDir } = node;
   writeFiles(node, files);
   for (const note of notes) warn(note);
   const context = 'context' in files ? addContext(settingsPath(process.env), name, files.context, process.env) : undefined;
   const startCommand = flags.containers ? 'docker compose up --detach' : `opengslb ${mode} --config ${config}`;
   const { zones } = readWritten(config, mode, startCommand).dns;
-  const delegation = zones.flatMap(({ name: zone, nameservers }) =>
-    nameserver === undefined || nameservers.length > 0
-      ? []
-      : [
-          `${zone}. 3600 IN NS ${nameserver}.${zone}.`,
-          `${nameserver}.${zone}. 3600 IN ${ownAddress.includes(':') ? 'AAAA' : 'A'} ${ownAddress}`,
-        ],
-  );
+  const { head, records: delegation } = delegationOf(setup, zones);
   const fitsUnit = !flags.containers && config === defaultsOf(mode).config && dataDir === defaultsOf(mode).dataDir;
   const unit = flags.start && !flags.foreground && fitsUnit && canUseSystemd() ? startUnit(mode) : null;
 
@@ -165,13 +162,35 @@ export function completeSetup({ mode, node, files, nameserver, notes = [] }: Set
       ? []
       : [`Added the context ${context.name} to ${settingsPath(process.env)}. Try: opengslb status${selection}`]),
     unit === null ? withoutUnit : `Started ${unit}.`,
-    ...(delegation.length === 0
-      ? []
-      : ['', 'When it answers, add these records to the parent zone:', ...delegation.map((line) => `  ${line}`)]),
-    ...(nameserver === 'ns1' ? [`Then add the DS record that this prints: opengslb dnssec ds --zone ${zones[0]?.name}${selection}`] : []),
+    ...replacementLines(setup),
+    ...(delegation.length === 0 && replaced?.address !== node.address ? [] : ['', head, ...delegation.map((line) => `  ${line}`)]),
+    ...(nameserver === 'ns1' && replaced === undefined
+      ? [`Then add the DS record that this prints: opengslb dnssec ds --zone ${zones[0]?.name}${selection}`]
+      : []),
   ];
   if (flags.json) printJson({ mode, name, config, data_dir: dataDir, context: context?.name ?? null, unit, delegation, notes });
   else process.stdout.write(`${lines.map(plain).join('\n')}\n`);
+}
+
+/** The records that the parent zone needs, and the sentence before them. */
+function delegationOf({ node: { address }, nameserver, replaced }: Setup, zones: readonly Zone[]): { head: string; records: string[] } {
+  const derived = nameserver === undefined ? [] : zones.filter(({ nameservers }) => nameservers.length === 0).map(({ name }) => name);
+  const glue = (zone: string) => `${nameserver}.${zone}. 3600 IN ${address.includes(':') ? 'AAAA' : 'A'} ${address}`;
+  if (replaced?.address === address) return { head: 'The parent zone needs no change.', records: [] };
+  if (replaced?.address !== undefined)
+    return { head: `In the parent zone, replace the glue ${replaced.address} with:`, records: derived.map(glue) };
+  const records = derived.flatMap((zone) => [`${zone}. 3600 IN NS ${nameserver}.${zone}.`, glue(zone)]);
+  if (replaced !== undefined)
+    return { head: `When it answers, these must be the only records of ${nameserver} in the parent zone:`, records };
+  return { head: 'When it answers, add these records to the parent zone:', records };
+}
+
+function replacementLines({ files, replaced }: Setup): readonly string[] {
+  if (replaced === undefined || !('context' in files)) return [];
+  return [
+    `It replaces ${replaced.name}, whose certificate is no longer trusted. Agents follow by themselves.`,
+    `Contexts on other hosts that name ${replaced.name} need copies of ${files.context.ca_file} and ${files.context.token_file}.`,
+  ];
 }
 
 /** The settings of an inviter may name files that this host lacks. */

@@ -74,4 +74,4 @@ function addressesSetting(agent: string, backends: readonly RejectedBackend[]): 
 
 /** The same as `fingerprint-mismatch`, where an agent rejects the certificate of an overwatch. */
 export const overwatchMismatch =
-  'The certificate is not the one that this agent pinned for the name of the overwatch. If two overwatches have the same name, set another overwatch.identity.node_id and data_dir on the newer one. If the overwatch lost its certificate, delete overwatches.json in agent.state_dir and restart the agent.';
+  'The certificate is not the one that this agent pinned for the name of the overwatch. If two overwatches have the same name, set another overwatch.identity.node_id and data_dir on the newer one. If the overwatch was replaced, one of its peers sends the new certificate to this agent. If the agent reaches none, delete overwatches.json in agent.state_dir and restart the agent.';

@@ -17,6 +17,8 @@ const invitation = z.object({
   /** Set by `issue`. A token of a clock that was ahead would otherwise last for years. */
   issuedAt: z.int().optional(),
   by: actor,
+  /** The overwatch that the joiner replaces, and its label in the zones. */
+  replaces: z.object({ name: z.string(), fingerprint: z.string(), nameserver: z.string().optional() }).optional(),
   /** Of an agent. */
   backends: z.array(z.object({ service: z.string(), port: z.int() })),
   region: z.string().optional(),

@@ -39,6 +39,8 @@ const request = z.discriminatedUnion('role', [
     name: z.string().min(1).max(253),
     url: peerUrl,
     containers: z.literal(true).optional(),
+    /** Omitted by 0.2.0, which would answer at the address of a replaced overwatch before it is whole. */
+    canReplace: z.literal(true).optional(),
   }),
   z.object({ role: z.literal('agent'), secret, region: z.string().max(100).optional() }),
 ]);
@@ -54,6 +56,8 @@ const forOverwatch = z.object({
   peers: z.array(z.object({ url: peerUrl, fingerprint: sha256 })),
   /** Omitted: the zones do not derive their nameservers. */
   nameserver: z.string().optional(),
+  /** `address`: of its nameserver until now. `missing`: the peers that have not confirmed the replacement. */
+  replaced: z.object({ name: z.string(), address: z.string().optional(), missing: z.array(z.string()) }).optional(),
 });
 export type OverwatchAdmission = z.output<typeof forOverwatch>;
 

@@ -1,9 +1,9 @@
 /** The rules for invitations, for joining overwatches and for the region of a joining agent. Each rule throws a `ProgramError` for the joining host. */
 import { ProgramError } from '../../base/program-error.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
-import { isRemoved, type Member } from '../../projections/intent/peers.ts';
+import { isRemoved, type Member, membersOf, retiredSeats, type Seat } from '../../projections/intent/peers.ts';
 import type { Configured } from './intent-values.ts';
-import { ownUrl, type Self } from './member-entries.ts';
+import { isSelf, memberIn, ownUrl, type Self } from './member-entries.ts';
 
 /** As in `overwatch.peers`. */
 const membersMax = 64;
@@ -42,13 +42,38 @@ export function agentRegion(state: Configured, services: readonly string[], invi
   return region;
 }
 
+/** `wanted`: a name, or else a label, URL or fingerprint. `peers`: with the names under which they respond. */
+export function seatOf(state: Configured, self: Self, peers: readonly Pick<Seat, 'name' | 'fingerprint'>[], wanted: string): Seat {
+  const members = membersOf(state).map((member) => {
+    const name = isSelf(member, self) ? self.name : peers.find(({ fingerprint }) => fingerprint === member.fingerprint)?.name;
+    return { ...member, name: name ?? member.url };
+  });
+  const free = retiredSeats(state.intent).filter((seat) => members.every(({ nameserver }) => nameserver !== seat.nameserver));
+  const seats: readonly (Seat & { readonly url?: string })[] = [...members, ...free];
+  const seat =
+    seats.find(({ name }) => name === wanted) ??
+    seats.find(({ nameserver, url, fingerprint }) => [nameserver, url, fingerprint].includes(wanted));
+  if ((seat?.name ?? wanted) === self.name && !free.some((each) => each === seat))
+    throw new ProgramError(`${self.name} cannot invite its own replacement`, 'invite on an overwatch that stays');
+  if (seat === undefined) throw new ProgramError(`there is no overwatch ${wanted} to replace`, '"opengslb peers list" shows their names');
+  return { name: seat.name, fingerprint: seat.fingerprint, nameserver: seat.nameserver };
+}
+
+/** The member that leaves the seat; undefined: it was removed before. Throws if another one has taken the seat since the invitation. */
+export function replacedMember(state: Configured, seat: Seat): Member | undefined {
+  const member = memberIn(state, seat);
+  const successor = seat.nameserver && membersOf(state).find(({ nameserver }) => nameserver === seat.nameserver);
+  if (member !== undefined || !successor) return member;
+  throw new ProgramError(`${seat.name} was replaced already, at ${successor.url}`, 'to replace that overwatch too, invite again');
+}
+
 /** `members`: with the inviter. `fingerprint`: of the certificate that the joiner presents. */
 export function newMember(state: Configured, members: readonly Member[], name: string, url: string, fingerprint: string | null): Member {
   if (fingerprint === null || isRemoved(state.intent, fingerprint) || members.some((member) => member.fingerprint === fingerprint))
     throw new ProgramError('the certificate is missing, in use or removed', 'join with an empty data directory');
   const same = members.find((member) => member.name === name || (member.announcedUrl ?? member.url) === url);
   if (same !== undefined) {
-    const remedy = 'use another --name or --address; to replace that overwatch, first run "opengslb peers remove"';
+    const remedy = 'use another --name or --address; to replace that overwatch, use a token of "opengslb invite overwatch --replace"';
     throw new ProgramError(`there is already an overwatch ${same.name === name ? `named ${name}` : `at ${url}`}`, remedy);
   }
   if (members.length >= membersMax) throw new ProgramError(`there are already ${membersMax} overwatches`, 'remove one');

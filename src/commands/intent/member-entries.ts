@@ -13,7 +13,8 @@ import {
   membersOf,
   peerSettings,
   renewalsIn,
-  retiredNameservers,
+  retiredSeats,
+  type Seat,
   storedMember,
 } from '../../projections/intent/peers.ts';
 import type { Configured } from './intent-values.ts';
@@ -31,6 +32,10 @@ export interface Self {
 export const isSelf = (member: Member, { fingerprints }: Self): boolean =>
   certificatesOf(member).some((each) => fingerprints.includes(each));
 
+/** The member that has or had this certificate; undefined: it was removed. */
+export const memberIn = (state: Configured, { fingerprint }: Pick<Seat, 'fingerprint'>): Member | undefined =>
+  membersOf(state).find((member) => certificatesOf(member).includes(fingerprint));
+
 /** Where peers reach this node. Undefined: it has no port for them, or listens on all addresses and names none. */
 export function ownUrl(state: Configured, self: Self): string | undefined {
   const { overwatch } = state.configuration.configuration;
@@ -46,7 +51,7 @@ export function ownUrl(state: Configured, self: Self): string | undefined {
 /** The first label that no member has or had, and no name of a zone. */
 function freeNameserver(state: Configured, taken: readonly (string | undefined)[] = []): string {
   const { domains, aliases, configuration } = state.configuration;
-  const labels = new Set([...taken, ...retiredNameservers(state.intent), ...membersOf(state).map(({ nameserver }) => nameserver)]);
+  const labels = new Set([...taken, ...[...retiredSeats(state.intent), ...membersOf(state)].map(({ nameserver }) => nameserver)]);
   const isUsed = (label: string) =>
     configuration.dns.zones.some(({ name: zone, records }) => {
       const host = `${label}.${zone}`;
@@ -96,30 +101,36 @@ export function ownEntries(state: Configured, self: Self, isWhole: boolean): rea
   return describesItself && url !== undefined ? entriesFor(ownMember(state, self, url, isWhole), state) : [];
 }
 
-/** For the joiner, for this node and for the peers of its file, so that every member learns of all others. */
+/**
+ * For the joiner, for this node and for the peers of its file, so that every member learns of all others. In a `seat`, the joiner keeps the
+ * label and its address until it is whole, so that the name of the nameserver is never denied.
+ */
 export function joinEntries(
   state: Configured,
   self: Self,
   url: string,
   joiner: Member,
+  seat?: Seat,
 ): { readonly entries: readonly IntentEntry[]; readonly nameserver: string | undefined } {
   const known = membersOf(state).find((member) => isSelf(member, self));
   // The first overwatch is a nameserver already.
   const own = ownMember(state, self, url, known === undefined || !hasJoinPending(known));
-  const nameserver = own.nameserver && freeNameserver(state, [own.nameserver]);
-  const listed = membersOf(state).filter((member) => !isSelf(member, self) && storedMember(state.intent, member.fingerprint) === undefined);
-  return {
-    entries: [{ ...joiner, nameserver, joining: true as const }, own, ...listed].flatMap((member) => entriesFor(member, state)),
-    nameserver,
-  };
+  const replaced = seat && memberIn(state, seat);
+  const nameserver = seat === undefined ? own.nameserver && freeNameserver(state, [own.nameserver]) : seat.nameserver;
+  const listed = membersOf(state).filter(
+    (member) =>
+      !isSelf(member, self) && member.fingerprint !== replaced?.fingerprint && storedMember(state.intent, member.fingerprint) === undefined,
+  );
+  const members: readonly Member[] = [{ ...joiner, nameserver, address: replaced?.address, joining: true }, own, ...listed];
+  return { entries: members.flatMap((member) => entriesFor(member, state)), nameserver };
 }
 
 /** `current`: the certificate that the peer last presented, which it may not have announced. */
 export function removalEntries(state: Configured, fingerprint: string, current: string): readonly IntentEntry[] {
   const all = new Set([fingerprint, current, ...(renewalsIn(state.intent).get(fingerprint) ?? [])]);
-  const label = membersOf(state).find((member) => certificatesOf(member).includes(fingerprint))?.nameserver;
+  const { nameserver: label, name } = memberIn(state, { fingerprint }) ?? {};
   return [
-    ...Array.from(all, (name) => ({ section: 'peer', name, value: null })),
-    ...(label === undefined ? [] : [{ section: 'peer', name: fingerprint, setting: 'nameserver', value: { to: label } }]),
+    ...Array.from(all, (each) => ({ section: 'peer', name: each, value: null })),
+    ...(label === undefined ? [] : [{ section: 'peer', name: fingerprint, setting: 'nameserver', value: toJson({ to: label, name }) }]),
   ];
 }

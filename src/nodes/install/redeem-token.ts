@@ -7,7 +7,7 @@ import { type AgentAdmission, type JoinToken, type OverwatchAdmission, redeem } 
 import { PeerError } from '../../cluster/peers/operation.ts';
 import type { NewNode } from './new-node.ts';
 
-export { parseJoinToken } from '../../cluster/peers/join-protocol.ts';
+export { type OverwatchAdmission, parseJoinToken } from '../../cluster/peers/join-protocol.ts';
 
 /** No response of the inviter. */
 export class InviterUnreachable extends ProgramError {}
@@ -26,7 +26,7 @@ export async function redeemToken(
   try {
     const admission = await inviter.request(
       redeem,
-      role === 'agent' ? { role, secret, region } : { role, secret, name: node.name, url: ownUrl, containers },
+      role === 'agent' ? { role, secret, region } : { role, secret, name: node.name, url: ownUrl, containers, canReplace: true },
       timeoutMs,
     );
     if ('error' in admission) throw new ProgramError(admission.error, admission.remedy);

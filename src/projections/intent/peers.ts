@@ -72,12 +72,21 @@ export function renewalsIn(intent: Intent): ReadonlyMap<string, readonly string[
   return renewals;
 }
 
-const retiredValue = z.object({ to: z.string() });
+const retiredValue = z.object({ to: z.string(), name: z.string().optional() });
+
+/** The place of an overwatch, which a replacement takes over. `nameserver`: omitted if the zones list their nameservers. */
+export interface Seat {
+  readonly name: string;
+  readonly fingerprint: string;
+  readonly nameserver?: string | undefined;
+}
 
 /** The setting `nameserver` keeps the label of a removed member: the glue in the parent zone may still have its address. */
-export function retiredNameservers(intent: Intent): readonly string[] {
-  const entries = [...(intent.get('peer')?.values() ?? [])].flat();
-  return entries.flatMap(({ setting, value }) => (setting === 'nameserver' ? (retiredValue.safeParse(value).data?.to ?? []) : []));
+export function retiredSeats(intent: Intent): readonly Seat[] {
+  return [...(intent.get('peer')?.values() ?? [])].flat().flatMap(({ name: fingerprint, setting, value }) => {
+    const retired = setting === 'nameserver' ? retiredValue.safeParse(value).data : undefined;
+    return retired === undefined ? [] : [{ name: retired.name ?? retired.to, fingerprint, nameserver: retired.to }];
+  });
 }
 
 export const storedMember = (intent: Intent, name: string) => wholeEntry(entriesOf(intent, { section: 'peer', name }))?.value;

@@ -18,7 +18,16 @@ export const createInvitations = operation({
   summary: 'Create join tokens',
   access: 'admin',
   body: z.discriminatedUnion('role', [
-    z.strictObject({ role: z.literal('overwatch'), ...terms }),
+    z.strictObject({
+      role: z.literal('overwatch'),
+      ...terms,
+      replace: z
+        .string()
+        .min(1)
+        .max(300)
+        .optional()
+        .describe('Name, label, URL or fingerprint of an overwatch. The join removes it, and takes its place in the NS records.'),
+    }),
     z.strictObject({
       role: z.literal('agent'),
       ...terms,
@@ -31,7 +40,17 @@ export const createInvitations = operation({
     }),
   ]),
   responses: {
-    200: z.strictObject({ tokens: z.array(z.string()).describe('For `opengslb join`; shown only once.'), expires_at: isoTime }),
+    200: z.strictObject({
+      tokens: z.array(z.string()).describe('For `opengslb join`; shown only once.'),
+      expires_at: isoTime,
+      replaces: z
+        .strictObject({
+          name: z.string(),
+          address: z.string().nullable().describe('Of its nameserver; null: the zones derive none.'),
+          outdated_peers: z.array(z.string()).describe('Their release cannot follow the replacement.'),
+        })
+        .optional(),
+    }),
   },
 });
 

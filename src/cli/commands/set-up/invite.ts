@@ -1,8 +1,10 @@
 /** `opengslb invite`: creates join tokens on one overwatch. Standard output has only the tokens, one on each line. */
 import { type Command, InvalidArgumentError } from 'commander';
+import type { ResponseOf } from '../../../api/operations/operation.ts';
 import { cancelInvitations, createInvitations } from '../../../api/operations/peers/invitations.ts';
 import { requestEach } from '../../client/many-nodes.ts';
 import { serviceName } from '../../terminal/change.ts';
+import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, durationFlag, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { nodesOf, requestOne } from '../../terminal/node-selection.ts';
 import { minuteOf, plain } from '../../terminal/table.ts';
@@ -18,15 +20,21 @@ interface InviteFlags extends NodeFlags {
   readonly service?: readonly Backend[];
   readonly region?: string;
   readonly healthPath?: string;
+  readonly replace?: string;
 }
 
 export function inviteCommand(): Command {
+  const examples = ['opengslb invite overwatch --ttl 10m', 'opengslb invite overwatch --replace ns1'];
+  const overwatch = commandWith('overwatch', 'Invite an overwatch', ...examples).option(
+    '--replace <peer>',
+    'lost overwatch whose name in the NS records it takes',
+  );
   const agent = commandWith('agent', 'Invite agents for some services', 'opengslb invite agent --service app.example.com:443 --count 4')
     .requiredOption('--service <name[:port]>', 'domain, and port of its backend (repeatable; default port: 80)', addBackend)
     .option('--region <name>', 'only region (default: selected at the join)')
     .option('--health-path <path>', 'path of the health checks (default: /health)');
   return commandWith('invite', 'Create tokens for "opengslb join"', 'opengslb invite overwatch')
-    .addCommand(inviting('overwatch', commandWith('overwatch', 'Invite an overwatch', 'opengslb invite overwatch --ttl 10m')))
+    .addCommand(inviting('overwatch', overwatch))
     .addCommand(inviting('agent', agent))
     .addCommand(cancelCommand());
 }
@@ -46,14 +54,30 @@ function inviting(role: 'overwatch' | 'agent', command: Command): Command {
     .option('--count <number>', 'number of tokens, one for each node (default: 1)', countFlag)
     .option('--ttl <duration>', 'lifetime of the tokens, at most 7d (default: 1h)', durationFlag);
   return withNodeFlags(command).action(async (flags: InviteFlags) => {
-    const { count, ttl, service: backends, region, healthPath } = flags;
+    const { count, ttl, service: backends, region, healthPath, replace } = flags;
     const body =
-      role === 'overwatch' ? { role, count, ttl } : { role, count, ttl, backends: [...(backends ?? [])], region, health_path: healthPath };
+      role === 'overwatch'
+        ? { role, count, ttl, replace }
+        : { role, count, ttl, backends: [...(backends ?? [])], region, health_path: healthPath };
     const answer = await requestOne(flags, (client) => client.call(createInvitations, { body }));
-    if (flags.json) return printJson(answer);
-    process.stdout.write(`${answer.tokens.map(plain).join('\n')}\n`);
-    warn(`a token is a secret, and admits one ${role} until ${minuteOf(answer.expires_at)}: opengslb join TOKEN --address IP`);
+    if (flags.json) printJson(answer);
+    else printTokens(role, answer);
+    const outdated = answer.replaces?.outdated_peers ?? [];
+    if (outdated.length > 0)
+      throw new CommandFailure(
+        `the token is valid, but the release of ${outdated.join(', ')} cannot follow a replacement`,
+        exitCodes.unreachable,
+        'upgrade them; until then they trust the old host, and reject the new one',
+      );
   });
+}
+
+function printTokens(role: string, { tokens, expires_at: end, replaces }: ResponseOf<typeof createInvitations>): void {
+  process.stdout.write(`${tokens.map(plain).join('\n')}\n`);
+  warn(`a token is a secret, and admits one ${role} until ${minuteOf(end)}: opengslb join TOKEN --address IP`);
+  if (replaces === undefined) return;
+  const unchanged = replaces.address === null ? '' : `. With --address ${replaces.address}, the parent zone needs no change`;
+  warn(`the join replaces ${replaces.name} for good${unchanged}`);
 }
 
 function cancelCommand(): Command {

@@ -6,8 +6,8 @@ import { containerHostFiles } from '../../../nodes/install/container-host.ts';
 import { overwatchFiles } from '../../../nodes/install/overwatch-files.ts';
 import { InviterUnreachable, parseJoinToken, redeemToken } from '../../../nodes/install/redeem-token.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
-import { commandWith } from '../../terminal/node-flags.ts';
-import { completeSetup, newNodeOf, type SetupFlags, withSetupFlags } from '../../terminal/node-setup.ts';
+import { commandWith, warn } from '../../terminal/node-flags.ts';
+import { completeSetup, newNodeOf, type Setup, type SetupFlags, withSetupFlags } from '../../terminal/node-setup.ts';
 import { runInForeground } from '../run/run-node.ts';
 
 interface JoinFlags extends SetupFlags {
@@ -39,12 +39,22 @@ export function joinCommand(): Command {
     });
     if (admission.role === 'agent') completeSetup({ mode, node, files: agentFiles(node, admission) }, flags);
     else {
-      const { nameserver, notes } = admission;
+      const { nameserver, notes, replaced } = admission;
       const files = containers
         ? containerHostFiles(node, admission, flags.privateAddress, certificate)
         : overwatchFiles(node, admission, certificate);
-      completeSetup({ mode, node, files, nameserver, notes }, flags);
+      completeSetup({ mode, node, files, nameserver, notes, replaced }, flags);
+      if (replaced !== undefined) reportMissing(replaced, flags);
     }
     if (flags.foreground) await runInForeground({ config: node.config, mode });
   });
+}
+
+/** A node in the foreground starts all the same. */
+function reportMissing({ name, missing }: NonNullable<Setup['replaced']>, { foreground }: JoinFlags): void {
+  if (missing.length === 0) return;
+  const message = `this node is set up, but the old ${name} is still trusted by ${missing.join(', ')}`;
+  const remedy = 'they follow when they are reachable; upgrade those that "opengslb peers list" shows as outdated';
+  if (!foreground) throw new CommandFailure(message, exitCodes.unreachable, remedy);
+  warn(`${message}: ${remedy}`);
 }

@@ -19,9 +19,11 @@ export interface KnownOverwatches {
   /** The name that the overwatch at an announced address must have; undefined: the address is configured. */
   nameAt(address: string): string | undefined;
   enrolled(address: string, overwatch: string): void;
-  /** For an authentic message. Returns false if it cannot be stored. */
-  receive(message: Pick<MessageOf<'peers'>, 'overwatch' | 'members' | 'removed'>): boolean;
+  /** For an authentic message. Returns false if it cannot be stored. `onRemoved`: a replacement may have the same name and address. */
+  receive(message: Announcement, onRemoved?: (overwatch: string) => void): boolean;
 }
+
+type Announcement = Pick<MessageOf<'peers'>, 'overwatch' | 'members' | 'removed'>;
 
 export interface KnownOverwatchesOptions {
   readonly folder: Pick<StateFolder, 'read' | 'write'>;
@@ -76,11 +78,12 @@ export function openKnownOverwatches({ folder, pins, configured, logger }: Known
     }
   }
 
-  function afterAnnouncement({ overwatch: sender, members, removed: ids }: Parameters<KnownOverwatches['receive']>[0]): Stored {
+  function afterAnnouncement({ overwatch: sender, members, removed: ids }: Announcement, onRemoved: (name: string) => void): Stored {
     const removed = [...new Set([...stored.removed, ...ids])];
     const isRemoved = (name: string) =>
       isPinRemoved(name, removed) || announced().some((peer) => peer.name === name && peer.sources.some(({ id }) => removed.includes(id)));
     const gone = new Set([...stored.seeds, ...announced()].map(({ name }) => name).filter(isRemoved));
+    for (const name of gone) onRemoved(name);
     const listed = members.filter(({ id, overwatch }) => !removed.includes(id) && overwatch?.name !== sender);
     const peers = new Map<string, Stored['announced'][number]>();
     for (const peer of announced().filter(({ name }) => !gone.has(name))) {
@@ -115,9 +118,10 @@ export function openKnownOverwatches({ folder, pins, configured, logger }: Known
       const known = isSameFleet ? stored : { ...nothing, removed: stored.removed };
       change(() => ({ ...known, seeds: [...known.seeds, { address, name, isRemoved: isPinRemoved(name, stored.removed) }] }));
     },
-    receive(message) {
+    receive(message, onRemoved = () => {}) {
       const { overwatch } = message;
-      if (isSeed(overwatch) || announced().some(({ name }) => name === overwatch)) return change(() => afterAnnouncement(message));
+      if (isSeed(overwatch) || announced().some(({ name }) => name === overwatch))
+        return change(() => afterAnnouncement(message, onRemoved));
       const remedy = `if it has replaced the overwatch at its address, delete ${file} in agent.state_dir and restart the agent`;
       logger.warn({ overwatch, remedy }, 'peers of unknown overwatch ignored');
       return true;

@@ -95,7 +95,11 @@ export function createOverwatchLinks(linkOptions: LinkOptions): OverwatchLinks {
     const { known, boot } = options;
     const link = links.find(({ session }) => session?.overwatch === message.overwatch && isAuthentic({ message, mac }, session.key));
     if (known === undefined || link === undefined || message.boot !== boot || message.sequence < (link.peers?.sequence ?? 0)) return;
-    if (known.receive(message)) {
+    const endSessions = (overwatch: string) => {
+      const others = links.flatMap(({ node, session }) => (session?.overwatch === overwatch ? [] : [node]));
+      replaceLinks(links, others, options);
+    };
+    if (known.receive(message, endSessions)) {
       link.peers = { digest: message.digest, sequence: message.sequence };
       confirmPeers(link, gossipKeys, options);
     }

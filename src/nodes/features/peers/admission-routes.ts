@@ -1,6 +1,7 @@
 /**
- * Redeems join tokens. An overwatch becomes a member under the certificate that it presents, and receives the shared settings. An agent
- * receives the gossip key and the tokens of its services. A request that is rejected for its content leaves the token valid.
+ * Redeems join tokens. An overwatch becomes a member under the certificate that it presents, and receives the shared settings; the same
+ * change removes the one that it replaces. An agent receives the gossip key and the tokens of its services. A request
+ * that is rejected for its content leaves the token valid.
  */
 
 import { createRateLimiter } from '../../../api/http/rate-limit.ts';
@@ -19,12 +20,13 @@ import type { Caller } from '../../../cluster/peers/operation.ts';
 import type { Sharing } from '../../../cluster/peers/sharing.ts';
 import { isRejection } from '../../../commands/command.ts';
 import type { Configured } from '../../../commands/intent/intent-values.ts';
-import { agentRegion, forContainerHost, inviterUrl, newMember } from '../../../commands/intent/join-rules.ts';
-import { isSelf, joinEntries, type Self } from '../../../commands/intent/member-entries.ts';
+import { agentRegion, forContainerHost, inviterUrl, newMember, replacedMember } from '../../../commands/intent/join-rules.ts';
+import { isSelf, joinEntries, removalEntries, type Self } from '../../../commands/intent/member-entries.ts';
+import type { IntentEntry } from '../../../events/intent/intent.ts';
 import { openOverwatchKeys } from '../../../inputs/agents/overwatch-gossip.ts';
 import { sharedSettings } from '../../../inputs/configuration/shared-settings.ts';
 import { tokenNameOf } from '../../../projections/configuration/wildcards.ts';
-import { membersOf } from '../../../projections/intent/peers.ts';
+import { type Member, membersOf } from '../../../projections/intent/peers.ts';
 import type { Node } from '../../node.ts';
 
 export interface AdmissionParts extends Sharing {
@@ -42,6 +44,12 @@ const notValid = {
   remedy: 'create another with "opengslb invite". If you did not use this one, check "opengslb peers list" and "opengslb agents list"',
 };
 
+/** For zones that list their nameservers. */
+const listedNotes = {
+  added: 'add this overwatch to dns.zones[].nameservers in the file of each overwatch, and to the delegation',
+  replaced: 'if the address has changed, correct dns.zones[].nameservers in the file of each overwatch, and the glue in the parent zone',
+};
+
 export function serveAdmission(node: Node, { channel, invitations, self, origin, confirm, agentToken }: AdmissionParts): void {
   const { engine, logger } = node;
   const state = engine.state as Configured;
@@ -50,35 +58,51 @@ export function serveAdmission(node: Node, { channel, invitations, self, origin,
   /** The key may have been rotated since the file was written. */
   const gossipKey = () => openOverwatchKeys(node).texts()[0];
 
+  function removalOf({ fingerprint }: Member): readonly IntentEntry[] {
+    const peer = channel.peers().find((each) => each.fingerprint === fingerprint);
+    return removalEntries(state, fingerprint, peer?.currentFingerprint() ?? fingerprint);
+  }
+
   async function admitOverwatch(
-    { by }: Invitation,
+    { by, replaces: seat }: Invitation,
     request: Extract<JoinRequest, { role: 'overwatch' }>,
     { fingerprint }: Caller,
   ): Promise<OverwatchAdmission> {
-    const { name, url, containers } = request;
+    const { name, url, containers, canReplace } = request;
+    if (seat !== undefined && !canReplace)
+      throw new ProgramError(`this release cannot replace ${seat.name}`, 'install the release of the inviter');
+    const replaced = seat && replacedMember(state, seat);
     const own = self();
     const inviter = { url: inviterUrl(state, own), fingerprint: own.fingerprints[0] as string, name: own.name };
-    const members = [inviter, ...membersOf(state).filter((member) => !isSelf(member, own))];
+    const members = [inviter, ...membersOf(state).filter((member) => !isSelf(member, own) && member.fingerprint !== replaced?.fingerprint)];
     const joiner = newMember(state, members, name, url, fingerprint);
 
     const { configuration: file } = state.configuration.file;
     const shared = sharedSettings(containers ? forContainerHost(file) : file, (digest) =>
       digest === file.overwatch.gossip?.encryption_key && gossip ? gossipKey() : (node.secrets.current.get(digest) ?? digest),
     );
-    const { entries, nameserver } = joinEntries(state, own, inviter.url, joiner);
+    const { entries, nameserver } = joinEntries(state, own, inviter.url, joiner, seat);
     const outcome = await engine.execute({
       actor: by,
       origin,
-      reason: `${name} joined`,
-      command: { kind: 'setEntries', entries, force: true },
+      reason: seat === undefined ? `${name} joined` : `${name} joined in place of ${seat.name}`,
+      command: { kind: 'setEntries', entries: [...(replaced ? removalOf(replaced) : []), ...entries], force: true },
     });
     if (isRejection(outcome)) throw new ProgramError(outcome.error, outcome.remedy);
     const last = outcome.events.at(-1);
-    if (last?.type === 'intent.changed') await confirm(last.data.change);
+    const confirmations = last?.type === 'intent.changed' ? await confirm(last.data.change) : [];
+    // The joiner is the only peer of that name now, and is not running yet.
+    const missing = confirmations.flatMap(({ node: peer, status }) => (status === 'missing' && peer !== name ? [peer] : []));
     const { zones } = file.dns;
     if (nameserver === undefined || zones.length === 0 || zones.some(({ nameservers }) => nameservers.length > 0))
-      shared.notes.push('add this overwatch to dns.zones[].nameservers in the file of each overwatch, and to the delegation');
-    return { role: 'overwatch', ...shared, peers: members.map(({ url, fingerprint }) => ({ url, fingerprint })), nameserver };
+      shared.notes.push(seat === undefined ? listedNotes.added : listedNotes.replaced);
+    return {
+      role: 'overwatch',
+      ...shared,
+      peers: members.map(({ url, fingerprint }) => ({ url, fingerprint })),
+      nameserver,
+      replaced: seat && { name: seat.name, address: replaced?.address, missing },
+    };
   }
 
   async function admitAgent({ backends, region: invited, healthPath }: Invitation, wanted: string | undefined): Promise<AgentAdmission> {

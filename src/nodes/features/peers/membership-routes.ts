@@ -3,6 +3,7 @@ import { commandEnvelope, executeChange } from '../../../api/execute-command.ts'
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
+import type { ResponseOf } from '../../../api/operations/operation.ts';
 import { acceptDifferences, cancelInvitations, createInvitations } from '../../../api/operations/peers/invitations.ts';
 import { removePeer } from '../../../api/operations/peers/removal.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
@@ -14,9 +15,9 @@ import type { Joining } from '../../../cluster/joining/joining.ts';
 import type { Exchange } from '../../../cluster/peers/exchange.ts';
 import { formatJoinToken } from '../../../cluster/peers/join-protocol.ts';
 import type { Configured } from '../../../commands/intent/intent-values.ts';
-import { inviterUrl, regionsFor } from '../../../commands/intent/join-rules.ts';
-import { removalEntries } from '../../../commands/intent/member-entries.ts';
-import { type Member, membersOf } from '../../../projections/intent/peers.ts';
+import { inviterUrl, regionsFor, seatOf } from '../../../commands/intent/join-rules.ts';
+import { memberIn, removalEntries } from '../../../commands/intent/member-entries.ts';
+import type { Member, Seat } from '../../../projections/intent/peers.ts';
 import { isSigned } from '../../../projections/keys/key-rotation.ts';
 import type { AdmissionParts } from './admission-routes.ts';
 import { findPeer } from './routes.ts';
@@ -51,13 +52,21 @@ export function membershipRoutes(api: Api, context: RouteContext, { invitations,
           region,
         );
       }
+      const wanted = role === 'overwatch' ? request.body.replace : undefined;
+      if (wanted !== undefined && count > 1) throw new ProgramError('only one overwatch can replace another', 'leave out the count');
+      const peers = exchange.views().map(({ name, peer }) => ({ name, fingerprint: peer.fingerprint }));
+      const seat = wanted === undefined ? undefined : seatOf(state, own, peers, wanted);
       if (invitations.pending() + count > pendingMax)
         throw new ProgramError(`at most ${pendingMax} tokens can be unused`, 'cancel them with "opengslb invite cancel"');
       const { actor: by } = identityOf(request);
       const expiresAt = clock.systemNow() + durationMs(ttl);
-      const secrets = invitations.issue({ role, expiresAt, by, backends, region, healthPath }, count);
-      logger.info({ role, count, ttl, actor: by.name }, 'join tokens created');
-      return { tokens: secrets.map((secret) => formatJoinToken({ ...inviter, secret })), expires_at: formatTime(expiresAt) };
+      const secrets = invitations.issue({ role, expiresAt, by, backends, region, healthPath, replaces: seat }, count);
+      logger.info({ role, count, ttl, replaces: seat?.name, actor: by.name }, 'join tokens created');
+      return {
+        tokens: secrets.map((secret) => formatJoinToken({ ...inviter, secret })),
+        expires_at: formatTime(expiresAt),
+        ...(seat && { replaces: encodeSeat(state, seat, exchange) }),
+      };
     }),
   );
 
@@ -76,12 +85,17 @@ export function membershipRoutes(api: Api, context: RouteContext, { invitations,
     if (wanted === ownName || fingerprints.includes(wanted))
       throw new ApiError('unknown-peer', `${ownName} cannot remove itself`, 'send the request to an overwatch that stays');
     const { peer, name } = findPeer(exchange, wanted);
-    const member = membersOf(state).find(({ fingerprint }) => fingerprint === peer.fingerprint);
+    const member = memberIn(state, peer);
     const fingerprint = peer.currentFingerprint();
     const command = { kind: 'setEntries', entries: removalEntries(state, peer.fingerprint, fingerprint), force: true } as const;
     const { change } = await executeChange(context, request, commandEnvelope(identityOf(request), undefined, command));
     return { name, fingerprint, next_steps: stepsAfterRemoval(state, name, member), change };
   });
+}
+
+function encodeSeat(state: Configured, seat: Seat, exchange: Exchange): ResponseOf<typeof createInvitations>['replaces'] {
+  const outdated = exchange.views().filter(({ connection, peer }) => connection === 'outdated' && peer.fingerprint !== seat.fingerprint);
+  return { name: seat.name, address: memberIn(state, seat)?.address ?? null, outdated_peers: outdated.map(({ name }) => name) };
 }
 
 function orRejected<T>(work: () => T): T {
