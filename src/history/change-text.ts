@@ -86,6 +86,10 @@ const wordings: Readonly<Record<string, Wording>> = {
     subject: (name) => (name === 'primary' ? 'primary gossip key' : `gossip key ${name}`),
     value: ({ action, fingerprint }) => String(action === 'used' ? fingerprint : action),
   },
+  rekey: {
+    subject: (name) => (name === 'stage' ? 'rekey of agents' : `rekey of ${name}`),
+    value: ({ key, stage = 'sent' }) => `gossip key ${key} ${stage}`,
+  },
   network: { subject: (name) => `network ${name}`, value: ({ region, comment }) => withReason(`region ${region}`, comment) },
   record: { subject: (name) => `record ${name}`, value: ({ settings }) => recordsText(Object(settings).records) },
   server: { subject: (name) => `server ${serverText(name)}`, value: ({ settings }) => valueText(settings) },

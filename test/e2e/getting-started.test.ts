@@ -203,7 +203,8 @@ test('keeps join tokens out of all logs and files, and secrets from other users'
 test('removes an overwatch from all peers and from the NS records, and tells it so', async () => {
   const [list = '', steps = ''] = await follow(removal);
   assert.match(list, /ns2 .* connected .* ms\s+ns3 .* connected|ns3 .* connected .* ms\s+ns2 .* connected/);
-  assert.match(steps, /Removed ns3 on ns1, ns2.*remove ns3 from the delegation.*dnssec rotate gslb\.example\.com.*gossip key/s);
+  assert.match(steps, /Removed ns3 on ns1, ns2.*remove ns3 from the delegation.*erase its disk/s);
+  assert.doesNotMatch(steps, /rotate|rekey/);
   await untilServed(overwatches.slice(0, 2));
   await until('the notice', async () => /critical .*this node was removed/.test((await on('ns3').run('status')).stdout), waiting);
 });

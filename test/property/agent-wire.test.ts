@@ -125,6 +125,8 @@ const models: Models = {
     ),
     removed: fc.array(shortDigest, { maxLength: 5 }),
   }),
+  credentials: fc.record({ type: kind('credentials'), overwatch, boot: who.boot, sequence: who.sequence, encrypted: bytes(40) }),
+  'credentials-ack': fc.record({ type: kind('credentials-ack'), ...who, version: shortDigest }),
   'peers-ack': fc.record({
     type: kind('peers-ack'),
     ...who,
@@ -151,7 +153,7 @@ const models: Models = {
 const message: fc.Arbitrary<AgentMessage> = fc.oneof(...Object.values(models));
 
 const key = new Uint8Array(32).fill(3);
-const encoded = (sent: AgentMessage) => (isAuthenticated[sent.type] ? encodeAuthenticated(sent, key) : encodePlain(sent));
+const encoded = (sent: AgentMessage) => (isAuthenticated(sent.type) ? encodeAuthenticated(sent, key) : encodePlain(sent));
 /** Objects of the test's libraries have no prototype, which has no effect. */
 const normal = (value: unknown) => structuredClone(value);
 
@@ -162,7 +164,7 @@ describe('messages between agents and overwatches', () => {
         const decoded = decodeAgentMessage(encoded(sent));
         assert.ok('message' in decoded, JSON.stringify(decoded));
         assert.deepEqual(normal(decoded.message), normal(sent));
-        assert.equal(isAuthentic(decoded, key), isAuthenticated[sent.type]);
+        assert.equal(isAuthentic(decoded, key), isAuthenticated(sent.type));
       }),
       tries(500),
     );
@@ -172,7 +174,7 @@ describe('messages between agents and overwatches', () => {
     let read = 0;
     fc.assert(
       fc.property(message, fc.nat(), (sent, place) => {
-        fc.pre(isAuthenticated[sent.type]);
+        fc.pre(isAuthenticated(sent.type));
         const flipped = encoded(sent);
         const bit = place % (flipped.length * 8);
         flipped[bit >> 3] = (flipped[bit >> 3] ?? 0) ^ (1 << (bit & 7));

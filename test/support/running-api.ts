@@ -41,6 +41,7 @@ import type { HealthChecker } from '../../src/inputs/health/health-checker.ts';
 import { challengeRoutes } from '../../src/nodes/features/acme/routes.ts';
 import { clusterRoutes } from '../../src/nodes/features/agents/cluster-routes.ts';
 import { gossipKeyRoutes } from '../../src/nodes/features/agents/gossip-key-routes.ts';
+import { rekeyRoutes } from '../../src/nodes/features/agents/rekey-routes.ts';
 import type { AgentContext } from '../../src/nodes/features/agents/routes.ts';
 import { agentRoutes } from '../../src/nodes/features/agents/routes.ts';
 import { agentTokenRoutes } from '../../src/nodes/features/agents/token-routes.ts';
@@ -224,6 +225,7 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
       invitations: openInvitations('/dev/null/invitations.json', context.clock),
     });
     recoveryRoutes(api, { status: () => 'complete', beginAlone() {} });
+    rekeyRoutes(api, context, undefined);
     changeRoutes(api, context);
     challengeRoutes(api, context);
     readinessRoute(

@@ -108,3 +108,6 @@ export const webhookTemplates = ['json', 'slack', 'alertmanager', 'teams', 'disc
 export const claimedStatuses = ['healthy', 'unhealthy', 'draining'] as const;
 
 export const routingStages = ['allowed', 'available', 'selected', 'moved', 'families'] as const;
+
+/** What has happened to the new gossip key of a rekey, in order. `alone`: all other keys are removed. */
+export const rekeyStages = ['installed', 'used', 'alone'] as const;

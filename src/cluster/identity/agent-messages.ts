@@ -17,6 +17,8 @@
  *     unserved   overwatch -> agent   backends whose labels cannot apply there               UDP or TCP, authenticated
  *     connections  agent -> overwatch   counts of the connections of backends                UDP, authenticated
  *     checks     overwatch -> agent   source ports of its checks, and draining backends      UDP or TCP, authenticated
+ *     credentials  overwatch -> agent   new tokens and a gossip key, encrypted             UDP if it fits, authenticated
+ *     credentials-ack  agent -> overwatch   they are stored                                UDP, authenticated
  *
  *     0x4f 'O'   version 1   type   MessagePack array: the fields by position   [MAC, 16 bytes, over all before it]
  */
@@ -189,6 +191,9 @@ const layouts = {
   connections: { agent, boot: count, sequence: count, endpoints: listOf(measuredEndpoint, backendsMax) },
   /** With the mark of the latest `connections` message. */
   checks: { overwatch, boot: count, sequence: count, endpoints: listOf(checkedEndpoint, backendsMax) },
+  /** With the mark of the heartbeat that it answers. See `credentials.ts`. */
+  credentials: { overwatch, boot: count, sequence: count, encrypted: bytes(1, identityLimits.credentialsBytesMax) },
+  'credentials-ack': { agent, boot: count, sequence: count, version: label },
 } as const;
 
 /** Fields at the end that a sender may omit; null then. */
@@ -216,64 +221,32 @@ const firstByte = 0x4f;
 const version = 1;
 const headBytes = 3;
 
-/** Message type byte. Numbers are never reused. */
-const codes: Readonly<Record<MessageType, number>> = {
-  hello: 1,
-  challenge: 2,
-  enroll: 3,
-  accept: 4,
-  reject: 5,
-  heartbeat: 6,
-  ack: 7,
-  leave: 8,
-  latency: 9,
-  'latency-ack': 10,
-  peers: 11,
-  'peers-ack': 12,
-  unserved: 13,
-  connections: 14,
-  checks: 15,
+/** The type byte, whose numbers are never reused, and the direction of the MAC; null: the message has none. */
+const kinds: Readonly<Record<MessageType, readonly [code: number, direction: Direction | null]>> = {
+  hello: [1, null],
+  challenge: [2, null],
+  enroll: [3, 'from-agent'],
+  accept: [4, 'from-overwatch'],
+  reject: [5, null],
+  heartbeat: [6, 'from-agent'],
+  ack: [7, 'from-overwatch'],
+  leave: [8, 'from-agent'],
+  latency: [9, 'from-agent'],
+  'latency-ack': [10, 'from-overwatch'],
+  peers: [11, 'from-overwatch'],
+  'peers-ack': [12, 'from-agent'],
+  unserved: [13, 'from-overwatch'],
+  connections: [14, 'from-agent'],
+  checks: [15, 'from-overwatch'],
+  credentials: [16, 'from-overwatch'],
+  'credentials-ack': [17, 'from-agent'],
 };
 
-/** Message types that end with a MAC. */
-export const isAuthenticated: Readonly<Record<MessageType, boolean>> = {
-  hello: false,
-  challenge: false,
-  enroll: true,
-  accept: true,
-  reject: false,
-  heartbeat: true,
-  ack: true,
-  leave: true,
-  latency: true,
-  'latency-ack': true,
-  peers: true,
-  'peers-ack': true,
-  unserved: true,
-  connections: true,
-  checks: true,
-};
-
-const directions: Readonly<Record<MessageType, Direction>> = {
-  hello: 'from-agent',
-  challenge: 'from-overwatch',
-  enroll: 'from-agent',
-  accept: 'from-overwatch',
-  reject: 'from-overwatch',
-  heartbeat: 'from-agent',
-  ack: 'from-overwatch',
-  leave: 'from-agent',
-  latency: 'from-agent',
-  'latency-ack': 'from-overwatch',
-  peers: 'from-overwatch',
-  'peers-ack': 'from-agent',
-  unserved: 'from-overwatch',
-  connections: 'from-agent',
-  checks: 'from-overwatch',
-};
+/** Whether messages of the type end with a MAC. */
+export const isAuthenticated = (type: MessageType): boolean => kinds[type][1] !== null;
 
 const types = Object.keys(layouts) as MessageType[];
-const typeOf = new Map(types.map((type) => [codes[type], type]));
+const typeOf = new Map(types.map((type) => [kinds[type][0], type]));
 const fieldsOf = Object.fromEntries(
   types.map((type) => [type, wireRecord(layouts[type], type === 'ack' || type === 'accept' ? added[type] : undefined)]),
 ) as unknown as Record<MessageType, Field<Record<string, unknown>>>;
@@ -282,22 +255,23 @@ const decoder = new Decoder({ useBigInt64: false });
 
 /** Encodes a message without a MAC. */
 export function encodePlain(message: AgentMessage): Uint8Array {
-  if (isAuthenticated[message.type]) throw new Error(`a ${message.type} message needs a MAC`);
+  if (isAuthenticated(message.type)) throw new Error(`a ${message.type} message needs a MAC`);
   return encodeBody(message);
 }
 
 /** Encodes a message with a MAC under the shared key. */
 export function encodeAuthenticated(message: AgentMessage, key: Uint8Array): Uint8Array {
-  if (!isAuthenticated[message.type]) throw new Error(`a ${message.type} message has no MAC`);
+  const [, direction] = kinds[message.type];
+  if (direction === null) throw new Error(`a ${message.type} message has no MAC`);
   const body = encodeBody(message);
-  return new Uint8Array(Buffer.concat([body, computeMac(key, directions[message.type], body)]));
+  return new Uint8Array(Buffer.concat([body, computeMac(key, direction, body)]));
 }
 
 /** Outgoing fields must be valid: anything else is an internal error, and throws. */
 function encodeBody(message: AgentMessage): Uint8Array {
   const fields = fieldsOf[message.type];
   const values = fields.write(message as unknown as Record<string, unknown>);
-  const encoded = new Uint8Array(Buffer.concat([Uint8Array.of(firstByte, version, codes[message.type]), encoder.encode(values)]));
+  const encoded = new Uint8Array(Buffer.concat([Uint8Array.of(firstByte, version, kinds[message.type][0]), encoder.encode(values)]));
   const isReadable = encoded.length <= identityLimits.messageBytesMax - macBytes && readBody(message.type, encoded) !== invalid;
   if (!isReadable) throw new Error(`a ${message.type} message has invalid fields`);
   return encoded;
@@ -338,7 +312,7 @@ export function decodeAgentMessage(received: Uint8Array): Decoded {
   const type = typeOf.get(received[2] ?? 0);
   if (type === undefined) return { rejected: 'malformed' };
 
-  const over = isAuthenticated[type] ? received.subarray(0, Math.max(received.length - macBytes, 0)) : received;
+  const over = isAuthenticated(type) ? received.subarray(0, Math.max(received.length - macBytes, 0)) : received;
   const fields = readBody(type, over);
   if (fields === invalid) return { rejected: 'malformed' };
   const message = { type, ...fields } as AgentMessage;
@@ -360,7 +334,8 @@ export function isAuthentic(
   { message, mac }: { readonly message: AgentMessage; readonly mac: MessageMac | undefined },
   key: Uint8Array,
 ): boolean {
-  return mac !== undefined && verifyMac(key, directions[message.type], mac.over, mac.mac);
+  const direction = kinds[message.type][1];
+  return mac !== undefined && direction !== null && verifyMac(key, direction, mac.over, mac.mac);
 }
 
 /**

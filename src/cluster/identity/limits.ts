@@ -25,6 +25,8 @@ export const identityLimits = {
   /** Peers that an overwatch announces, and the newest removed ones. About ten peers fit into a datagram. */
   peersMax: 64,
   removedPeersMax: 16,
+  /** Encrypted tokens of all services of an agent, with the tokens that they replace. */
+  credentialsBytesMax: 256 * 1024,
   /** Services of one agent. */
   servicesMax: 256,
   /** Backends of one agent. */

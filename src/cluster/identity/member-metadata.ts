@@ -29,6 +29,11 @@ export function isEarlyVersion(version: string): boolean {
   return /^0\.[01]\./.test(version);
 }
 
+/** Whether an agent of this version ignores `credentials` messages. */
+export function lacksCredentials(version: string): boolean {
+  return /^0\.[012]\./.test(version);
+}
+
 /** `at`: milliseconds since 1970. The region is omitted if the metadata would be too long. */
 export function writeMetadata({ role, region, version }: MemberMetadata, at: number): Uint8Array {
   const timestamp = new Date(at).toISOString();

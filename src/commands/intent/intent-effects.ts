@@ -53,6 +53,7 @@ const rules: Readonly<Record<Section, Rule>> = {
   'forgotten-agent': forgottenEffects,
   'agent-token': none,
   'gossip-key': none,
+  rekey: none,
   network: networkEffects,
   server: serverEffects,
   domain: none,

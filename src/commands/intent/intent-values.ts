@@ -12,6 +12,7 @@
  *     forgotten-agent            AGENT                      {reason}
  *     gossip-key                 FINGERPRINT, or primary    see `projections/keys/shared-keys.ts`
  *     agent-token                SERVICE                    see `projections/agents/shared-tokens.ts`
+ *     rekey                      stage, or agent NAME       see `projections/agents/rekey.ts`
  *     network                    CIDR                       {region, comment}
  *     domain, region             NAME                       {settings}, "removed", or null: as in the file
  *     record                     OWNER TYPE                 the same

@@ -9,7 +9,7 @@ import type { Gossip, MemberUpdate, UserMessage } from '../../cluster/gossip/hos
 import type { Address } from '../../cluster/gossip/swim/address.ts';
 import type { Member } from '../../cluster/gossip/swim/swim-interface.ts';
 import { encodePlain, fitsDatagram, type MessageOf } from '../../cluster/identity/agent-messages.ts';
-import { isEarlyVersion, isOfFirstRelease, memberNameOf, readMetadata } from '../../cluster/identity/member-metadata.ts';
+import { isOfFirstRelease, memberNameOf, readMetadata } from '../../cluster/identity/member-metadata.ts';
 import { isReachable } from '../../projections/agents/agent-terms.ts';
 
 /** The source of a message. */
@@ -20,8 +20,8 @@ export interface AgentMessenger {
   answer(agent: string, from: Sender, kind: 'accept' | 'ack' | 'latency-ack', bytes: Uint8Array): void;
   /** The same, without authentication. */
   answerPlain(agent: string, from: Sender, message: MessageOf<'challenge'> | MessageOf<'reject'>): void;
-  /** Answers a heartbeat with the list of peers; if that is too long for a datagram, the gossip member receives it. */
-  announce(agent: string, from: Sender, bytes: Uint8Array): void;
+  /** Answers a heartbeat; if the message is too long for a datagram, the gossip member receives it. */
+  announce(agent: string, from: Sender, kind: 'peers' | 'credentials', bytes: Uint8Array): void;
   /** Sends a message that answers none. A stream has one answer, which others need, so the gossip member receives it then. */
   notify(agent: string, from: Sender, kind: 'unserved' | 'checks', bytes: Uint8Array): void;
   /** Sends a message to the gossip member with the agent's name, over TCP. */
@@ -38,8 +38,8 @@ export interface AgentMessenger {
   authenticated(agent: string, from: Sender, pinned: string): void;
   /** Whether the agent with this pinned address is a member now. */
   isConnected(agent: string, address: string): boolean;
-  /** Whether the member with its name has a version without connection counts. Not authenticated. */
-  isOutdated(agent: string): boolean;
+  /** Of the member with its name. Not authenticated. */
+  versionOf(agent: string): string | undefined;
   membersAt(address: string): readonly Member[];
   membersChanged(updates: readonly MemberUpdate[]): void;
   /** Clears all members after a failure of the gossip, until it reports them again. */
@@ -48,7 +48,7 @@ export interface AgentMessenger {
 }
 
 /** Messages handed to the gossip, by kind; the gossip counts network results. */
-export type SentKind = 'challenge' | 'accept' | 'reject' | 'ack' | 'latency-ack' | 'peers' | 'unserved' | 'checks';
+export type SentKind = 'challenge' | 'accept' | 'reject' | 'ack' | 'latency-ack' | 'peers' | 'unserved' | 'checks' | 'credentials';
 
 export function addressText({ address, port }: Address): string {
   return joinHostPort(address, port);
@@ -102,15 +102,15 @@ export function createAgentMessenger(gossip: () => Pick<Gossip, 'send' | 'answer
   return {
     answer,
     answerPlain: (agent, from, message) => answer(agent, from, message.type, encodePlain(message)),
-    announce(agent, from, bytes) {
-      if (from.stream === undefined && !fitsDatagram(bytes)) return sendToMember(agent, 'peers', bytes);
-      count('peers');
+    announce(agent, from, kind, bytes) {
+      if (from.stream === undefined && !fitsDatagram(bytes)) return sendToMember(agent, kind, bytes);
+      count(kind);
       gossip()?.answer(from, bytes);
     },
     notify: (agent, from, kind, bytes) => (from.stream === undefined ? answer(agent, from, kind, bytes) : sendToMember(agent, kind, bytes)),
-    isOutdated(agent) {
+    versionOf(agent) {
       const member = aliveMember(agent);
-      return member !== undefined && isEarlyVersion(readMetadata(member.meta)?.version ?? '');
+      return member && readMetadata(member.meta)?.version;
     },
     sendToMember: (agent, message) => sendToMember(agent, message.type, encodePlain(message)),
     counts,

@@ -10,6 +10,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { Gossip, MemberUpdate, UserMessage } from '../../cluster/gossip/host/gossip.ts';
+import { isEarlyVersion } from '../../cluster/identity/member-metadata.ts';
 import type { OwnIdentity } from '../../cluster/identity/own-certificate.ts';
 import type { Engine } from '../../engine/engine.ts';
 import type { AgentRejectionReason } from '../../events/agents/agents.ts';
@@ -23,6 +24,7 @@ import { createAgentMessenger } from './agent-messenger.ts';
 import { type Announcer, createAnnouncer } from './announcer.ts';
 import { createAgentCommandQueue } from './command-queue.ts';
 import { type ConnectionMessages, createConnectionMessages } from './connection-messages.ts';
+import { type CredentialSender, createCredentialSender } from './credential-sender.ts';
 import { createEnrollmentHandler, type EnrollmentCounts, type EnrollmentOptions } from './enrollment.ts';
 import { createHeartbeatBatcher, createHeartbeatReceiver } from './heartbeats.ts';
 import { createLegacyAgents } from './legacy-agents.ts';
@@ -43,6 +45,7 @@ export interface Agents {
   /** Agents that were rejected in the last minutes. */
   rejectedAgents(): readonly RejectedAgent[];
   readonly announcer: Pick<Announcer, 'announce' | 'gossipKeysOf' | 'refresh'>;
+  readonly credentials: Pick<CredentialSender, 'hasConfirmed' | 'isTooOld'>;
   readonly connections: Omit<ConnectionMessages, 'receive'>;
   /** Whether the agent has a version without connection counts. */
   isOutdated(agent: string): boolean;
@@ -113,7 +116,9 @@ export async function openAgents(options: AgentsOptions): Promise<Agents> {
     sharedTokensOf(state.intent, self().tokenNameOf(service)).some(({ isReplaced }) => isReplaced);
   const enrollment = createEnrollmentHandler({ ...common, self, hasReplacedToken, provenToPeers: options.provenToPeers });
   const overwatch = world.log.node;
-  const announcer = createAnnouncer({ ...common, overwatch, agents: () => state.trust.keys() });
+  const { keys, sharedSecret = () => undefined } = options;
+  const credentials = createCredentialSender({ ...common, overwatch, sharedSecret, gossipKeys: () => keys?.texts() ?? [] });
+  const announcer = createAnnouncer({ ...common, overwatch, credentials, agents: () => state.trust.keys() });
   const heartbeats = createHeartbeatReceiver({
     ...common,
     overwatch,
@@ -130,6 +135,7 @@ export async function openAgents(options: AgentsOptions): Promise<Agents> {
     enrollment,
     heartbeats,
     announcer,
+    credentials,
     connections,
     legacy,
     rejections,
@@ -169,8 +175,9 @@ export async function openAgents(options: AgentsOptions): Promise<Agents> {
     isUdpBlocked: log.isUdpBlocked,
     rejectedAgents: log.rejectedAgents,
     announcer,
+    credentials,
     connections,
-    isOutdated: messenger.isOutdated,
+    isOutdated: (agent) => isEarlyVersion(messenger.versionOf(agent) ?? ''),
     counts: {
       enrollments: enrollment.counts,
       rejections: rejections.counts,

@@ -15,6 +15,7 @@ import {
 import { backoffMs } from '../../platform/backoff.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { AgentMessenger, Sender } from './agent-messenger.ts';
+import type { CredentialSender } from './credential-sender.ts';
 import { agentLimits } from './limits.ts';
 import type { Session, Sessions } from './sessions.ts';
 
@@ -48,11 +49,13 @@ export interface AnnouncerOptions {
   readonly sessions: Sessions;
   readonly messenger: AgentMessenger;
   readonly agents: () => Iterable<string>;
+  /** Answers the heartbeats of an agent that has confirmed the list. */
+  readonly credentials: Pick<CredentialSender, 'send'>;
 }
 
 const unsent = { isConfirmed: false, attempts: 0, dueAt: 0 };
 
-export function createAnnouncer({ clock, overwatch, sessions, messenger, agents }: AnnouncerOptions): Announcer {
+export function createAnnouncer({ clock, overwatch, sessions, messenger, agents, credentials }: AnnouncerOptions): Announcer {
   const deliveries = new WeakMap<Session, Delivery>();
   let current: (PeerList & { readonly digest: string }) | undefined;
 
@@ -66,7 +69,7 @@ export function createAnnouncer({ clock, overwatch, sessions, messenger, agents 
     // Only some heartbeats over TCP wait for an answer, so each of them is answered.
     if (current === undefined || delivery.isConfirmed || (from.stream === undefined && delivery.dueAt > clock.now())) return;
     delivery.dueAt = clock.now() + backoffMs(agentLimits.announcementRetry, delivery.attempts++);
-    messenger.announce(agent, from, encodeAuthenticated({ type: 'peers', overwatch, ...mark, ...current }, key));
+    messenger.announce(agent, from, 'peers', encodeAuthenticated({ type: 'peers', overwatch, ...mark, ...current }, key));
   }
 
   function refresh(agent: string): void {
@@ -93,7 +96,8 @@ export function createAnnouncer({ clock, overwatch, sessions, messenger, agents 
       const delivery = isKnown ? known : { enrollment: session.enrollmentMark, heartbeat, ...unsent };
       delivery.heartbeat = heartbeat;
       deliveries.set(session, delivery);
-      send(agent, session, delivery);
+      if (delivery.isConfirmed) credentials.send(agent, session, heartbeat);
+      else send(agent, session, delivery);
     },
     receiveAck(decoded) {
       const { message } = decoded;
@@ -104,6 +108,9 @@ export function createAnnouncer({ clock, overwatch, sessions, messenger, agents 
       if (checkReplay(delivery.ack ?? delivery.enrollment, message) !== 'newer') return;
       delivery.ack = message;
       delivery.isConfirmed = message.digest === current?.digest;
+      // A stream has had its one answer.
+      if (delivery.isConfirmed && delivery.heartbeat.from.stream === undefined)
+        credentials.send(message.agent, session, delivery.heartbeat);
     },
   };
 }

@@ -10,6 +10,7 @@ import { decodeAgentMessage, isAgentMessage, type MessageType } from '../../clus
 import { addressText } from './agent-messenger.ts';
 import type { Announcer } from './announcer.ts';
 import type { ConnectionMessages } from './connection-messages.ts';
+import type { CredentialSender } from './credential-sender.ts';
 import type { EnrollmentHandler } from './enrollment.ts';
 import type { HeartbeatReceiver } from './heartbeats.ts';
 import type { LegacyAgents } from './legacy-agents.ts';
@@ -30,6 +31,7 @@ export interface MessageDispatcherOptions {
   readonly enrollment: EnrollmentHandler;
   readonly heartbeats: HeartbeatReceiver;
   readonly announcer?: Announcer;
+  readonly credentials?: Pick<CredentialSender, 'receiveAck'>;
   readonly connections?: Pick<ConnectionMessages, 'receive'>;
   readonly legacy: LegacyAgents;
   readonly rejections: RejectionLog;
@@ -88,8 +90,11 @@ export function createMessageDispatcher(options: MessageDispatcherOptions): Mess
         return heartbeats.receive({ message, mac }, from);
       case 'peers-ack':
         return options.announcer?.receiveAck({ message, mac });
+      case 'credentials-ack':
+        return options.credentials?.receiveAck({ message, mac });
       case 'connections':
         return options.connections?.receive({ message, mac }, from);
+      case 'credentials':
       case 'checks':
       case 'peers':
       case 'challenge':

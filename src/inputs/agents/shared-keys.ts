@@ -12,6 +12,7 @@ import type { Runtime } from '../../engine/runtime.ts';
 import { parseJson } from '../../platform/parse-json.ts';
 import { readPrivateFile } from '../../platform/secrets-folder.ts';
 import { replaceSynced } from '../../platform/synced-files.ts';
+import { rekeyOf } from '../../projections/agents/rekey.ts';
 import { changesSection } from '../../projections/intent/intent.ts';
 import { keyChangesFor, type SharedKeyChange } from '../../projections/keys/shared-keys.ts';
 import type { Agents } from './agents.ts';
@@ -49,11 +50,15 @@ export function followSharedKeys(node: Runtime, secrets: SharedSecrets, agents: 
 
   async function applyAll(): Promise<void> {
     const changes = keyChangesFor(engine.state.intent, stored.texts().map(fingerprintOf));
-    for (const change of changes.filter(({ id }) => !applied.has(id))) {
+    const due = changes.filter(({ id }) => !applied.has(id));
+    for (const change of due) {
       if (!(await apply(change))) return;
       applied.add(change.id);
       replaceSynced(file, JSON.stringify(changes.map(({ id }) => id).filter((id) => applied.has(id))), 0o600);
     }
+    // The recipients of a rekey need not wait for their next heartbeat.
+    if (due.length > 0 && rekeyOf(engine.state.intent) !== undefined)
+      for (const agent of engine.state.trust.keys()) agents.announcer.refresh(agent);
   }
 
   function follow(): void {

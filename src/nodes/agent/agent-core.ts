@@ -25,6 +25,7 @@ import type { LinkEvent } from './links/link.ts';
 import { createLinkLog } from './links/link.ts';
 import type { OverwatchAddresses } from './links/overwatch-addresses.ts';
 import type { OverwatchLinks } from './links/overwatch-links.ts';
+import { type AgentKeyRing, openReceivedCredentials } from './links/received-credentials.ts';
 import { openActiveReport } from './reports/active-report.ts';
 import { type AgentReport, ownStatusOf } from './reports/agent-report.ts';
 import { createClaimPublisher } from './reports/claim-publisher.ts';
@@ -75,8 +76,8 @@ export interface AgentCore {
   readonly metrics: AgentMetrics;
   readonly report: () => AgentReport;
   readonly status: () => AgentStatus;
-  /** Starts to report to the overwatches. */
-  readonly begin: (gossip: Gossip) => void;
+  /** Starts to report to the overwatches. Without `keyRing`, new credentials are ignored. */
+  readonly begin: (gossip: Gossip, keyRing?: AgentKeyRing) => void;
   /** Resolves when the configuration applies. */
   readonly apply: (configuration: Configuration) => Promise<void>;
 }
@@ -88,6 +89,8 @@ export function createAgentCore(options: AgentCoreOptions): AgentCore {
   const publisher = createClaimPublisher(clock, report);
   const pins = openPins(folder);
   const known = openKnownOverwatches({ folder, pins, configured: overwatches.current, logger });
+  let keyRing: AgentKeyRing | undefined;
+  const credentials = openReceivedCredentials({ folder, pins, known, keyRing: () => keyRing, logger });
   const drains = openDrains({ folder, changed: publisher.publish });
   const identity = memory.openIdentity(() => links.enrollAgain());
   closers.push(() => identity.stop());
@@ -127,6 +130,7 @@ export function createAgentCore(options: AgentCoreOptions): AgentCore {
     version,
     identity,
     known,
+    credentials,
     containers,
     publisher,
     report,
@@ -159,8 +163,9 @@ export function createAgentCore(options: AgentCoreOptions): AgentCore {
     if (event.kind !== 'sent') supervisor.reportProblem(isAccepted(status()) ? undefined : notAccepted);
   }
 
-  function begin(started: Gossip): void {
+  function begin(started: Gossip, keys?: AgentKeyRing): void {
     gossip = started;
+    keyRing = keys;
     agentLinks.start();
     const update = () => {
       links.replaceNodes(known.addresses());

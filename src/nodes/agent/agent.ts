@@ -8,6 +8,7 @@ import { hasOldWords } from '../../base/compatibility/mode.ts';
 import { oldAgentReply } from '../../base/compatibility/old-outputs.ts';
 import { durationMs } from '../../base/values/duration.ts';
 import type { GossipKeys } from '../../cluster/gossip/host/gossip.ts';
+import type { KeyAction } from '../../cluster/gossip/host/gossip-commands.ts';
 import { fingerprintOf, openStoredKeys } from '../../cluster/gossip/host/gossip-keys.ts';
 import { agentPaths, openAgentIdentity } from '../../cluster/identity/node-identity.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
@@ -138,6 +139,8 @@ async function openListeners(options: ListenerOptions): Promise<Agent> {
   keys = gossip.keys;
   const reportKeys = () => links.reportKeys(storedKeys.texts().map(fingerprintOf));
   reportKeys();
+  const reported = (action: KeyAction) => (key: string) => gossip.keys[action](key).finally(reportKeys);
+  const keyRing = { texts: storedKeys.texts, install: reported('install'), use: reported('use'), remove: reported('remove') };
   closers.push(() => gossip.close());
   closers.push(() => links.stop());
 
@@ -148,7 +151,7 @@ async function openListeners(options: ListenerOptions): Promise<Agent> {
       const remedy = by === 'file' ? `delete ${settings.drain_file} to end it` : 'run "opengslb drain off" to end it';
       logger.warn({ service: service ?? 'all services', reason, remedy }, 'backends draining');
     }
-    core.begin(gossip);
+    core.begin(gossip, keyRing);
   });
   const reload = createReload(options);
   const ports = { gossipPort: gossip.port, metricsPort: metricsListener?.port ?? null };

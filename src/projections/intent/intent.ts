@@ -25,6 +25,7 @@ export type Section =
   | 'forgotten-agent'
   | 'agent-token'
   | 'gossip-key'
+  | 'rekey'
   | 'network'
   | 'server'
   | 'domain'

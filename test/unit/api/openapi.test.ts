@@ -133,6 +133,8 @@ const accesses: Readonly<Record<string, 'open' | Role>> = {
   'POST /overwatch/agents/{id}/revoke': 'admin',
   'POST /overwatch/agents/{id}/forget': 'admin',
   'POST /overwatch/agent-tokens/{service}/replace': 'admin',
+  'POST /overwatch/rekey': 'admin',
+  'POST /overwatch/rekey/continue': 'admin',
   'GET /drains': 'viewer',
   'GET /regions/{name}/drain': 'viewer',
   'POST /regions/{name}/drain': 'operator',

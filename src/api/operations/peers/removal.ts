@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { changeFields, reasonText } from '../command-fields.ts';
-import { peerPath } from '../fields.ts';
+import { flag, peerPath } from '../fields.ts';
 import { operation } from '../operation.ts';
 
 export const removePeer = operation({
@@ -12,12 +12,12 @@ export const removePeer = operation({
   access: 'admin',
   rejectsBody: true,
   params: peerPath,
-  query: z.strictObject({ reason: reasonText.optional() }),
+  query: z.strictObject({ reason: reasonText.optional(), stolen: flag.describe('Others may have its keys: the steps include new ones.') }),
   responses: {
     200: z.strictObject({
       name: z.string(),
       fingerprint: z.string(),
-      next_steps: z.array(z.string()).describe('The delegation to change, and the keys that the peer still has.'),
+      next_steps: z.array(z.string()).describe('The delegation to change, and the keys to replace if it was stolen.'),
       ...changeFields,
     }),
   },

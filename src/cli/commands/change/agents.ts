@@ -18,6 +18,7 @@ import { withIdleFlags } from '../../terminal/idle-wait.ts';
 import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
 import { nodesOf, requestOne } from '../../terminal/node-selection.ts';
 import { ago, columns, momentOf, plain, seconds, style, styledStatus } from '../../terminal/table.ts';
+import { rekeyCommand } from './agents-rekey.ts';
 
 interface AgentChange {
   readonly verb: 'revoke' | 'forget' | 'cordon' | 'uncordon';
@@ -45,7 +46,8 @@ export function agentsCommand(): Command {
     .addCommand(changeCommand('uncordon', 'uncordoned', 'End the cordon of an agent', 'disk replaced'))
     .addCommand(changeCommand('revoke', 'revoked', 'Revoke an agent', 'host compromised'))
     .addCommand(changeCommand('forget', 'forgotten', 'Remove a retired agent and its servers', 'host retired'))
-    .addCommand(replaceTokenCommand());
+    .addCommand(replaceTokenCommand())
+    .addCommand(rekeyCommand());
 }
 
 function listCommand(): Command {

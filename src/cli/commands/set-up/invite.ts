@@ -1,7 +1,7 @@
 /** `opengslb invite`: creates join tokens on one overwatch. Standard output has only the tokens, one on each line. */
 import { type Command, InvalidArgumentError } from 'commander';
-import type { ResponseOf } from '../../../api/operations/operation.ts';
 import { cancelInvitations, createInvitations } from '../../../api/operations/peers/invitations.ts';
+import type { Answer } from '../../client/client.ts';
 import { requestEach } from '../../client/many-nodes.ts';
 import { serviceName } from '../../terminal/change.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
@@ -72,7 +72,7 @@ function inviting(role: 'overwatch' | 'agent', command: Command): Command {
   });
 }
 
-function printTokens(role: string, { tokens, expires_at: end, replaces }: ResponseOf<typeof createInvitations>): void {
+function printTokens(role: string, { tokens, expires_at: end, replaces }: Answer<typeof createInvitations>): void {
   process.stdout.write(`${tokens.map(plain).join('\n')}\n`);
   warn(`a token is a secret, and admits one ${role} until ${minuteOf(end)}: opengslb join TOKEN --address IP`);
   if (replaces === undefined) return;

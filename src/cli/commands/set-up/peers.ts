@@ -68,9 +68,10 @@ function acceptCommand(): Command {
 function removeCommand(): Command {
   const command = commandWith('remove', 'Remove an overwatch for good', 'opengslb peers remove ns3 --reason "site closed"')
     .argument('<peer>', 'name, URL or fingerprint')
-    .option('--reason <text>', 'reason, listed with the change');
-  return withNodeFlags(command).action(async (wanted: string, flags: NodeFlags & { readonly reason?: string }) => {
-    const request = { params: { peer: wanted }, query: { reason: flags.reason } };
+    .option('--reason <text>', 'reason, listed with the change')
+    .option('--stolen', 'also list the keys to replace');
+  return withNodeFlags(command).action(async (wanted: string, flags: NodeFlags & { readonly reason?: string; readonly stolen?: true }) => {
+    const request = { params: { peer: wanted }, query: { reason: flags.reason, stolen: flags.stolen } };
     const answer = await requestOne(flags, (client) => client.call(removePeer, request));
     const { name, next_steps: steps, change } = answer;
     const nodes = (isMissing: boolean) =>

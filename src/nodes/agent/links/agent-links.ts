@@ -11,6 +11,7 @@ import type { KnownOverwatches } from './known-overwatches.ts';
 import type { LinkOptions } from './link.ts';
 import { createOutbox } from './outbox.ts';
 import { createOverwatchLinks, type OverwatchLinks } from './overwatch-links.ts';
+import type { ReceivedCredentials } from './received-credentials.ts';
 import { createReconnect } from './reconnect.ts';
 import { createProvenTokens, isConfigured } from './service-tokens.ts';
 
@@ -19,6 +20,7 @@ export interface AgentLinksOptions extends Pick<LinkOptions, 'clock' | 'random' 
   readonly version: string;
   readonly identity: RenewingIdentity;
   readonly known: KnownOverwatches;
+  readonly credentials: ReceivedCredentials;
   readonly containers: AgentContainers;
   readonly publisher: ClaimPublisher;
   /** The report of the active configuration. */
@@ -38,7 +40,7 @@ export interface AgentLinks {
 }
 
 export function createAgentLinks(options: AgentLinksOptions): AgentLinks {
-  const { clock, random, boot, pins, transport, name, version, identity, known, containers, publisher, report } = options;
+  const { clock, random, boot, pins, transport, name, version, identity, known, credentials, containers, publisher, report } = options;
   const { settings } = report();
   const tokens = createProvenTokens(settings);
   const intervalMs = durationMs(settings.heartbeat.interval);
@@ -51,10 +53,17 @@ export function createAgentLinks(options: AgentLinksOptions): AgentLinks {
     outbox,
     pins,
     known,
+    credentials: credentials.receive,
     transport,
     identity: () => {
       const active = report().settings;
-      return { agent: name, version, region: active.identity.region, tokens: tokens.current(), ...identity.current() };
+      return {
+        agent: name,
+        version,
+        region: active.identity.region,
+        tokens: credentials.tokensFor(tokens.current()),
+        ...identity.current(),
+      };
     },
     isConfigured: (service) => isConfigured(report().settings, service),
     isOfContainer: ({ service, address }) => !report().settings.backends.some((own) => own.service === service && own.address === address),

@@ -19,6 +19,8 @@ export interface KnownOverwatches {
   /** The name that the overwatch at an announced address must have; undefined: the address is configured. */
   nameAt(address: string): string | undefined;
   enrolled(address: string, overwatch: string): void;
+  /** Whether its announcements count. */
+  isTrusted(overwatch: string): boolean;
   /** For an authentic message. Returns false if it cannot be stored. `onRemoved`: a replacement may have the same name and address. */
   receive(message: Announcement, onRemoved?: (overwatch: string) => void): boolean;
 }
@@ -55,6 +57,7 @@ export function openKnownOverwatches({ folder, pins, configured, logger }: Known
   /** None if the configuration has no address left from which they were learned. */
   const announced = () => (seeds().length === 0 ? [] : stored.announced);
   const isSeed = (name: string) => seeds().some((seed) => seed.name === name && !seed.isRemoved);
+  const isTrusted = (overwatch: string) => isSeed(overwatch) || announced().some(({ name }) => name === overwatch);
   const hasMoved = (name: string) => seeds().some((seed) => seed.name === name && seed.hasMoved);
   const indirect = () => announced().filter(({ name, address }) => (!isSeed(name) || hasMoved(name)) && !direct().includes(address));
   const addresses = () => [...new Set([...direct(), ...indirect().map(({ address }) => address)])];
@@ -111,6 +114,7 @@ export function openKnownOverwatches({ folder, pins, configured, logger }: Known
 
   return {
     addresses,
+    isTrusted,
     nameAt: (address) => indirect().find((peer) => peer.address === address)?.name,
     enrolled(address, name) {
       if (!direct().includes(address) || stored.seeds.some((seed) => seed.address === address)) return;
@@ -120,8 +124,7 @@ export function openKnownOverwatches({ folder, pins, configured, logger }: Known
     },
     receive(message, onRemoved = () => {}) {
       const { overwatch } = message;
-      if (isSeed(overwatch) || announced().some(({ name }) => name === overwatch))
-        return change(() => afterAnnouncement(message, onRemoved));
+      if (isTrusted(overwatch)) return change(() => afterAnnouncement(message, onRemoved));
       const remedy = `if it has replaced the overwatch at its address, delete ${file} in agent.state_dir and restart the agent`;
       logger.warn({ overwatch, remedy }, 'peers of unknown overwatch ignored');
       return true;

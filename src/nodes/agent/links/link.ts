@@ -5,6 +5,7 @@
 
 import { assertNever } from '../../../base/assert-never.ts';
 import type { Claims, MessageOf, Signals } from '../../../cluster/identity/agent-messages.ts';
+import type { Credentials } from '../../../cluster/identity/credentials.ts';
 import type { AgentIdentity, PendingEnrollment } from '../../../cluster/identity/handshake.ts';
 import { overwatchMismatch, rejectionText } from '../../../cluster/identity/rejections.ts';
 import type { AgentRejectionReason } from '../../../events/agents/agents.ts';
@@ -60,6 +61,8 @@ export interface LinkOptions {
   readonly pins: Pins;
   /** Default: announcements of peers are ignored. */
   readonly known?: KnownOverwatches;
+  /** Resolves to whether they are stored. Default: they are ignored. */
+  readonly credentials?: (overwatch: string, credentials: Credentials) => Promise<boolean>;
   /** Receives authentic messages about the checks of an overwatch. */
   readonly checks?: (message: MessageOf<'checks'>) => void;
   readonly outbox: Outbox<Claims>;

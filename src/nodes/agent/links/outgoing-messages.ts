@@ -57,6 +57,13 @@ export function confirmPeers(link: Link, gossipKeys: readonly string[] | null, o
   options.transport.send(address, bytes, usesUdp(link, bytes) ? 'udp' : 'tcp');
 }
 
+export function confirmCredentials(link: Link, version: string, options: LinkOptions): void {
+  const { session, address } = link;
+  if (session === undefined || address === undefined) return;
+  const bytes = encodeAuthenticated({ type: 'credentials-ack', ...nextHeader(options), version }, session.key);
+  options.transport.send(address, bytes, usesUdp(link, bytes) ? 'udp' : 'tcp');
+}
+
 /** Sends the latencies that the overwatch has not acknowledged. */
 export function sendLatencies(link: Link, { identity, boot, outbox, transport }: LinkOptions): void {
   const { latencies, session, address } = link;

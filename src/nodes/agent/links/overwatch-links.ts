@@ -15,13 +15,14 @@ import {
   type MessageMac,
   type MessageOf,
 } from '../../../cluster/identity/agent-messages.ts';
+import { decryptCredentials } from '../../../cluster/identity/credentials.ts';
 import { endpointText } from '../../../projections/servers/endpoint.ts';
 import type { AgentStatus } from '../control/control-messages.ts';
 import { createEnroller, type Enroller } from './enrollment.ts';
 import { createLatencyOutbox } from './latency-outbox.ts';
 import { isEnrolled, type Link, type LinkEvent, type LinkOptions, type NodeAddress, problemAfter } from './link.ts';
 import { linkStatuses } from './link-status.ts';
-import { confirmPeers, sendConnections, sendHeartbeat, sendLatencies, sendLeave } from './outgoing-messages.ts';
+import { confirmCredentials, confirmPeers, sendConnections, sendHeartbeat, sendLatencies, sendLeave } from './outgoing-messages.ts';
 import { createUdpChecks } from './udp-checks.ts';
 
 type MemberAddress = NodeAddress & { readonly name: string };
@@ -250,6 +251,10 @@ function receive(
     case 'peers':
       receivePeers(message, decoded.mac);
       return;
+    case 'credentials':
+      void receiveCredentials(links, message, decoded.mac, options);
+      return;
+    case 'credentials-ack':
     case 'connections':
     case 'peers-ack':
     case 'hello':
@@ -262,6 +267,20 @@ function receive(
     default:
       assertNever(message);
   }
+}
+
+/** Their version orders them, so a replayed message changes nothing. */
+async function receiveCredentials(
+  links: readonly Link[],
+  message: MessageOf<'credentials'>,
+  mac: MessageMac | undefined,
+  options: LinkOptions,
+): Promise<void> {
+  const link = links.find(({ session }) => session?.overwatch === message.overwatch && isAuthentic({ message, mac }, session.key));
+  if (link?.session === undefined || message.boot !== options.boot) return;
+  const credentials = decryptCredentials(message.encrypted, link.session.key);
+  if (credentials !== undefined && (await options.credentials?.(message.overwatch, credentials)))
+    confirmCredentials(link, credentials.version, options);
 }
 
 function receiveAck(

@@ -1,7 +1,7 @@
 /** The agents of an overwatch, and the gossip that connects them. Without gossip, routes and metrics show those of the log. */
 
 import type { Steps } from '../../../base/steps.ts';
-import { fingerprintOf } from '../../../cluster/gossip/host/gossip-keys.ts';
+import { fingerprintOf, type StoredKeys } from '../../../cluster/gossip/host/gossip-keys.ts';
 import type { Agents } from '../../../inputs/agents/agents.ts';
 import { openAgents } from '../../../inputs/agents/agents.ts';
 import { openOverwatchKeys } from '../../../inputs/agents/overwatch-gossip.ts';
@@ -19,6 +19,7 @@ import type { NodePeers } from '../peers/setup.ts';
 import { clusterRoutes } from './cluster-routes.ts';
 import { gossipKeyRoutes } from './gossip-key-routes.ts';
 import { agentMetrics } from './metrics.ts';
+import { rekeyRoutes } from './rekey-routes.ts';
 import { agentRoutes, rejectedBackends } from './routes.ts';
 import { agentTokenRoutes } from './token-routes.ts';
 
@@ -29,11 +30,14 @@ interface NodeAgents {
 }
 
 export async function setupAgents(node: Node, peers: NodePeers): Promise<NodeAgents> {
-  const agents = await joinGossip(node, peers);
+  const keys = node.configuration.overwatch.gossip && openOverwatchKeys(node);
+  const agents = keys && (await joinGossip(node, peers, keys));
+  const rekeying = keys && agents && { agents, gossipKeys: keys.texts, secrets: peers.secrets, exchange: peers.exchange };
   const keySharing = agents && { secrets: peers.secrets, announcer: agents.announcer };
   node.routes((api, context) => {
     for (const register of [agentRoutes, agentTokenRoutes, clusterRoutes, gossipKeyRoutes])
       register(api, { ...context, agents, keySharing });
+    rekeyRoutes(api, context, rekeying);
   });
   node.metrics((exposition) => agentMetrics(exposition, { state: node.engine.state, clock: node.world.clock, agents }));
   node.metrics((exposition) => gossipMetrics(exposition, agents));
@@ -51,11 +55,9 @@ function* allRejectedBackends(state: State): Steps<Facts['rejectedBackends']> {
 }
 
 /** No message is processed before the node starts. */
-async function joinGossip(node: Node, peers: NodePeers): Promise<Agents | undefined> {
+async function joinGossip(node: Node, peers: NodePeers, keys: StoredKeys): Promise<Agents> {
   const { configuration, engine, world, folder, version, logger, secrets } = node;
-  const { gossip } = configuration.overwatch;
-  if (gossip === undefined) return undefined;
-  if (gossip.legacy_agents === 'accept')
+  if (configuration.overwatch.gossip?.legacy_agents === 'accept')
     logger.warn({ setting: 'overwatch.gossip.legacy_agents' }, 'accepting unauthenticated legacy agents');
   const tailscale = await openTailscaleMembers({ configuration, clock: world.clock, logger });
   node.onStop(() => tailscale?.stop());
@@ -65,7 +67,6 @@ async function joinGossip(node: Node, peers: NodePeers): Promise<Agents | undefi
     sharedSecret: peers.secrets.get,
     provenToPeers: servePeerEnrollments(engine.state, peers.channel),
   };
-  const keys = openOverwatchKeys(node);
   const agents = await openAgents({ engine, world, ...settings, keys, identity: peers.channel.identity, folder, version, logger });
   node.onStop(() => agents.stop());
   tailscale?.begin(() => agents.gossip);

@@ -89,7 +89,12 @@ export function membershipRoutes(api: Api, context: RouteContext, { invitations,
     const fingerprint = peer.currentFingerprint();
     const command = { kind: 'setEntries', entries: removalEntries(state, peer.fingerprint, fingerprint), force: true } as const;
     const { change } = await executeChange(context, request, commandEnvelope(identityOf(request), undefined, command));
-    return { name, fingerprint, next_steps: stepsAfterRemoval(state, name, member), change };
+    return {
+      name,
+      fingerprint,
+      next_steps: request.query.stolen ? stepsAfterTheft(state, name, member) : stepsAfterRemoval(state, name, member),
+      change,
+    };
   });
 }
 
@@ -106,21 +111,34 @@ function orRejected<T>(work: () => T): T {
   }
 }
 
+/** Members that have joined agree on another creator of zone keys by themselves. */
+function bootstrapStep({ configuration }: Configured, name: string, member: Member | undefined): string[] {
+  const { enabled, bootstrap } = configuration.configuration.overwatch.dnssec;
+  return !enabled || bootstrap || member?.name !== undefined
+    ? []
+    : [`if ${name} had overwatch.dnssec.bootstrap, set it on one other overwatch`];
+}
+
 function stepsAfterRemoval(state: Configured, name: string, member: Member | undefined): string[] {
+  return [
+    `remove ${member?.nameserver ?? name} from the delegation in the parent zone, and stop ${name} after the TTL of those records`,
+    ...bootstrapStep(state, name, member),
+    'erase its disk; if others may have read it, follow "A host is stolen" in docs/replace-an-overwatch.md',
+  ];
+}
+
+function stepsAfterTheft(state: Configured, name: string, member: Member | undefined): string[] {
   const { zones, configuration } = state.configuration;
-  const { gossip, dnssec } = configuration.overwatch;
   const signed = [...zones].filter((zone) => isSigned(state, zone));
   const rotations = signed.length > 5 ? ['ZONE, for each zone'] : signed;
   return [
-    `remove ${member?.nameserver ?? name} from the delegation in the parent zone, and stop ${name} after the TTL of those records`,
-    ...(signed.length === 0 || dnssec.bootstrap ? [] : [`if ${name} had overwatch.dnssec.bootstrap, set it on one other overwatch`]),
+    `remove ${member?.nameserver ?? name} from the delegation in the parent zone now`,
+    'look for peers and changes of the thief: opengslb peers list, opengslb changes',
+    ...bootstrapStep(state, name, member),
     ...rotations.map((zone) => `rotate the zone key: opengslb dnssec rotate ${zone}`),
-    ...(gossip === undefined
+    ...(configuration.overwatch.gossip === undefined
       ? []
-      : [
-          'rotate the gossip key: opengslb gossip-key generate, install, use, remove',
-          'replace the token of each service with agents: opengslb agents replace-token SERVICE, or overwatch.agent_tokens',
-        ]),
+      : ['send new tokens and a new gossip key to the agents: opengslb agents rekey --enrolled-before TIME --reason TEXT']),
     'replace other secrets of its configuration that nodes share, such as those of health checks',
   ];
 }

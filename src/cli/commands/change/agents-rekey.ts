@@ -1,0 +1,77 @@
+/** `opengslb agents rekey`: begins a rekey on one overwatch, or continues it, and moves on to each stage as soon as the agents allow. */
+import { setTimeout } from 'node:timers/promises';
+import type { Command } from 'commander';
+import { continueRekey, startRekey } from '../../../api/operations/agents/rekey.ts';
+import type { Answer, NodeClient } from '../../client/client.ts';
+import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
+import { canonicalTime } from '../../terminal/moment-flag.ts';
+import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
+import { requestOne } from '../../terminal/node-selection.ts';
+import { momentOf, plain } from '../../terminal/table.ts';
+
+interface RekeyFlags extends NodeFlags {
+  readonly reason: string;
+  readonly enrolledBefore?: string;
+  readonly continue?: true;
+  readonly force?: true;
+}
+
+type Progress = Answer<typeof startRekey>;
+
+/** For each stage. An agent without UDP receives it with a heartbeat, after the list of peers. */
+const confirmMsMax = 60_000;
+const pollMs = 250;
+
+export function rekeyCommand(): Command {
+  const example = 'opengslb agents rekey --enrolled-before 2d --reason "ns3 stolen"';
+  const command = commandWith('rekey', 'Send new tokens and a new gossip key to all agents', example)
+    .option('--enrolled-before <time>', 'time before the theft; agents that enrolled later get nothing')
+    .option('--continue', 'continue the last rekey')
+    .requiredOption('--reason <text>', 'reason, stored in the log')
+    .option('--force', 'lock out agents that cannot follow');
+  return withNodeFlags(command).action(async (flags: RekeyFlags) => {
+    const { enrolledBefore, reason } = flags;
+    if ((enrolledBefore === undefined) === (flags.continue === undefined))
+      throw new CommandFailure('either --enrolled-before or --continue is required', exitCodes.usage, `for example: ${example}`);
+    const body = enrolledBefore === undefined ? undefined : { reason, enrolled_before: canonicalTime(enrolledBefore) };
+    const progress = await requestOne(flags, async (client) => {
+      const first = body ? await client.call(startRekey, { body }) : await client.call(continueRekey, { body: { reason } });
+      return passStages(client, first, flags);
+    });
+    if (flags.json) printJson(progress);
+    else process.stdout.write(`${linesOf(progress).map(plain).join('\n')}\n`);
+    if (progress.stage === 'alone') return;
+    const remedy = 'then run "opengslb agents rekey --continue --reason TEXT"; with --force it locks these agents out';
+    throw new CommandFailure('the old gossip key is still valid, because some agents cannot follow', exitCodes.unreachable, remedy);
+  });
+}
+
+async function passStages(client: NodeClient, first: Progress, { reason, force: mayForce }: RekeyFlags): Promise<Progress> {
+  let progress = first;
+  let until = Date.now() + confirmMsMax;
+  for (;;) {
+    const { stage, waiting } = progress;
+    const isPending = waiting.some((each) => each.reason === 'pending') && Date.now() < until;
+    const isBlocked = !isPending && waiting.length > 0;
+    if ((stage === 'alone' && !isPending) || (isBlocked && !mayForce)) return progress;
+    if (isPending) await setTimeout(pollMs);
+    progress = await client.call(continueRekey, { body: { reason, force: isBlocked } });
+    if (progress.stage !== stage) until = Date.now() + confirmMsMax;
+  }
+}
+
+function obstacleOf({ agent, reason, enrolled_at: at }: Progress['waiting'][number]): string {
+  if (reason === 'earlier-release') return `${agent} runs an earlier release: upgrade it`;
+  if (reason === 'absent') return `${agent} sends no heartbeats: start it, or run "opengslb agents forget"`;
+  if (reason === 'pending') return `${agent} does not confirm: read its log, or join it again`;
+  return `${agent} enrolled at ${momentOf(at)}, so it gets nothing: revoke it, or begin again with a later time if it is yours`;
+}
+
+function linesOf({ stage, confirmed, waiting, configured_tokens: configured }: Progress): readonly string[] {
+  const head = `Agents with new tokens and a new gossip key: ${confirmed} of ${confirmed + waiting.length}.`;
+  return [
+    stage === 'alone' ? `${head} The old gossip key is removed.` : head,
+    ...waiting.map((each) => `  ${obstacleOf(each)}`),
+    ...(configured.length === 0 ? [] : [`Change these tokens in overwatch.agent_tokens and on their agents: ${configured.join(', ')}`]),
+  ];
+}
