@@ -22,6 +22,10 @@ const files = {
   handshake: 'test/unit/cluster/identity/handshake.test.ts',
   invitations: 'test/unit/cluster/peers/invitations.test.ts',
   joins: 'test/integration/join.test.ts',
+  hosts: 'test/e2e/replace-a-host.test.ts',
+  encryption: 'test/unit/cluster/identity/credentials.test.ts',
+  received: 'test/unit/nodes/agent/links/received-credentials.test.ts',
+  links: 'test/unit/nodes/agent/links/overwatch-links.test.ts',
   started: 'test/e2e/getting-started.test.ts',
   keyfiles: 'test/integration/keys/key-files.test.ts',
   keysync: 'test/integration/keys/key-sync-hostile.test.ts',
@@ -227,6 +231,24 @@ export const threatModel: Evidence<keyof typeof files> = {
           joins: ['keeps a member through two renewals, and a removed one out after a third'],
           started: ['removes an overwatch from all peers and from the NS records, and tells it so'],
         },
+      },
+    ],
+    'A stolen overwatch, and new keys for agents': [
+      {
+        claim: 'The thief cannot read the new keys',
+        tests: { encryption: ['is readable only by the agent, and not with the key of another overwatch'] },
+      },
+      {
+        claim: 'The thief cannot forge or replay them, also not under the name of its replacement',
+        tests: {
+          encryption: ['rejects each changed or shortened message'],
+          received: ['accepts no credentials from an overwatch that it does not trust, and no earlier ones'],
+          links: ['ends the session of a removed overwatch whose replacement has its name and address'],
+        },
+      },
+      {
+        claim: 'An agent that enrolled after the theft gets nothing',
+        tests: { hosts: ['a host is stolen: agents get new keys, and one that enrolled after the theft gets none'] },
       },
     ],
     "An operator's API token": [

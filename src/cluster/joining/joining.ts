@@ -97,7 +97,7 @@ export function openJoining(node: Runtime, channel: Peers, exchange: Exchange, s
     isWithholding,
     async compare() {
       differences = await compareAnswers();
-      return differences.length === 0 && missingKeys().length === 0;
+      return differences.length === 0 && missingKeys().length === 0 && isComplete();
     },
     acceptDifferences() {
       const accepted = joining && !isAccepted ? differences : [];

@@ -4,7 +4,6 @@ import type { Steps } from '../../base/steps.ts';
 import type { Configured } from '../../commands/intent/intent-values.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
 import { answerDifference, availableAddresses } from '../../projections/answers/answer-differences.ts';
-import { tokenNameOf } from '../../projections/configuration/wildcards.ts';
 import type { Exchange } from '../peers/exchange.ts';
 import { isUnsupported, type Operation, PeerError, type Peers } from '../peers/operation.ts';
 import type { PeerView } from '../peers/peer-links.ts';
@@ -77,8 +76,9 @@ async function compareWith(state: Configured, view: PeerView): Promise<{ differe
 
 function* answersOf(state: Configured): Steps<AnswerList> {
   const list: AnswerList = [];
-  for (const service of state.configuration.domains.keys()) {
-    list.push([service, availableAddresses(state, service)]);
+  for (const [service, { behind }] of state.configuration.domains) {
+    // DNS answers with the wildcard instead.
+    if (behind === undefined) list.push([service, availableAddresses(state, service)]);
     yield;
   }
   return list;
@@ -88,9 +88,7 @@ function* differencesFrom(state: Configured, peer: string, theirs: AnswerList): 
   const differences = new Map<string, string>();
   for (const [service, addresses] of theirs) {
     const difference = answerDifference(state, service, peer, addresses);
-    // The wildcard would answer for a name that an agent has not added yet.
-    const affected = state.configuration.domains.has(service) ? service : tokenNameOf(state.configuration, service);
-    if (difference !== undefined) differences.set(affected, difference);
+    if (difference !== undefined) differences.set(service, difference);
     yield;
   }
   return differences;

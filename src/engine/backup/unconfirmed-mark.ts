@@ -10,6 +10,9 @@ type Mark = 'restored' | 'recovering';
 
 const pathIn = (dataFolder: string): string => join(dataFolder, 'log', 'UNCONFIRMED');
 
+/** Path and content, for a data folder that does not exist yet. */
+export const markFile = (dataFolder: string, mark: Mark): readonly [string, string] => [pathIn(dataFolder), `${mark}\n`];
+
 export function readMark(dataFolder: string): Mark | undefined {
   if (!existsSync(pathIn(dataFolder))) return undefined;
   return readFileSync(pathIn(dataFolder), 'utf8').trim() === 'recovering' ? 'recovering' : 'restored';

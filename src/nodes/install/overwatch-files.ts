@@ -7,6 +7,7 @@ import { makeCertificate, type OwnCertificate } from '../../cluster/identity/cer
 import { overwatchPaths } from '../../cluster/identity/node-identity.ts';
 import { keyPem, pemOf } from '../../cluster/identity/own-certificate.ts';
 import type { OverwatchAdmission } from '../../cluster/peers/join-protocol.ts';
+import { markFile } from '../../engine/backup/unconfirmed-mark.ts';
 import { credentialsReference } from '../../inputs/configuration/shared-settings.ts';
 import { yamlText } from '../../inputs/configuration/yaml/yaml-text.ts';
 import { credentialsOf, gossipAddresses, listenAddress, localAddress, type NewNode, type NodeFiles } from './new-node.ts';
@@ -16,7 +17,7 @@ export interface OverwatchFiles extends NodeFiles {
   readonly context: { readonly endpoints: readonly string[]; readonly token_file: string; readonly ca_file: string };
 }
 
-export type OverwatchSetup = Pick<OverwatchAdmission, 'settings' | 'secrets' | 'peers' | 'nameserver'>;
+export type OverwatchSetup = Pick<OverwatchAdmission, 'settings' | 'secrets' | 'peers' | 'nameserver' | 'replaced'>;
 
 const comments = {
   '': 'An overwatch. All settings: docs/configuration.md. After a change: opengslb config reload.\n"opengslb apply FILE" sets domains, regions and records on all overwatches.',
@@ -51,7 +52,7 @@ export function firstOverwatch(zone: string, serverNetworks: readonly string[] |
 /** `identity`: the certificate that the peers have pinned. Omitted: the first start creates one. */
 export function overwatchFiles(
   node: NewNode,
-  { settings, secrets, peers, nameserver }: OverwatchSetup,
+  { settings, secrets, peers, nameserver, replaced }: OverwatchSetup,
   identity?: OwnCertificate,
 ): OverwatchFiles {
   const { name, address, dataDir } = node;
@@ -60,6 +61,8 @@ export function overwatchFiles(
   const api = makeCertificate({ role: 'overwatch', id: name, now: Date.now(), serverAddresses: [...new Set([address, local])] });
   const own = { 'admin.token': randomBytes(24).toString('hex'), 'api.crt': pemOf(api), 'api.key': keyPem(api.privateKey) };
   const files = new Map(Object.entries({ ...secrets, ...own }).map(([file, content]) => [join(folder, file), content]));
+  // Resolvers may query a replacement before it has any name.
+  if (replaced !== undefined) files.set(...markFile(dataDir, 'recovering'));
   if (identity !== undefined) {
     const { certPath, keyPath } = overwatchPaths(join(dataDir, 'secrets'), name);
     files.set(keyPath, keyPem(identity.privateKey)).set(certPath, pemOf(identity));

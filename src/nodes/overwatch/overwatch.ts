@@ -93,7 +93,7 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
     const publishers = setupPublishers(node, {
       answerOf: answers.readers.writer.answerOf,
       // It would delete the records of names that it does not know.
-      isReady: () => checks.isReady() && !needsConfirmation(recovery.status()),
+      isReady: () => checks.isReady() && !needsConfirmation(recovery.status()) && !peers.joining.isWithholding(),
       permission: leases.permission,
       traefik,
     });

@@ -10,7 +10,7 @@ import { createResumer } from '../../../cluster/peers/resume-suspended.ts';
 import { openSharedSecrets, type SharedSecrets } from '../../../cluster/peers/shared-secrets.ts';
 import type { Sharing } from '../../../cluster/peers/sharing.ts';
 import { openFirstMerge } from '../../../cluster/peers/upgrade-merge.ts';
-import { isUnconfirmed } from '../../../cluster/recovery/data-status.ts';
+import { needsConfirmation } from '../../../cluster/recovery/data-status.ts';
 import { isRaiseDue } from '../../../projections/intent/serials.ts';
 import type { Node } from '../../node.ts';
 import type { Recovery } from '../recovery/setup.ts';
@@ -75,7 +75,7 @@ export async function setupPeers(node: Node, isUpgrade: boolean, recovery: Recov
   const peers: NodePeers = {
     ...sharing,
     secrets,
-    ...setupMembership(node, { ...sharing, agentToken: secrets.agentToken }, () => !isUnconfirmed(recovery.status())),
+    ...setupMembership(node, { ...sharing, agentToken: secrets.agentToken }, () => !needsConfirmation(recovery.status())),
     async open(ofAnswers) {
       isPublished = ofAnswers;
       await channel.listen();

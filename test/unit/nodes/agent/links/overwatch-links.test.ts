@@ -15,10 +15,11 @@ import {
   type MessageOf,
 } from '../../../../../src/cluster/identity/agent-messages.ts';
 import { makeCertificate, type OwnCertificate } from '../../../../../src/cluster/identity/certificate.ts';
+import { encryptCredentials } from '../../../../../src/cluster/identity/credentials.ts';
 import { createChallenge, type OverwatchIdentity, verifyEnrollment } from '../../../../../src/cluster/identity/handshake.ts';
 import { signRotation } from '../../../../../src/cluster/identity/proofs.ts';
 import { isAccepted } from '../../../../../src/nodes/agent/control/control-messages.ts';
-import type { Carrier, LinkEvent } from '../../../../../src/nodes/agent/links/link.ts';
+import type { Carrier, LinkEvent, LinkOptions } from '../../../../../src/nodes/agent/links/link.ts';
 import { createOutbox, type Outbox } from '../../../../../src/nodes/agent/links/outbox.ts';
 import { createOverwatchLinks, type OverwatchLinks } from '../../../../../src/nodes/agent/links/overwatch-links.ts';
 import { createReconnect } from '../../../../../src/nodes/agent/links/reconnect.ts';
@@ -58,6 +59,7 @@ describe('links', () => {
   let overwatch: OverwatchIdentity;
   let key: Uint8Array | undefined;
   let version: string;
+  let further: Partial<LinkOptions> = {};
   let rotations: object;
 
   const overwatchWith = (certificate: OwnCertificate, changes: Partial<OverwatchIdentity> = {}): OverwatchIdentity => ({
@@ -95,7 +97,7 @@ describe('links', () => {
     rejected: MessageOf<'ack'>['rejected'] = null,
   ) => links.receive(encodeAuthenticated({ type: 'ack', overwatch: 'ow-1', boot: 7, sequence, ttlSeconds, rejected }, withKey));
 
-  beforeEach(() => {
+  function open(): void {
     folder = mkdtempSync(join(tmpdir(), 'opengslb-links-'));
     [sent, events, isReachable, isUdpOpen, key] = [[], [], true, true, undefined];
     version = '0.2.0';
@@ -135,8 +137,10 @@ describe('links', () => {
       reconnect: createReconnect({ addresses: [node] }),
       nonce: () => new Uint8Array(randomBytes(16)),
       report: (one) => events.push(one),
+      ...further,
     });
-  });
+  }
+  beforeEach(open);
   afterEach(() => {
     links.stop();
     rmSync(folder, { recursive: true, force: true });
@@ -165,6 +169,32 @@ describe('links', () => {
       await startEnrolled();
       assert.deepEqual(newest('heartbeat')?.message.claims?.backends, backends.slice(0, count));
     });
+
+  test('ends the session of a removed overwatch whose replacement has its name and address', async () => {
+    const received: string[] = [];
+    const receive = (_message, onRemoved) => {
+      onRemoved('ow-1');
+      return true;
+    };
+    further = {
+      known: { addresses: () => [node], nameAt: () => undefined, receive } as never,
+      credentials: async (_from, { gossipKey }) => received.push(gossipKey) > 0,
+    };
+    rmSync(folder, { recursive: true });
+    open();
+    further = {};
+    await startEnrolled();
+    const old = key as Uint8Array;
+    const head = { overwatch: 'ow-1', boot: 7, sequence: 1 };
+    const sendKey = (gossipKey: string) => {
+      const encrypted = encryptCredentials({ version: '1', stage: 'used', gossipKey, tokens: [] }, old);
+      links.receive(encodeAuthenticated({ type: 'credentials', ...head, encrypted }, old));
+    };
+    sendKey('before');
+    links.receive(encodeAuthenticated({ type: 'peers', ...head, digest: 'a'.repeat(16), members: [], removed: [] }, old));
+    sendKey('after');
+    assert.deepEqual([received, links.status().length], [['before'], 1]);
+  });
 
   test('pins an overwatch that accepts the agent, and sends authenticated claims', async () => {
     await startEnrolled();
