@@ -9,6 +9,7 @@ import { readMembership, restoreIdentity } from '../../../cluster/recovery/membe
 import { readMark, writeMark } from '../../../engine/backup/unconfirmed-mark.ts';
 import type { Clock } from '../../../platform/clock.ts';
 import { peerSettings } from '../../../projections/intent/peers.ts';
+import type { State } from '../../../projections/state.ts';
 import type { Node } from '../../node.ts';
 import { keepRecord } from '../../overwatch/membership-keeper.ts';
 import { recoveryRoutes } from './routes.ts';
@@ -34,8 +35,10 @@ interface Conditions {
   isPublished(): boolean;
 }
 
-/** A recovering node waits this long for the first checks of the servers that it has fetched. */
+/** A recovering node waits this long for the first checks of its servers. */
 const firstChecksMsMax = 10_000;
+/** Agents enroll again after their next heartbeat, by default within ten seconds. The node cannot tell when all have. */
+const agentsMs = 15_000;
 const pollMs = 100;
 /** A backup may be older than all peers. They connect every three seconds, and are then rejected as unknown. */
 const unknownPeersMs = 10_000;
@@ -76,7 +79,9 @@ export function setupRecovery(node: Node): Recovery {
 
   async function confirm(peer: Peer, ofPeer: DataStatus, { fetchKeys, isChecked }: Conditions): Promise<void> {
     if (!(await fetchKeys(peer))) return;
-    await untilOrAfter(clock, () => status !== 'recovering' || isStopped || isChecked(), firstChecksMsMax);
+    const isOver = (): boolean => status !== 'recovering' || isStopped;
+    if (mayHaveAgents(engine.state)) await untilOrAfter(clock, isOver, agentsMs);
+    await untilOrAfter(clock, () => isOver() || isChecked(), firstChecksMsMax);
     change(statusAfterSync(status, ofPeer), peer.name ?? peer.url);
   }
 
@@ -118,6 +123,11 @@ export function setupRecovery(node: Node): Recovery {
       node.readiness('dns', () => (isAnswering ||= status !== 'recovering' && given.isPublished()));
     },
   };
+}
+
+function mayHaveAgents({ configuration, intent }: State): boolean {
+  const { gossip, agent_tokens: tokens = {} } = configuration?.configuration.overwatch ?? {};
+  return gossip !== undefined && (intent.has('agent-token') || Object.keys(tokens).length > 0);
 }
 
 async function untilOrAfter(clock: Clock, holds: () => boolean, ms: number): Promise<void> {

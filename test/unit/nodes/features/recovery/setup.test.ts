@@ -10,13 +10,13 @@ import { virtualClock } from '../../../../../src/platform/clock.ts';
 
 const peer = { url: 'https://127.0.0.1:9' };
 
-async function started(test: TestContext, mark, { peers = [], unknownRequests = 0, peerAddress = '127.0.0.1:8443' } = {}) {
+async function started(test: TestContext, mark, { peers = [], unknownRequests = 0, peerAddress = '127.0.0.1:8443', agents = {} } = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'opengslb-recovery-'));
   test.after(() => rmSync(folder, { recursive: true }));
   mkdirSync(join(folder, 'log'));
   writeMark(folder, mark);
   const clock = virtualClock(0);
-  const configuration = { overwatch: { peer_address: peerAddress || undefined, dnssec: {} } };
+  const configuration = { overwatch: { peer_address: peerAddress || undefined, dnssec: {}, gossip: {}, agent_tokens: agents } };
   const ignore = () => {};
   const recovery = setupRecovery({
     folder,
@@ -59,4 +59,11 @@ it('recovers when it has the keys of a complete peer, and has checked its server
   assert.equal(await statusAt(21_000), 'recovering');
   isChecked = true;
   assert.equal(await statusAt(22_000), 'complete');
+});
+
+it('gives agents time to report before it recovers', async (test) => {
+  const { recovery, statusAt } = await started(test, 'recovering', { peers: [peer], agents: { 'app.example.com': 'token' } });
+  recovery.start({ fetchKeys: async () => true, isChecked: () => true });
+  recovery.synced(peer, 'complete');
+  assert.deepEqual([await statusAt(14_000), await statusAt(16_000)], ['recovering', 'complete']);
 });
