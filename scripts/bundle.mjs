@@ -35,8 +35,8 @@ const shared = {
   absWorkingDir: root,
   banner: { js: "import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(import.meta.url);" },
   bundle: true,
-  // They find their native code by their own path.
-  external: ['classic-level', 'koffi'],
+  // It finds its native code by its own path. So does koffi, which `load-koffi.ts` requires at run time.
+  external: ['classic-level'],
   format: 'esm',
   legalComments: 'none',
   logLevel: 'warning',

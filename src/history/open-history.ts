@@ -10,11 +10,13 @@
  *
  * The thread answers one question at a time, so that it needs memory for few states. It ends when it is not used.
  */
+
 import { once } from 'node:events';
-import { Worker } from 'node:worker_threads';
+import type { Worker } from 'node:worker_threads';
 import type { Databases } from '../dns/geography/databases.ts';
 import { deletedEvents, type EventLog, LogError, type LogErrorCode, type StoredLog } from '../engine/log/log.ts';
 import { type PackedRecord, pack } from '../engine/log/packed-records.ts';
+import { WatchedThread } from '../platform/threads/watched-thread.ts';
 import { workerUrl } from '../platform/worker-url.ts';
 import type { HistoryQueries } from './history-queries.ts';
 import { SettingError } from './what-if/policy-settings.ts';
@@ -72,7 +74,7 @@ export function openHistory(log: Pick<EventLog, 'stored' | 'oldest'>, { snapshot
 
   function start(): Thread {
     const resourceLimits = { maxOldGenerationSizeMb: memoryMebibytes };
-    const worker = new Worker(workerUrl(import.meta.url, 'history-thread'), { name: 'history', workerData: snapshots, resourceLimits });
+    const worker = new WatchedThread('history', workerUrl(import.meta.url, 'history-thread'), { workerData: snapshots, resourceLimits });
     const ended = new AbortController();
     const end = (reason: unknown) => {
       if (thread?.worker === worker) thread = undefined;

@@ -1,5 +1,5 @@
 /** Calls C functions in koffi's threads, so that a long call does not block the event loop. */
-import koffi from 'koffi';
+import { loadKoffi } from './load-koffi.ts';
 
 type Callback = (error: unknown, result: number | bigint) => void;
 
@@ -18,7 +18,7 @@ export function callInThread<Parameters extends unknown[]>(
       inUse.delete(values);
       // The error number belongs to this call only during the callback.
       if (error) reject(error);
-      else resolve(result < 0 ? -koffi.errno() : Number(result));
+      else resolve(result < 0 ? -loadKoffi().errno() : Number(result));
     });
   });
 }

@@ -3,6 +3,7 @@
  * ever larger areas for each thread, and never returns their free ends: after a large batch that is as much as all
  * memory in use. With another C library this does nothing.
  */
+import { cFunction } from './load-koffi.ts';
 
 interface Malloc {
   trim(pad: number): number;
@@ -21,14 +22,12 @@ const ownPagesFromBytes = 1024 * 1024;
 /** Free memory that an area may keep at its end. */
 const keptAtEndBytes = 128 * 1024;
 
-async function loadMalloc(): Promise<Malloc | undefined> {
+function loadMalloc(): Malloc | undefined {
   if (process.platform !== 'linux') return undefined;
   try {
-    const { default: koffi } = await import('koffi');
-    const library = koffi.load(null);
     return {
-      trim: library.func('int malloc_trim(size_t pad)') as Malloc['trim'],
-      option: library.func('int mallopt(int name, int value)') as Malloc['option'],
+      trim: cFunction('int malloc_trim(size_t pad)') as Malloc['trim'],
+      option: cFunction('int mallopt(int name, int value)') as Malloc['option'],
     };
   } catch {
     return undefined;
@@ -37,14 +36,14 @@ async function loadMalloc(): Promise<Malloc | undefined> {
 
 /** Applies from now on. Returns whether the C library accepted it. */
 export async function limitRetainedMemory(): Promise<boolean> {
-  const malloc = await loadMalloc();
+  const malloc = loadMalloc();
   if (malloc === undefined) return false;
   return malloc.option(mmapThreshold, ownPagesFromBytes) === 1 && malloc.option(trimThreshold, keptAtEndBytes) === 1;
 }
 
 /** Returns free memory between allocations to the system. Returns whether the C library accepted the call. */
 export async function trimFreeMemory(): Promise<boolean> {
-  const malloc = await loadMalloc();
+  const malloc = loadMalloc();
   malloc?.trim(0);
   return malloc !== undefined;
 }

@@ -2,8 +2,10 @@
  * Opens ICMP echo sockets without privileges (icmp(7), `ping_group_range`), which Node cannot create. The kernel sets the identifier and
  * the checksum, and delivers only the replies to this socket's requests; so Node can use it like a UDP socket. Linux only.
  */
+
 import { createSocket, type Socket } from 'node:dgram';
 import { kernelFamily } from './kernel-address.ts';
+import { hasKoffi } from './load-koffi.ts';
 
 /** Numbers of ICMP and ICMPv6. */
 const protocols = { 4: 1, 6: 58 } as const;
@@ -19,6 +21,7 @@ export async function prepareIcmp(): Promise<void> {
 /** Rejects with the code `icmpNotPermitted`, or with that of the system. */
 export async function openIcmpSocket(family: 4 | 6): Promise<Socket> {
   if (process.platform !== 'linux') throw Object.assign(new Error('ICMP sockets require Linux'), { code: 'OPENGSLB_ICMP_NOT_SUPPORTED' });
+  if (!hasKoffi()) throw Object.assign(new Error('ICMP sockets require koffi'), { code: 'OPENGSLB_ICMP_WITHOUT_KOFFI' });
   const { callFailed, datagramClosedOnExec, socket: openDescriptor } = await import('./udp-socket-linux.ts');
   const descriptor = openDescriptor(kernelFamily[family], datagramClosedOnExec, protocols[family]);
   if (descriptor < 0) {

@@ -4,6 +4,7 @@
  */
 
 import { getSystemErrorMap } from 'node:util';
+import { cFunction, loadKoffi } from './load-koffi.ts';
 
 export interface NotifySocket {
   /** Sends one message without blocking. Throws if the system rejects it. */
@@ -29,11 +30,10 @@ const nameBytesMax = 108;
  */
 export async function openNotifySocket(address: string): Promise<NotifySocket> {
   const peer = socketAddress(address);
-  const { default: koffi } = await import('koffi');
-  const library = koffi.load(null);
-  const socket = library.func('int socket(int family, int type, int protocol)');
-  const sendto = library.func('intptr_t sendto(int fd, const void *data, size_t length, int flags, const void *peer, uint32_t peerLength)');
-  const close = library.func('int close(int fd)');
+  const koffi = loadKoffi();
+  const socket = cFunction('int socket(int family, int type, int protocol)');
+  const sendto = cFunction('intptr_t sendto(int fd, const void *data, size_t length, int flags, const void *peer, uint32_t peerLength)');
+  const close = cFunction('int close(int fd)');
   const descriptor = socket(addressFamilyUnix, datagramClosedOnExec, 0) as number;
   if (descriptor < 0) throw new Error(`cannot open a socket for ${address}: ${errorText(koffi.errno())}`);
   let isOpen = true;

@@ -3,10 +3,12 @@
  * until the service has stopped, and the callbacks run in the event loop.
  * https://learn.microsoft.com/windows/win32/services/service-programs
  */
-import koffi from 'koffi';
+
 import { ProgramError } from '../base/program-error.ts';
 import { callInThread } from './call-in-thread.ts';
+import { loadKoffi } from './load-koffi.ts';
 
+const koffi = loadKoffi();
 const library = koffi.load('advapi32.dll');
 
 const serviceMain = koffi.pointer(koffi.proto('void __stdcall ServiceMain(uint32 count, void *arguments)'));

@@ -1,9 +1,10 @@
 /** The functions of iphlpapi.dll for `tcp-info-windows.ts`. Loading fails on other systems, and where a function is missing. */
-import koffi from 'koffi';
+
 import { callInThread } from './call-in-thread.ts';
+import { loadKoffi } from './load-koffi.ts';
 import { type WindowsTcpApi, windowsFamily } from './tcp-info-windows.ts';
 
-const library = koffi.load('iphlpapi.dll');
+const library = loadKoffi().load('iphlpapi.dll');
 
 const getExtendedTcpTable = library.func(
   'uint32 __stdcall GetExtendedTcpTable(void *table, void *size, int order, uint32 family, int class, uint32 reserved)',

@@ -3,7 +3,8 @@
  * No call blocks but `wait`. A failure is returned as the negated error number, because errors of connections are ordinary results here.
  */
 import { constants } from 'node:os';
-import koffi from 'koffi';
+import type { DescriptorSet } from './descriptor-set.ts';
+import { cFunction } from './load-koffi.ts';
 import { callFailed, close, errno, flags, getsockname, getsockopt, knownProcessors, sendto, socket } from './udp-socket-linux.ts';
 
 export interface TcpSockets {
@@ -28,13 +29,12 @@ export interface TcpSockets {
 
 export const wouldBlock = -constants.errno.EAGAIN;
 
-const library = koffi.load(null);
-const connect = library.func('int connect(int fd, const void *address, uint32_t length)');
-const recv = library.func('int recv(int fd, void *data, size_t length, int flags)');
-const shutdown = library.func('int shutdown(int fd, int how)');
-const epollCreate = library.func('int epoll_create1(int flags)');
-const epollControl = library.func('int epoll_ctl(int epoll, int operation, int fd, const void *event)');
-const epollWait = library.func('int epoll_wait(int epoll, void *events, int count, int timeoutMs)');
+const connect = cFunction('int connect(int fd, const void *address, uint32_t length)');
+const recv = cFunction('int recv(int fd, void *data, size_t length, int flags)');
+const shutdown = cFunction('int shutdown(int fd, int how)');
+const epollCreate = cFunction('int epoll_create1(int flags)');
+const epollControl = cFunction('int epoll_ctl(int epoll, int operation, int fd, const void *event)');
+const epollWait = cFunction('int epoll_wait(int epoll, void *events, int count, int timeoutMs)');
 
 const closedOnExec = 0o2000000;
 const nonBlockingStream = 1 | 0o4000 | closedOnExec;
@@ -45,24 +45,30 @@ const epollFlags = { in: 1, out: 4, error: 8, edgeTriggered: 1 << 31 } as const;
 const [eventWords, dataAt] = process.arch === 'x64' ? [3, 1] : [4, 2];
 const eventsMax = 256;
 
-/** Throws on an unsupported machine. The instance is closed with `release`. */
-export function openTcpSockets(): TcpSockets & { release(): void } {
+/** Throws on an unsupported machine. `open` gets every descriptor, also that of the instance, for the caller to close. */
+export function openTcpSockets(open: DescriptorSet): TcpSockets {
   if (!knownProcessors.includes(process.arch)) throw new Error(`unsupported processor: ${process.arch}`);
   const epoll: number = epollCreate(closedOnExec);
   if (epoll < 0) throw callFailed('epoll_create1');
+  open[epoll] = 1;
   const events = new Int32Array(eventsMax * eventWords);
   const interest = new Int32Array(eventWords);
   interest[0] = epollFlags.in | epollFlags.out | epollFlags.edgeTriggered;
   const orError = (result: number) => (result < 0 ? -errno() : result);
+  const closeSocket = (descriptor: number): void => {
+    open[descriptor] = 0;
+    close(descriptor);
+  };
   return {
     connect(address) {
       const descriptor = socket(address[0] as number, nonBlockingStream, 0);
       if (descriptor < 0) return -errno();
+      open[descriptor] = 1;
       interest[dataAt] = descriptor;
       let result = orError(connect(descriptor, address, address.length));
       if (result === 0 || result === -constants.errno.EINPROGRESS) result = orError(epollControl(epoll, epollAdd, descriptor, interest));
       if (result === 0) return descriptor;
-      close(descriptor);
+      closeSocket(descriptor);
       // The limit of watched descriptors (`fs.epoll.max_user_watches`) is a lack of memory, not of disk space.
       return result === -constants.errno.ENOSPC ? -constants.errno.ENOMEM : result;
     },
@@ -77,7 +83,7 @@ export function openTcpSockets(): TcpSockets & { release(): void } {
     send: (descriptor, bytes, length) => orError(Number(sendto(descriptor, bytes, length, noSignal, 0n, 0))),
     receive: (descriptor, bytes) => orError(recv(descriptor, bytes, bytes.length, flags.dontWait)),
     shutdown: (descriptor) => void shutdown(descriptor, shutWrite),
-    close: (descriptor) => void close(descriptor),
+    close: closeSocket,
     wait(timeoutMs, onChange) {
       const count = orError(epollWait(epoll, events, eventsMax, timeoutMs));
       if (count < 0 && count !== -constants.errno.EINTR) throw callFailed('epoll_wait', undefined, -count);
@@ -87,6 +93,5 @@ export function openTcpSockets(): TcpSockets & { release(): void } {
       }
       return count >= 0 && count < eventsMax;
     },
-    release: () => void close(epoll),
   };
 }

@@ -3,8 +3,8 @@
  * ends. Creating them needs CAP_NET_ADMIN. Documentation: Documentation/networking/tuntap.rst of the Linux kernel.
  */
 import { closeSync, constants, openSync } from 'node:fs';
-import koffi from 'koffi';
 import { callInThread } from './call-in-thread.ts';
+import { cFunction } from './load-koffi.ts';
 import { callFailed, poll, pollIn } from './udp-socket-linux.ts';
 
 export interface TunDevices {
@@ -16,10 +16,9 @@ export interface TunDevices {
   close(): void;
 }
 
-const library = koffi.load(null);
-const ioctl = library.func('int ioctl(int fd, unsigned long request, ...)');
-const read = library.func('intptr_t read(int fd, void *data, size_t length)');
-const write = library.func('intptr_t write(int fd, const void *data, size_t length)');
+const ioctl = cFunction('int ioctl(int fd, unsigned long request, ...)');
+const read = cFunction('intptr_t read(int fd, void *data, size_t length)');
+const write = cFunction('intptr_t write(int fd, const void *data, size_t length)');
 
 /** TUNSETIFF with `struct ifreq`: the name, then the flags IFF_TUN and IFF_NO_PI. */
 const [setInterface, requestBytes, flagsAt, tunWithoutHeader] = [0x4004_54ca, 40, 16, 0x1001];

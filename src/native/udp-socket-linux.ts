@@ -4,8 +4,9 @@
  * when its reading thread ends.
  */
 import { getSystemErrorMap } from 'node:util';
-import koffi from 'koffi';
 import { kernelAddress, kernelFamily, socketFamilyOf } from './kernel-address.ts';
+import { cFunction, loadKoffi } from './load-koffi.ts';
+import { withTerminationLock } from './termination-lock.ts';
 import type { UdpFamily, UdpSocket, UdpSocketOptions } from './udp-batch.ts';
 
 export async function openSockets(request: UdpSocketOptions, count: number): Promise<readonly UdpSocket[]> {
@@ -89,64 +90,64 @@ function portOf(descriptor: number, family: UdpFamily): number {
 /** Processors that use this layout of `struct msghdr` and these socket options. */
 export const knownProcessors: readonly string[] = ['x64', 'arm64', 'riscv64', 'loong64'];
 
-export const pointerBytes = koffi.sizeof('void *');
+const koffi = loadKoffi();
 
-const library = koffi.load(null);
+export const pointerBytes = withTerminationLock(() => koffi.sizeof('void *'));
 
 /** A memory address: a fixed address, or bytes that stay allocated during the call. */
 type Memory = bigint | ArrayBufferView;
 
-export const socket = library.func('int socket(int family, int type, int protocol)') as (
+export const socket = cFunction('int socket(int family, int type, int protocol)') as (
   family: number,
   type: number,
   protocol: number,
 ) => number;
-export const bind = library.func('int bind(int fd, const void *address, uint32_t length)') as (
+export const bind = cFunction('int bind(int fd, const void *address, uint32_t length)') as (
   fd: number,
   address: Memory,
   length: number,
 ) => number;
-export const getsockname = library.func('int getsockname(int fd, void *address, void *length)') as (
+export const getsockname = cFunction('int getsockname(int fd, void *address, void *length)') as (
   fd: number,
   address: Memory,
   length: Memory,
 ) => number;
-export const setsockopt = library.func('int setsockopt(int fd, int level, int option, const void *value, uint32_t length)') as (
+export const setsockopt = cFunction('int setsockopt(int fd, int level, int option, const void *value, uint32_t length)') as (
   fd: number,
   level: number,
   option: number,
   value: Memory,
   length: number,
 ) => number;
-export const getsockopt = library.func('int getsockopt(int fd, int level, int option, void *value, void *length)') as (
+export const getsockopt = cFunction('int getsockopt(int fd, int level, int option, void *value, void *length)') as (
   fd: number,
   level: number,
   option: number,
   value: Memory,
   length: Memory,
 ) => number;
-export const sendto = library.func(
+export const sendto = cFunction(
   'intptr_t sendto(int fd, const void *data, size_t length, int flags, const void *peer, uint32_t peerLength)',
 ) as (fd: number, data: Memory, length: number, flags: number, peer: Memory, peerLength: number) => number;
-export const recvmmsg = library.func('int recvmmsg(int fd, void *headers, uint32_t count, int flags, void *timeout)') as (
+export const recvmmsg = cFunction('int recvmmsg(int fd, void *headers, uint32_t count, int flags, void *timeout)') as (
   fd: number,
   headers: Memory,
   count: number,
   flags: number,
   timeout: null,
 ) => number;
-export const sendmmsg = library.func('int sendmmsg(int fd, void *headers, uint32_t count, int flags)') as (
+export const sendmmsg = cFunction('int sendmmsg(int fd, void *headers, uint32_t count, int flags)') as (
   fd: number,
   headers: Memory,
   count: number,
   flags: number,
 ) => number;
-export const poll = library.func('int poll(void *descriptors, unsigned long count, int timeoutMs)') as (
+export const poll = cFunction('int poll(void *descriptors, unsigned long count, int timeoutMs)') as (
   descriptors: Memory,
   count: number,
   timeoutMs: number,
 ) => number;
-export const close = library.func('int close(int fd)') as (fd: number) => number;
+export const close = cFunction('int close(int fd)') as (fd: number) => number;
 
 /** Error number of the last call in this thread; read it immediately. */
 export const errno = (): number => koffi.errno();

@@ -26,6 +26,7 @@ import { type Closer, closeAll } from '../platform/close-all.ts';
 import type { Logger } from '../platform/logger.ts';
 import { openSecretsFolder } from '../platform/secrets-folder.ts';
 import { openSupervisor, type SupervisorOptions } from '../platform/supervisor.ts';
+import { logThreadHangs } from '../platform/threads/watched-thread.ts';
 import { configureNode } from './configure-node.ts';
 import type { Node } from './node.ts';
 import { checkAfterCrash, closeToOtherUsers, openOwnLog } from './own-log.ts';
@@ -109,7 +110,7 @@ async function openNode(options: NodeOptions, { folder, nodeId, firstNeeded }: D
 
   // Uses its own clock, so that watchdog pings do not wait for the log to open.
   const supervisor = await openSupervisor({ environment, clock: systemClock(), logger });
-  closers.engine.push(() => supervisor.close());
+  closers.engine.push(() => supervisor.close(), logThreadHangs(logger));
   await limitRetainedMemory();
   closeToOtherUsers(join(folder, 'log'), logger);
   await checkAfterCrash(join(folder, 'log'), logger);

@@ -12,9 +12,11 @@
  * Watchdog pings are sent from the event loop of the engine, so a blocked loop stops them. A stalled disk does not stop
  * them, although turns wait for the disk: DNS continues without the disk, and a restart would interrupt it.
  */
+import { hasKoffi } from '../native/load-koffi.ts';
 import { type NotifySocket, noNotifySocket, openNotifySocket } from '../native/notify-socket.ts';
 import type { Clock } from './clock.ts';
 import type { Logger } from './logger.ts';
+import { runCommand } from './run-command.ts';
 import { truncateWithEllipsis } from './truncate-text.ts';
 
 export interface Supervisor {
@@ -42,6 +44,8 @@ export interface SupervisorOptions {
 }
 
 const statusCharactersMax = 200;
+const programTimeoutMs = 10_000;
+const waitingMessagesMax = 100;
 const remedy = 'check NOTIFY_SOCKET, and NotifyAccess= of the unit';
 
 export async function openSupervisor(options: SupervisorOptions): Promise<Supervisor> {
@@ -109,12 +113,35 @@ export async function openSupervisor(options: SupervisorOptions): Promise<Superv
 
 async function openSocket(address: string | undefined, warn: (reason: string) => void): Promise<NotifySocket> {
   if (address === undefined || address === '') return noNotifySocket;
+  if (!hasKoffi()) return notifyByProgram(address, warn);
   try {
     return await openNotifySocket(address);
   } catch (error) {
     warn((error as Error).message);
     return noNotifySocket;
   }
+}
+
+/** Sends each message with systemd-notify(1), in order. systemd accepts that only with `NotifyAccess=all`. */
+function notifyByProgram(address: string, warn: (reason: string) => void): NotifySocket {
+  let last = Promise.resolve();
+  let waiting = 0;
+  let isOpen = true;
+  async function run(message: string): Promise<void> {
+    const { problem } = await runCommand(['systemd-notify', ...message.split('\n')], programTimeoutMs, { NOTIFY_SOCKET: address });
+    if (problem !== undefined) warn(`systemd-notify failed: ${problem}`);
+    waiting -= 1;
+  }
+  return {
+    send(message) {
+      if (!isOpen || waiting >= waitingMessagesMax) return;
+      waiting += 1;
+      last = last.then(() => run(message));
+    },
+    close() {
+      isOpen = false;
+    },
+  };
 }
 
 /** Watchdog timeout of this process; 0: no watchdog. */

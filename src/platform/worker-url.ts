@@ -1,6 +1,6 @@
 /**
  * The URL from which a worker thread starts. Workers inherit nothing about how modules are loaded, so each first imports
- * `sequential-imports.ts`, or the loader of TypeScript if it runs from source.
+ * `sequential-imports.ts`, or the loader of TypeScript if it runs from source, and then its heartbeat.
  */
 
 /** `name`: a module in the folder of the given `import.meta.url`, without its extension. */
@@ -9,6 +9,7 @@ export function workerUrl(moduleUrl: string, name: string): URL {
   const setup = isSource
     ? `import { register } from ${JSON.stringify(import.meta.resolve('tsx/esm/api'))}; register();`
     : `import ${JSON.stringify(new URL('./sequential-imports.js', import.meta.url))};`;
-  const script = `${setup} await import(${JSON.stringify(new URL(`./${name}.${isSource ? 'ts' : 'js'}`, moduleUrl))});`;
+  const load = (path: string, base: string) => `await import(${JSON.stringify(new URL(`${path}.${isSource ? 'ts' : 'js'}`, base))});`;
+  const script = `${setup} ${load('./threads/heartbeat', import.meta.url)} ${load(`./${name}`, moduleUrl)}`;
   return new URL(`data:text/javascript,${encodeURIComponent(script)}`);
 }

@@ -49,7 +49,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   'fastify-type-provider-zod': { rooms: ['src/api/'] },
   'ipaddr.js': { rooms: ['src/'] },
   'json-p3': { rooms: ['src/platform/compile-condition.ts', 'src/inputs/health/checks/conditions.ts'] },
-  koffi: { rooms: ['src/native/'] },
+  koffi: { rooms: ['src/native/'], files: 1 },
   'mmdb-lib': { rooms: ['src/dns/geography/'], files: 1 },
   'modern-tar': { rooms: ['src/engine/backup/'], files: 1 },
   nodemailer: { rooms: ['src/outputs/notifications/'], files: 1 },

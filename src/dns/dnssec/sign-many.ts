@@ -2,9 +2,10 @@
  * Signs many records with all cores while the event loop stays free: at start with many names, or when another key takes
  * over. Threads only sign; the data is prepared here in chunks. Records that it does not reach are signed on demand.
  */
+
 import type { KeyObject } from 'node:crypto';
-import { Worker } from 'node:worker_threads';
 import { usableProcessors } from '../../platform/control-groups.ts';
+import { WatchedThread } from '../../platform/threads/watched-thread.ts';
 import { workerUrl } from '../../platform/worker-url.ts';
 import type { RRset } from '../protocol/reply.ts';
 import type { Zone } from '../zones/zone.ts';
@@ -110,7 +111,7 @@ export interface SigningThread {
 }
 
 export function openSigningThread(): SigningThread {
-  const worker = new Worker(workerUrl(import.meta.url, 'signing-thread'), { name: 'signing' });
+  const worker = new WatchedThread('signing', workerUrl(import.meta.url, 'signing-thread'));
   const waiting: { resolve(signed: SignedChunk): void; reject(error: Error): void }[] = [];
   let failure: Error | undefined;
   const fail = (error: Error) => {

@@ -2,8 +2,10 @@
  * A signing thread, started by sign-many.ts only: receives chunks and returns signatures in the same order. Private keys
  * are passed as KeyObjects, never as bytes.
  */
+
 import assert from 'node:assert/strict';
 import { parentPort } from 'node:worker_threads';
+import { beat } from '../../platform/threads/heartbeat.ts';
 import type { SignedChunk, SigningChunk } from './sign-many.ts';
 import { hashAlgorithmOf, signatureBytes, signData } from './signing-key.ts';
 
@@ -11,6 +13,8 @@ assert(parentPort !== null, 'this file runs in a worker thread');
 const port = parentPort;
 
 port.on('message', (chunk: SigningChunk) => {
+  // Node handles up to a thousand messages before it runs a timer.
+  beat();
   const signatures = signChunk(chunk);
   port.postMessage({ signatures } satisfies SignedChunk, [signatures.buffer as ArrayBuffer]);
 });

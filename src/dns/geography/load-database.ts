@@ -2,9 +2,10 @@
  * Finds and loads the configured country database. `builtin` is the free database of an optional npm package, for a first
  * try without an account at a provider.
  */
+
 import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
-import { Worker } from 'node:worker_threads';
+import { WatchedThread } from '../../platform/threads/watched-thread.ts';
 import { workerUrl } from '../../platform/worker-url.ts';
 import type { DatabaseSetting } from '../../projections/clients/geo-mappings.ts';
 import { type CountryDatabase, CountryDatabaseError, type CountryDatabaseErrorCode, readingMaxMs } from './country-database.ts';
@@ -46,8 +47,7 @@ export async function loadDatabase(request: DatabaseRequest, signal: AbortSignal
   const { path } = request;
   // A damaged file could take any amount.
   const resourceLimits = { maxOldGenerationSizeMb: 1_024 };
-  const worker = new Worker(workerUrl(import.meta.url, 'database-thread'), {
-    name: 'country-database',
+  const worker = new WatchedThread('country-database', workerUrl(import.meta.url, 'database-thread'), {
     workerData: request,
     resourceLimits,
   });

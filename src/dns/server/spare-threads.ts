@@ -1,5 +1,7 @@
 /** Threads for DNS workers, started before the answer table exists: they load their code while the main thread builds it. */
-import { Worker } from 'node:worker_threads';
+
+import type { Worker } from 'node:worker_threads';
+import { WatchedThread } from '../../platform/threads/watched-thread.ts';
 import { workerUrl } from '../../platform/worker-url.ts';
 
 export interface SpareThreads {
@@ -10,7 +12,7 @@ export interface SpareThreads {
 }
 
 function startThread(worker: number): Worker {
-  return new Worker(workerUrl(import.meta.url, 'worker-thread'), { name: `dns-${worker}` });
+  return new WatchedThread('dns', workerUrl(import.meta.url, 'worker-thread'), { name: `dns-${worker}` });
 }
 
 export function startSpareThreads(count: number): SpareThreads {

@@ -2,6 +2,7 @@
  * The DNS server of an overwatch: workers answer UDP and the main thread answers TCP, all from the shared answer table.
  * The main thread opens and owns the sockets but answers no datagram, so its other work delays none.
  */
+import { hasKoffi } from '../../native/load-koffi.ts';
 import { selectUdp } from '../../native/select-udp.ts';
 import type { Udp } from '../../native/udp-batch.ts';
 import type { Clock, RandomSource } from '../../platform/clock.ts';
@@ -136,7 +137,9 @@ function tappedByWorkers(counts: readonly ReaderCounts[], output: DnstapOutput |
 
 async function selectUdpWithWarning(logger: Pick<Logger, 'warn'>): Promise<Udp> {
   const { udp, fallbackReason } = await selectUdp();
-  if (fallbackReason !== undefined) logger.warn({ reason: fallbackReason }, 'batched datagrams unavailable, DNS throughput reduced');
+  const remedy = hasKoffi() ? undefined : 'install opengslb again, with the optional packages of npm';
+  if (fallbackReason !== undefined)
+    logger.warn({ reason: fallbackReason, remedy }, 'batched datagrams unavailable, DNS throughput reduced');
   return udp;
 }
 

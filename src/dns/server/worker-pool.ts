@@ -1,5 +1,5 @@
 /**
- * Supervises the DNS workers. A crashed worker is logged and replaced at once on the same sockets; one that crashes
+ * Supervises the DNS workers. A crashed or hung worker is logged and replaced at once on the same sockets; one that crashes
  * repeatedly is restarted with increasing delay. Workers stop on a flag in shared memory, or are terminated after a
  * timeout.
  */

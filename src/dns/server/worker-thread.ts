@@ -3,6 +3,7 @@
  * batches it reads updates from the main thread (shared memory and a message port); it never waits for it. Started by
  * spare-threads.ts only.
  */
+
 import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
@@ -10,6 +11,7 @@ import { type MessagePort, parentPort, receiveMessageOnPort } from 'node:worker_
 import { peerAddressAt, peerFamily, peerPort } from '../../native/kernel-address.ts';
 import { loadUdp } from '../../native/select-udp.ts';
 import type { UdpSocketHandle } from '../../native/udp-batch.ts';
+import { beat } from '../../platform/threads/heartbeat.ts';
 import { packetBufferOf } from '../compiled/parsed-query.ts';
 import { createPrefetch } from '../compiled/prefetch.ts';
 import type { ReaderSlot, TableBuffers } from '../compiled/table-reader.ts';
@@ -119,6 +121,7 @@ function takeSockets(): void {
 let isReported = false;
 await batch.serve({
   shouldContinue() {
+    beat();
     Atomics.store(counts.words, words.activeAt, monotonicSeconds());
     if (!isReported) send({ kind: 'serving' });
     isReported = true;

@@ -8,9 +8,10 @@
  *                       <-  for each: verified batches, end or error
  *     close             ->
  */
+
 import { on } from 'node:events';
-import { Worker } from 'node:worker_threads';
 import type { Event } from '../../events/event.ts';
+import { WatchedThread } from '../../platform/threads/watched-thread.ts';
 import { workerUrl } from '../../platform/worker-url.ts';
 import { codec } from './batch-codec.ts';
 import { joinCheckpoints } from './joined-checkpoints.ts';
@@ -71,11 +72,10 @@ interface LogThread {
 }
 
 function startThread(directory: string): LogThread {
-  const worker = new Worker(workerUrl(import.meta.url, 'log-thread'), { name: 'log', workerData: directory });
+  const worker = new WatchedThread('log', workerUrl(import.meta.url, 'log-thread'), { workerData: directory });
   const send = (request: LogRequest) => worker.postMessage(request);
   const ended = new AbortController();
   worker.on('error', (error) => ended.abort(error));
-  const exited = new Promise<void>((resolve) => worker.once('exit', () => resolve()));
   return {
     async *eventsAfter({ position, node, at }) {
       let latest = at;
@@ -104,7 +104,7 @@ function startThread(directory: string): LogThread {
     async close() {
       ended.abort(closedLog());
       send('close');
-      await exited;
+      await worker.ended;
     },
   };
 }

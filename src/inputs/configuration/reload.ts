@@ -3,9 +3,9 @@
  * hundred thousand names; then the difference is applied by the same command as at start. An invalid file, or one that would leave a
  * name without a healthy server, changes nothing.
  */
+
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { deserialize } from 'node:v8';
-import { Worker } from 'node:worker_threads';
 import { isRejection, type Sender } from '../../commands/command.ts';
 import { hiddenText } from '../../commands/configuration/wildcard-guard.ts';
 import { hiddenNames } from '../../commands/settings/hidden-names.ts';
@@ -16,6 +16,7 @@ import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Domain } from '../../events/settings/domains.ts';
 import type { Region } from '../../events/settings/regions.ts';
 import type { Logger } from '../../platform/logger.ts';
+import { WatchedThread } from '../../platform/threads/watched-thread.ts';
 import { truncateText } from '../../platform/truncate-text.ts';
 import { workerUrl } from '../../platform/worker-url.ts';
 import { editsIn } from '../../projections/configuration/runtime-changes.ts';
@@ -195,7 +196,7 @@ async function prepareConfiguration(request: PreparationRequest): Promise<Prepar
 }
 
 async function readInThread(workerData: PreparationRequest): Promise<PackedConfiguration | PreparationProblem> {
-  const worker = new Worker(workerUrl(import.meta.url, 'configuration-thread'), { name: 'configuration', workerData });
+  const worker = new WatchedThread('configuration', workerUrl(import.meta.url, 'configuration-thread'), { workerData });
   try {
     return await new Promise((resolve, reject) => {
       worker.once('message', resolve);

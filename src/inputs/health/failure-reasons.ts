@@ -15,6 +15,7 @@ const withoutResources = {
   ENOBUFS: 'this machine has no buffers left',
   ENOMEM: 'this machine has no memory left',
   OPENGSLB_ICMP_NOT_PERMITTED: 'this machine does not permit ICMP: add the group of this process to the sysctl net.ipv4.ping_group_range',
+  OPENGSLB_ICMP_WITHOUT_KOFFI: 'this machine cannot load koffi, which ICMP checks require: install opengslb again',
 } as const;
 
 /**

@@ -11,7 +11,7 @@ import {
   type Exposition,
 } from '../../outputs/metrics/exposition.ts';
 import { gossipMetrics } from '../../outputs/metrics/gossip.ts';
-import { logOutputMetrics, reloadCounter } from '../../outputs/metrics/node.ts';
+import { processMetrics, reloadCounter } from '../../outputs/metrics/node.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import type { AgentStatus, BackendConnections } from './control/control-messages.ts';
 import type { LinkEvent } from './links/link.ts';
@@ -62,7 +62,7 @@ export function createAgentMetrics(readings: AgentReadings, isEnabled = true): A
     [1, 'agent', agent, region],
   ]);
   const reloaded = reloadCounter(exposition);
-  logOutputMetrics(exposition, lostLines);
+  processMetrics(exposition, lostLines);
   exposition.gauge({ name: 'agent_backends_registered', help: 'Backends of this agent.' }, () => [[status().backends.length]]);
   exposition.gauge({ name: 'agent_backends_healthy', help: 'Healthy backends, by the checks of this agent.' }, () => [
     [status().backends.filter(({ healthy }) => healthy === true).length],

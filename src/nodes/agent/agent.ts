@@ -22,6 +22,7 @@ import { type Clock, systemClock } from '../../platform/clock.ts';
 import { type Closer, closeAll } from '../../platform/close-all.ts';
 import type { Logger } from '../../platform/logger.ts';
 import { openSupervisor, type Supervisor } from '../../platform/supervisor.ts';
+import { logThreadHangs } from '../../platform/threads/watched-thread.ts';
 import { type AgentCore, type AgentMemory, createAgentCore } from './agent-core.ts';
 import type { AgentSettings } from './agent-settings.ts';
 import { type Drains, drainBeforeStop, stopDrainMs, watchDrainFile } from './backends/drains.ts';
@@ -67,7 +68,7 @@ export async function startAgent(options: AgentOptions): Promise<Agent> {
   const clock = systemClock();
   try {
     const supervisor = await openSupervisor({ environment, clock, logger, startupStatus: 'Starting' });
-    closers.push(() => supervisor.close());
+    closers.push(() => supervisor.close(), logThreadHangs(logger));
     const overwatches = await openOverwatchAddresses({ configuration: options.configuration, clock, logger });
     closers.push(() => overwatches.stop());
     const parts = { ...options, clock, closers, supervisor, overwatches, openWatch: await selectSocketWatch() };

@@ -11,7 +11,7 @@ import type { State } from '../../projections/state.ts';
 import type { Exposition } from './exposition.ts';
 import { createExposition } from './exposition.ts';
 import type { NodeMetricsOptions } from './node.ts';
-import { logOutputMetrics, nodeMetrics } from './node.ts';
+import { nodeMetrics, processMetrics } from './node.ts';
 import { withOldMetrics } from './old-metrics.ts';
 
 export interface MetricsOptions extends NodeMetricsOptions {
@@ -49,7 +49,7 @@ const removingTypes: ReadonlySet<Event['type']> = new Set(['server.deregistered'
 
 export function createMetrics(options: MetricsOptions): Metrics {
   const exposition = hasOldWords(options.compatibility) ? withOldMetrics(createExposition()) : createExposition();
-  logOutputMetrics(exposition, options.lostLines);
+  processMetrics(exposition, options.lostLines);
   const node = nodeMetrics(exposition, options);
   const features: MetricHooks[] = [{ onEvent: node.count }];
   let needsCleanup = false;

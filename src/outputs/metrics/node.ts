@@ -1,7 +1,9 @@
 /** Metrics of the node: version, configuration, log and event loop queues. */
+
 import type { Engine } from '../../engine/engine.ts';
 import type { EventLog } from '../../engine/log/log.ts';
 import type { Event } from '../../events/event.ts';
+import { threadHangs } from '../../platform/threads/watched-thread.ts';
 import { createLabelledCounter, type Exposition } from './exposition.ts';
 
 export interface NodeMetrics {
@@ -105,9 +107,12 @@ export function reloadCounter(exposition: Exposition): (applied: boolean) => voi
 }
 
 /** The same for overwatches and agents. */
-export function logOutputMetrics(exposition: Exposition, lostLines: () => number = () => 0): void {
+export function processMetrics(exposition: Exposition, lostLines: () => number = () => 0): void {
   exposition.counter(
     { name: 'log_lines_dropped_total', help: "Lines of the node's log output that were dropped because standard output was blocked." },
     () => [[lostLines()]],
+  );
+  exposition.counter({ name: 'thread_hangs_total', help: 'Worker threads that hung and were terminated.', labels: ['thread'] }, () =>
+    Array.from(threadHangs(), ([thread, count]) => [count, thread]),
   );
 }

@@ -3,10 +3,11 @@
  * listeners. The member runs in a worker thread or in the current thread. An unexpected exit of the thread rejects all pending
  * requests and is reported once.
  */
+
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
-import { Worker } from 'node:worker_threads';
 import { splitHostPort } from '../../../base/values/host-port.ts';
+import { WatchedThread } from '../../../platform/threads/watched-thread.ts';
 import { workerUrl } from '../../../platform/worker-url.ts';
 import { type Address, normalizeMemberAddress } from '../swim/address.ts';
 import type { JoinResult, Member } from '../swim/swim-interface.ts';
@@ -45,12 +46,7 @@ export async function openThreadChannel(
   notify: Notify,
   file: URL = workerUrl(import.meta.url, 'gossip-thread'),
 ): Promise<GossipChannel> {
-  const worker = new Worker(file, { workerData: settings, name: 'gossip' });
-  const exited = new Promise<void>((resolve) => worker.once('exit', () => resolve()));
-  const stop = async () => {
-    await worker.terminate();
-    await exited;
-  };
+  const worker = new WatchedThread('gossip', file, { workerData: settings });
   const started = await new Promise<Started>((resolve, reject) => {
     worker.once('message', (result: StartResult) =>
       result.type === 'started' ? resolve(result.started) : reject(deserializeError(result.error)),
@@ -58,7 +54,7 @@ export async function openThreadChannel(
     worker.once('error', (error) => reject(threadError(error)));
     worker.once('exit', (code) => reject(threadError(code)));
   }).catch(async (error: unknown) => {
-    await stop();
+    await worker.terminate();
     throw error;
   });
 
@@ -77,7 +73,7 @@ export async function openThreadChannel(
     post: (command) => worker.postMessage(command),
     async close() {
       isExpected = true;
-      await stop();
+      await worker.terminate();
     },
   };
 }

@@ -2,8 +2,11 @@
  * The thread of `threaded-checks.ts`. While checks run, it blocks in the kernel and looks for messages between two waits; otherwise it
  * returns to its event loop. Its first message has no outcomes, and reports that it works.
  */
-import { type MessagePort, parentPort, receiveMessageOnPort } from 'node:worker_threads';
+
+import { type MessagePort, parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads';
+import type { DescriptorSet } from '../../../native/descriptor-set.ts';
 import { openTcpSockets } from '../../../native/tcp-sockets-linux.ts';
+import { beat } from '../../../platform/threads/heartbeat.ts';
 import { type Connected, createCheckLoop, type Order, type Outcome, waitMsMax } from './check-loop.ts';
 
 /** Checks to start, and the ids of checks to cancel, in order. */
@@ -15,7 +18,7 @@ const startsPerRound = 8;
 const gatherMs = 2;
 
 const port = parentPort as MessagePort;
-const sockets = openTcpSockets();
+const sockets = openTcpSockets(workerData as DescriptorSet);
 let outcomes: (Outcome | Connected)[] = [];
 let sendAt = 0;
 const report = (outcome: Outcome | Connected) => {
@@ -33,6 +36,7 @@ function run(first: Orders): void {
   let orders = first;
   let next = 0;
   while (next < orders.length || loop.running() > 0) {
+    beat();
     for (const end = Math.min(orders.length, next + startsPerRound); next < end; next++) {
       const order = orders[next] as Orders[number];
       if (typeof order === 'number') loop.cancel(order);
@@ -48,5 +52,4 @@ function run(first: Orders): void {
 }
 
 port.on('message', run);
-process.once('exit', sockets.release);
 port.postMessage([]);

@@ -5,14 +5,18 @@
  *     check                                                                 runs
  *     TCP, or HTTP with GET or HEAD that depends on the status alone        in the thread
  *     the same, after its server has sent an unusual response               again at once, and from then on, in the main thread
+ *     the same, after the thread crashed or hung                            in the main thread, until a new thread starts
  *     any other; or any if the thread cannot start, as on other systems     in the main thread
  */
+
 import { isIP } from 'node:net';
 import { getSystemErrorName } from 'node:util';
-import { Worker } from 'node:worker_threads';
 import { assertNever } from '../../../base/assert-never.ts';
+import { closeDescriptors, createDescriptorSet } from '../../../native/descriptor-set.ts';
 import { kernelAddress } from '../../../native/kernel-address.ts';
+import { hasKoffi } from '../../../native/load-koffi.ts';
 import type { Logger } from '../../../platform/logger.ts';
+import { WatchedThread } from '../../../platform/threads/watched-thread.ts';
 import { workerUrl } from '../../../platform/worker-url.ts';
 import { closedBy, timedOut } from '../attempt.ts';
 import type { Check, CheckTarget, FullResult } from '../check.ts';
@@ -40,13 +44,18 @@ interface Pending {
 
 type Plan = readonly [address: string, request: string];
 
+/** After a thread crashed or hung. */
+const restartDelayMs = 5_000;
+
 export function createThreadedChecks(others: Checks, logger: Pick<Logger, 'warn'>): ThreadedChecks {
   /** Null: the check runs in the main thread. */
   const plans = new WeakMap<CheckTarget, Plan | null>();
   const pending = new Map<number, Pending>();
   let orders: (Order | number)[] = [];
   let lastId = 0;
-  let worker: Worker | undefined;
+  let worker: WatchedThread | undefined;
+  let isClosed = false;
+  let restart: NodeJS.Timeout | undefined;
   let wasEnabled = process.platform !== 'linux';
 
   function send(order: Order | number): void {
@@ -63,7 +72,7 @@ export function createThreadedChecks(others: Checks, logger: Pick<Logger, 'warn'
     pending.delete(id);
     signal.removeEventListener('abort', cancel);
     const result = outcome && resultFrom(target, outcome);
-    if (result === undefined) plans.set(target, null);
+    if (outcome !== undefined && result === undefined) plans.set(target, null);
     resolve(result ?? others[target.type](target, signal));
   }
 
@@ -83,11 +92,51 @@ export function createThreadedChecks(others: Checks, logger: Pick<Logger, 'warn'
     return new Promise((resolve) => pending.set(id, { target, signal, cancel, resolve }));
   };
 
-  function unavailable(error: unknown): void {
+  /** Checks run in the main thread from now on, and the pending ones again. */
+  function leaveThread(): void {
     worker = undefined;
+    orders = [];
+    for (const id of pending.keys()) settle(id);
+  }
+
+  function unavailable(error: unknown): void {
     const reason = error instanceof Error ? error.message : String(error);
     logger.warn({ reason, effect: 'health checks run in the main thread, and need more CPU time' }, 'check thread unavailable');
-    for (const id of pending.keys()) settle(id);
+    leaveThread();
+  }
+
+  function receive(outcomes: readonly (Outcome | Connected)[]): void {
+    for (const outcome of outcomes) {
+      if (outcome.length === 2) connected(outcome);
+      else settle(outcome[0], outcome);
+    }
+  }
+
+  function start(): void {
+    const descriptors = createDescriptorSet();
+    const options = { workerData: descriptors, resourceLimits: { maxYoungGenerationSizeMb: 3 } };
+    let started: WatchedThread;
+    try {
+      started = new WatchedThread('checks', workerUrl(import.meta.url, 'check-thread'), options);
+    } catch (error) {
+      unavailable(error);
+      return;
+    }
+    let hasWorked = false;
+    worker = started;
+    started.once('message', () => (hasWorked = true)).on('message', receive);
+    started.on('error', (error) => {
+      started.off('message', receive);
+      if (worker !== started) return;
+      if (!hasWorked) return unavailable(error);
+      logger.warn({ err: error, retryMs: restartDelayMs }, 'check thread failed, restarting');
+      leaveThread();
+      // Not before it has ended, so that threads that cannot end do not add up.
+      started.once('exit', () => {
+        if (!isClosed) restart = setTimeout(start, restartDelayMs).unref();
+      });
+    });
+    started.once('exit', () => closeDescriptors(descriptors));
   }
 
   return {
@@ -95,24 +144,13 @@ export function createThreadedChecks(others: Checks, logger: Pick<Logger, 'warn'
     enable() {
       if (wasEnabled) return;
       wasEnabled = true;
-      try {
-        const resourceLimits = { maxYoungGenerationSizeMb: 3 };
-        const started = new Worker(workerUrl(import.meta.url, 'check-thread'), { name: 'checks', resourceLimits });
-        // A later error is a broken invariant, and would leave its sockets open: it ends the process.
-        started.once('error', unavailable).once('message', () => started.off('error', unavailable));
-        worker = started.on('message', (outcomes: readonly (Outcome | Connected)[]) => {
-          for (const outcome of outcomes) {
-            if (outcome.length === 2) connected(outcome);
-            else settle(outcome[0], outcome);
-          }
-        });
-      } catch (error) {
-        unavailable(error);
-      }
+      // The DNS server has logged that koffi is missing.
+      if (hasKoffi()) start();
     },
     async close() {
+      clearTimeout(restart);
       const running = worker;
-      [worker, wasEnabled] = [undefined, true];
+      [worker, wasEnabled, isClosed] = [undefined, true, true];
       await running?.terminate();
     },
   };

@@ -213,6 +213,14 @@ service_candidates{service="other.example.com",tier="healthy"} 1
 service_candidates{service="other.example.com",tier="out"} 0
 service_candidates{service="other.example.com",tier="unhealthy"} 0
 service_candidates{service="other.example.com",tier="unknown"} 0
+thread_hangs_total{thread="checks"} 0
+thread_hangs_total{thread="configuration"} 0
+thread_hangs_total{thread="country-database"} 0
+thread_hangs_total{thread="dns"} 0
+thread_hangs_total{thread="gossip"} 0
+thread_hangs_total{thread="history"} 0
+thread_hangs_total{thread="log"} 0
+thread_hangs_total{thread="signing"} 0
 unhealthy_servers{service="app.example.com"} 0
 unhealthy_servers{service="other.example.com"} 0
 `;
