@@ -82,6 +82,7 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
     const notifications = setupNotifications(node, peers.channel, {
       causes,
       problems: (limit) => problems.list(limit),
+      withoutAddress: async () => problems.withoutAddress(await causes()),
       isReady: checks.isReady,
     });
     const updates = setupAcme(node, peers, answers.publisher);

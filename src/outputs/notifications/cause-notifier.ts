@@ -23,6 +23,8 @@ export interface CauseNotifierOptions extends Omit<WebhookWorld, 'signal'>, Caus
   readonly causes: () => Promise<Pick<Causes, 'causes' | 'lasting'>>;
   /** Read only for webhooks with `problems`. `limit`: for each code and severity. */
   readonly problems: (limit: number) => Promise<Problems>;
+  /** Names without an address that no cause explains. Webhooks with `problems` get them as problems instead. */
+  readonly withoutAddress: () => Promise<readonly NotifiableCause[]>;
   /** Whether the status of the servers is known, after a start. */
   readonly isInformed: () => boolean;
 }
@@ -103,6 +105,18 @@ async function attempt<T>({ options, failures }: Running, message: string, work:
 
 const wantsProblems = ({ webhook }: CauseRecipient): boolean => webhook.settings().problems === true;
 
+interface View {
+  readonly causes: readonly NotifiableCause[];
+  readonly lasting: Causes['lasting'];
+}
+
+/** A name replaces a lesser cause of the same key. */
+function withNames({ causes, lasting }: View, names: readonly NotifiableCause[]): View {
+  if (names.length === 0) return { causes, lasting };
+  const levels = new Map(names.map(({ key, level }) => [key, level]));
+  return { causes: [...causes.filter(({ key }) => !levels.has(key)), ...names], lasting: new Map([...lasting, ...levels]) };
+}
+
 async function compare(running: Running): Promise<void> {
   const { options, recipients, records } = running;
   const { node, clock } = options;
@@ -110,11 +124,13 @@ async function compare(running: Running): Promise<void> {
   if (running.informedAt === Infinity && options.isInformed()) running.informedAt = clock.now();
   const { causes, lasting } = await options.causes();
   // Every start has problems until the first checks have run.
-  const needsProblems = running.informedAt < Infinity && [...recipients.values()].some(wantsProblems);
+  const isInformed = running.informedAt < Infinity;
+  const needsProblems = isInformed && [...recipients.values()].some(wantsProblems);
+  const withoutAddress = isInformed ? await options.withoutAddress() : [];
   const read = () => options.problems(problemLimits.listedMax);
   const list = needsProblems ? await attempt(running, 'problems cannot be judged, only causes are notified', read) : undefined;
-  function viewOf(recipient: CauseRecipient): { causes: readonly NotifiableCause[]; lasting: Causes['lasting'] } {
-    if (!needsProblems || !wantsProblems(recipient)) return { causes, lasting };
+  function viewOf(recipient: CauseRecipient): View {
+    if (!needsProblems || !wantsProblems(recipient)) return withNames({ causes, lasting }, withoutAddress);
     const problems = notifiedProblems(list, { node, now: clock.now(), sent: recipient.sent });
     return { causes: [...causes, ...problems.causes], lasting: new Map([...lasting, ...problems.lasting]) };
   }

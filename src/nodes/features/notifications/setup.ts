@@ -15,7 +15,7 @@ import { webhookMetrics, webhookRoutes, webhooksOf } from '../../webhooks.ts';
 /** A server that stays unknown delays recoveries after a start for at most this time. */
 const uninformedMsMax = 300_000;
 
-interface NotificationSources extends Pick<CauseNotifierOptions, 'causes' | 'problems'> {
+interface NotificationSources extends Pick<CauseNotifierOptions, 'causes' | 'problems' | 'withoutAddress'> {
   readonly isReady: () => boolean;
 }
 

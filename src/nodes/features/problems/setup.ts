@@ -1,8 +1,10 @@
 /** The problems of a node: reads the facts of its features, and judges them with its state (`projections/problems`). */
+
 import { clockOffsetSeconds } from '../../../platform/clock.ts';
 import { runInSlices } from '../../../platform/run-in-slices.ts';
 import type { Causes } from '../../../projections/causes/causes.ts';
 import type { Facts } from '../../../projections/problems/facts.ts';
+import { type NameWithoutAddress, namesWithoutAddress } from '../../../projections/problems/names-without-address.ts';
 import { type Problems, problemsOf } from '../../../projections/problems/problems.ts';
 import { createRankings, type Rankings } from '../../../projections/problems/rankings.ts';
 import { type FactSources, readFacts } from '../../fact-sources.ts';
@@ -18,6 +20,8 @@ export type MonitorFacts = FactSources<'unready' | 'delays' | 'webhooks' | 'leas
 export interface NodeProblems {
   /** `limit`: for each code and severity. */
   list(limit: number): Promise<Problems>;
+  /** Computed once for the current causes, which are replaced when an answer changes. */
+  withoutAddress(causes: Causes): Promise<readonly NameWithoutAddress[]>;
   /** Of the current state. */
   readonly rankings: Rankings;
 }
@@ -57,5 +61,11 @@ export function setupProblems(
     }
   }
   node.metrics((exposition) => problemMetrics(exposition, counts));
-  return { list, rankings };
+  const found = new WeakMap<Causes, Promise<readonly NameWithoutAddress[]>>();
+  function withoutAddress(current: Causes): Promise<readonly NameWithoutAddress[]> {
+    const names = found.get(current) ?? runInSlices(namesWithoutAddress(engine.state, rankings, current));
+    found.set(current, names);
+    return names;
+  }
+  return { list, withoutAddress, rankings };
 }

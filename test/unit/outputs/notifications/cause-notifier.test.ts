@@ -34,6 +34,7 @@ function cluster(names: readonly string[], template: WebhookSettings['template']
     const own = {
       sees: [] as readonly Cause[],
       lasting: [] as readonly Cause[],
+      withoutAddress: [] as readonly Cause[],
       isInformed: true,
       state: healthyState(),
       facts: {},
@@ -71,6 +72,7 @@ function cluster(names: readonly string[], template: WebhookSettings['template']
         waits: () => ({ groupMs: 10_000, peerMs: 10_000, holdMs: 60_000 }),
         causes: async () => ({ causes: own.sees, lasting: new Map([...own.sees, ...own.lasting].map(({ key, level }) => [key, level])) }),
         problems: async (limit) => runSteps(problemsOf(own.state, own.facts, limit)),
+        withoutAddress: async () => own.withoutAddress,
         isInformed: () => own.isInformed,
         stored: own.stored,
         store(stored) {
@@ -118,6 +120,20 @@ test('the first rank sends a cause and its recovery once', async () => {
   await pass(10 * minute);
   assert.deepEqual(story(), ['a: eu warning', 'a: eu resolved']);
   assert.deepEqual([messages[0]?.second, messages[1]?.second, messages[1]?.body.causes[0].outage_seconds], [12, 670, 600]);
+});
+
+test('sends a name without an address once the servers are known, instead of its lesser cause', async () => {
+  const { nodes, see, pass, story } = cluster(['a']);
+  Object.assign(nodes[0], { isInformed: false, withoutAddress: [cause('name:app', 2)] });
+  see(cause('name:app'));
+  await pass(minute);
+  nodes[0].isInformed = true;
+  await pass(10 * minute);
+  assert.deepEqual(story(), ['a: name:app warning', 'a: name:app critical']);
+  nodes[0].withoutAddress = [];
+  see();
+  await pass(10 * minute);
+  assert.deepEqual(story().slice(2), ['a: name:app resolved']);
 });
 
 test('one overwatch reminds of a cause, and the next rank keeps the interval', async () => {

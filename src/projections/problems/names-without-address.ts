@@ -1,0 +1,55 @@
+/**
+ * The names whose clients receive no address although no failed server explains it, for notifications. Overrides from both sides of a
+ * partition do that, as do a forced change and the removal of the last server. These are left out:
+ *
+ *     the name                                             because
+ *     has a critical cause (`causes/causes.ts`)            that is notified
+ *     lost its servers with an agent that is still stale   the same, and that cause lasts
+ *     has a server that waits for its first result         it is about to have an address, or a cause
+ */
+import type { Steps } from '../../base/steps.ts';
+import { answerOf, type ServiceAnswer } from '../answers/answers.ts';
+import type { Cause, Causes } from '../causes/causes.ts';
+import { servicesOf } from '../configuration/configuration.ts';
+import type { State } from '../state.ts';
+import type { Rankings } from './rankings.ts';
+import { answerProblems } from './service-problems.ts';
+import { serviceCodes } from './service-rules.ts';
+
+export type NameWithoutAddress = Omit<Cause, 'error' | 'drained'>;
+
+export function* namesWithoutAddress(state: State, rankings: Rankings, causes: Causes): Steps<readonly NameWithoutAddress[]> {
+  const codeOf = serviceCodes(causes);
+  const ofStaleAgents = new Set(namesOfStaleAgents(state));
+  const found: NameWithoutAddress[] = [];
+  for (const name of servicesOf(state.configuration)) {
+    yield;
+    const ranking = rankings.of(name);
+    if (ranking?.hasNoAddress !== true || codeOf(ranking) === 'service-affected') continue;
+    const answer = answerOf(state, name) as ServiceAnswer;
+    const servers = answer.candidates.flatMap((candidate) => candidate.servers);
+    if (servers.length === 0 && ofStaleAgents.has(name)) continue;
+    if (servers.some(({ tier, effectiveStatus }) => tier === undefined && effectiveStatus.status === 'unknown')) continue;
+    const texts = [...answerProblems(answer).map(({ text }) => text), ...(servers.length === 0 ? ['it has no server'] : [])];
+    const lastChange = servers.reduce((latest, { effectiveStatus }) => Math.max(latest, effectiveStatus.since), 0);
+    found.push({
+      kind: 'name',
+      key: `name:${name}`,
+      subject: name,
+      event: 'no_healthy_server',
+      level: 2,
+      text: `${name}: ${texts.join('; ')}`,
+      since: lastChange || state.at,
+      counts: { servers: 0, names: 1, failover: 0, no_healthy_server: 1 },
+      names: [name],
+    });
+  }
+  return found;
+}
+
+function* namesOfStaleAgents({ trust, liveness }: State): Iterable<string> {
+  for (const { agent, services } of trust.values()) {
+    const { staleSince = null, left = false } = liveness.get(agent) ?? {};
+    if (staleSince !== null && !left) yield* services;
+  }
+}

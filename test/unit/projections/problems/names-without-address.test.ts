@@ -1,0 +1,67 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { runSteps } from '../../../../src/base/steps.ts';
+import type { NewEvent } from '../../../../src/events/event.ts';
+import { causesOf } from '../../../../src/projections/causes/causes.ts';
+import { namesWithoutAddress } from '../../../../src/projections/problems/names-without-address.ts';
+import { createRankings } from '../../../../src/projections/problems/rankings.ts';
+import type { State } from '../../../../src/projections/state.ts';
+import {
+  a,
+  app,
+  at,
+  b,
+  checked,
+  configured,
+  deregistered,
+  failing,
+  joined,
+  oneDomain,
+  overridden,
+  stateOf,
+} from '../../../support/given.ts';
+
+const found = (state: State) => runSteps(namesWithoutAddress(state, createRankings(state), runSteps(causesOf(state, {}))));
+const healthy = at(1_000, ...configured(oneDomain([a, b])), checked(a, 'ok'), checked(b, 'ok'));
+const after = (...events: NewEvent[]) => found(stateOf(healthy, at(9_000, ...events)));
+
+test('a name whose servers are all set down is critical, and its text has the overrides', () => {
+  const [{ key, event, level, since, text }, ...others] = after(overridden(a, 'down'), overridden(b, 'down'));
+  assert.deepEqual(
+    { key, event, level, since, others },
+    { key: `name:${app}`, event: 'no_healthy_server', level: 2, since: 9_000, others: [] },
+  );
+  assert.match(text, /^app.example.com: clients receive no address; 192.0.2.1:80 and 192.0.2.2:80 are set down by an override/);
+});
+
+test('finds a name whose last server was removed', () => {
+  assert.deepEqual(
+    after(deregistered(a), deregistered(b)).map(({ text }) => text),
+    [`${app}: clients receive no address; it has no server`],
+  );
+});
+
+test('finds a name whose servers fail after they were set down, which is no cause', () => {
+  const state = stateOf(healthy, at(5_000, overridden(a, 'down'), overridden(b, 'down')), at(9_000, ...failing(a), ...failing(b)));
+  assert.equal(found(state).length, 1);
+});
+
+test('leaves out a name that has an address, also of a drained server', () => {
+  assert.deepEqual(after(overridden(a, 'down')), []);
+  assert.deepEqual(after(overridden(a, 'drain'), overridden(b, 'drain')), []);
+});
+
+test('leaves out a name that has a critical cause', () => {
+  assert.deepEqual(after(overridden(a, 'down'), ...failing(b)), []);
+});
+
+test('leaves out a name whose new server waits for its first check', () => {
+  const empty = at(1_000, ...configured(oneDomain([])));
+  assert.equal(found(stateOf(empty)).length, 1);
+  assert.deepEqual(found(stateOf(empty, at(2_000, ...joined('web-1', a)))), []);
+});
+
+test('leaves out a name whose servers were removed because their agent is stale', () => {
+  const served = at(1_000, ...configured(oneDomain([])), ...joined('web-1', a), checked(a, 'ok'));
+  assert.deepEqual(found(stateOf(served, at(3_600_000, deregistered(a)))), []);
+});
