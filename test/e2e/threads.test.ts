@@ -21,8 +21,12 @@ const faultsModule = fileURLToPath(new URL('../support/thread-faults.cjs', impor
 async function faultyNode(t: TestContext, mode: Mode = 'overwatch') {
   const node = await prepareNode(mode);
   execFileSync('mkfifo', [join(node.folder, 'fifo')]);
+  const answers = (text: string) => until(`DNS answers ${text}`, async () => (await resolve(node.ports.dns).catch(String)) === text);
+  /** No server runs. */
+  const hasChecked = () => answers('SERVFAIL');
   return {
     ...node,
+    hasChecked,
     inject: (fault: string) => writeFileSync(join(node.folder, fault), ''),
     start(env = {}) {
       const running = node.start({ THREAD_FAULTS: node.folder, NODE_OPTIONS: `--require=${JSON.stringify(faultsModule)}`, ...env });
@@ -35,10 +39,10 @@ async function faultyNode(t: TestContext, mode: Mode = 'overwatch') {
     },
     /** Starts one of its servers, and waits until DNS answers with it. */
     async followsChecks() {
+      await hasChecked();
       const web = await startWebServer('127.0.8.7', node.ports.web);
       t.after(web.close);
-      const isAnswered = async () => (await resolve(node.ports.dns).catch(String)) === web.address;
-      await until('the server is in the answer', isAnswered, { withinMs: 60_000 });
+      await answers(web.address);
     },
   };
 }
@@ -89,6 +93,7 @@ describe('threads that hang', { skip, concurrency: true }, () => {
     const node = await faultyNode(t);
     const running = node.start();
     await running.started();
+    await node.hasChecked();
     node.inject('checks.native');
     await running.logs('thread cannot be terminated, abandoning it');
     await node.followsChecks();

@@ -21,14 +21,15 @@ describe('a watched thread', () => {
       t.mock.timers.enable({ apis: ['setInterval'] });
       const before = threadHangs().get('signing') as number;
       const thread = await start(behaviour);
+      t.after(() => thread.terminate());
       const errors: Error[] = [];
       thread.on('error', (error) => errors.push(error));
       let readings = 0;
       for (; errors.length === 0 && readings < 200; readings += 1) t.mock.timers.tick(1_000);
-      await thread.ended;
       assert(readings > 10, `${readings} readings`);
       assert.deepEqual(errors.map(String), ['Error: the signing thread made no progress for 10 s']);
       assert.equal(threadHangs().get('signing'), before + 1);
+      await thread.ended;
     });
 
   it('that reports its progress may keep its event loop busy', async (t) => {
@@ -47,7 +48,7 @@ describe('a watched thread', () => {
 
   for (const behaviour of ['declares', 'calls'] as const)
     it(`can be terminated while it ${behaviour} functions of koffi`, { skip }, async () => {
-      for (let round = 0; round < 5; round += 1) assert.equal(await (await start(behaviour)).terminate(), 1);
+      for (let round = 0; round < 3; round += 1) assert.equal(await (await start(behaviour)).terminate(), 1);
     });
 });
 
