@@ -2,30 +2,34 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { describe, it } from 'node:test';
+import { describe, it, type TestContext } from 'node:test';
 import { threadHangs, WatchedThread } from '../../../src/platform/threads/watched-thread.ts';
 import { workerUrl } from '../../../src/platform/worker-url.ts';
 import type { Behaviour } from './faulty-thread.ts';
 
 const skip = process.platform !== 'linux' && 'needs Linux';
 
-async function start(workerData: Behaviour): Promise<WatchedThread> {
+/** `read` replaces its timer. */
+async function start(t: TestContext, workerData: Behaviour) {
+  const timers = t.mock.method(globalThis, 'setInterval');
   const thread = new WatchedThread('signing', workerUrl(import.meta.url, 'faulty-thread'), { workerData });
+  const [timer] = timers.mock.calls;
+  timers.mock.restore();
+  clearInterval(timer.result);
+  t.after(() => thread.terminate());
+  const errors: Error[] = [];
   await once(thread, 'message');
-  return thread;
+  thread.on('error', (error) => errors.push(error));
+  return { thread, errors, read: timer.arguments[0] };
 }
 
 describe('a watched thread', () => {
   for (const behaviour of ['waits', 'spins'] as const)
     it(`that ${behaviour} for ever emits an error after ten readings or more, and ends`, async (t) => {
-      t.mock.timers.enable({ apis: ['setInterval'] });
       const before = threadHangs().get('signing') as number;
-      const thread = await start(behaviour);
-      t.after(() => thread.terminate());
-      const errors: Error[] = [];
-      thread.on('error', (error) => errors.push(error));
+      const { thread, errors, read } = await start(t, behaviour);
       let readings = 0;
-      for (; errors.length === 0 && readings < 200; readings += 1) t.mock.timers.tick(1_000);
+      for (; errors.length === 0 && readings < 200; readings += 1) read();
       assert(readings > 10, `${readings} readings`);
       assert.deepEqual(errors.map(String), ['Error: the signing thread made no progress for 10 s']);
       assert.equal(threadHangs().get('signing'), before + 1);
@@ -33,22 +37,18 @@ describe('a watched thread', () => {
     });
 
   it('that reports its progress may keep its event loop busy', async (t) => {
-    t.mock.timers.enable({ apis: ['setInterval'] });
-    const thread = await start('works');
-    t.after(() => thread.terminate());
-    const errors: Error[] = [];
-    thread.on('error', (error) => errors.push(error));
+    const { thread, errors, read } = await start(t, 'works');
     for (let round = 0; round < 200 && errors.length === 0; round += 1) {
       thread.postMessage('work');
       await once(thread, 'message');
-      t.mock.timers.tick(1_000);
+      read();
     }
     assert.deepEqual(errors, []);
   });
 
   for (const behaviour of ['declares', 'calls'] as const)
-    it(`can be terminated while it ${behaviour} functions of koffi`, { skip }, async () => {
-      for (let round = 0; round < 3; round += 1) assert.equal(await (await start(behaviour)).terminate(), 1);
+    it(`can be terminated while it ${behaviour} functions of koffi`, { skip }, async (t) => {
+      for (let round = 0; round < 3; round += 1) assert.equal(await (await start(t, behaviour)).thread.terminate(), 1);
     });
 });
 
