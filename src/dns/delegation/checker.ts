@@ -3,6 +3,7 @@
  * names of the zones that were ever delegated here, so that a lost delegation differs from one that is still to come, also after a restart.
  */
 import { readFile } from 'node:fs/promises';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { durationMs } from '../../base/values/duration.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { errorCode } from '../../platform/error-code.ts';
@@ -15,7 +16,7 @@ import { compareDelegation, pointsHere } from './compare.ts';
 import { type Finding, findingSeverities, isDifference } from './findings.ts';
 import { delegationLimits } from './limits.ts';
 import { type Observation, observe, withQueries } from './observe.ts';
-import { mayHaveParent, type OwnZone, ownZones } from './own-zones.ts';
+import { mayHaveParent, type OwnZone, ownZoneReader } from './own-zones.ts';
 
 export interface DelegationCheck {
   readonly zone: OwnZone;
@@ -93,16 +94,17 @@ export async function openDelegationChecker(options: CheckerOptions): Promise<De
     return result;
   }
 
-  const ownZone = (name: string): OwnZone => ownZones(state, [name])[0] as OwnZone;
-
   async function checkAll(): Promise<void> {
     for (const name of lastChecks.keys()) if (!isServed(name)) lastChecks.delete(name);
     for (const name of delegated.names) if (!isServed(name)) await delegated.set(name, false);
+    let count = 0;
     for (const name of state.configuration?.zones ?? []) {
       if (stopping.signal.aborted || interval() === undefined) return;
-      const zone = isServed(name) ? ownZone(name) : undefined;
+      const zone = isServed(name) ? ownZoneReader(state)(name) : undefined;
       if (zone !== undefined && isRepeated(zone)) await check(zone);
       else lastChecks.delete(name);
+      // Without `dns.zones` there may be a hundred thousand, and not every check waits for a query.
+      if ((count += 1) % delegationLimits.zonesPerTurn === 0) await nextTurn();
     }
   }
 
@@ -129,7 +131,7 @@ export async function openDelegationChecker(options: CheckerOptions): Promise<De
   }
 
   return {
-    check: (name) => check(ownZone(name)),
+    check: (name) => check(ownZoneReader(state)(name)),
     lastCheck: (name) => lastChecks.get(name),
     isRepeated,
     facts: currentFacts,

@@ -31,11 +31,11 @@ export interface OwnZone {
   readonly inside: string | undefined;
 }
 
-/** `names`: of served zones. */
-export function ownZones(state: State, names: readonly string[]): readonly OwnZone[] {
+/** Reads served zones by name, from the configuration that is active now. */
+export function ownZoneReader(state: State): (name: string) => OwnZone {
   const { configuration, zones } = state.configuration as ActiveConfiguration;
   const build = zoneBuilder(state);
-  return names.map((name) => {
+  return (name) => {
     const { zone, built } = build(name);
     const apex = wireNameOf(name);
     const records = built.get(apex)?.nodes.get(apex)?.rrsets.get(types.NS);
@@ -51,7 +51,7 @@ export function ownZones(state: State, names: readonly string[]): readonly OwnZo
       keys: keysOf(state, name),
       inside: namesAbove(name).find((above) => zones.has(above)),
     };
-  });
+  };
 }
 
 /** The addresses of a name in static records, or the target of its CNAME. */

@@ -9,7 +9,7 @@ import { type ConfiguredParents, namesAbove } from '../dnssec/keys/parent-check.
 import { pointsHere } from './compare.ts';
 import { delegationLimits } from './limits.ts';
 import { type ObservedDelegation, observeDelegation, withQueries } from './observe.ts';
-import { mayHaveParent, type OwnZone, ownZones } from './own-zones.ts';
+import { mayHaveParent, type OwnZone, ownZoneReader } from './own-zones.ts';
 
 export interface Withdrawal {
   readonly zone: OwnZone;
@@ -40,7 +40,7 @@ export function withdrawalsOf(state: State, next: Configuration): Withdrawals {
   const names = [...(endsSignatures ? active.zones : removed)].filter((name) => !namesAbove(name).some((above) => active.zones.has(above)));
   // The entry of a parent may go together with its zone.
   const parents = [...(next.overwatch.dnssec.parents ?? []), ...(overwatch.dnssec.parents ?? [])];
-  const zones = names.length === 0 ? [] : ownZones(state, names.slice(0, delegationLimits.withdrawalsMax));
+  const zones = names.length === 0 ? [] : names.slice(0, delegationLimits.withdrawalsMax).map(ownZoneReader(state));
   const listed = zones.map((zone): Withdrawal => {
     const isAsked = next.overwatch.delegation?.guard === true && mayHaveParent(zone, parents);
     return { zone, kind: removed.has(zone.name) ? 'zone' : 'signatures', isAsked };

@@ -2,16 +2,19 @@
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
+import type { ResponseOf } from '../../../api/operations/operation.ts';
 import { checkDelegation, findOrigins, listZones, namesShown } from '../../../api/operations/zones.ts';
 import type { OverwatchContext, RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { formatTime } from '../../../base/format-time.ts';
+import type { Steps } from '../../../base/steps.ts';
 import { canonicalAddress } from '../../../base/values/addresses.ts';
 import type { DelegationChecker } from '../../../dns/delegation/checker.ts';
 import { delegationResultOf, findingSeverities } from '../../../dns/delegation/findings.ts';
-import { type OwnZone, ownZones } from '../../../dns/delegation/own-zones.ts';
+import { type OwnZone, ownZoneReader } from '../../../dns/delegation/own-zones.ts';
 import { namesAbove } from '../../../dns/dnssec/keys/parent-check.ts';
 import { currentAnswersOf, originsOf } from '../../../history/answer-origins.ts';
+import { runInSlices } from '../../../platform/run-in-slices.ts';
 import { servicesOf } from '../../../projections/configuration/configuration.ts';
 import { getOrCreate } from '../../../projections/servers/endpoint.ts';
 import type { State } from '../../../projections/state.ts';
@@ -19,24 +22,7 @@ import type { State } from '../../../projections/state.ts';
 const listRemedy = 'see the zones with "opengslb zones list"';
 
 export function delegationRoutes(api: Api, { engine: { state }, generatedAt }: RouteContext, checker: DelegationChecker): void {
-  serve(api, listZones, () => {
-    const names = new Map<string | undefined, string[]>();
-    for (const name of servicesOf(state.configuration))
-      if (!name.startsWith('*.')) getOrCreate(names, zoneOf(state, name), () => []).push(name);
-    const zones = ownZones(state, [...(state.configuration?.zones ?? [])]).map((zone) => {
-      const last = checker.lastCheck(zone.name);
-      return {
-        name: zone.name,
-        nameservers: nameserversOf(zone),
-        signed: zone.isSigned,
-        names: names.get(zone.name)?.slice(0, namesShown) ?? [],
-        name_count: names.get(zone.name)?.length ?? 0,
-        check_repeated: checker.isRepeated(zone),
-        last_check: last === undefined ? null : { result: delegationResultOf(last.findings), at: formatTime(last.at) },
-      };
-    });
-    return { zones, generated_at: generatedAt() };
-  });
+  serve(api, listZones, async () => ({ zones: await runInSlices(zonesOf(state, checker)), generated_at: generatedAt() }));
 
   serve(api, checkDelegation, async ({ params }) => {
     const containing = zoneOf(state, params.zone);
@@ -77,7 +63,35 @@ export function originRoute(api: Api, { engine: { state }, log, clock, history, 
   });
 }
 
-function zoneOf({ configuration }: State, name: string): string | undefined {
+type ShownZone = ResponseOf<typeof listZones>['zones'][number];
+
+/** One name or zone per step. */
+function* zonesOf(state: State, checker: DelegationChecker): Steps<ShownZone[]> {
+  const { configuration } = state;
+  const read = ownZoneReader(state);
+  const names = new Map<string | undefined, string[]>();
+  for (const name of servicesOf(configuration)) {
+    if (!name.startsWith('*.')) getOrCreate(names, zoneOf({ configuration }, name), () => []).push(name);
+    yield;
+  }
+  const zones: ShownZone[] = [];
+  for (const name of configuration?.zones ?? []) {
+    const [zone, last] = [read(name), checker.lastCheck(name)];
+    zones.push({
+      name,
+      nameservers: nameserversOf(zone),
+      signed: zone.isSigned,
+      names: names.get(name)?.slice(0, namesShown) ?? [],
+      name_count: names.get(name)?.length ?? 0,
+      check_repeated: checker.isRepeated(zone),
+      last_check: last === undefined ? null : { result: delegationResultOf(last.findings), at: formatTime(last.at) },
+    });
+    yield;
+  }
+  return zones;
+}
+
+function zoneOf({ configuration }: Pick<State, 'configuration'>, name: string): string | undefined {
   return [name, ...namesAbove(name)].find((candidate) => configuration?.zones.has(candidate));
 }
 
