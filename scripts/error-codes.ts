@@ -43,7 +43,10 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
   'unknown-agent': ['No enrolled agent has this name', 'See `opengslb agents list`'],
   'unknown-monitor': ['The node has no such monitor', 'See `opengslb monitors list`'],
   'unknown-change': ['There is no such change at run time, or a later one replaced it', '`opengslb changes` lists the changes that apply'],
-  'final-change': ['A revocation or the removal of a peer cannot be undone', 'Enroll the agent, or join the overwatch, again'],
+  'final-change': [
+    'A revocation or the removal of a peer cannot be undone, nor an old change whose earlier values were dropped',
+    'Enroll the agent, join the overwatch, or set the values again',
+  ],
   'unknown-peer': ['No peer has this name or fingerprint', '`opengslb peers list` lists the peers'],
   'peer-unreachable': ['This node could not pass a request on to its peer', 'Send it to that overwatch, or repair the connection'],
   'unknown-mapping': ['The network has no mapping', 'See `opengslb geo list`'],
@@ -70,6 +73,10 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
   'already-executed': [
     'The command was executed before, and its result is no longer in the log',
     'Check the current state; use a new idempotency key for a new command',
+  ],
+  'change-too-large': [
+    'The events of a change, with the values that it replaces, exceed 64 MiB; or all values that were set at run time would exceed 256 MiB',
+    'Divide the change, or remove large records',
   ],
   'checkpoint-too-large': [
     'Only before 0.3.0: the state is too large for one event, so old events cannot be deleted. No API request causes this',

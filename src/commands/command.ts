@@ -128,6 +128,11 @@ export interface RecordPrimaries {
   readonly services: readonly string[];
 }
 
+/** Drops the earlier values of old changes, if they take too many bytes. */
+export interface CompactIntent {
+  readonly kind: 'compactIntent';
+}
+
 /** Restates the state, so that older events can be deleted. */
 export interface TakeCheckpoint {
   readonly kind: 'takeCheckpoint';
@@ -330,6 +335,7 @@ export type Command =
   | StopNode
   | AttestAnswers
   | RecordPrimaries
+  | CompactIntent
   | TakeCheckpoint
   | PinAgent
   | RotateAgent

@@ -26,7 +26,6 @@ import { recordEntries } from './configuration/records.ts';
 import { guard } from './guard.ts';
 import { challengeEntries } from './intent/challenges.ts';
 import {
-  beyondLimit,
   changeEvent,
   commitEntries,
   type IntentDecision,
@@ -37,6 +36,7 @@ import {
   undoEntries,
 } from './intent/intent.ts';
 import { type Local, type SharedRule, sharedRules } from './intent/intent-entries.ts';
+import { beyondLimit, compactIntent } from './intent/intent-size.ts';
 import type { Configured } from './intent/intent-values.ts';
 import {
   abortRotation,
@@ -79,7 +79,7 @@ export function* decideInSteps(
   yield;
   const shared = origin === undefined || entries.length === 0 ? [] : [changeEvent(entries, envelope, origin, request, state as Configured)];
   const rejection =
-    beyondLimit(entries, state as Configured) ??
+    beyondLimit(entries, state) ??
     (isForced(command) ? undefined : yield* guard([...events, ...shared.filter(isPreviewed)], state, recentQueries, onChange));
   if (rejection !== undefined) return rejection;
   return { facts: [...events, ...shared].map((event) => ({ actor, ...event, ...(request !== undefined && { request }) })) };
@@ -187,6 +187,7 @@ const kinds: { readonly [C in Command as C['kind']]: CommandKind<C> } = {
   stopNode: { rule: stopNode, from: 'node' },
   attestAnswers: { rule: (_command, state) => attestAnswers(state), from: 'node' },
   recordPrimaries: { rule: recordPrimaries, from: 'node' },
+  compactIntent: { rule: (_command, state) => compactIntent(state), from: 'node' },
   takeCheckpoint: { rule: (_command, state) => takeCheckpoint(state), from: 'node' },
   pinAgent: { rule: pinAgent, from: 'node' },
   rotateAgent: { rule: rotateAgent, from: 'node' },

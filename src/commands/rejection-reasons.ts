@@ -5,6 +5,7 @@ export const rejectionReasons = [
   'agent-revoked',
   'already-executed',
   'certificate-superseded',
+  'change-too-large',
   'check-inconsistent',
   'checkpoint-too-large',
   'configuration-inconsistent',

@@ -1,5 +1,6 @@
 /** Outcomes of commands that do not depend on the command: rejections by the engine, and the events of a repeated command. */
 import type { Rejection } from '../commands/command.ts';
+import { TooLargeError } from '../events/encoded-value.ts';
 import type { Event } from '../events/event.ts';
 import type { ExecutedCommand } from '../projections/executed-commands.ts';
 import { type EventLog, LogError } from './log/log.ts';
@@ -18,6 +19,16 @@ function eventsDeleted(position: number): Rejection {
     rejected: 'already-executed',
     error: `this command was executed at position ${position}, which was deleted from the log`,
     remedy: 'check the current state, and use a new key for a new command',
+  };
+}
+
+/** Throws any other error again. */
+export function tooLarge(error: unknown): Rejection {
+  if (!(error instanceof TooLargeError)) throw error;
+  return {
+    rejected: 'change-too-large',
+    error: `the log cannot store the change with the values that it replaces: ${error.message}`,
+    remedy: 'divide it into smaller changes; before a prune, remove the largest records separately',
   };
 }
 

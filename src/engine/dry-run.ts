@@ -1,6 +1,7 @@
 /** Decides a command without appending its events, and previews them. Each answer is computed once, in the guard if that runs. */
 
 import type { Steps } from '../base/steps.ts';
+import { jsonBytes } from '../base/values/json-bytes.ts';
 import { type CommandEnvelope, isRejection, type Rejection } from '../commands/command.ts';
 import { decideInSteps } from '../commands/decide.ts';
 import { areAboutClients, shiftIn } from '../commands/guard.ts';
@@ -10,6 +11,9 @@ import { type AnswerChange, isSeen, preview } from '../projections/preview.ts';
 import { isPreviewed } from '../projections/servers/server-order.ts';
 import type { State } from '../projections/state.ts';
 import { completed } from '../projections/traffic-moves/traffic-moves.ts';
+import { tooLarge } from './command-outcomes.ts';
+import { codec } from './log/batch-codec.ts';
+import { noHash } from './log/log.ts';
 
 export interface DryRun {
   readonly newEvents: readonly NewEvent[];
@@ -39,7 +43,23 @@ export function* dryRunInSteps(
   const decision = yield* decideInSteps(envelope, state, recent && (() => recent), add);
   if (isRejection(decision)) return decision;
   const facts = 'facts' in decision ? decision.facts : [];
+  const rejection = unstorable(facts);
+  if (rejection !== undefined) return rejection;
   for (const change of previewed > 0 ? [] : preview(state, facts.filter(isPreviewed).map(completed))) yield void add(change);
   const newEvents = facts.filter(({ type }) => type !== 'intent.changed');
   return { newEvents, changes, changed, shift: areAboutClients(newEvents) ? undefined : shift?.total() };
+}
+
+/** Encoding takes long, so it is tried only for a change whose entries take a quarter of a batch. */
+const encodedFromBytes = 16 * 1024 * 1024;
+
+function unstorable(facts: readonly NewEvent[]): Rejection | undefined {
+  const last = facts.at(-1);
+  if (last?.type !== 'intent.changed' || jsonBytes(last.data) < encodedFromBytes) return undefined;
+  try {
+    codec.encodeBatch({ previousHash: noHash, at: 0, events: facts });
+    return undefined;
+  } catch (error) {
+    return tooLarge(error);
+  }
 }

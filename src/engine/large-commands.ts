@@ -12,6 +12,7 @@ const manyAttestedNames = 2_000;
 
 export function isLarge(command: Command, { configuration, registry, intent }: State): boolean {
   if (command.kind === 'takeCheckpoint') return serversIn(registry) + subjectsIn(intent) >= manyEntries;
+  if (command.kind === 'compactIntent') return subjectsIn(intent) >= manyEntries;
   if (command.kind === 'mergeIntent') return command.changes.reduce((sum, { entries }) => sum + entries.length, 0) >= manyEntries;
   if (command.kind === 'applyFile') {
     const { regions = [], domains = [] } = command.file;

@@ -1,6 +1,6 @@
 /**
  * Log retention: requests checkpoints and deletes events before a checkpoint that is old enough. Runs at the start,
- * then once a minute, and sooner when many events are written.
+ * then once a minute, and sooner when many events are written. A run also limits the earlier values in the intent (`intent-size.ts`).
  *
  *     new checkpoint       a day after the previous one, or when a quarter of the allowed bytes were written after it
  *     deleted by age       everything before the newest checkpoint that is older than the retention, if it was exported
@@ -10,10 +10,11 @@
 import { AssertionError } from 'node:assert';
 import { bytesOf } from '../base/values/byte-size.ts';
 import { durationMs } from '../base/values/duration.ts';
-import { type CommandEnvelope, isRejection } from '../commands/command.ts';
+import { isRejection } from '../commands/command.ts';
 import type { Event } from '../events/event.ts';
 import type { Clock } from '../platform/clock.ts';
 import type { Warn } from '../platform/logger.ts';
+import { changesIn } from '../projections/intent/intent.ts';
 import type { State } from '../projections/state.ts';
 import type { Engine, Listener } from './engine.ts';
 import type { EventLog, LogStart } from './log/log.ts';
@@ -25,7 +26,7 @@ const eventsPerRunMax = 10_000;
 /** Delay before a rejected checkpoint is tried again. */
 const retryAfterMs = 3_600_000;
 
-const checkpointCommand: CommandEnvelope = { command: { kind: 'takeCheckpoint' }, actor: { kind: 'system', name: 'retention' } };
+const actor = { kind: 'system', name: 'retention' } as const;
 
 export interface RetentionLimits {
   /** Maximum age of retained events. */
@@ -79,6 +80,8 @@ export function createRetention(options: RetentionOptions): Retention {
   const links = new Map<number, CheckpointLinks>();
   let running = false;
   let isFirstRun = true;
+  /** Since the last run. The first one does not know. */
+  let hasIntentChanged = true;
   let isApplying = false;
   /** A run became due during another one. */
   let isDue = false;
@@ -93,9 +96,15 @@ export function createRetention(options: RetentionOptions): Retention {
     // A killed process may have recorded a new beginning without deleting all events before it.
     if (isFirstRun && log.oldest.position > 1) await log.deleteBefore(log.oldest.position);
     isFirstRun = false;
+    if (hasIntentChanged) await compactIntent();
     if (await isCheckpointDue(state, allowed)) await takeCheckpoint();
     const beginning = await findNewBeginning(state, allowed);
     if (beginning !== undefined) await deleteBefore(beginning);
+  }
+
+  async function compactIntent(): Promise<void> {
+    hasIntentChanged = false;
+    await engine().execute({ actor, command: { kind: 'compactIntent' } });
   }
 
   async function isCheckpointDue({ checkpoint }: State, { bytesMax }: RetentionLimits): Promise<boolean> {
@@ -108,7 +117,7 @@ export function createRetention(options: RetentionOptions): Retention {
   }
 
   async function takeCheckpoint(): Promise<void> {
-    const outcome = await engine().execute(checkpointCommand);
+    const outcome = await engine().execute({ actor, command: { kind: 'takeCheckpoint' } });
     if (!isRejection(outcome) || !running) return;
     retryAt = clock.now() + retryAfterMs;
     warn({ reason: outcome.error, remedy: outcome.remedy }, 'checkpoint rejected');
@@ -188,6 +197,7 @@ export function createRetention(options: RetentionOptions): Retention {
     listener({ cause }) {
       if (!('event' in cause)) return;
       noteLinks(cause.event);
+      hasIntentChanged ||= changesIn(cause.event).length > 0;
       eventsSinceRun += 1;
       if (eventsSinceRun === eventsPerRunMax) queueMicrotask(runNow);
     },

@@ -11,10 +11,11 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isRejection } from '../commands/command.ts';
 import { decide, decideInSteps, isObservation } from '../commands/decide.ts';
+import { TooLargeError } from '../events/encoded-value.ts';
 import type { Event, NewEvent } from '../events/event.ts';
 import { runInSlices } from '../platform/run-in-slices.ts';
 import type { State } from '../projections/state.ts';
-import { repeatOf, unavailableRejection } from './command-outcomes.ts';
+import { repeatOf, tooLarge, unavailableRejection } from './command-outcomes.ts';
 import type { CommandQueue, QueuedCommand } from './command-queue.ts';
 import type { DiskFailure } from './disk-failure.ts';
 import type { GroupCommit } from './group-commit.ts';
@@ -71,9 +72,7 @@ export function createTurns(world: World, options: TurnsOptions): Turns {
     const next = commands.next();
     const commandIsNext = next !== undefined && next.after <= observations.appended() && batchWasLast;
     if (observations.length() > 0 && !commandIsNext) {
-      const batch = observations.nextBatch(commit.writeMs());
-      await commit.append(batch, commit.syncIsDue());
-      observations.remove(batch.length);
+      observations.remove(await appendFitting(observations.nextBatch(commit.writeMs()), options));
       batchWasLast = true;
       return true;
     }
@@ -103,6 +102,19 @@ export function createTurns(world: World, options: TurnsOptions): Turns {
   };
 }
 
+/** Appends as many observations as one batch can hold, and returns their number. One that no batch can hold is dropped and counted. */
+async function appendFitting(events: readonly NewEvent[], options: TurnsOptions): Promise<number> {
+  const { commit, disk } = options;
+  try {
+    await commit.append(events, commit.syncIsDue());
+  } catch (error) {
+    if (!(error instanceof TooLargeError)) throw error;
+    if (events.length > 1) return appendFitting(events.slice(0, Math.ceil(events.length / 2)), options);
+    for (const event of events) disk.drop(event, 'lost');
+  }
+  return events.length;
+}
+
 async function takeWithoutDisk({ observations, commands, disk }: TurnsOptions): Promise<boolean> {
   if (disk.reopenIsDue) {
     await disk.reopen();
@@ -127,7 +139,9 @@ async function execute({ envelope, settle }: QueuedCommand, { log, recentQueries
   // Large commands are decided in steps. The event loop runs between them, and the state does not change.
   if (isLarge(envelope.command, state)) await nextTurn();
   const sync = commit.syncIsDue() || !isObservation(envelope.command);
-  const outcome = { events: await appendFacts(decision.facts, sync, commit), repeated: false };
+  const events = await appendFacts(decision.facts, sync, commit).catch(tooLarge);
+  if (isRejection(events)) return settle(events);
+  const outcome = { events, repeated: false };
   if (sync) settle(outcome);
   else commit.settleAfterSync(outcome, settle);
 }

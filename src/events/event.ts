@@ -32,7 +32,7 @@ import {
 import type { EventDefinition } from './define-event.ts';
 import type { Actor, IdempotencyKey } from './envelope-parts.ts';
 import { validationRecorded, voteRecorded } from './health/health.ts';
-import { intentChanged, intentMerged } from './intent/intent.ts';
+import { intentChanged, intentCompacted, intentMerged } from './intent/intent.ts';
 import { gossipKeyRotated } from './keys/gossip-keys.ts';
 import { keyGenerated, keyImported, keyRefused, keyRemoved, keyStageEntered } from './keys/keys.ts';
 import {
@@ -142,6 +142,7 @@ export const catalogue = [
   { ...shiftAborted, affects: 'service', isSecurityEvent: true },
   { ...intentChanged, affects: 'nothing', isSecurityEvent: true },
   { ...intentMerged, affects: 'nothing', isSecurityEvent: true },
+  { ...intentCompacted, affects: 'nothing', isSecurityEvent: false },
 ] as const satisfies readonly Treatment[];
 
 type Definition = (typeof catalogue)[number];

@@ -32,7 +32,7 @@ import { evolveActive } from './configuration/evolve-configuration.ts';
 import { type Deadline, dueAt, takeDue } from './deadlines.ts';
 import { evolveExecutedCommands, removeExecutedCommand } from './executed-commands.ts';
 import { evolveCheckResult, evolveCheckVotes } from './health/evolve-checks.ts';
-import { evolveIntent } from './intent/evolve-intent.ts';
+import { evolveCompacted, evolveIntent } from './intent/evolve-intent.ts';
 import { evolveKeys, setKeyDeadlines } from './keys/key-rotation.ts';
 import { evolveMonitors } from './monitors/monitors.ts';
 import { evolveLeases } from './node/leases.ts';
@@ -103,6 +103,7 @@ const folds: { readonly [T in EventType]: (state: State, event: EventOf<T>) => S
   'override.cleared': foldOverride,
   'intent.changed': evolveIntent,
   'intent.merged': evolveIntent,
+  'intent.compacted': evolveCompacted,
 
   'heartbeat.received': evolveHeartbeats,
   'drain.started': foldDrain,

@@ -493,6 +493,7 @@ const facts: { readonly [T in EventType]: fc.Arbitrary<NewEventOf<T>['data']> } 
     }),
   }),
   'intent.changed': record({ change: intentChange }),
+  'intent.compacted': record({ changes: few(intentChange.map(({ id }) => id)) }),
   'intent.merged': record({ from: label, changes: fc.array(intentChange, { maxLength: 2 }) }),
   'domain.removed': record({ services: fc.array(domainName, { minLength: 1, maxLength: 3 }) }),
   'container.restarted': record({ agent: agentName, container: label, reason: sentence(100), at: moment }),

@@ -25,6 +25,7 @@ import {
   RemovedError,
   removedMessage,
   rotationHeader,
+  TooLongError,
 } from './operation.ts';
 import { certificateOn, recognizePeer, rotationText, tlsIdentity } from './peer-identity.ts';
 
@@ -173,7 +174,7 @@ export function connectPeer(member: Member, identity: OwnIdentity, onRenewed: (f
           throw new PeerError(`request failed: ${cause instanceof Error ? cause.message || cause.name : String(cause)}`, { cause });
         },
       );
-      if (bytes === undefined) throw new PeerError('response too long', { status });
+      if (bytes === undefined) throw new TooLongError('response too long', { status });
       if (status === 403 && Object(json()).removed === true) throw new RemovedError(removedMessage, { status });
       if (status === 403) throw new PeerError("rejected this node's certificate: add its fingerprint to the peers there", { status });
       if (status === 503) throw new PeerError(truncateText(String(Object(json()).error), 300), { status });

@@ -8,9 +8,10 @@ import { changesOf, entriesOf, mergeInto, rivalOf, wins } from '../../projection
 import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import type { DataStatus } from '../recovery/data-status.ts';
 import { bucketCount, type IntentDigests } from './intent-digests.ts';
-import { compare, exchangeLimits, pull, push, toWire } from './intent-protocol.ts';
+import { compare, exchangeLimits, push, toWire } from './intent-protocol.ts';
 import { isUnsupported, type Peer } from './operation.ts';
 import type { PeerLinks } from './peer-links.ts';
+import { groupsForMessages, pullChanges } from './transfers.ts';
 
 interface ComparisonParts {
   readonly clock: Clock;
@@ -57,11 +58,11 @@ export function createComparisons(parts: ComparisonParts): Comparisons {
   }
 
   async function transfer(peer: Peer, name: string, buckets: number[]): Promise<void> {
-    const { changes: received } = await peer.request(pull, { buckets }, exchangeLimits.transferMsMax);
+    const received = await pullChanges(peer, buckets);
     const theirs = mergeInto(new Map(), await merge(name, received));
     const missing = digests.entriesIn(buckets).filter((entry) => wins(entry, rivalOf(entriesOf(theirs, entry), entry)));
-    const changes = toWire(changesOf(missing), clock.now());
-    if (changes.length > 0) await peer.request(push, { node, changes, confirm: false }, exchangeLimits.transferMsMax);
+    for (const changes of groupsForMessages(changesOf(missing)))
+      await peer.request(push, { node, changes: toWire(changes, clock.now()), confirm: false }, exchangeLimits.transferMsMax);
   }
 
   async function afterFailure(peer: Peer, error: unknown): Promise<false> {

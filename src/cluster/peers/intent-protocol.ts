@@ -21,7 +21,7 @@ export const exchangeLimits = {
   /** How long after a start changes wait for the first merge; and DNS, for the first response of any peer. */
   firstMergeMsMax: 2_000,
   firstResponseMsMax: 500,
-  /** The largest intent fits into one message, so a large change never applies in parts. */
+  /** Of one message. `transfers.ts` divides more. */
   transferBytesMax: 64 * 1024 * 1024,
   /** A change or merge with more entries is large. */
   smallEntriesMax: 100,

@@ -8,6 +8,7 @@ import { timeOfVersion } from '../../projections/intent/intent.ts';
 import { statusesOf } from './change-status.ts';
 import { exchangeLimits, fromWire } from './intent-protocol.ts';
 import { PeerError } from './operation.ts';
+import { groupsForMessages, smallerMerges } from './transfers.ts';
 
 interface MergeParts {
   readonly engine: Engine;
@@ -19,15 +20,26 @@ interface MergeParts {
 
 /** Returns the changes with the times of this node. Rejects with a `PeerError` if it cannot store them. */
 export async function mergeReceived(parts: MergeParts, from: string, received: readonly IntentChange[]): Promise<readonly IntentChange[]> {
-  const { engine, clock, node, upgrade } = parts;
+  const { clock, upgrade } = parts;
   const changes = fromWire(received, clock.now());
   if (changes.length === 0) return changes;
-  const command = { kind: 'mergeIntent', from, changes: upgrade === undefined ? changes : await upgrade.beforeMerge(changes) } as const;
-  const outcome = await engine.execute({ actor: { kind: 'system', name: 'peer' }, command });
-  if (isRejection(outcome)) throw new PeerError(`${node} cannot store changes: ${outcome.error}`);
-  const last = outcome.events.at(-1);
-  if (last?.type === 'intent.merged') logMerge(parts, from, last.data.changes);
+  const all = upgrade === undefined ? changes : await upgrade.beforeMerge(changes);
+  const groups = groupsForMessages(all);
+  for (const group of groups.length > 1 ? groups : [all]) await merge(parts, from, group);
   return changes;
+}
+
+/** In several merges, if one batch of the log cannot hold the changes with their effects. */
+async function merge(parts: MergeParts, from: string, changes: readonly IntentChange[]): Promise<void> {
+  const outcome = await parts.engine.execute({ actor: { kind: 'system', name: 'peer' }, command: { kind: 'mergeIntent', from, changes } });
+  if (!isRejection(outcome)) {
+    const last = outcome.events.at(-1);
+    if (last?.type === 'intent.merged') logMerge(parts, from, last.data.changes);
+    return;
+  }
+  const smaller = outcome.rejected === 'change-too-large' ? smallerMerges(changes) : undefined;
+  if (smaller === undefined) throw new PeerError(`${parts.node} cannot store changes: ${outcome.error}`);
+  for (const some of smaller) await merge(parts, from, some);
 }
 
 function logMerge({ engine, clock, logger }: MergeParts, peer: string, merged: readonly IntentChange[]): void {

@@ -29,6 +29,9 @@ export class PeerError extends ProgramError<undefined> {
   }
 }
 
+/** The response exceeds the limit of its operation. */
+export class TooLongError extends PeerError {}
+
 /** The peer has removed this node. */
 export class RemovedError extends PeerError {}
 

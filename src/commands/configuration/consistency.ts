@@ -17,6 +17,7 @@ import { recordSetName } from '../../projections/configuration/record-sets.ts';
 import type { ChangeAtRunTime } from '../command.ts';
 import { changedRecordProblems } from '../settings/changed-records.ts';
 import type { ConfigurationProblem } from '../settings/problem.ts';
+import { repeatedRecordProblems } from '../settings/repeated-records.ts';
 import { configurationErrors } from '../settings/validate.ts';
 
 type Changed = Pick<ChangeAtRunTime, 'subject' | 'name'>;
@@ -33,6 +34,8 @@ export function* inconsistenciesOf(
   changed?: Changed,
 ): Steps<readonly Inconsistency[]> {
   const ofRecords = changed === undefined ? [...changedRecordProblems(configuration.dns.zones, changedRecords)] : [];
+  if (changed === undefined && changedRecords.length > 0 && ofRecords.length === 0)
+    for (const problem of repeatedRecordProblems(configuration.dns.zones, configuration.overwatch.dnssec.enabled)) ofRecords.push(problem);
   if (ofRecords.length > 0) return ofRecords;
   const servers = [...named.values()].flat();
   const regions = configuration.regions.map((region): Configuration['regions'][number] => ({

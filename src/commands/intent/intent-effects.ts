@@ -25,7 +25,7 @@ import { drainEffects } from '../traffic-moves/region-drains.ts';
 import { shiftEffects } from '../traffic-moves/shifts.ts';
 import { serverEffects } from './intent-servers.ts';
 import { settingsEffects } from './intent-settings.ts';
-import { type Configured, fieldsOf, isExpired } from './intent-values.ts';
+import { type Configured, fieldsOf, isExpired, unlessFaulty } from './intent-values.ts';
 
 export interface Effects {
   readonly events: readonly NewEvent[];
@@ -82,7 +82,7 @@ export function* effectsOf(state: Configured, changed: readonly Subject[], other
   const events = new Map<string, NewEvent>();
   for (const [key, subject] of new Map([...given, ...dependents].map((each) => [subjectKey(each), each]))) {
     const rule = Object.hasOwn(rules, subject.section) ? rules[subject.section as Section] : () => invalid;
-    const effects = rule(subject.name, ofSettings.state, newKeys.has(key));
+    const effects = unlessFaulty(() => rule(subject.name, ofSettings.state, newKeys.has(key)));
     if (typeof effects === 'string') suspended.set(key, effects);
     else if (isRejection(effects)) {
       suspended.set(key, effects.error);

@@ -27,7 +27,7 @@ import { domainConsequences } from '../configuration/apply-own-configuration.ts'
 import { settingsAfter } from '../configuration/changed-settings.ts';
 import { blamed, inconsistenciesOf } from '../configuration/consistency.ts';
 import { discoveredUnder } from '../configuration/discovered-domains.ts';
-import { type Configured, fittingEntries, liveEntries, settingsWith } from './intent-values.ts';
+import { type Configured, fittingEntries, liveEntries, settingsWith, unlessFaulty } from './intent-values.ts';
 
 export const anotherFile = 'the configuration file of this node defines it differently from the file where it was changed';
 
@@ -54,7 +54,7 @@ export function* settingsEffects(state: Configured, subjects: readonly Subject[]
     const changes: readonly RuntimeChange<unknown>[] = state.runtimeChanges[`${section}s`] ?? [];
     const current = new Map(changes.map((change) => [change.name, change]));
     for (const name of state.intent.get(section)?.keys() ?? []) {
-      const wanted = differenceOf(state, section, name, current.get(name));
+      const wanted = unlessFaulty(() => differenceOf(state, section, name, current.get(name)));
       if (typeof wanted === 'string') suspended.set(subjectKey({ section, name }), wanted);
       else if (wanted !== undefined) candidates.push(wanted);
       yield;

@@ -53,6 +53,15 @@ const wholeValue = z.object({ settings: z.record(z.string(), z.unknown()) });
 /** None if the value is no object, as one from a peer may be. */
 export const fieldsOf = (value: Json): Settings => (typeof value === 'object' && value !== null && !Array.isArray(value) ? value : {});
 
+/** The result for a subject, or why it is suspended. Every start of every peer compares all entries, so an error would stop them all. */
+export function unlessFaulty<T>(compute: () => T): T | string {
+  try {
+    return compute();
+  } catch (error) {
+    return `this release fails on its value: ${(error as Error).message}`;
+  }
+}
+
 export const isExpired = ({ until }: Valued, now: number): boolean => until !== undefined && until <= now;
 
 /** The entries of a subject that still count, whether or not they fit the file of this node. */

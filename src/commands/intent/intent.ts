@@ -21,12 +21,11 @@ import {
   rivalOf,
   type Subject,
   subjectKey,
-  subjectsIn,
   versionOf,
   wins,
   withEntry,
 } from '../../projections/intent/intent.ts';
-import { fileDigestOf, sectionsOfFile, serverName, targetOfName } from '../../projections/intent/intent-subjects.ts';
+import { fileDigestOf, isOfFile, serverName, targetOfName } from '../../projections/intent/intent-subjects.ts';
 import { allZones, nextSerial } from '../../projections/intent/serials.ts';
 import { decidingEntry, isSet } from '../../projections/overrides/override-origin.ts';
 import type { CommandEnvelope, Decision, MergeIntent, Origin, Rejection, UndoChange } from '../command.ts';
@@ -36,8 +35,6 @@ import { abortedVersion } from '../traffic-moves/shifts.ts';
 import { effectsOf, subjectsOf } from './intent-effects.ts';
 import { type Configured, currentValue, liveEntries, serverNamed, wholeSubject } from './intent-values.ts';
 
-/** Tombstones count too. At this size the intent takes about half of the largest checkpoint that the log can store (I9). */
-const subjectsMax = 100_000;
 /** If a change affects more zones, it raises the serials of all. */
 const zonesMax = 100;
 
@@ -71,7 +68,7 @@ export function changeEvent(
 }
 
 function withSeenFile(entry: IntentEntry, { configuration }: Configured): IntentEntry {
-  const isForAnyFile = entry.file === undefined && entry.value !== null && sectionsOfFile.some((section) => section === entry.section);
+  const isForAnyFile = entry.file === undefined && entry.value !== null && isOfFile(entry);
   return isForAnyFile ? { ...entry, seen: fileDigestOf(configuration.file, entry) } : entry;
 }
 
@@ -103,16 +100,6 @@ function serialEntries(entries: readonly IntentEntry[], state: Configured): read
 
 export function serialEntry(zone: string, { intent, at }: Configured): IntentEntry {
   return { section: 'serial', name: zone, value: nextSerial(intent, zone, at) };
-}
-
-/** Overrides, drains, aborts and revocations are accepted at any size. */
-export function beyondLimit(entries: readonly IntentEntry[], { intent }: Configured): Rejection | undefined {
-  const added = entries.filter(
-    (entry) => !/override|drain|abort|revocation|serial/.test(entry.section) && entriesOf(intent, entry).length === 0,
-  );
-  if (added.length === 0 || subjectsIn(intent) + added.length <= subjectsMax) return undefined;
-  const error = `the limit of ${subjectsMax} subjects that were ever changed at run time is reached`;
-  return { rejected: 'too-many-changes', error, remedy: 'add new names and servers to the configuration file' };
 }
 
 /** A view of the state with these changes. Only the sections that they touch are copied. */
@@ -168,6 +155,7 @@ export function onlyHere(entries: readonly IntentEntry[], state: Configured): re
  *     its entries                                  result
  *     all replaced by later changes, or unknown    rejected: unknown-change
  *     one is final, such as a revocation           rejected: final-change
+ *     their earlier values were dropped            rejected: final-change
  *     a version of a shift that is aborted now     rejected: final-change
  *     an override of a person, undone by a tool    rejected: outranked
  *     any other                                    those that no later change replaced
@@ -183,6 +171,10 @@ export function undoEntries({ id, authority }: UndoChange, state: Configured): r
     return { rejected: 'unknown-change', error, remedy: '"opengslb changes" lists the changes that apply' };
   }
   const final = entries.find(({ previous }) => previous === undefined);
+  if (final !== undefined && isOfFile(final)) {
+    const error = `the values before change ${id} were dropped, because later changes replaced too many bytes`;
+    return { rejected: 'final-change', error, remedy: 'set them again, for example with "opengslb apply"' };
+  }
   if (final !== undefined) {
     const remedy = final.section === 'shift-abort' ? 'start a new shift' : 'add or enroll it again';
     return { rejected: 'final-change', error: `the change of ${subjectKey(final)} is final`, remedy };
@@ -203,7 +195,7 @@ export function undoEntries({ id, authority }: UndoChange, state: Configured): r
       value !== null &&
       liveEntries(entriesOf(state.intent, subject), state.at).some((each) => each.setting !== undefined);
     const restored = { value: null, ...previous };
-    const isOfFile = (file !== undefined || value === null) && restored.value !== null && /^(domain|region|server|record)$/.test(section);
+    const isForOwnFile = (file !== undefined || value === null) && restored.value !== null && isOfFile(subject);
     return {
       ...subject,
       ...(setting !== undefined && { setting }),
@@ -212,7 +204,7 @@ export function undoEntries({ id, authority }: UndoChange, state: Configured): r
       ...restored,
       ...(section === 'drain' && { value: resumedDrain(name, restored.value, state) }),
       previous: { value: hasLaterSettings ? currentValue(state, subject) : value, ...(until !== undefined && { until }) },
-      ...(isOfFile && { file: fileDigestOf(state.configuration.file, subject) }),
+      ...(isForOwnFile && { file: fileDigestOf(state.configuration.file, subject) }),
     };
   });
 }

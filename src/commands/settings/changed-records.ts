@@ -31,7 +31,7 @@ export function* changedRecordProblems(
       yield problem(`${owner} is not in any zone of dns.zones`, remedyOutsideZones(owner, zones));
     } else if (type === 'CNAME' && defaultNameservers.has(owner)) {
       yield problem(`${owner} is the nameserver of the zone, which cannot be a CNAME`, 'use another name');
-    } else if (records.reduce((sum, record) => sum + 12 + dataBytes(record, zone), 0) > setBytesMax) {
+    } else if (recordBytes(records, zone) > setBytesMax) {
       yield problem(`more than ${setBytesMax} bytes of records of one type do not fit into a DNS message`, 'remove some of them');
     }
   }
@@ -47,6 +47,11 @@ export function remedyOutsideZones(owner: string, zones: readonly Zone[]): strin
 }
 
 const textBytes = (text: string) => new TextEncoder().encode(text).length;
+
+/** Each record has up to twelve more bytes: pointer, type, class, TTL, length. */
+export function recordBytes(records: readonly StaticRecord[], zone: string): number {
+  return records.reduce((sum, record) => sum + 12 + dataBytes(record, zone), 0);
+}
 
 /** Never less than the encoded data. */
 function dataBytes(record: StaticRecord, zone: string): number {

@@ -10,10 +10,10 @@
  * matches a version of the catalogue, or is rejected with a `LogError`.
  */
 import assert from 'node:assert/strict';
-import { Decoder } from '@msgpack/msgpack';
+import type { Decoder } from '@msgpack/msgpack';
 import { z } from 'zod';
 import type { EventDefinition } from '../../events/define-event.ts';
-import { createEncoder, encodingOf } from '../../events/encoded-value.ts';
+import { createDecoder, createEncoder, elementsMax, encodingOf, listTooLong, TooLargeError } from '../../events/encoded-value.ts';
 import {
   type Actor,
   actor,
@@ -32,8 +32,6 @@ import { type Batch, broken, noHash, type StoredBatch, tooNew, unknownLayout } f
 
 /** Larger than any realistic configuration; a batch is completely held in memory. */
 const batchBytesMax = 64 * 1024 * 1024;
-/** Maximum elements of one array or map: the decoder allocates as many as a header claims, even if it is damaged. */
-const elementsMax = 1_000_000;
 
 /** Buffer size that is kept between two batches. */
 const encoderBytesKept = 1024 * 1024;
@@ -61,7 +59,7 @@ export interface BatchCodec {
   decodeBatch(bytes: Uint8Array, first: number, node: string, hash?: Uint8Array): Batch;
   /**
    * Encodes and decodes events that are appended. A value that was encoded before (`encoded-value.ts`) is not decoded
-   * again.
+   * again. Throws a `TooLargeError`.
    */
   encodeNew(contents: Contents<NewEvent>, first: number, node: string): { readonly bytes: Uint8Array; readonly batch: Batch };
   /** Decodes events at their original versions. */
@@ -70,7 +68,7 @@ export interface BatchCodec {
 
 function createBatchCodec(versions: Versions): BatchCodec {
   let encoder = createEncoder();
-  const decoder = new Decoder({ maxArrayLength: elementsMax, maxMapLength: elementsMax });
+  const decoder = createDecoder();
   /** Built with the first event of a type. Check results are frequent and already canonical, so `isCanonical` saves their validation by zod. */
   const validators = new Map<
     EventVersion,
@@ -79,14 +77,16 @@ function createBatchCodec(versions: Versions): BatchCodec {
 
   function encode({ previousHash, at }: Omit<Contents<unknown>, 'events'>, rows: readonly (readonly unknown[])[]): Uint8Array {
     const count = rows.length;
-    assert(count > 0 && count <= elementsMax - batchHead, `a batch has 1 to ${elementsMax - batchHead} events, not ${count}`);
+    const wrongCount = () => `a batch has 1 to ${elementsMax - batchHead} events, not ${count}`;
+    if (count === 0) assert.fail(wrongCount());
+    if (count > elementsMax - batchHead) throw new TooLargeError(wrongCount());
     assert(previousHash.length === noHash.length, `a hash has ${noHash.length} bytes, not ${previousHash.length}`);
     assert(isWhole(at), `a timestamp is a whole number of milliseconds, not ${at}`);
     const batch = [batchFormat, previousHash, at, ...rows];
     const bytes = rows.some(hasEncoded) ? Buffer.concat(partsOf(batch)) : encoder.encode(batch);
     // The encoder would keep a buffer of twice that size for the next batch.
     if (bytes.length > encoderBytesKept) encoder = createEncoder();
-    assert(bytes.length <= batchBytesMax, `a batch has at most ${batchBytesMax} bytes, not ${bytes.length}`);
+    if (bytes.length > batchBytesMax) throw new TooLargeError(`a batch has at most ${batchBytesMax} bytes, not ${bytes.length}`);
     return bytes;
   }
 
@@ -152,6 +152,14 @@ function createBatchCodec(versions: Versions): BatchCodec {
     return { first, last: first + events.length - 1, at, hash, events };
   };
 
+  const decodeNew: BatchCodec['decodeBatch'] = (...parameters) => {
+    try {
+      return decodeBatch(...parameters);
+    } catch (error) {
+      throw listTooLong((error as Error).cause) ?? error;
+    }
+  };
+
   return {
     encodeBatch: (contents) => encode(contents, contents.events.map(newEventRow)),
     encodeStored: (contents) => encode(contents, contents.events.map(eventRow)),
@@ -160,10 +168,10 @@ function createBatchCodec(versions: Versions): BatchCodec {
     encodeNew(contents, first, node) {
       const rows = contents.events.map(newEventRow);
       const bytes = encode(contents, rows);
-      if (!rows.some(hasEncoded)) return { bytes, batch: decodeBatch(bytes, first, node) };
+      if (!rows.some(hasEncoded)) return { bytes, batch: decodeNew(bytes, first, node) };
       // Values that are already encoded are replaced by a placeholder, so that they are not decoded again.
       const placeholders = rows.map((row) => row.map((value) => (encodingOf(value) === undefined ? value : true)));
-      const batch = decodeBatch(encode(contents, placeholders), first, node, hashOf(bytes));
+      const batch = decodeNew(encode(contents, placeholders), first, node, hashOf(bytes));
       for (const [index, { data }] of batch.events.entries()) {
         for (const [field, value] of Object.entries(contents.events[index]?.data ?? {})) {
           if (encodingOf(value) !== undefined) Object.assign(data, { [field]: value });

@@ -82,14 +82,14 @@ export interface EventLog extends EventSource {
   /**
    * Appends events as one batch. With `sync`, it and all before it are on stable storage when the promise resolves.
    * One call at a time; `at` is never before the last (both are asserted: I1, I2). An empty list is an error. Rejects
-   * with `LogError` `log-unavailable` when the disk fails; nothing was appended then.
+   * with `LogError` `log-unavailable` when the disk fails, and with a `TooLargeError`; nothing was appended then.
    */
   append(events: readonly NewEvent[], at: number, options: { readonly sync: boolean }): Promise<Batch>;
   /** Syncs all appended events to stable storage. Cheap if everything is synced. */
   sync(): Promise<void>;
   /**
    * Buffers events as one batch while the disk fails. The batch has its positions and hash immediately, and `reopen`
-   * writes it unchanged. Undefined if the buffer is full. Call only after `append` or `sync` was rejected.
+   * writes it unchanged. Undefined if the buffer is full, or the batch too large. Call only after `append` or `sync` was rejected.
    */
   buffer(events: readonly NewEvent[], at: number): Batch | undefined;
   /** Current and maximum size of the buffer. */

@@ -79,3 +79,10 @@ export const intentMerged = defineEvent({
   meaning: 'Changes of other overwatches were received from this peer. The events before it are their effects here.',
   data: z.strictObject({ from: z.string().max(300), changes: z.array(intentChange) }),
 });
+
+export const intentCompacted = defineEvent({
+  type: 'intent.compacted',
+  code: 102,
+  meaning: 'This overwatch dropped the values that these changes replaced, so it cannot undo them any more.',
+  data: z.strictObject({ changes: z.array(intentChange.shape.id) }),
+});

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { serialize } from 'node:v8';
 import { parentPort, workerData } from 'node:worker_threads';
 import { zoneSet } from '../../dns/zones/zones.ts';
-import { encodeValue } from '../../events/encoded-value.ts';
+import { encodeValue, TooLargeError } from '../../events/encoded-value.ts';
 import { type Configuration, configuration as configurationSchema } from '../../events/settings/configuration.ts';
 import { reachableListenAddresses } from '../../platform/listen.ts';
 import { ConfigurationError } from './problem.ts';
@@ -21,12 +21,21 @@ assert(parentPort !== null, 'runs only as a worker thread');
 /** Domains or servers in one piece. */
 const pieceLength = 1_000;
 
-const packed = prepare(workerData as PreparationRequest);
+const packed = prepareOrProblem(workerData as PreparationRequest);
 const buffers = 'pieces' in packed ? [packed.bytes, ...packed.pieces] : [];
 parentPort.postMessage(
   packed,
   buffers.map(({ buffer }) => buffer as ArrayBuffer),
 );
+
+function prepareOrProblem(request: PreparationRequest): PackedConfiguration | PreparationProblem {
+  try {
+    return prepare(request);
+  } catch (error) {
+    if (!(error instanceof TooLargeError)) throw error;
+    return { error: `the log cannot store the configuration: ${error.message}`, remedy: 'divide the largest zone or region' };
+  }
+}
 
 function prepare({ path, redactionKey, started }: PreparationRequest): PackedConfiguration | PreparationProblem {
   const read = readOrProblem(path, started.mode);

@@ -59,6 +59,7 @@ const sentences: { readonly [T in EventType]: (event: EventOf<T>, by: string, ab
     return `${servicesText(names)} changed${by}`;
   },
   'intent.changed': ({ data }, by) => `${changeText(data.change)} accepted${by}`,
+  'intent.compacted': ({ data: { changes } }) => `earlier values dropped; changes that can no longer be undone: ${changes.length}`,
   'intent.merged'({ data: { from, changes } }) {
     const [only] = changes;
     if (only === undefined || changes.length > 1) return `${changes.length} changes received from ${from}`;

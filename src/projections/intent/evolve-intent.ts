@@ -1,9 +1,10 @@
 /** Applies the events about intent. Their effects on answers are events of their own. */
 import type { EventOf } from '../../events/event.ts';
+import type { IntentEntry } from '../../events/intent/intent.ts';
 import { evolveExecutedCommands, rememberedMs } from '../executed-commands.ts';
 import type { State } from '../state.ts';
 import { changesIn, changesSection, historyAfter, mergeInto } from './intent.ts';
-import { targetOfName } from './intent-subjects.ts';
+import { isOfFile, sectionsOfFile, targetOfName } from './intent-subjects.ts';
 
 /** Returns the services whose servers may be in another order, or under other terms. */
 export function evolveIntent(state: State, event: EventOf<'intent.changed' | 'intent.merged'>): readonly string[] {
@@ -18,4 +19,26 @@ export function evolveIntent(state: State, event: EventOf<'intent.changed' | 'in
   if (changesSection(event, 'agent-token')) return [...state.registry.keys()];
   const servers = changes.flatMap(({ entries }) => entries.filter(({ section, setting }) => section === 'server' && setting === undefined));
   return [...new Set(servers.map(({ name }) => targetOfName(name).service))].filter((service) => state.registry.has(service));
+}
+
+/** Drops the earlier values of the changes, also where the history lists them. */
+export function evolveCompacted(state: State, { data }: EventOf<'intent.compacted'>): readonly string[] {
+  const ids = new Set(data.changes);
+  for (const subjects of sectionsOfFile.flatMap((section) => state.intent.get(section) ?? [])) {
+    for (const [name, entries] of subjects) {
+      if (!entries.some(({ change }) => ids.has(change.id))) continue;
+      const compacted = entries.map((entry) => (ids.has(entry.change.id) ? withoutEarlierValue(entry) : entry));
+      subjects.set(name, compacted);
+    }
+  }
+  const changes = state.history.changes.map((change) =>
+    ids.has(change.id) ? { ...change, entries: change.entries.map(withoutEarlierValue) } : change,
+  );
+  state.history = { ...state.history, changes };
+  return [];
+}
+
+function withoutEarlierValue<E extends IntentEntry>(entry: E): E {
+  const { previous: _dropped, ...rest } = entry;
+  return isOfFile(entry) ? (rest as E) : entry;
 }

@@ -98,6 +98,8 @@ export function fileDigestOf(file: LookupTables, subject: Subject): string {
 
 export const sectionsOfFile = ['region', 'domain', 'server', 'record'] as const satisfies readonly Section[];
 
+export const isOfFile = ({ section }: Subject): boolean => sectionsOfFile.some((each) => each === section);
+
 /** Implements the table above. */
 export function supersedeEntries(intent: Intent, before: LookupTables, after: LookupTables): void {
   for (const section of sectionsOfFile) {

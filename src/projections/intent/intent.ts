@@ -7,7 +7,8 @@
  *     peer        a removal, then the greater version
  *     any other   the greater version, then the copy that a file has superseded
  *
- * Tombstones are kept for ever, so an absence of any length revives nothing. `commands/intent/intent-effects.ts` applies the entries.
+ * Tombstones are kept for ever, so an absence of any length revives nothing. The earlier value in an entry decides no merge and is in no digest
+ * of peers, so each node may drop it by itself. `commands/intent/intent-effects.ts` applies the entries.
  */
 import type { Event } from '../../events/event.ts';
 import type { IntentChange, IntentEntry } from '../../events/intent/intent.ts';

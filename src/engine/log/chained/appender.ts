@@ -3,6 +3,7 @@
  * buffered; `reopen` then writes all batches after the synced end again, and replaces the stored ones.
  */
 import assert from 'node:assert/strict';
+import { TooLargeError } from '../../../events/encoded-value.ts';
 import type { NewEvent } from '../../../events/event.ts';
 import type { Codec } from '../batch-codec.ts';
 import type { BatchStore } from '../batch-store.ts';
@@ -57,10 +58,15 @@ export function createAppender(bounds: LogBounds, writes: WriteQueue, options: A
     buffer(events, at) {
       writes.assertUsable();
       assert(writes.failure() !== undefined && !appending, 'events are buffered only while the disk fails');
-      const { batch, record, next } = batchAfter(bounds.end(), events, at, options);
-      if (bounds.bufferedBytes() + record.bytes.length > bufferBytesMax) return undefined;
-      bounds.addBuffered(record, next);
-      return batch;
+      try {
+        const { batch, record, next } = batchAfter(bounds.end(), events, at, options);
+        if (bounds.bufferedBytes() + record.bytes.length > bufferBytesMax) return undefined;
+        bounds.addBuffered(record, next);
+        return batch;
+      } catch (error) {
+        if (error instanceof TooLargeError) return undefined;
+        throw error;
+      }
     },
     async reopen() {
       writes.assertUsable();

@@ -43,6 +43,7 @@ describe('a rejected command', () => {
     'agent-revoked': 409,
     'already-executed': 409,
     'certificate-superseded': 409,
+    'change-too-large': 409,
     'checkpoint-too-large': 409,
     'discovered-domain': 409,
     'domain-exists': 409,

@@ -269,6 +269,7 @@ const table: readonly (readonly [fact: NewEvent, sentence: string])[] = [
   [{ type: 'intent.merged', data: { from: 'ams', changes: [change] } }, 'change 0123456789ab of fra received from ams'],
   [{ type: 'intent.merged', data: { from: 'fra', changes: [{ ...change, entries: [] }] } }, 'new SOA serial of fra received'],
   [{ type: 'intent.merged', data: { from: 'fra', changes: [change, change] } }, '2 changes received from fra'],
+  [{ type: 'intent.compacted', data: { changes: [change.id] } }, 'earlier values dropped; changes that can no longer be undone: 1'],
 ];
 
 describe('describeEvent', () => {
