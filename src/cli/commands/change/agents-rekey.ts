@@ -24,7 +24,7 @@ const pollMs = 250;
 
 export function rekeyCommand(): Command {
   const example = 'opengslb agents rekey --enrolled-before 2d --reason "ns3 stolen"';
-  const command = commandWith('rekey', 'Send new tokens and a new gossip key to all agents', example)
+  const command = commandWith('rekey', 'Send agents new tokens and gossip keys', example)
     .option('--enrolled-before <time>', 'time before the theft; agents that enrolled later get nothing')
     .option('--continue', 'continue the last rekey')
     .requiredOption('--reason <text>', 'reason, stored in the log')
