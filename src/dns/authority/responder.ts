@@ -13,17 +13,7 @@ import { type Name, nameOfWire, parentOf } from '../protocol/names.ts';
 import { type Decision, emptyReply, encodeReply, type Reply, type RRset, replyBytesMax, type Unavailable } from '../protocol/reply.ts';
 import type { Transport } from '../protocol/statistics.ts';
 import { type Heading, parsePacket, type Question } from '../protocol/wire.ts';
-import {
-  addressesOf,
-  closestEncloser,
-  closestZone,
-  cutAbove,
-  matchingNode,
-  nameserverHostsOf,
-  soaOf,
-  type Zone,
-  type ZoneSet,
-} from '../zones/zone.ts';
+import { addressesOf, closestEncloser, closestZone, cutAbove, matchingNode, nameserverHostsOf, soaOf, type Zone } from '../zones/zone.ts';
 import type { ClientAddress } from './client-address.ts';
 import type { AnswerSource } from './records-at.ts';
 import { type ExistingName, fixedRecords, recordsAt, signatureRecords } from './records-at.ts';
@@ -166,7 +156,7 @@ function follow(question: Question, { source, clientAddress, selector, dnssecOk,
   for (;;) {
     const zone = zoneFor(zones, name, question.type);
     if (zone === undefined) return aliases.size === 0 ? emptyReply('REFUSED') : answered({});
-    if (isWithheld(withheld, question.type) || waitsForKey(source, zone, name, question.type)) return emptyReply('SERVFAIL');
+    if (withheld === 'everything' || waitsForKey(source, zone, name, question.type)) return emptyReply('SERVFAIL');
     const denials = dnssecOk ? source.dnssec?.denialOf(zone) : undefined;
     const denied = (proof: (denials: NsecChain) => readonly RRset[], rcode: Rcode = 'NOERROR'): Reply => {
       if (withheld !== undefined) return emptyReply('SERVFAIL');
@@ -180,6 +170,8 @@ function follow(question: Question, { source, clientAddress, selector, dnssecOk,
       const authority = [delegation, ...dsRecords.flatMap((rrset) => signed(zone, rrset))];
       return answered({ authoritative: aliases.size > 0, authority, ...addressesFor(delegation, zones, signed) });
     }
+    // A resolver may deny names by an NSEC record that it has cached (RFC 8198).
+    if (withheld !== undefined && question.type === types.NSEC) return emptyReply('SERVFAIL');
     const match = matchingNode(zone, name);
     if (match === undefined) return denied((chain) => nameDenial(chain, name, closestEncloser(zone, name)), 'NXDOMAIN');
 
@@ -219,11 +211,6 @@ function withProofs(authority: readonly RRset[], proofs: readonly (readonly RRse
     if (!all.some(({ type, owner }) => type === types.NSEC && owner === proof[0]?.owner)) all.push(...proof);
   }
   return all;
-}
-
-/** A resolver may deny names by an NSEC record that it has cached (RFC 8198). */
-function isWithheld(withheld: ZoneSet['withheld'], type: number): boolean {
-  return withheld === 'everything' || (withheld === 'denials' && type === types.NSEC);
 }
 
 /** Whether the zone waits for its key or, for DS queries, the zone below: a missing DS would declare that zone unsigned. */
