@@ -21,6 +21,7 @@ import { createDrift } from '../../src/cluster/peers/drift.ts';
 import { createExchange } from '../../src/cluster/peers/exchange.ts';
 import { openInvitations } from '../../src/cluster/peers/invitations.ts';
 import { serveOutdatedPeers } from '../../src/cluster/peers/outdated-peers.ts';
+import { openSharedSecrets } from '../../src/cluster/peers/shared-secrets.ts';
 import { isRejection } from '../../src/commands/command.ts';
 import { openDelegationChecker } from '../../src/dns/delegation/checker.ts';
 import { openKeySync } from '../../src/dns/dnssec/key-sync/key-sync.ts';
@@ -225,7 +226,11 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
       invitations: openInvitations('/dev/null/invitations.json', context.clock),
     });
     recoveryRoutes(api, { status: () => 'complete', beginAlone() {} });
-    rekeyRoutes(api, context, undefined);
+    const origin = { node: log.node, id: '0'.repeat(12) };
+    const secrets = () =>
+      openSharedSecrets({ engine, clock, channel, origin, folder: join(folder, 'secrets'), ofFile: () => new Map(), logger });
+    const credentials = { hasConfirmed: () => false, isTooOld: () => false };
+    rekeyRoutes(api, context, agents && { agents: { credentials }, gossipKeys: () => [], secrets: secrets(), exchange });
     changeRoutes(api, context);
     challengeRoutes(api, context);
     readinessRoute(
