@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { createPrivateKey, generateKeyPairSync, randomBytes, X509Certificate } from 'node:crypto';
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { request } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -130,8 +130,13 @@ describe('the secrets of an overwatch', () => {
     for (const type of ['key.generated', 'gossip_key.rotated', 'configuration.applied', 'override.set'])
       assert(exported.stdout.includes(type), `${type} is an event that could contain a secret`);
 
-    for (const [what, text] of outputs)
-      for (const [secret, forms] of secrets) for (const form of forms) assert(!text.includes(form), `${what} contains ${secret}`);
+    const elsewhere = outputs.flatMap(([what, text]) =>
+      [...secrets].filter(([, forms]) => forms.some((form) => text.includes(form))).map(([secret]) => `${what} contains ${secret}`),
+    );
+    // The one copy, by which an overwatch that has lost `secrets/` returns to its peers.
+    const record = join(data(), 'credentials', 'membership.json');
+    assert.deepEqual(elsewhere, [`${record} contains the key of the certificate`]);
+    assert.equal((await stat(record)).mode & 0o777, 0o600);
     const places = await Promise.all(
       files.filter((file) => file.includes('/secrets/')).map(async (file) => [file, await readFile(file, 'latin1')] as const),
     );
