@@ -174,6 +174,7 @@ export async function makeFleet(site: Site, program: Program): Promise<Fleet> {
 }
 
 async function assertFirstKept(site: Site, fleet: Fleet): Promise<void> {
+  await start(site, checkout, first);
   assert.deepEqual(await trafficOf(site, fleet.trafficUntil), fleet.traffic);
   assert.deepEqual(await peersOn(site, first), fleet.peers);
   await becomes(() => intentOn(site, first), fleet.intent);
@@ -183,14 +184,9 @@ async function assertFirstKept(site: Site, fleet: Fleet): Promise<void> {
 export async function assertFleetKept(site: Site, fleet: Fleet): Promise<void> {
   for (const file of [`${first}.yaml`, `${second}.yaml`, `${agent}.yaml`, 'client/opengslb/cli.yaml'])
     site.write(file, readFileSync(join(site.folder, file), 'utf8').replaceAll(fleet.folder, site.folder));
-  await start(site, checkout, first);
   await assertFirstKept(site, fleet);
   await site.stop(first);
   await site.run(checkout, `restore ${backup} --config ${first}.yaml`);
-  await start(site, checkout, first);
-  // Its peer is not running, so it denies no name until it is confirmed.
-  assert.equal(await site.query(first, { name: 'removed.fleet.test', type: 'TXT' }), 'SERVFAIL');
-  await runner(site, checkout)('peers begin-alone', first);
   await assertFirstKept(site, fleet);
 
   await start(site, checkout, second);

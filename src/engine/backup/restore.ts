@@ -55,7 +55,7 @@ export async function restoreBackup(file: string, options: RestoreOptions): Prom
   try {
     const contents = await unpackTo(partial, file, options);
     if (!options.force) rejectLaterKeys(folder, contents);
-    writeMark(partial, 'restored');
+    if (!isOfEarlierRelease(contents)) writeMark(partial, 'restored');
     takeOwner(partial, folder);
     addCredentials(partial, folder);
     let staged = join(folder, `restore-${timeInName(now)}`);
@@ -132,6 +132,11 @@ function takeOwner(path: string, folder: string): void {
   if (process.getuid?.() !== 0) return;
   const { uid, gid } = statSync(join(folder, 'secrets'), { throwIfNoEntry: false }) ?? statSync(folder);
   for (const name of [...readdirSync(path, { recursive: true, encoding: 'utf8' }), '.']) lchownSync(join(path, name), uid, gid);
+}
+
+/** Its node answers as that release did, unless a membership record in the folder shows that the log is behind. */
+function isOfEarlierRelease({ version }: BackupContents): boolean {
+  return /^0\.[012]\./.test(version);
 }
 
 /** Adds only those that the node lacks: the backup must not bring back a token that was replaced, or forget a later peer. */

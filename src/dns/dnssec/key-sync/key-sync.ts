@@ -11,8 +11,9 @@ import type { Engine } from '../../../engine/engine.ts';
 import { backoffMs } from '../../../platform/backoff.ts';
 import type { Clock, RandomSource } from '../../../platform/clock.ts';
 import type { Logger } from '../../../platform/logger.ts';
-import { membersOf } from '../../../projections/intent/peers.ts';
+import { hasJoinPending, membersOf } from '../../../projections/intent/peers.ts';
 import { isSigned, keysOf } from '../../../projections/keys/key-rotation.ts';
+import type { State } from '../../../projections/state.ts';
 import type { Keys } from '../keys/keys.ts';
 import { disagreements } from './agreement.ts';
 import { createKeySyncClient } from './client.ts';
@@ -60,6 +61,8 @@ export interface KeySync {
   fetchKeys(peer: Peer): Promise<boolean>;
   /** Asks the peers now. For each of the zones whose DS must not be shown, the reason. */
   disagreements(zones: readonly string[]): Promise<ReadonlyMap<string, string>>;
+  /** Polls at once if a peer that has completed its join was never asked. Call when the members change. */
+  pollNewPeers(): void;
   /** Starts periodic polling. */
   start(): void;
   stop(): Promise<void>;
@@ -71,6 +74,7 @@ export async function openKeySync({ engine, clock, random, keys, channel, node, 
   let round: Promise<SyncResult> | undefined;
   let failedRounds = 0;
   let hasConflict = false;
+  let isStarted = false;
   let isStopped = false;
   let cancel = () => {};
 
@@ -151,6 +155,7 @@ export async function openKeySync({ engine, clock, random, keys, channel, node, 
   }
 
   function pollAt(at: number): void {
+    cancel();
     cancel = clock.schedule(at, () => {
       void syncNow().finally(() => {
         if (isStopped) return;
@@ -189,7 +194,13 @@ export async function openKeySync({ engine, clock, random, keys, channel, node, 
       }
     },
     disagreements: (zones) => disagreements(state, signingPeers(), zones, clock.now()),
-    start: () => pollAt(clock.now()),
+    pollNewPeers() {
+      if (isStarted && !isStopped && peers().some((peer) => isNew(state, peer))) pollAt(clock.now());
+    },
+    start() {
+      isStarted = true;
+      pollAt(clock.now());
+    },
     async stop() {
       isStopped = true;
       cancel();
@@ -198,6 +209,10 @@ export async function openKeySync({ engine, clock, random, keys, channel, node, 
       await round;
     },
   };
+}
+
+function isNew(state: State, { fingerprint, successes, failures }: PeerState): boolean {
+  return successes + failures === 0 && !membersOf(state).some((member) => member.fingerprint === fingerprint && hasJoinPending(member));
 }
 
 /*

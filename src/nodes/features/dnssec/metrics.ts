@@ -81,13 +81,10 @@ function syncMetrics(exposition: Exposition, keySync: KeySync): void {
   exposition.gauge(
     {
       name: 'dnssec_key_sync_last_success_timestamp_seconds',
-      help: 'Last successful key request to the peer; 0 if all have failed, and absent before the first.',
+      help: 'Last successful key request to the peer; 0 if none since the start.',
       labels: ['peer'],
     },
-    () =>
-      peers()
-        .filter(({ successes, failures }) => successes + failures > 0)
-        .map(({ url, lastSuccess }) => [(lastSuccess ?? 0) / 1_000, url]),
+    () => peers().map(({ url, lastSuccess }) => [(lastSuccess ?? 0) / 1_000, url]),
   );
   exposition.counter(
     { name: 'dnssec_keys_rejected_total', help: 'Rejected keys of peers, because they are unrelated to the active key.', labels: ['peer'] },

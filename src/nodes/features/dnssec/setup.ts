@@ -13,6 +13,7 @@ import type { Keys } from '../../../dns/dnssec/keys/keys.ts';
 import { signedZones } from '../../../dns/dnssec/keys/signing-keys.ts';
 import type { Signing } from '../../../dns/publication/signing.ts';
 import { openSigning } from '../../../dns/publication/signing.ts';
+import { changesSection } from '../../../projections/intent/intent.ts';
 import { membersOf } from '../../../projections/intent/peers.ts';
 import type { FactSources } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
@@ -44,6 +45,9 @@ export async function setupDnssec(node: Node, channel: Channel, recovery: Recove
   const keySync = await openKeySync({ engine, ...world, keys, channel, node: world.log.node, logger, yieldsTo: conflicts.yieldsTo });
   node.onStop(() => keySync.stop());
   node.onStop(conflicts.stop);
+  node.onChange(({ cause }) => {
+    if ('event' in cause && changesSection(cause.event, 'peer')) queueMicrotask(keySync.pollNewPeers);
+  });
   recovery.onChange((isAlone) => {
     if (isAlone) missing.stopWaiting();
     keys.checkAll();
