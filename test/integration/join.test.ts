@@ -220,6 +220,11 @@ test('reaches the first overwatch after it has moved and renewed twice, also fro
   const moverHost = await host('mover');
   const mover = await install(moverHost, overwatchFiles(moverHost, firstOverwatch('example.com', undefined)));
   const [present, absent] = [await joined(mover, 'present'), await joined(mover, 'absent')];
+  // Otherwise `OpengslbKeySyncFails` would fire until the next hourly round.
+  await until('the inviter has asked both for keys', async () => {
+    const { sync } = await mover.send({ path: '/dnssec/status' });
+    return sync.peers.filter(({ last_success: at }) => at !== null).length === 2;
+  });
   await stops.get(absent.node.dataDir)?.();
   stops.delete(absent.node.dataDir);
   const port = await freePort();

@@ -25,7 +25,7 @@ export interface StartEvidence {
   /** A position that was on stable storage, from the membership record; undefined: the node has none. */
   readonly recordedPosition: number | undefined;
   /** What a restore or an earlier start has noted beside the log. */
-  readonly marked: Unconfirmed | undefined;
+  readonly marked: Unconfirmed | 'complete' | undefined;
 }
 
 /**

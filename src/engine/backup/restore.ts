@@ -55,7 +55,7 @@ export async function restoreBackup(file: string, options: RestoreOptions): Prom
   try {
     const contents = await unpackTo(partial, file, options);
     if (!options.force) rejectLaterKeys(folder, contents);
-    if (!isOfEarlierRelease(contents)) writeMark(partial, 'restored');
+    writeMark(partial, isOfEarlierRelease(contents) ? 'complete' : 'restored');
     takeOwner(partial, folder);
     addCredentials(partial, folder);
     let staged = join(folder, `restore-${timeInName(now)}`);
@@ -134,7 +134,7 @@ function takeOwner(path: string, folder: string): void {
   for (const name of [...readdirSync(path, { recursive: true, encoding: 'utf8' }), '.']) lchownSync(join(path, name), uid, gid);
 }
 
-/** Its node answers as that release did, unless a membership record in the folder shows that the log is behind. */
+/** Such a backup restores to the answers that its release gave, denials included. */
 function isOfEarlierRelease({ version }: BackupContents): boolean {
   return /^0\.[012]\./.test(version);
 }

@@ -6,7 +6,9 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { replaceSynced, syncFolder } from '../../platform/synced-files.ts';
 
-type Mark = 'restored' | 'recovering';
+/** `complete`: the next start believes the log, although the membership record is ahead of it. */
+const marks = ['restored', 'recovering', 'complete'] as const;
+type Mark = (typeof marks)[number];
 
 const pathIn = (dataFolder: string): string => join(dataFolder, 'log', 'UNCONFIRMED');
 
@@ -15,7 +17,8 @@ export const markFile = (dataFolder: string, mark: Mark): readonly [string, stri
 
 export function readMark(dataFolder: string): Mark | undefined {
   if (!existsSync(pathIn(dataFolder))) return undefined;
-  return readFileSync(pathIn(dataFolder), 'utf8').trim() === 'recovering' ? 'recovering' : 'restored';
+  const text = readFileSync(pathIn(dataFolder), 'utf8').trim();
+  return marks.find((mark) => mark === text) ?? 'restored';
 }
 
 /** Undefined removes it. */

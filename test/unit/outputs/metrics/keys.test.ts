@@ -96,6 +96,7 @@ test('counts key requests by peer, and rejected requests', async () => {
     'opengslb_dnssec_key_sync_failures_total{peer="https://new.example"} 0',
     'opengslb_dnssec_key_sync_last_success_timestamp_seconds{peer="https://b.example"} 61.5',
     'opengslb_dnssec_key_sync_last_success_timestamp_seconds{peer="https://c.example"} 0',
+    'opengslb_dnssec_key_sync_last_success_timestamp_seconds{peer="https://new.example"} 0',
     'opengslb_dnssec_keys_rejected_total{peer="https://b.example"} 0',
     'opengslb_dnssec_keys_rejected_total{peer="https://c.example"} 2',
     'opengslb_dnssec_keys_rejected_total{peer="https://new.example"} 0',
