@@ -24,7 +24,7 @@ export function confirmationLines(
   ];
 }
 
-/** Not a node that has the change already, or whose peers have removed the sender. */
+/** Not a node that has the change already, that is too old for it, or whose peers have removed the sender. */
 const followsLater = ({ status, cause }: ShownConfirmation) => status === 'missing' && cause === undefined;
 
 export function confirmationText({ node, status, reason }: ShownConfirmation): string {

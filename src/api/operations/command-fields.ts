@@ -47,9 +47,9 @@ export const confirmationsSchema = z
         ),
       reason: z.string().optional(),
       cause: z
-        .enum(['publishing', 'sender-removed'])
+        .enum(['publishing', 'sender-removed', 'earlier-release'])
         .optional()
-        .describe('Of `missing`: it has the change already, or has removed this node.'),
+        .describe('Of `missing`: it has the change already, has removed this node, or applies the change only after an upgrade.'),
     }),
   )
   .describe('This node, then each of its peers.');

@@ -1,6 +1,6 @@
 /**
  * Which overwatches have applied a command that was sent to several nodes. Each node reports itself and its peers. Of several reports about
- * one overwatch, its own counts first, then that of a node that reached it.
+ * one overwatch, its own counts first, then that of a node that reached it. But an earlier release cannot report what it does not know.
  */
 import { type Confirmation, fetchChange, type Receipt } from '../client/changes.ts';
 import type { NodeClient } from '../client/client.ts';
@@ -59,13 +59,18 @@ interface Report {
   readonly list?: PeerList | undefined;
 }
 
+function rankOf({ status, cause }: Confirmation, isOwn: boolean): number {
+  if (cause === 'earlier-release') return 3;
+  return isOwn ? 2 : Number(status !== 'missing');
+}
+
 export function mergeReports(reports: readonly Report[]): readonly Confirmation[] {
   const best = new Map<string, { readonly rank: number; readonly confirmation: Confirmation }>();
   for (const [reporter, { statuses, list }] of reports.entries()) {
     const peers = list?.peers.length === statuses.length - 1 ? list.peers : [];
     for (const [index, confirmation] of statuses.entries()) {
       const key = (index === 0 ? list : peers[index - 1])?.fingerprint ?? `${reporter} ${index}`;
-      const rank = index === 0 ? 2 : Number(confirmation.status !== 'missing');
+      const rank = rankOf(confirmation, index === 0);
       if (rank > (best.get(key)?.rank ?? -1)) best.set(key, { rank, confirmation });
     }
   }

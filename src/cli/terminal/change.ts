@@ -20,7 +20,7 @@ import { withPeers } from '../client/peers.ts';
 import { type Acceptance, confirmationReader } from '../comparison/confirmations.ts';
 import { clientSettings } from '../contexts/settings.ts';
 import { laterLines } from './compatibility.ts';
-import { confirmationRows, requireApplied, requireMember, waitForAll } from './confirmations.ts';
+import { confirmationRows, requireApplied, requireCurrentReleases, requireMember, waitForAll } from './confirmations.ts';
 import { CommandFailure, exitCodes } from './failure.ts';
 import { type FollowedMove, followMove, notSafe, printStep } from './follow-move.ts';
 import type { IdleFlags } from './idle-wait.ts';
@@ -126,6 +126,8 @@ export async function applyToNodes<Preview extends DryRun>(flags: ChangeFlags, c
     for (const outcome of await requestEach([holder], (client) => notes(client, id))) if (outcome.ok) outcome.value.forEach(warn);
 
   const prefix = followed === undefined ? '' : `${change.failedText ?? notSafe}: `;
+  // A node of the context that lacks the operation is such an overwatch, not a failure of its own.
+  if (outcomes.every((outcome) => outcome.ok || outcome.error.reason === 'unknown-route')) requireCurrentReleases(overwatches, prefix);
   failIfAny(outcomes, { retry: retryText(key, outcomes, overwatches.length - accepted.length), wait, prefix });
   requireMember(overwatches, prefix);
   if (wait) requireApplied(overwatches, prefix);

@@ -6,6 +6,7 @@
  *     replaced or suspended on one            1, at once
  *     not confirmed by one in the timeout     3
  *     on a removed overwatch only             1, at once, also without --wait
+ *     too new for the release of one          3, also without --wait
  */
 import { setTimeout } from 'node:timers/promises';
 import { confirmationLines, confirmationText } from '../../history/change-text.ts';
@@ -17,6 +18,7 @@ import { plain, style } from './table.ts';
 const queryEveryMs = 500;
 
 const isPending = ({ status }: Confirmation) => status === 'missing' || status === 'unknown';
+const isTooOld = ({ cause }: Confirmation) => cause === 'earlier-release';
 const notApplied = (overwatches: readonly Confirmation[]) => overwatches.filter(({ status }) => status !== 'applied');
 
 const isOnRemovedNode = ([, ...peers]: readonly Confirmation[]) =>
@@ -29,6 +31,14 @@ export function requireMember(overwatches: readonly Confirmation[], prefix: stri
   throw new CommandFailure(message, exitCodes.failed, 'send the command to another overwatch, and take this one out of the context');
 }
 
+/** `prefix`: of the message. */
+export function requireCurrentReleases(overwatches: readonly Confirmation[], prefix: string): void {
+  const names = overwatches.filter(isTooOld).map(({ node }) => node);
+  if (names.length === 0) return;
+  const message = plain(`${prefix}the change does not apply on overwatches of an earlier release: ${names.join(', ')}`);
+  throw new CommandFailure(message, exitCodes.unreachable, 'upgrade them; they apply it then. The change stays in effect on the others');
+}
+
 export async function waitForAll(read: () => Promise<readonly Confirmation[]>, timeoutMs: number): Promise<readonly Confirmation[]> {
   const line = progress();
   const until = performance.now() + timeoutMs;
@@ -37,7 +47,7 @@ export async function waitForAll(read: () => Promise<readonly Confirmation[]>, t
       const overwatches = await read();
       const others = notApplied(overwatches);
       const leftMs = until - performance.now();
-      if (others.length === 0 || !others.every(isPending) || isOnRemovedNode(overwatches) || leftMs <= 0) return overwatches;
+      if (others.every(isTooOld) || !others.every(isPending) || isOnRemovedNode(overwatches) || leftMs <= 0) return overwatches;
       line.show(() => `accepted; waiting for ${plain(others.map(({ node }) => node).join(', '))}: ${Math.ceil(leftMs / 1_000)} s left`);
     }
   } finally {

@@ -2,6 +2,7 @@
  * Member metadata in gossip, in the format of the original OpenGSLB: a JSON object of at most 512 bytes. It is not
  * authenticated, so agents use it only to find overwatches for enrollment. Parsing never throws.
  */
+import { isOlderThan } from '../../base/compatibility/versions.ts';
 import { identityLimits } from './limits.ts';
 
 export interface MemberMetadata {
@@ -26,12 +27,12 @@ export function isOfFirstRelease(metadata: Uint8Array): boolean {
 
 /** Whether an agent of this version lacks labels and connection counts. */
 export function isEarlyVersion(version: string): boolean {
-  return /^0\.[01]\./.test(version);
+  return isOlderThan(version, '0.2');
 }
 
 /** Whether an agent of this version ignores `credentials` messages. */
 export function lacksCredentials(version: string): boolean {
-  return /^0\.[012]\./.test(version);
+  return isOlderThan(version, '0.3');
 }
 
 /** `at`: milliseconds since 1970. The region is omitted if the metadata would be too long. */

@@ -45,10 +45,10 @@ export function createComparisons(parts: ComparisonParts): Comparisons {
 
   async function synchronize(peer: Peer): Promise<void> {
     const response = await peer.request(compare, { node, digest: digests.root() }, exchangeLimits.compareMsMax);
-    const { node: name, now, doubted, buckets, data = 'complete' } = response;
+    const { node: name, version, now, doubted, buckets, data = 'complete' } = response;
     // Before the merge, whose times count from event time.
     if (!doubted) clock.trust?.compare(now);
-    links.succeeded(peer, { name, clockOffsetMs: now - clock.systemNow() });
+    links.succeeded(peer, { name, version, clockOffsetMs: now - clock.systemNow() });
     onResponse();
     const differing = digests.buckets().flatMap((digest, bucket) => (buckets === undefined || buckets[bucket] === digest ? [] : [bucket]));
     if (differing.length > bucketCount / 2 && clock.now() < (fetchingUntil.get(peer) ?? 0)) return;

@@ -2,6 +2,7 @@
 import type { IntentChange } from '../../events/intent/intent.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { sectionsOfFile } from '../../projections/intent/intent-subjects.ts';
+import { whyTooOld } from './first-releases.ts';
 import { type ChangeStatus, exchangeLimits } from './intent-protocol.ts';
 import type { Peer } from './operation.ts';
 import type { PeerLinks } from './peer-links.ts';
@@ -13,7 +14,7 @@ export interface Confirmation {
   readonly status: ChangeStatus['status'] | 'missing';
   readonly reason?: string | undefined;
   /** Why it is missing, unless it still has to arrive. */
-  readonly cause?: 'publishing' | 'sender-removed';
+  readonly cause?: 'publishing' | 'sender-removed' | 'earlier-release';
 }
 
 interface ConfirmationParts {
@@ -52,10 +53,12 @@ export async function confirmationBy(
 ): Promise<Confirmation> {
   const sent = send(peer, change);
   const receipt = links.isConnected(peer) ? await unlessLate(sent, clock) : undefined;
-  if (receipt !== undefined) return confirmationOf(links.viewOf(peer).name, change, receipt);
   // Further changes do not wait for it.
-  links.timedOut(peer);
-  const { name, connection, error, hasRemovedThisNode } = links.viewOf(peer);
+  if (receipt === undefined) links.timedOut(peer);
+  const { name, connection, error, version = '', hasRemovedThisNode } = links.viewOf(peer);
+  const tooOld = hasRemovedThisNode || receipt?.status.status === 'replaced' ? undefined : whyTooOld(version, change);
+  if (tooOld !== undefined) return { node: name, status: 'missing', reason: tooOld, cause: 'earlier-release' };
+  if (receipt !== undefined) return confirmationOf(name, change, receipt);
   const reason = (connection === 'outdated' ? beyondRelease(change, isTooLarge) : undefined) ?? error ?? undefined;
   return { node: name, status: 'missing', reason, ...(hasRemovedThisNode && { cause: 'sender-removed' }) };
 }

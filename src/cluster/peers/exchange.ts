@@ -7,6 +7,7 @@ import type { Engine, Listener } from '../../engine/engine.ts';
 import type { IntentChange } from '../../events/intent/intent.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
+import { version } from '../../platform/version.ts';
 import { changesOf, isShared } from '../../projections/intent/intent.ts';
 import type { DataStatus } from '../recovery/data-status.ts';
 import { statusesOf } from './change-status.ts';
@@ -140,12 +141,12 @@ function servePeers(parts: ExchangeParts, links: PeerLinks, digests: IntentDiges
     onCompare(peer);
     const data = parts.recovery?.status() ?? 'complete';
     const doubted = clock.trust?.isPlausible() === false;
-    return { node, now: clock.systemNow(), doubted, data, ...(digest !== digests.root() && { buckets: [...digests.buckets()] }) };
+    return { node, version, now: clock.systemNow(), doubted, data, ...(digest !== digests.root() && { buckets: [...digests.buckets()] }) };
   });
   serve(pull, ({ buckets }) => ({ changes: toWire(changesOf(digests.entriesIn(buckets)), clock.now()) }));
   serve(push, async ({ node: from, changes, confirm }) => {
     const merged = await mergeReceived(parts, from, changes);
-    if (!confirm) return { statuses: [] };
-    return { statuses: statusesOf(engine.state, merged), publishing: await isStillPublishing(merged, isPublished, clock) };
+    if (!confirm) return { version, statuses: [] };
+    return { version, statuses: statusesOf(engine.state, merged), publishing: await isStillPublishing(merged, isPublished, clock) };
   });
 }

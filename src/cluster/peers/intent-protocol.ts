@@ -32,6 +32,8 @@ export const exchangeLimits = {
 const smallBytesMax = 16 * 1024;
 const { transferBytesMax } = exchangeLimits;
 const node = z.string().min(1).max(255);
+/** Of the program that responds. 0.2.0, the first release with intent, sends none. */
+const version = z.string().max(64).default('0.2.0');
 const changes = z.array(changeSchema(z.int()));
 
 /**
@@ -54,6 +56,7 @@ export const compare = operation(
   z.object({ node, digest: z.int() }),
   z.object({
     node,
+    version,
     now: z.int(),
     doubted: z.boolean().optional(),
     buckets: z.array(z.int()).length(bucketCount).optional(),
@@ -73,7 +76,7 @@ export const pull = operation(
 export const push = operation(
   '/v1/intent/push',
   z.object({ node, changes, confirm: z.boolean() }),
-  z.object({ statuses: z.array(changeStatus), publishing: z.boolean().optional() }),
+  z.object({ version, statuses: z.array(changeStatus), publishing: z.boolean().optional() }),
   transferBytesMax,
 );
 

@@ -13,6 +13,8 @@ export interface PeerView {
   /** By the last request. `outdated`: it runs a release that exchanges no intent. */
   readonly connection: 'connected' | 'unreachable' | 'outdated';
   readonly error: string | null;
+  /** Of its program, by its last response. */
+  readonly version?: string;
   /** Whether any peer has reported the removal of this node, which holds for all. */
   readonly hasRemovedThisNode: boolean;
   /** When both last had the same intent; null: not since the start. */
@@ -28,7 +30,7 @@ export interface PeerLinks {
   isConnected(peer: Peer): boolean;
   isRemoved(): boolean;
   setName(peer: Peer, name: string): void;
-  succeeded(peer: Peer, seen?: Partial<Pick<Link, 'name' | 'syncedAt' | 'clockOffsetMs'>>): void;
+  succeeded(peer: Peer, seen?: Partial<Pick<Link, 'name' | 'version' | 'syncedAt' | 'clockOffsetMs'>>): void;
   /** Throws the error again unless it is a `PeerError`. */
   failed(peer: Peer, error: unknown): void;
   /** A connected peer counts as unreachable until it responds. */
@@ -66,7 +68,7 @@ export function createPeerLinks(logger: Pick<Logger, 'info' | 'warn'>, isRunning
       const isOutdated = isUnsupported(error);
       const reason = isOutdated ? 'it runs an earlier release' : error.message;
       if (isRunning() && linkTo(peer).error !== reason) logger.warn({ peer: peer.url, reason }, 'peer exchange failed');
-      update(peer, { connection: isOutdated ? 'outdated' : 'unreachable', error: reason });
+      update(peer, isOutdated ? { connection: 'outdated', error: reason, version: '0.1.0' } : { connection: 'unreachable', error: reason });
     },
     timedOut(peer) {
       if (isConnected(peer)) update(peer, { connection: 'unreachable', error: 'it responds too slowly' });

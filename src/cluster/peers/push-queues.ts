@@ -48,7 +48,7 @@ function createPushQueue(peer: Peer, links: PeerLinks, clock: Clock, node: strin
       const changes = queued.map(({ change }) => change);
       const message = { node, changes: toWire(changes, clock.now()), confirm: true };
       const response = await peer.request(push, message, timeoutMsOf(changes)).catch((error) => links.failed(peer, error));
-      if (response) links.succeeded(peer);
+      if (response) links.succeeded(peer, { version: response.version });
       for (const [index, { settlers }] of queued.entries()) {
         const status = response?.statuses[index];
         for (const settle of settlers) settle(status && { status, isPublishing: response?.publishing === true });

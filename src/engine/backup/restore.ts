@@ -5,6 +5,7 @@
 import { existsSync, lchownSync, linkSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
+import { isOlderThan } from '../../base/compatibility/versions.ts';
 import { removeAtExit } from '../../platform/remove-at-exit.ts';
 import { makeSyncedFolder, renameSynced, replaceSynced, syncFolder, timeInName, writeSynced } from '../../platform/synced-files.ts';
 import { type LevelLogWriter, openLevelLog, writeLevelLog } from '../log/level-log.ts';
@@ -136,7 +137,7 @@ function takeOwner(path: string, folder: string): void {
 
 /** Such a backup restores to the answers that its release gave, denials included. */
 function isOfEarlierRelease({ version }: BackupContents): boolean {
-  return /^0\.[012]\./.test(version);
+  return isOlderThan(version, '0.3');
 }
 
 /** Adds only those that the node lacks: the backup must not bring back a token that was replaced, or forget a later peer. */

@@ -1,0 +1,40 @@
+/** Which release applies which sections of the intent. From 0.2 on, an earlier one stores the entries and passes them on. */
+import { isOlderThan, type Release } from '../../base/compatibility/versions.ts';
+import type { IntentChange } from '../../events/intent/intent.ts';
+import type { Section } from '../../projections/intent/intent.ts';
+
+const firstReleases: Readonly<Record<Section, Release>> = {
+  override: '0.1',
+  cordon: '0.1',
+  network: '0.1',
+  server: '0.1',
+  domain: '0.1',
+  region: '0.1',
+  'local-override': '0.2',
+  drain: '0.2',
+  shift: '0.2',
+  'shift-abort': '0.2',
+  revocation: '0.2',
+  'forgotten-agent': '0.2',
+  'agent-token': '0.2',
+  'gossip-key': '0.2',
+  record: '0.2',
+  challenge: '0.2',
+  peer: '0.2',
+  serial: '0.2',
+  upgrade: '0.2',
+  rekey: '0.3',
+};
+
+/** Scripts of this release rely on the exit code 0 of its commands, also with an older peer. */
+const lastWithoutFailure = '0.2.0';
+
+/** Why a peer of this version does not apply the change, if that makes its command fail. */
+export function whyTooOld(version: string, { entries }: IntentChange): string | undefined {
+  for (const { section } of entries) {
+    const release = Object.hasOwn(firstReleases, section) ? firstReleases[section as Section] : undefined;
+    if (release !== undefined && isOlderThan(version, release) && isOlderThan(lastWithoutFailure, release))
+      return `it runs ${version}, and ${section} entries require ${release}: upgrade it`;
+  }
+  return undefined;
+}
