@@ -3,6 +3,7 @@
 import type { Socket } from 'node:net';
 import type { z } from 'zod';
 import type { OldRelease } from '../base/compatibility/mode.ts';
+import type { SharedSecrets } from '../cluster/peers/shared-secrets.ts';
 import type { Sharing } from '../cluster/peers/sharing.ts';
 import type { Geography } from '../dns/geography/geography.ts';
 import type { NameResolver } from '../dns/resolution/name-resolver.ts';
@@ -70,6 +71,7 @@ export interface OverwatchContext extends RouteContext {
   readonly history: <T>(identity: Identity, socket: Socket, ask: (past: HistoryQueries) => Promise<T>) => Promise<T>;
   /** The key of the digests that replace secrets in the configuration. */
   readonly redactionKey: Uint8Array;
+  readonly sharedSecrets: SharedSecrets;
   /** The regions of clients. */
   readonly geography: Geography;
   readonly dnsNames: Pick<NameResolver, 'problems'>;

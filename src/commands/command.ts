@@ -9,6 +9,7 @@ import type { MonitorSettings } from '../events/settings/monitor.ts';
 import type { StaticRecord } from '../events/settings/zones.ts';
 import type { GeoDatabase } from '../projections/clients/geo-mappings.ts';
 import type { Authority } from '../projections/overrides/overrides.ts';
+import type { AppliedFile, AppliedWebhooks } from './configuration/applied-file.ts';
 import type { ChangeChallenges } from './intent/challenge-commands.ts';
 import type { KeyCommand } from './keys/key-commands.ts';
 import type { RejectionReason } from './rejection-reasons.ts';
@@ -283,15 +284,8 @@ export interface SetEntries {
   readonly force: boolean;
 }
 
-/** Sections of a configuration, with digests instead of secrets. Undefined: the file lacks the section. */
-export interface AppliedFile {
-  readonly regions?: Configuration['regions'] | undefined;
-  readonly domains?: Configuration['domains'] | undefined;
-  readonly zones?: Configuration['dns']['zones'] | undefined;
-}
-
 /** Makes the subjects of a file the intent. `prune`: removes the others. */
-export interface ApplyFile {
+export interface ApplyFile extends AppliedWebhooks {
   readonly kind: 'applyFile';
   readonly file: AppliedFile;
   readonly prune: boolean;

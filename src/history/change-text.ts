@@ -90,6 +90,10 @@ const wordings: Readonly<Record<string, Wording>> = {
     subject: (name) => (name === 'stage' ? 'rekey of agents' : `rekey of ${name}`),
     value: ({ key, stage = 'sent' }) => `gossip key ${key} ${stage}`,
   },
+  webhook: {
+    subject: (name) => `webhook ${name}`,
+    value: ({ settings, secret }) => `${valueText(settings)} secrets=#${String(secret).slice(0, 8)}`,
+  },
   network: { subject: (name) => `network ${name}`, value: ({ region, comment }) => withReason(`region ${region}`, comment) },
   record: { subject: (name) => `record ${name}`, value: ({ settings }) => recordsText(Object(settings).records) },
   server: { subject: (name) => `server ${serverText(name)}`, value: ({ settings }) => valueText(settings) },

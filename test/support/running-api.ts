@@ -193,6 +193,8 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
     if (history !== undefined) uptimeRoutes(api, context, createUptime(history, clock));
     if (monitors !== undefined) problemRoutes(api, context, problems);
     if (monitors !== undefined) return monitorRoutes(api, context, monitors);
+    const origin = { node: log.node, id: '0'.repeat(12) };
+    const shared = openSharedSecrets({ engine, clock, channel, origin, folder: join(folder, 'secrets'), ofFile: () => new Map(), logger });
     overwatchRoutes({
       geography,
       recentQueries,
@@ -204,6 +206,7 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
       gossip: agents?.gossip,
       snapshots: undefined,
       redactionKey: new Uint8Array(32),
+      sharedSecrets: shared,
     })(api, context);
     for (const register of [agentRoutes, agentTokenRoutes, clusterRoutes, gossipKeyRoutes]) register(api, { ...context, agents });
     backendRoutes(api, { ...context, checkNow });
@@ -226,11 +229,8 @@ export async function runApi(test: TestContext | undefined, options: RunOptions)
       invitations: openInvitations('/dev/null/invitations.json', context.clock),
     });
     recoveryRoutes(api, { status: () => 'complete', beginAlone() {} });
-    const origin = { node: log.node, id: '0'.repeat(12) };
-    const secrets = () =>
-      openSharedSecrets({ engine, clock, channel, origin, folder: join(folder, 'secrets'), ofFile: () => new Map(), logger });
     const credentials = { hasConfirmed: () => false, isTooOld: () => false };
-    rekeyRoutes(api, context, agents && { agents: { credentials }, gossipKeys: () => [], secrets: secrets(), exchange });
+    rekeyRoutes(api, context, agents && { agents: { credentials }, gossipKeys: () => [], secrets: shared, exchange });
     changeRoutes(api, context);
     challengeRoutes(api, context);
     readinessRoute(

@@ -24,6 +24,7 @@ const firstReleases: Readonly<Record<Section, Release>> = {
   serial: '0.2',
   upgrade: '0.2',
   rekey: '0.3',
+  webhook: '0.3',
 };
 
 /** Scripts of this release rely on the exit code 0 of its commands, also with an older peer. */

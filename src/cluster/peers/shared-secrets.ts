@@ -1,13 +1,14 @@
 /**
  * Secrets that all peers hold. An entry of the intent names one by its digest, as `{secret}`; the secret itself is a file in
  * `secrets/shared`, and travels only through the channel. Two peers exchange what either lacks, so a connection in one direction is enough.
- * The digest is public, so only random secrets belong here.
+ * The digest is public, so only random or salted secrets belong here.
  */
 import { createHash, randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { CodedError } from '../../base/program-error.ts';
+import { jsonBytes } from '../../base/values/json-bytes.ts';
 import { isRejection, type Origin } from '../../commands/command.ts';
 import type { Engine, Listener } from '../../engine/engine.ts';
 import type { Clock } from '../../platform/clock.ts';
@@ -54,8 +55,11 @@ export interface SharedSecretsParts {
   readonly logger: Pick<Logger, 'error'>;
 }
 
-const sectionsWithSecrets = ['agent-token', 'gossip-key'] as const;
-const secretLengthMax = 200;
+const sectionsWithSecrets = ['agent-token', 'gossip-key', 'webhook'] as const;
+/** Release 0.2.0 accepts 200, and requests no secret of a webhook. */
+const secretLengthMax = 8_192;
+/** As JSON. The others follow in the next exchange. */
+const secretBytesPerMessage = 400_000;
 const secretsPerMessage = 1_000;
 const responseMsMax = 2_000;
 /** While this node lacks a secret, and otherwise for peers that cannot connect to it. */
@@ -115,18 +119,25 @@ export function openSharedSecrets({ engine, clock, channel, origin, folder, ofFi
     }
   }
 
-  function named(): readonly string[] {
+  function named(withPrevious = true): readonly string[] {
     const entries = sectionsWithSecrets.flatMap((section) => [...(state.intent.get(section)?.values() ?? [])].flat());
-    return [...new Set(entries.flatMap((entry) => secretOf(entry) ?? []))];
+    // An undo needs the previous one.
+    const values = [...entries, ...entries.flatMap(({ previous }) => (withPrevious && previous) || [])];
+    return [...new Set(values.flatMap((each) => secretOf(each) ?? []))];
   }
-  const lacking = () => named().filter((digest) => get(digest) === undefined);
+  const lacking = (withPrevious = true) => named(withPrevious).filter((digest) => get(digest) === undefined);
 
   /** Stores the secrets that this node lacks, and returns those that the peer lacks. */
   function reply({ wanted, secrets }: Message): Message {
     const missing = new Set(lacking());
     const received = secrets.filter((secret) => missing.has(digestOf(secret)) && logged(() => add(secret)));
     if (received.length > 0) for (const listener of listeners) listener();
-    return { wanted: lacking().slice(0, secretsPerMessage), secrets: wanted.flatMap((digest) => get(digest) ?? []) };
+    let room = secretBytesPerMessage;
+    const fits = (secret: string): boolean => {
+      room -= jsonBytes(secret) + 1;
+      return room >= 0;
+    };
+    return { wanted: lacking().slice(0, secretsPerMessage), secrets: wanted.flatMap((digest) => get(digest) ?? []).filter(fits) };
   }
 
   /** The exchange of intent reports peers that cannot be reached. */
@@ -146,7 +157,7 @@ export function openSharedSecrets({ engine, clock, channel, origin, folder, ofFi
   function exchangeAfter(ms: number): void {
     cancel?.();
     cancel = clock.schedule(clock.now() + ms, () => {
-      exchangeAfter(lacking().length > 0 ? intervalsMs.lacking : intervalsMs.complete);
+      exchangeAfter(lacking(false).length > 0 ? intervalsMs.lacking : intervalsMs.complete);
       void exchange();
     });
   }

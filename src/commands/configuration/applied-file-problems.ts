@@ -1,9 +1,27 @@
 /** The errors of an applied file that do not depend on what a node has already, and that would get lost in its entries. */
-import { configuration as schema } from '../../events/settings/configuration.ts';
-import type { AppliedFile } from '../command.ts';
+import { jsonBytes } from '../../base/values/json-bytes.ts';
+import { type Configuration, configuration as schema } from '../../events/settings/configuration.ts';
+import { fileOnlyMask, webhookSecrets } from '../../projections/intent/shared-webhooks.ts';
+import { connectionProblems } from '../settings/connections.ts';
 import { type ConfigurationProblem, error } from '../settings/problem.ts';
 import { problemsOfValidPart } from '../settings/validate.ts';
 import { ownerOf } from '../settings/zones.ts';
+import type { AppliedFile } from './applied-file.ts';
+
+const secretBytesMax = 8_000;
+
+/** `webhooks`: with their secrets. */
+export function* appliedWebhookProblems(webhooks: Configuration['webhooks'] = []): Iterable<ConfigurationProblem> {
+  for (const [index, webhook] of webhooks.entries()) {
+    const remedy = 'remove it, or write this webhook into the configuration file of each overwatch';
+    for (const setting of Object.keys(fileOnlyMask).filter((each) => Reflect.get(webhook, each) !== undefined))
+      yield error(['webhooks', index, setting], 'belongs to one host, and cannot be shared', remedy);
+    if (jsonBytes(webhookSecrets.parse(webhook)) > secretBytesMax)
+      yield error(['webhooks', index], `its URL, headers and secret exceed ${secretBytesMax} bytes`, 'shorten them');
+  }
+  const configuration = { ...schema.parse({}), webhooks };
+  yield* [...problemsOfValidPart(configuration), ...connectionProblems(configuration)].filter(({ severity }) => severity === 'error');
+}
 
 export function* appliedFileProblems({ regions = [], domains = [], zones = [] }: AppliedFile): Iterable<ConfigurationProblem> {
   const defaults = schema.parse({});

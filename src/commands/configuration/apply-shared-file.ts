@@ -28,15 +28,10 @@ import {
 import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import { allServers, serversOf } from '../../projections/servers/registry.ts';
 import { inAnswerOrder } from '../../projections/servers/server-order.ts';
-import type { AppliedFile, ApplyFile, Rejection } from '../command.ts';
+import type { ApplyFile, Rejection } from '../command.ts';
 import { type Configured, currentValue, isWanted, liveEntries, serverNamed, settingsOfServer } from '../intent/intent-values.ts';
-
-export interface Difference extends Subject {
-  /** `shared`: this node had it already, but other overwatches may not. `left`: the file lacks it, and it stays. */
-  readonly action: 'added' | 'changed' | 'removed' | 'shared' | 'left';
-  readonly before?: Settings;
-  readonly after?: Settings;
-}
+import type { AppliedFile, Difference } from './applied-file.ts';
+import { webhookPlan } from './apply-webhooks.ts';
 
 export interface FileSubject extends Subject {
   readonly settings: Settings;
@@ -73,7 +68,7 @@ export function fileEntries(command: ApplyFile, state: Configured): readonly Int
 
 /** Implements the table above. */
 export function planOf(
-  { file, prune }: Pick<ApplyFile, 'file' | 'prune'>,
+  { file, prune, ...ofWebhooks }: Pick<ApplyFile, 'file' | 'prune' | 'webhooks' | 'made'>,
   state: Configured,
 ): { readonly entries: readonly IntentEntry[]; readonly differences: readonly Difference[] } {
   const subjects = subjectsOfFile(file);
@@ -106,7 +101,8 @@ export function planOf(
     differences.push({ ...subject, action: prune ? 'removed' : 'left', ...(prune && before !== undefined && { before }) });
     if (prune) addEntry(subject, 'removed');
   }
-  return { entries, differences };
+  const webhooks = webhookPlan({ ...ofWebhooks, prune }, state.intent);
+  return { entries: entries.concat(webhooks.entries), differences: differences.concat(webhooks.differences) };
 }
 
 /** The services whose answers may change with these differences. */

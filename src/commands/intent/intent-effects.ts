@@ -14,6 +14,7 @@ import { claimedServers } from '../../projections/agents/claims.ts';
 import { trusted } from '../../projections/agents/trust.ts';
 import { type Entry, entriesOf, type Intent, type Section, type Subject, subjectKey, wholeEntry } from '../../projections/intent/intent.ts';
 import { targetOfName } from '../../projections/intent/intent-subjects.ts';
+import { webhookOf } from '../../projections/intent/shared-webhooks.ts';
 import { decidingEntry, isOnlyHere } from '../../projections/overrides/override-origin.ts';
 import { overrideOn } from '../../projections/overrides/overrides.ts';
 import { serversOf } from '../../projections/servers/registry.ts';
@@ -60,6 +61,7 @@ const rules: Readonly<Record<Section, Rule>> = {
   region: none,
   record: none,
   challenge: none,
+  webhook: webhookEffects,
   peer: none,
   serial: none,
   upgrade: none,
@@ -148,6 +150,15 @@ function mayHaveEnded({ name, change }: Entry, { intent, registry }: Configured)
 
 function storedValue({ intent }: Configured, section: Section, name: string): Entry['value'] {
   return wholeEntry(entriesOf(intent, { section, name }))?.value ?? null;
+}
+
+/** A file that hides it is reported, but does not reject the change: the other nodes need it. */
+function webhookEffects(name: string, state: Configured, isNew: boolean): ReturnType<Rule> {
+  const value = storedValue(state, 'webhook', name);
+  if (value === null) return [];
+  if (webhookOf({ value }) === undefined) return invalid;
+  const isHidden = state.configuration.configuration.webhooks.some((own) => own.name === name);
+  return isHidden && !isNew ? 'the configuration file of this node has a webhook of this name, which takes precedence' : [];
 }
 
 /** Also for an agent that has not enrolled here yet, so that it never receives clients in between. */

@@ -79,7 +79,7 @@ export function changeId(version: string, request: IdempotencyKey | undefined): 
 
 /** The sections whose subjects belong to one service, and those that change no zone. Others may change any. */
 const ofService: ReadonlySet<string> = new Set(['override', 'server', 'shift', 'shift-abort']);
-const ofNoZone: ReadonlySet<string> = new Set(['local-override', 'agent-token', 'gossip-key', 'rekey', 'serial', 'upgrade']);
+const ofNoZone: ReadonlySet<string> = new Set(['local-override', 'agent-token', 'gossip-key', 'rekey', 'webhook', 'serial', 'upgrade']);
 
 function zoneOf(name: string, zones: ActiveConfiguration['zones']): string {
   if (zones.has(name)) return name;

@@ -6,10 +6,8 @@ import { type ConfigurationPath, type ConfigurationProblem, error, warning } fro
 type Webhook = Configuration['webhooks'][number];
 
 export function* webhookProblems(configuration: Configuration): Iterable<ConfigurationProblem> {
-  const { mode, overwatch, webhooks } = configuration;
+  const { mode, webhooks } = configuration;
   if (mode === 'agent' && webhooks.length > 0) yield error(['webhooks'], 'agents send no notifications', 'move it to the overwatches');
-  if (mode === 'overwatch' && webhooks.length === 0 && overwatch.notifications !== undefined)
-    yield warning(['overwatch', 'notifications'], 'has no effect without webhooks', 'add webhooks:, or remove it');
   for (const [index, webhook] of webhooks.entries()) {
     const path = ['webhooks', index];
     yield* urlProblems(webhook, [...path, 'url']);

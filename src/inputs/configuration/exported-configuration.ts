@@ -10,6 +10,7 @@ import { type ActiveConfiguration, isSame } from '../../projections/configuratio
 import { recordSetName } from '../../projections/configuration/record-sets.ts';
 import { activeChanges } from '../../projections/configuration/runtime-changes.ts';
 import { secretPathsOf, withoutSecretPaths } from '../../projections/health/check-parts.ts';
+import { sharedWebhooksOf } from '../../projections/intent/shared-webhooks.ts';
 import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import { type Server, serversOf } from '../../projections/servers/registry.ts';
 import { inAnswerOrder } from '../../projections/servers/server-order.ts';
@@ -36,7 +37,7 @@ export function exportedConfiguration(state: State, changed: boolean): ExportedC
   };
   const changes = activeChanges(runtimeChanges);
   const [isWantedDomain, isWantedRegion] = [isWanted(changes.domains), isWanted(changes.regions)];
-  const omitted: string[] = [];
+  const omitted = Array.from(sharedWebhooksOf(state.intent).keys(), (name) => `webhook ${name}`);
   const servers = serversByRegion(state, changed, omitted);
   const regions = [...active.regions.values()].flatMap((region): Settings[] => {
     const { name, health_check: check, ...settings } = withoutServers(region);

@@ -1,18 +1,21 @@
 /**
  * Reads the sections of a configuration that `opengslb apply` shares: `regions`, `domains` and `dns.zones`. Other settings are only
  * named, so their variables and files need not exist on this host. The node validates the sections against what it has already.
+ *
+ * Release 0.2.0 ignored `webhooks` beside these sections, and rejected a file without them. So webhooks are read only on request, or if the
+ * file contains nothing else.
  */
 
-import type { AppliedFile } from '../../commands/command.ts';
-import { appliedFileProblems } from '../../commands/configuration/applied-file-problems.ts';
-import { configuration as schema } from '../../events/settings/configuration.ts';
+import type { AppliedFile } from '../../commands/configuration/applied-file.ts';
+import { appliedFileProblems, appliedWebhookProblems } from '../../commands/configuration/applied-file-problems.ts';
+import { type Configuration, configuration as schema } from '../../events/settings/configuration.ts';
 import { dns } from '../../events/settings/dns.ts';
 import { recordSetName } from '../../projections/configuration/record-sets.ts';
 import { endpointText } from '../../projections/servers/endpoint.ts';
 import type { Environment } from './environment.ts';
 import { withServiceNames } from './missing-service.ts';
 import { withoutMeaninglessSettings } from './original-settings.ts';
-import { formatLocation, formatProblem, type Path, type Problem, problemList, type Report } from './problem.ts';
+import { formatLocation, formatProblem, type Path, problemList, type Report } from './problem.ts';
 import { invalidConditions, located, rejectDigests } from './read.ts';
 import { readSources } from './read-sources.ts';
 import { parseTree } from './schema-problems.ts';
@@ -21,6 +24,7 @@ import { typedValue } from './typed-values.ts';
 
 export interface ReadAppliedFile {
   readonly file: AppliedFile;
+  readonly webhooks: Configuration['webhooks'] | undefined;
   /** The other settings that the file contains. */
   readonly notApplied: readonly string[];
   readonly warnings: readonly string[];
@@ -29,14 +33,26 @@ export interface ReadAppliedFile {
 }
 
 /** Throws a `ConfigurationError` with all problems. */
-export function readAppliedFile(path: string, environment: Environment): ReadAppliedFile {
+export function readAppliedFile(path: string, environment: Environment, wantsWebhooks = false): ReadAppliedFile {
   const problems = problemList('file');
   const warnings = new Set<string>();
-  const report: Report = (problem) => isOfOthers(problem) || problems.report(problem);
-  const warn: Report = (problem) => isOfOthers(problem) || warnings.add(formatProblem(problem));
+  let withWebhooks = wantsWebhooks;
+  /** Until it is known whether the file has only webhooks. */
+  const deferred: (() => void)[] = [];
+  const filtered =
+    (to: Report): Report =>
+    (problem) => {
+      const path = problem.path.split(/[.[]/);
+      if (!isOther(path, withWebhooks)) to(problem);
+      else if (path[0] === 'webhooks') deferred.push(() => to(problem));
+    };
+  const report = filtered(problems.report);
+  const warn = filtered((problem) => warnings.add(formatProblem(problem)));
   const { tree: whole } = readSources({ path, environment, report, warn });
   if (whole === undefined) return problems.fail();
-  const { tree, notApplied } = sharedPart(withoutMeaninglessSettings(whole, warn));
+  withWebhooks ||= [...whole.entries.keys()].every((key) => key === 'webhooks' || key.startsWith('x-'));
+  if (withWebhooks) for (const note of deferred) note();
+  const { tree, notApplied } = sharedPart(withoutMeaninglessSettings(whole, warn), withWebhooks);
   const written = typedValue(tree, schema, { environment, folder: '.', report, warn });
   const parsed = parseTree(schema, tree, written);
   if ('problems' in parsed) {
@@ -49,34 +65,40 @@ export function readAppliedFile(path: string, environment: Environment): ReadApp
     domains: 'domains' in written ? parsed.value.domains : undefined,
     zones: parsed.value.dns.zones,
   };
-  if (file.regions === undefined && file.domains === undefined && file.zones?.length === 0) {
-    report({ ...tree.location, path: '', message: 'contains nothing to apply', remedy: 'add regions, domains or dns.zones' });
+  const webhooks = 'webhooks' in written ? parsed.value.webhooks : undefined;
+  if (webhooks === undefined && file.regions === undefined && file.domains === undefined && file.zones?.length === 0) {
+    report({
+      ...tree.location,
+      path: '',
+      message: 'contains nothing to apply',
+      remedy: 'add regions, domains or dns.zones, or use --webhooks for its webhooks',
+    });
   }
   rejectDigests(tree, written, report);
-  for (const problem of [...appliedFileProblems(file), ...invalidConditions(parsed.value)]) report(located(problem, tree));
+  for (const problem of [...appliedFileProblems(file), ...appliedWebhookProblems(webhooks), ...invalidConditions(parsed.value)])
+    report(located(problem, tree));
   problems.failIfAny();
   const locate = (message: string) => {
     const found = pathsOf(file).get(/^(.+?)[:,] /.exec(message)?.[1] ?? '');
     return found && formatLocation(locationAt(tree, found));
   };
-  return { file, notApplied, warnings: [...warnings], locate };
+  return { file, webhooks, notApplied, warnings: [...warnings], locate };
 }
 
 /** Unknown keys are kept, so that the schema reports them. */
-function isOther([section = '', inner = '']: readonly string[]): boolean {
+function isOther([section = '', inner = '']: readonly string[], withWebhooks: boolean): boolean {
+  if (section === 'webhooks') return !withWebhooks;
   if (section === 'dns') return inner !== 'zones' && Object.hasOwn(dns.shape, inner);
   return section !== 'regions' && section !== 'domains' && Object.hasOwn(schema.shape, section);
 }
 
-const isOfOthers = ({ path }: Problem) => isOther(path.split(/[.[]/));
-
-function sharedPart(whole: MapTree): { readonly tree: MapTree; readonly notApplied: readonly string[] } {
+function sharedPart(whole: MapTree, withWebhooks: boolean): { readonly tree: MapTree; readonly notApplied: readonly string[] } {
   const notApplied: string[] = [];
   const part = (tree: MapTree, above: readonly string[]): MapTree => {
     const entries = new Map(tree.entries);
     for (const [key, entry] of tree.entries) {
       const path = [...above, key];
-      if (isOther(path)) {
+      if (isOther(path, withWebhooks)) {
         entries.delete(key);
         if (!isEmpty(entry.value)) notApplied.push(path.join('.'));
       } else if (key === 'dns' && entry.value.kind === 'map') entries.set(key, { ...entry, value: part(entry.value, path) });

@@ -32,7 +32,7 @@ import { trafficMoveRoutes } from '../features/traffic-moves/routes.ts';
 interface OverwatchSources
   extends Pick<
     OverwatchContext,
-    'geography' | 'dnsNames' | 'gossip' | 'recentQueries' | 'redactionKey' | 'causes' | 'rankings' | 'availability'
+    'geography' | 'dnsNames' | 'gossip' | 'recentQueries' | 'redactionKey' | 'sharedSecrets' | 'causes' | 'rankings' | 'availability'
   > {
   /** Snapshots of the state, which make questions about the past faster. Undefined: none. */
   readonly snapshots: SnapshotPlace | undefined;

@@ -79,7 +79,7 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
     setupTrafficMoves(node, peers.origin);
     const causes = followCauses(node, peers.channel);
     // Its webhooks are among the facts of the problems, which it reads only after the start.
-    const notifications = setupNotifications(node, peers.channel, {
+    const notifications = setupNotifications(node, peers, {
       causes,
       problems: (limit) => problems.list(limit),
       withoutAddress: async () => problems.withoutAddress(await causes()),
@@ -131,6 +131,7 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
           snapshots,
           recentQueries: recentQueries.mix,
           redactionKey: node.redactionKey,
+          sharedSecrets: peers.secrets,
         }),
       );
     }

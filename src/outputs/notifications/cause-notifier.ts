@@ -72,7 +72,10 @@ export function createCauseNotifier(options: CauseNotifierOptions): CauseNotifie
 
   return {
     start: schedule,
-    webhooks: () => Array.from(recipients.values(), ({ webhook, waiting }) => ({ ...webhook.status(), waiting: waiting.size })),
+    webhooks() {
+      updateRecipients();
+      return Array.from(recipients.values(), ({ webhook, waiting }) => ({ ...webhook.status(), waiting: waiting.size }));
+    },
     async test(name) {
       updateRecipients();
       const now = clock.now();

@@ -16,8 +16,8 @@ import { sendEmail } from './send-email.ts';
 import { type Outcome, sendMessage } from './send-message.ts';
 import type { Summary } from './summary.ts';
 
-/** With its secrets. */
-export type WebhookSettings = Configuration['webhooks'][number];
+/** With its secrets, unless it is shared and this node has not received them. */
+export type WebhookSettings = Configuration['webhooks'][number] & { readonly lacksSecrets?: true };
 
 export interface WebhookStatus {
   readonly name: string;
@@ -57,6 +57,7 @@ export interface WebhookWorld {
   readonly transport?: typeof sendMessage;
 }
 
+const withoutSecrets = 'this node lacks its URL and secrets; connect it to a peer that has them, or apply the webhook again';
 const timeoutMs = 10_000;
 /** Maximum time that a stop waits for running requests. */
 const stopMsMax = 3_000;
@@ -77,6 +78,7 @@ export function createWebhook(initial: WebhookSettings, world: WebhookWorld): We
   /** Several requests end at the first failure. Their receiver ignores those that are repeated. */
   async function post(message: Message | CauseMessage, mayStillSend: () => boolean): Promise<Outcome> {
     const current = settings;
+    if (current.lacksSecrets) return { kind: 'rejected', reason: withoutSecrets };
     const { url, template, secret, from = '', to = [] } = current;
     const options = { timeoutMs, signal, mayStillSend };
     const views = viewsOf(message, current.link);
@@ -111,7 +113,14 @@ export function createWebhook(initial: WebhookSettings, world: WebhookWorld): We
       if (!isDeepStrictEqual(current, settings)) [error, failedInRow, retryAt] = [undefined, 0, 0];
       settings = current;
     },
-    status: () => ({ name: settings.name, template: settings.template, accepted, failed, error, retryAt }),
+    status: () => ({
+      name: settings.name,
+      template: settings.template,
+      accepted,
+      failed,
+      error: settings.lacksSecrets ? withoutSecrets : error,
+      retryAt,
+    }),
     // PagerDuty takes a request for each, and a failure repeats all of the message.
     changesMax: () => (settings.template === 'pagerduty' ? 5 : 1_000),
     repeatMs: () => (settings.repeat_interval === undefined ? Infinity : durationMs(settings.repeat_interval)),

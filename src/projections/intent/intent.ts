@@ -33,6 +33,7 @@ export type Section =
   | 'region'
   | 'record'
   | 'challenge'
+  | 'webhook'
   | 'peer'
   | 'serial'
   | 'upgrade';

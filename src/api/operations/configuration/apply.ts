@@ -1,6 +1,7 @@
 /** Applies the regions, servers, domains and static records of a file to all overwatches, as one change. */
 import { z } from 'zod';
 import { domain } from '../../../events/settings/domains.ts';
+import { webhook } from '../../../events/settings/monitor-node.ts';
 import { region } from '../../../events/settings/regions.ts';
 import { zone } from '../../../events/settings/zones.ts';
 import { apiLimits } from '../../http/limits.ts';
@@ -12,7 +13,7 @@ const settings = z.record(z.string(), z.unknown());
 const answer = z.strictObject({
   differences: z.array(
     z.strictObject({
-      section: z.string().describe('`region`, `domain`, `server` or `record`.'),
+      section: z.string().describe('`region`, `domain`, `server`, `record` or `webhook`.'),
       name: z.string(),
       action: z
         .enum(['added', 'changed', 'removed', 'shared', 'left'])
@@ -40,6 +41,7 @@ export const applyConfiguration = operation({
     regions: z.array(region).optional().describe('With their servers. Omitted: regions and servers are not pruned.'),
     domains: z.array(domain).optional().describe('Omitted: domains are not pruned.'),
     dns: z.strictObject({ zones: z.array(zone).describe('Records are pruned in these zones only.') }).optional(),
+    webhooks: z.array(webhook).max(100).optional().describe('With their secrets. Omitted: webhooks are not pruned.'),
   }),
   bodyBytesMax: apiLimits.fileBytesMax,
   responses: { 200: answer },

@@ -14,6 +14,7 @@ import { plain, style } from '../../terminal/table.ts';
 
 interface ApplyFlags extends ChangeFlags {
   readonly prune?: true;
+  readonly webhooks?: true;
   readonly reason?: string;
 }
 
@@ -28,8 +29,9 @@ const guardReasons: ReadonlySet<string | undefined> = new Set(['would-empty-serv
 export function applyCommand(): Command {
   const examples = ['opengslb apply config/apply/domains.yaml --dry-run'];
   return withChangeFlags(commandWith('apply', 'Apply the names and servers of a file', ...examples))
-    .argument('<file>', 'regions, domains and dns.zones, as in a configuration file')
+    .argument('<file>', 'regions, domains and dns.zones, or webhooks, as in a configuration file')
     .option('--prune', 'removal of what the file lacks, except what agents added')
+    .option('--webhooks', 'also the webhooks of a file that has other sections')
     .option('--reason <text>', 'reason, required with --force')
     .action(apply);
 }
@@ -38,7 +40,7 @@ async function apply(path: string, given: ApplyFlags): Promise<void> {
   const { force = false, prune = false, reason } = given;
   requireReason(force, reason);
   const { readAppliedFile } = await import('../../../inputs/configuration/read-applied-file.ts');
-  const { file, notApplied, warnings, locate } = readAppliedFile(path, process.env);
+  const { file, webhooks, notApplied, warnings, locate } = readAppliedFile(path, process.env, given.webhooks);
   warnings.forEach(warn);
   if (notApplied.length > 0) warn(`not applied, because each overwatch reads them from its own file: ${notApplied.join(', ')}`);
   const { regions, domains, zones } = file;
@@ -48,7 +50,7 @@ async function apply(path: string, given: ApplyFlags): Promise<void> {
 
   async function send(client: NodeClient, key?: string, guards = { reason, force }): Promise<Plan> {
     const query = { reason: guards.reason, force: yes(guards.force), prune: yes(prune), dry_run: yes(key === undefined) };
-    const body = { regions, domains, dns: zones && { zones: [...zones] } };
+    const body = { regions, domains, webhooks, dns: zones && { zones: [...zones] } };
     try {
       return await client.call(applyConfiguration, { query, body, key });
     } catch (error) {
@@ -147,7 +149,16 @@ function linesOf({ section, name, action, before = {}, after = {} }: Difference)
 }
 
 /** The settings in the line of an added subject. `--json` has all. */
-const summarized: ReadonlySet<string> = new Set(['regions', 'routing_algorithm', 'aliases', 'ttl', 'region', 'weight', 'records']);
+const summarized: ReadonlySet<string> = new Set([
+  'regions',
+  'routing_algorithm',
+  'aliases',
+  'ttl',
+  'region',
+  'weight',
+  'records',
+  'template',
+]);
 
 /** `health_check.interval` is a setting inside another. */
 function flatSettings(nested: object, prefix = ''): Map<string, string> {

@@ -143,7 +143,12 @@ function notifyCommand(): Command {
     .action(async (webhook: string | undefined, flags: NodeFlags) => {
       const { client, webhooks } = await senderOf(await nodesOf(flags));
       const names = webhook === undefined ? webhooks.map(({ name }) => name) : [webhook];
-      if (names.length === 0) throw new CommandFailure('there are no webhooks', exitCodes.failed, 'add webhooks: to the configuration');
+      if (names.length === 0)
+        throw new CommandFailure(
+          'there are no webhooks',
+          exitCodes.failed,
+          'add webhooks: to the configuration, or apply a file with them',
+        );
       const results = await Promise.all(
         names.map(async (name) => ({ webhook: name, ...(await client.call(testWebhook, { params: { name } })) })),
       );

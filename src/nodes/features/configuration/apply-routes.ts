@@ -7,29 +7,33 @@ import type { Api } from '../../../api/http/server.ts';
 import { applyConfiguration } from '../../../api/operations/configuration/apply.ts';
 import type { OverwatchContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
-import { type AppliedFile, isRejection } from '../../../commands/command.ts';
-import { appliedFileProblems } from '../../../commands/configuration/applied-file-problems.ts';
+import { isRejection } from '../../../commands/command.ts';
+import type { AppliedFile } from '../../../commands/configuration/applied-file.ts';
+import { appliedFileProblems, appliedWebhookProblems } from '../../../commands/configuration/applied-file-problems.ts';
 import { planOf, servicesIn } from '../../../commands/configuration/apply-shared-file.ts';
 import { localSettings } from '../../../commands/configuration/local-settings.ts';
+import { keyReused } from '../../../commands/decide.ts';
 import type { Configured } from '../../../commands/intent/intent-values.ts';
 import { pathText } from '../../../inputs/configuration/problem.ts';
 import { redactSections } from '../../../inputs/configuration/secrets.ts';
+import { prepareWebhooks } from '../../../outputs/notifications/shared-webhooks.ts';
 import { answerOf } from '../../../projections/answers/answers.ts';
 
 export function applyRoute(api: Api, context: OverwatchContext): void {
-  const { engine, logger, redactionKey } = context;
+  const { engine, logger, redactionKey, sharedSecrets } = context;
   serve(api, applyConfiguration, async (request) => {
     const { prune, force, reason, dry_run: isDryRun } = request.query;
-    const { dns, ...sections } = request.body;
+    const { dns, webhooks, ...sections } = request.body;
     const written: AppliedFile = { ...sections, zones: dns?.zones };
     const identity = identityOf(request);
     // The digest of the command must be the same on all nodes, and must not depend on secrets.
     const file = redactSections(written, undefined);
-    const envelope = commandEnvelope(identity, request.headers['idempotency-key'], { kind: 'applyFile', file, prune, force });
+    const command = { kind: 'applyFile', file, prune, force } as const;
+    const permitted = commandEnvelope(identity, request.headers['idempotency-key'], command);
     request.socket.setTimeout(apiLimits.fileIdleMs);
     await context.sharing?.caughtUp;
     const state = engine.state as Configured;
-    const [problem] = appliedFileProblems(written);
+    const [problem] = [...appliedFileProblems(written), ...appliedWebhookProblems(webhooks)];
     if (problem !== undefined) {
       throw new ApiError(
         'configuration-inconsistent',
@@ -39,7 +43,9 @@ export function applyRoute(api: Api, context: OverwatchContext): void {
     }
     const notes = localSettings({ file: redactSections(written, redactionKey), prune }, state);
     if (isRejection(notes)) throw rejectionError(notes);
-    const { differences } = planOf({ file, prune }, state);
+    const { fields, newSecrets, replacesSecrets } = prepareWebhooks(webhooks, state.intent, sharedSecrets);
+    const envelope = { ...permitted, command: { ...command, ...fields } };
+    const { differences } = planOf(envelope.command, state);
     const planned = { differences: [...differences], notes: [...notes] };
     if (isDryRun) {
       const { events: _events, ...effects } = await executeDryRun(context, {
@@ -49,7 +55,14 @@ export function applyRoute(api: Api, context: OverwatchContext): void {
       return { ...planned, ...effects, repeated: false };
     }
     const answers = servicesIn(differences, state).map((service) => ({ service, before: answerOf(state, service) }));
-    const { repeated, change } = await executeChange(context, request, envelope);
+    for (const secret of newSecrets) sharedSecrets.add(secret);
+    const { repeated, change } = await executeChange(context, request, envelope).finally(() => {
+      // No entry names them after a rejection or a repetition.
+      for (const secret of newSecrets) sharedSecrets.remove(secret);
+    });
+    // The digest of the command does not cover them.
+    if (repeated && replacesSecrets) throw rejectionError(keyReused(envelope.idempotencyKey ?? ''));
+    if (newSecrets.length > 0) await sharedSecrets.exchange();
     if (force) logger.warn({ actor: identity.actor, reason }, 'file applied with force');
     if (repeated) return { ...planned, differences: [], changes: [], repeated, change };
     const changes = encodeChanges(answers.map((answer) => ({ ...answer, after: answerOf(state, answer.service) })));

@@ -3,14 +3,15 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { durationMs } from '../../../base/values/duration.ts';
-import type { Peers } from '../../../cluster/peers/operation.ts';
 import { type CauseNotifierOptions, createCauseNotifier } from '../../../outputs/notifications/cause-notifier.ts';
 import { type StoredCauses, storedCauses } from '../../../outputs/notifications/cause-records.ts';
+import { withSharedWebhooks } from '../../../outputs/notifications/shared-webhooks.ts';
 import { parseJson } from '../../../platform/parse-json.ts';
 import { keepDamaged, replaceSynced } from '../../../platform/synced-files.ts';
 import type { FactSources } from '../../fact-sources.ts';
 import type { Node } from '../../node.ts';
 import { webhookMetrics, webhookRoutes, webhooksOf } from '../../webhooks.ts';
+import type { NodePeers } from '../peers/setup.ts';
 
 /** A server that stays unknown delays recoveries after a start for at most this time. */
 const uninformedMsMax = 300_000;
@@ -21,12 +22,13 @@ interface NotificationSources extends Pick<CauseNotifierOptions, 'causes' | 'pro
 
 export function setupNotifications(
   node: Node,
-  channel: Peers,
+  { channel, secrets }: Pick<NodePeers, 'channel' | 'secrets'>,
   { isReady, ...sources }: NotificationSources,
 ): { readonly facts: FactSources<'webhooks'> } {
   const { engine, world, logger, version } = node;
   const { clock, random, log } = world;
   const startedAt = clock.now();
+  const ofFile = webhooksOf(node);
   const notifier = createCauseNotifier({
     ...openFile(join(node.folder, 'notifications.json'), logger),
     node: log.node,
@@ -36,7 +38,7 @@ export function setupNotifications(
     logger,
     version,
     ...sources,
-    webhooks: webhooksOf(node),
+    webhooks: () => withSharedWebhooks(ofFile(), engine.state.intent, secrets),
     isInformed: () => isReady() || clock.now() - startedAt > uninformedMsMax,
     waits() {
       const { validation, notifications } = (engine.state.configuration ?? node).configuration.overwatch;

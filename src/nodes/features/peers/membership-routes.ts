@@ -139,6 +139,7 @@ function stepsAfterTheft(state: Configured, name: string, member: Member | undef
     ...(configuration.overwatch.gossip === undefined
       ? []
       : ['send new tokens and a new gossip key to the agents: opengslb agents rekey --enrolled-before TIME --reason TEXT']),
+    ...(state.intent.has('webhook') ? ['replace the URLs and secrets of shared webhooks, and apply them: opengslb apply FILE'] : []),
     'replace other secrets of its configuration that nodes share, such as those of health checks',
   ];
 }

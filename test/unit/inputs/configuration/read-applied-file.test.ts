@@ -23,6 +23,15 @@ describe('an applied file', () => {
     assert.match(locate('domain a.example.com, regions.0: there is no region named eu') ?? '', /more.yaml:2:/);
   });
 
+  it('has webhooks on request or if it has nothing else', () => {
+    const webhooks = (name: string) => `webhooks: [{ name: chat, url: "http://127.0.0.1:\${${name}}/" }]`;
+    assert.equal(read(webhooks('TTL')).webhooks?.[0]?.url, 'http://127.0.0.1:7/');
+    assert.throws(() => read(webhooks('UNSET')), /UNSET/);
+    const mixed = read(`domains: []\n${webhooks('UNSET')}`);
+    assert.deepEqual([mixed.webhooks, mixed.notApplied], [undefined, ['webhooks']]);
+    assert.throws(() => readAppliedFile(join(folder, 'main.yaml'), {}, true), /UNSET/);
+  });
+
   for (const [text, problem] of [
     ['domians: []', /main.yaml:1:1: domians: unknown key; did you mean domains/],
     ['dns:\n  zone: []', /main.yaml:2:3: dns.zone: unknown key/],

@@ -1,0 +1,25 @@
+/** What `apply` sends, and how it differs from what a node has. */
+import type { Configuration } from '../../events/settings/configuration.ts';
+import type { Subject } from '../../projections/intent/intent.ts';
+import type { Settings } from '../../projections/intent/intent-subjects.ts';
+
+/** Sections of a configuration, with digests instead of secrets. Undefined: the file lacks the section. */
+export interface AppliedFile {
+  readonly regions?: Configuration['regions'] | undefined;
+  readonly domains?: Configuration['domains'] | undefined;
+  readonly zones?: Configuration['dns']['zones'] | undefined;
+}
+
+export interface AppliedWebhooks {
+  /** Without their secrets. Omitted: the file lacks the section. */
+  readonly webhooks?: readonly { readonly name: string; readonly settings: Readonly<Record<string, unknown>> }[];
+  /** For each webhook, the digest of its shared secret. */
+  readonly made?: readonly string[];
+}
+
+export interface Difference extends Subject {
+  /** `shared`: this node had it already, but other overwatches may not. `left`: the file lacks it, and it stays. */
+  readonly action: 'added' | 'changed' | 'removed' | 'shared' | 'left';
+  readonly before?: Settings;
+  readonly after?: Settings;
+}
