@@ -32,6 +32,7 @@ function cluster(names: readonly string[], template: WebhookSettings['template']
 
   function overwatch(node: string, index: number) {
     const own = {
+      webhooks,
       sees: [] as readonly Cause[],
       lasting: [] as readonly Cause[],
       withoutAddress: [] as readonly Cause[],
@@ -68,7 +69,7 @@ function cluster(names: readonly string[], template: WebhookSettings['template']
         random: () => 0.5,
         logger: { info() {}, warn: (_details, message) => own.warnings.push(message) },
         version: '1',
-        webhooks: () => webhooks,
+        webhooks: () => own.webhooks,
         waits: () => ({ groupMs: 10_000, peerMs: 10_000, holdMs: 60_000 }),
         causes: async () => ({ causes: own.sees, lasting: new Map([...own.sees, ...own.lasting].map(({ key, level }) => [key, level])) }),
         problems: async (limit) => runSteps(problemsOf(own.state, own.facts, limit)),
@@ -120,6 +121,22 @@ test('the first rank sends a cause and its recovery once', async () => {
   await pass(10 * minute);
   assert.deepEqual(story(), ['a: eu warning', 'a: eu resolved']);
   assert.deepEqual([messages[0]?.second, messages[1]?.second, messages[1]?.body.causes[0].outage_seconds], [12, 670, 600]);
+});
+
+test('a peer without the webhook has no rank, and one without its secrets keeps what was sent', async () => {
+  const { nodes, see, pass, story, messages } = cluster(['a', 'b']);
+  const [a, b] = nodes;
+  const complete = b.webhooks;
+  a.webhooks = [];
+  see(cause('eu'));
+  await pass(30);
+  b.webhooks = [{ ...complete[0], url: '', lacksSecrets: true }];
+  see(cause('eu'), cause('us'));
+  await pass(30);
+  assert.deepEqual([story(), messages[0]?.second], [['b: eu warning'], 12]);
+  b.webhooks = complete;
+  await pass(10);
+  assert.deepEqual(story(), ['b: eu warning', 'b: us warning']);
 });
 
 test('sends a name without an address once the servers are known, instead of its lesser cause', async () => {
