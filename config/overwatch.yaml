@@ -192,6 +192,8 @@ api:
 metrics:
   enabled: true
   address: 127.0.0.1:9090
+  # DNS is served also if another program has taken the port.
+  required: false
 
 logging:
   level: info

@@ -90,6 +90,7 @@ export const ownSettings: readonly string[] = [
   'overwatch.dnssec.parent_interval',
   'overwatch.dnssec.parents',
   'overwatch.delegation',
+  'metrics.required',
   'overwatch.dnssec.key_sync.listen_address',
   'overwatch.dnssec.key_sync.peers[].fingerprint',
   'dns.apex_ttl',

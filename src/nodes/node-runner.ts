@@ -19,7 +19,7 @@ import type { Configuration } from '../events/settings/configuration.ts';
 import { createReload, type Reload, type ReloadGuard, type ReloadOutcome } from '../inputs/configuration/reload.ts';
 import { redactSecrets } from '../inputs/configuration/secrets.ts';
 import { limitRetainedMemory } from '../native/free-memory.ts';
-import { listenMetrics } from '../outputs/metrics/listen.ts';
+import { serveMetrics } from '../outputs/metrics/listen.ts';
 import { createMetrics } from '../outputs/metrics/metrics.ts';
 import { systemClock } from '../platform/clock.ts';
 import { type Closer, closeAll } from '../platform/close-all.ts';
@@ -184,7 +184,7 @@ async function openNode(options: NodeOptions, { folder, nodeId, firstNeeded }: D
       if (metrics !== undefined) node.onChange(metrics.listener);
     },
     async serve(ofOverwatch) {
-      const metricsListener = metrics && (await listenMetrics(metrics, configuration.metrics.address));
+      const metricsListener = metrics && (await serveMetrics(metrics, configuration.metrics, logger));
       node.onStop(() => metricsListener?.close());
       let apiPort: number | null = null;
       if (configuration.api.enabled) {

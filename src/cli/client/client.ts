@@ -77,11 +77,13 @@ export interface ClientOptions {
   /** The trusted certificates, in PEM. Default: those of the system. */
   readonly ca?: string | undefined;
   readonly timeoutMs: number;
+  /** Ends the requests that have no response yet. */
+  readonly signal?: AbortSignal;
   /** For the compatibility mode. Default: false. */
   readonly skipsLaterGuards?: boolean;
 }
 
-export function createClient({ endpoint, token, ca, timeoutMs, skipsLaterGuards }: ClientOptions): NodeClient {
+export function createClient({ endpoint, token, ca, timeoutMs, signal, skipsLaterGuards }: ClientOptions): NodeClient {
   const commonHeaders = {
     accept: 'application/json',
     [compatibilityHeader]: noCompatibility,
@@ -115,7 +117,7 @@ export function createClient({ endpoint, token, ca, timeoutMs, skipsLaterGuards 
   async function exchange(options: ApiRequest): Promise<JsonResponse> {
     const { method = 'GET', body, key } = options;
     const headers = { ...commonHeaders, ...(key !== undefined && { 'idempotency-key': key }) };
-    const request = { method, headers, body, ca, timeoutMs, bytesMax: clientLimits.answerBytesMax };
+    const request = { method, headers, body, ca, timeoutMs, signal, bytesMax: clientLimits.answerBytesMax };
     const until = performance.now() + timeoutMs;
     for (;;) {
       const answer = await requestJson(urlOf(options), request).catch(async (error) => {

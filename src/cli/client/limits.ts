@@ -14,6 +14,8 @@ export const clientLimits = {
   concurrentRequestsMax: 4,
   /** Delay before a rate-limited request is retried. */
   retryAfterMs: 500,
+  /** How long a context that follows its peers waits for further lists of overwatches, after the first. */
+  furtherListsMs: 250,
   /** Events per page: the maximum of a node. */
   eventsPerPage: 1_000,
   /** Maximum length of a token. */

@@ -33,19 +33,27 @@ const context = z
     token_file: z.string().min(1).optional(),
     /** PEM file with the certificates of the nodes or of their authority, instead of those of the system; relative to the folder of this file. */
     ca_file: z.string().min(1).optional(),
+    /** Whether `endpoints` and `ca_file` are replaced by those of the present overwatches, before each command. */
+    follow_peers: z.boolean().optional(),
     /** Timeout for a node's response. Default 10s. */
     timeout: duration(clientLimits.timeoutMsMin).optional(),
   })
   .refine(({ token, token_file: file }) => token === undefined || file === undefined, {
     path: ['token_file'],
     message: 'expected either token or token_file, not both',
+  })
+  .refine(({ follow_peers: followsPeers, ca_file: file }) => !followsPeers || file !== undefined, {
+    path: ['follow_peers'],
+    message: 'expected ca_file too, as "opengslb context add" writes it',
   });
+
+export const contextName = /^[\w.-]{1,64}$/;
 
 const settings = z
   .strictObject({
     /** The default context. */
     context: z.string().optional(),
-    contexts: z.record(z.string().regex(/^[\w.-]{1,64}$/, 'expected a name of letters, digits, dots and dashes'), context).default({}),
+    contexts: z.record(z.string().regex(contextName, 'expected a name of letters, digits, dots and dashes'), context).default({}),
   })
   .refine(({ context: current, contexts }) => current === undefined || Object.hasOwn(contexts, current), {
     path: ['context'],
@@ -59,6 +67,7 @@ export interface ContextSettings {
   readonly tokenFile?: string;
   /** An absolute path. */
   readonly caFile?: string;
+  readonly followsPeers?: true;
   readonly timeout?: string;
 }
 
@@ -116,12 +125,13 @@ function rejectReadableToken(tree: MapTree, name: string, file: string, report: 
 }
 
 function contextSettings(written: z.output<typeof context>, folder: string): ContextSettings {
-  const { endpoints, token, token_file: tokenFile, ca_file: caFile, timeout } = written;
+  const { endpoints, token, token_file: tokenFile, ca_file: caFile, follow_peers: followsPeers, timeout } = written;
   return {
     endpoints: endpoints.map((text) => parseEndpoint(text) as string),
     ...(token && { token }),
     ...(tokenFile !== undefined && { tokenFile: resolve(folder, tokenFile) }),
     ...(caFile !== undefined && { caFile: resolve(folder, caFile) }),
+    ...(followsPeers && { followsPeers }),
     ...(timeout !== undefined && { timeout }),
   };
 }

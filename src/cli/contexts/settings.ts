@@ -35,6 +35,8 @@ export interface ClientSettings {
   /** The trusted certificates, in PEM. Omitted: those of the system. */
   readonly ca?: string;
   readonly timeoutMs: number;
+  /** The name of the context, if it has `follow_peers`. */
+  readonly following?: string;
   /** The source of the node selection, for messages: `--api`, `context production`. */
   readonly source: string;
   /** About the settings file. */
@@ -44,7 +46,7 @@ export interface ClientSettings {
 interface Nodes {
   readonly endpoints: readonly string[];
   readonly source: string;
-  readonly context?: ContextSettings;
+  readonly context?: ContextSettings & { readonly name: string };
   readonly warnings?: readonly string[] | undefined;
 }
 
@@ -59,6 +61,7 @@ export async function clientSettings(flags: ClientFlags, environment: Environmen
     source,
     timeoutMs,
     ...(ca && { ca }),
+    ...(context?.followsPeers && { following: context.name }),
     ...(token !== undefined && { token }),
     ...(warnings !== undefined && { warnings }),
   };
@@ -113,7 +116,12 @@ async function explicitNodes(
 function inContext(file: SettingsFile, name: string, option: string): Nodes {
   const context = file.contexts.get(name);
   if (context !== undefined)
-    return { endpoints: [...new Set(context.endpoints)], source: `context ${name}`, context, warnings: file.warnings };
+    return {
+      endpoints: [...new Set(context.endpoints)],
+      source: `context ${name}`,
+      context: { ...context, name },
+      warnings: file.warnings,
+    };
   const closest = closestMatch(name, [...file.contexts.keys()]);
   const known = file.contexts.size === 0 ? 'add contexts to this file' : `known contexts: ${[...file.contexts.keys()].join(', ')}`;
   const remedy = closest === undefined ? known : `did you mean ${closest}?`;

@@ -1,13 +1,15 @@
 /**
- * Sets the current context, or adds one. Comments and formatting of the settings file are kept. The new
+ * Sets the current context, and adds or updates one. Comments and formatting of the settings file are kept. The new
  * text is validated before it atomically replaces the old file.
  */
+
 import { randomUUID } from 'node:crypto';
 import { chmodSync, existsSync, mkdirSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { Environment } from '../../inputs/configuration/environment.ts';
 import { withYamlValues } from '../../inputs/configuration/yaml/yaml-text.ts';
 import { truncateText } from '../../platform/truncate-text.ts';
+import type { Trust } from '../client/installation.ts';
 import { SettingsError } from './settings-error.ts';
 import { parseSettings, readSettingsFile } from './settings-file.ts';
 
@@ -34,19 +36,44 @@ export function addContext(
   context: Readonly<Record<string, unknown>>,
   environment: Environment,
 ): { readonly name: string; readonly isDefault: boolean } {
-  const { text: before, contexts, current } = readSettingsFile(path, environment);
+  const { contexts } = readSettingsFile(path, environment);
   const base = wanted.replace(/[^\w.-]/g, '-').slice(0, 60);
   let name = base;
   for (let number = 2; contexts.has(name); number += 1) name = `${base}-${number}`;
+  return { name, isDefault: setContext(path, name, context, environment) };
+}
+
+/** Writes a context that follows its peers, with its token and certificates beside the file. Returns whether it is the default. */
+export function setFollowingContext(path: string, name: string, trust: Trust, token: string, environment: Environment): boolean {
+  const known = readSettingsFile(path, environment).contexts.get(name);
+  if (known !== undefined && !known.followsPeers) throw new SettingsError(`${path} already has a context ${name}`, 'select another name');
+  const files = { token_file: `contexts/${name}.token`, ca_file: caFileOf(name) };
+  replaceFile(join(dirname(path), files.token_file), `${token}\n`);
+  replaceFile(join(dirname(path), files.ca_file), trust.ca);
+  const timeout = known?.timeout && { timeout: known.timeout };
+  return setContext(path, name, { endpoints: trust.endpoints, ...files, follow_peers: true, ...timeout }, environment);
+}
+
+/** Never into another `ca_file`, which may be the certificate of a node. */
+export function storeTrust(path: string, name: string, { endpoints, ca }: Trust, environment: Environment): void {
+  const { text } = readSettingsFile(path, environment);
+  const values = Object.entries({ endpoints, ca_file: caFileOf(name) }).map(([key, value]) => [['contexts', name, key], value] as const);
+  replaceFile(join(dirname(path), caFileOf(name)), ca);
+  replaceFile(path, withYamlValues(text, values));
+}
+
+const caFileOf = (name: string): string => `contexts/${name}.crt`;
+
+/** Returns whether it is the default. */
+function setContext(path: string, name: string, context: Readonly<Record<string, unknown>>, environment: Environment): boolean {
+  const { text: before, contexts, current } = readSettingsFile(path, environment);
   // The only context is the default without being named, and has to remain so.
   const [first = name] = contexts.keys();
   const selection = current === undefined && contexts.size <= 1 ? [[['context'], first] as const] : [];
   const text = withYamlValues(before, [...selection, [['contexts', name], context]]);
   parseSettings({ path, source: { text, bytes: Buffer.byteLength(text), worldReadable: false }, environment });
-  mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-  if (existsSync(path)) replaceFile(path, text);
-  else writeFileSync(path, text, { mode: 0o600, flag: 'wx' });
-  return { name, isDefault: contexts.size === 0 };
+  replaceFile(path, text);
+  return name === (current ?? (selection.length > 0 ? first : undefined));
 }
 
 function withCurrent(text: string, line: number | undefined, name: string): string {
@@ -71,11 +98,13 @@ function selects(text: string, name: string, path: string, environment: Environm
 
 /** Concurrent readers get either the old or the new file. A symbolic link is kept. */
 function replaceFile(path: string, text: string): void {
-  const target = realpathSync(path);
+  const exists = existsSync(path);
+  const target = exists ? realpathSync(path) : path;
+  mkdirSync(dirname(target), { recursive: true, mode: 0o700 });
   const temporary = `${target}.${randomUUID()}`;
   try {
     writeFileSync(temporary, text, { mode: 0o600, flag: 'wx' });
-    chmodSync(temporary, statSync(target).mode & 0o777);
+    if (exists) chmodSync(temporary, statSync(target).mode & 0o777);
     renameSync(temporary, target);
   } catch (error) {
     rmSync(temporary, { force: true });

@@ -1,11 +1,18 @@
-/** `opengslb context`: lists the contexts of the client's settings file and selects the current one. */
+/** `opengslb context`: lists, adds and selects the contexts of the client's settings file. */
+import { createInterface } from 'node:readline';
 import type { Command } from 'commander';
+import { listEndpoints } from '../../api/operations/peers/peers.ts';
+import { parsePinnedEndpoint, pinnedEndpoints } from '../client/installation.ts';
+import { isToken } from '../client/token-format.ts';
+import { discoverPeers, requireAnnounced, warnOfMissing } from '../contexts/follow-peers.ts';
 import { clientSettings } from '../contexts/settings.ts';
-import { type ContextSettings, readSettingsFile, type SettingsFile } from '../contexts/settings-file.ts';
+import { type ContextSettings, contextName, readSettingsFile, type SettingsFile } from '../contexts/settings-file.ts';
 import { settingsPath } from '../contexts/settings-path.ts';
-import { useContext } from '../contexts/use-context.ts';
+import { setFollowingContext, useContext } from '../contexts/use-context.ts';
+import { CommandFailure, exitCodes } from './failure.ts';
 import { commandWith, type NodeFlags, printJson, warn, withNodeFlags } from './node-flags.ts';
-import { columns, style } from './table.ts';
+import { currentSettings, requestOne } from './node-selection.ts';
+import { columns, plain, style } from './table.ts';
 
 interface JsonFlag {
   readonly json?: true;
@@ -19,6 +26,16 @@ export function contextCommand(): Command {
         .action(({ json }: JsonFlag) => list(readSettingsFile(settingsPath(process.env), process.env), json)),
     )
     .addCommand(withNodeFlags(commandWith('show', 'Show the selected nodes', 'opengslb context show')).action(show))
+    .addCommand(withNodeFlags(commandWith('share', 'Print the command for another host', 'opengslb context share')).action(share))
+    .addCommand(
+      commandWith('add', 'Add a context for all overwatches', 'opengslb context add production https://192.0.2.53:8080#FINGERPRINT < token')
+        .argument('<name>', 'context name')
+        .argument('<nodes...>', 'URLs with fingerprints, from "opengslb context share"')
+        .option('--token <token>', 'API token (default: OPENGSLB_TOKEN, or standard input)')
+        .option('--timeout <duration>', 'timeout of a request (default: 10s)')
+        .option('--json', 'output as JSON')
+        .action(add),
+    )
     .addCommand(
       commandWith('use', 'Select the default context', 'opengslb context use production')
         .argument('<name>', 'context name')
@@ -56,12 +73,59 @@ function tokenSource({ token, tokenFile }: ContextSettings): string {
 }
 
 async function show(flags: NodeFlags): Promise<void> {
-  const { endpoints, source, timeoutMs, token, warnings } = await clientSettings(flags, process.env);
-  warnings?.forEach(warn);
+  const { endpoints, source, timeoutMs, token } = await currentSettings(flags);
   if (flags.json) {
     printJson({ source, endpoints, token: token !== undefined, timeout_ms: timeoutMs });
     return;
   }
   const tokenText = token === undefined ? 'none' : 'set';
   process.stdout.write(`${endpoints.join('\n')}\n${style.dim(`source: ${source}; token: ${tokenText}; timeout: ${timeoutMs / 1000} s`)}\n`);
+}
+
+async function share(flags: NodeFlags): Promise<void> {
+  const list = await requestOne(flags, (client) => client.call(listEndpoints));
+  requireAnnounced(list);
+  warnOfMissing(list, warn);
+  const nodes = pinnedEndpoints(list);
+  const command = `opengslb context add production ${nodes.map(quoted).join(' ')}`;
+  if (flags.json) printJson({ nodes, command });
+  else
+    process.stdout.write(`${plain(command)}
+`);
+}
+
+/** The brackets of an IPv6 address are a pattern for a shell. */
+const quoted = (node: string): string => (node.includes('[') ? `'${node}'` : node);
+
+async function add(name: string, nodes: readonly string[], flags: Pick<NodeFlags, 'token' | 'timeout' | 'json'>): Promise<void> {
+  if (!contextName.test(name)) throw new CommandFailure('invalid context name', exitCodes.usage, 'use letters, digits, dots and dashes');
+  const pinned = nodes.map((node) => {
+    const parsed = parsePinnedEndpoint(node);
+    if (parsed !== undefined) return parsed;
+    throw new CommandFailure(
+      'a node is not https://ADDRESS:PORT#FINGERPRINT',
+      exitCodes.usage,
+      'copy the line of "opengslb context share"',
+    );
+  });
+  const { token: given, timeoutMs } = await clientSettings({ ...flags, api: pinned.map(({ endpoint }) => endpoint) }, process.env);
+  const token = given ?? (await enteredToken());
+  const trust = await discoverPeers(pinned, { token, timeoutMs }, warn);
+  const file = settingsPath(process.env);
+  const isDefault = setFollowingContext(file, name, trust, token, process.env);
+  if (flags.json) return printJson({ file, name, current: isDefault, endpoints: trust.endpoints });
+  const selection = isDefault ? '' : ` --context ${name}`;
+  process.stdout.write(`${plain(`Added the context ${name} with ${trust.endpoints.join(', ')}. Try: opengslb status${selection}`)}\n`);
+}
+
+async function enteredToken(): Promise<string> {
+  if (process.stdin.isTTY) process.stderr.write('Enter the API token: ');
+  // Without an output, a terminal does not echo.
+  const lines = createInterface({ input: process.stdin, terminal: process.stdin.isTTY === true });
+  const { value = '' } = await lines[Symbol.asyncIterator]().next();
+  lines.close();
+  if (process.stdin.isTTY) process.stderr.write('\n');
+  if (isToken(value.trim())) return value.trim();
+  const remedy = 'create one with "opengslb tokens create", and pass it in OPENGSLB_TOKEN or on standard input';
+  throw new CommandFailure('no valid API token was given', exitCodes.usage, remedy);
 }

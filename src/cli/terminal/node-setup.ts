@@ -10,7 +10,7 @@ import { agentName, port } from '../../base/values/scalars.ts';
 import type { Zone } from '../../events/settings/zones.ts';
 import { readConfiguration } from '../../inputs/configuration/read.ts';
 import { checkContainerHost } from '../../nodes/install/container-host.ts';
-import { checkHost, type NewNode, type NodeFiles, writeFiles } from '../../nodes/install/new-node.ts';
+import { checkHost, freeMetricsAddress, type NewNode, type NodeFiles, writeFiles } from '../../nodes/install/new-node.ts';
 import type { OverwatchFiles } from '../../nodes/install/overwatch-files.ts';
 import type { OverwatchAdmission } from '../../nodes/install/redeem-token.ts';
 import { canUseSystemd, startUnit } from '../../nodes/install/systemd-unit.ts';
@@ -128,7 +128,7 @@ export async function newNodeOf(mode: Mode, flags: SetupFlags): Promise<NewNode>
   if (mode === 'overwatch') readSettingsFile(settingsPath(process.env), process.env);
   await checkHost(node, mode === 'agent' ? ['gossip'] : ['dns', 'api', 'peer', 'gossip']);
   if (flags.containers) await checkContainerHost(node);
-  return node;
+  return mode === 'agent' ? node : { ...node, metricsAddress: await freeMetricsAddress(node) };
 }
 
 export interface Setup {
@@ -189,7 +189,7 @@ function replacementLines({ files, replaced }: Setup): readonly string[] {
   if (replaced === undefined || !('context' in files)) return [];
   return [
     `It replaces ${replaced.name}, whose certificate is no longer trusted. Agents follow by themselves.`,
-    `Contexts on other hosts that name ${replaced.name} need copies of ${files.context.ca_file} and ${files.context.token_file}.`,
+    `Contexts of "opengslb context add" follow too. Others that name ${replaced.name} need copies of ${files.context.ca_file} and ${files.context.token_file}.`,
   ];
 }
 

@@ -58,6 +58,8 @@ const forOverwatch = z.object({
   nameserver: z.string().optional(),
   /** `address`: of its nameserver until now. `missing`: the peers that have not confirmed the replacement. */
   replaced: z.object({ name: z.string(), address: z.string().optional(), missing: z.array(z.string()) }).optional(),
+  /** Those of the inviter's `api.allowed_networks` that are not its own host. */
+  apiNetworks: z.array(z.string()).optional(),
 });
 export type OverwatchAdmission = z.output<typeof forOverwatch>;
 

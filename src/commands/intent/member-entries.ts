@@ -27,6 +27,7 @@ export interface Self {
   readonly hasMerged: boolean;
   /** Whether a peer has reported its removal. */
   readonly isRemoved: boolean;
+  readonly api?: MemberValue['api'];
 }
 
 export const isSelf = (member: Member, { fingerprints }: Self): boolean =>
@@ -73,11 +74,12 @@ function ownMember(state: Configured, self: Self, url: string, isWhole: boolean)
     nameserver: address && (known?.nameserver ?? freeNameserver(state)),
     address: isWhole ? address : known?.address,
     joining: isWhole ? undefined : known?.joining,
+    api: self.api,
   };
 }
 
-function entriesFor({ fingerprint, url, name, nameserver, address, joining }: Member, state: Configured): readonly IntentEntry[] {
-  const value = toJson({ url, name, nameserver, address, joining } satisfies MemberValue);
+function entriesFor({ fingerprint, url, name, nameserver, address, joining, api }: Member, state: Configured): readonly IntentEntry[] {
+  const value = toJson({ url, name, nameserver, address, joining, api } satisfies MemberValue);
   const stored = storedMember(state.intent, fingerprint);
   return stored === null || isSame(stored, value) ? [] : [{ section: 'peer', name: fingerprint, value }];
 }

@@ -76,6 +76,8 @@ export const configuration = z.strictObject({
       enabled: z.boolean().default(false),
       /** TCP listen address. Set it if Prometheus runs on another host or in another container. */
       address: listenAddress.default('127.0.0.1:9090'),
+      /** Whether the node refuses to start if it cannot listen there. `false`: it logs an error. Default: true. */
+      required: z.boolean().optional(),
     })
     .prefault({}),
   /** Event log on disk. */

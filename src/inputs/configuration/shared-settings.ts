@@ -2,6 +2,9 @@
  * The part of a configuration that an overwatch receives when it joins: all that decides answers, because shared changes fit only the same
  * file. Settings of the inviter's host or site stay behind, and each that was written is named in a note.
  */
+
+import { hostOf } from '../../base/values/host-port.ts';
+import { isLoopback } from '../../commands/settings/listen-host.ts';
 import { domainSettings, regionSettings } from '../../events/configuration/runtime-changes.ts';
 import { type Configuration, configuration as configurationSchema } from '../../events/settings/configuration.ts';
 import { isSame, withoutLocalKeys } from '../../projections/configuration/configuration.ts';
@@ -15,6 +18,7 @@ export interface SharedSettings {
   /** By NAME. */
   readonly secrets: Record<string, string>;
   readonly notes: string[];
+  readonly apiNetworks: string[];
 }
 
 /** What the joiner replaces by its own folder. It cannot occur otherwise, because `${` in a text is escaped. */
@@ -26,6 +30,7 @@ const replaced: ReadonlySet<string> = new Set([
   'api.enabled',
   'api.address',
   'api.tls',
+  'api.allowed_networks',
   'log.max_downtime',
   'overwatch.identity.node_id',
   'overwatch.data_dir',
@@ -55,7 +60,6 @@ const ofHost: ReadonlySet<string> = new Set([
   'dns.dnstap',
   'dns.workers',
   'api.tokens',
-  'api.allowed_networks',
   'api.trust_proxy_headers',
   'overwatch.identity.region',
   'overwatch.lease',
@@ -72,6 +76,16 @@ const innerDefaults: Readonly<Record<string, object>> = {
   'dns.zones.*': { nameservers: [], records: [] },
   'overwatch.gossip': { legacy_agents: 'refuse' },
 };
+
+function isAsJoinWrites({ api, metrics }: Configuration, path: string): boolean {
+  if (path === 'metrics') return isLoopback(hostOf(metrics.address));
+  return path === 'api.tokens' && api.tokens.every(({ name }) => name === 'admin');
+}
+
+function networksOfOtherHosts({ api }: Configuration): string[] {
+  const own = hostOf(api.address);
+  return api.allowed_networks.filter((network) => !['127.0.0.0/8', '::1/128', `${own}/32`, `${own}/128`].includes(network));
+}
 
 /** `file`: with digests in place of secrets, which `plaintextOf` resolves. */
 export function sharedSettings(file: Configuration, plaintextOf: (digest: string) => string): SharedSettings {
@@ -101,8 +115,7 @@ export function sharedSettings(file: Configuration, plaintextOf: (digest: string
       const innerPath = path === '' ? key : `${path}.${key}`;
       const byDefault = Object.hasOwn(Object(defaults), key) ? Reflect.get(Object(defaults), key) : undefined;
       const isDefault = inner === undefined || isSame(inner, byDefault);
-      const isOwnToken = innerPath === 'api.tokens' && file.api.tokens.every(({ name }) => name === 'admin');
-      if (ofHost.has(innerPath) && !isDefault && !isOwnToken) omitted.push(innerPath);
+      if (ofHost.has(innerPath) && !isDefault && !isAsJoinWrites(file, innerPath)) omitted.push(innerPath);
       // The compatibility mode has other defaults.
       if (ofHost.has(innerPath) || replaced.has(innerPath) || (isDefault && (inner === undefined || !file.compatibility))) return [];
       const copied = copy(inner, innerPath, byDefault);
@@ -118,5 +131,5 @@ export function sharedSettings(file: Configuration, plaintextOf: (digest: string
       : [`these settings of the inviter were not copied; add those that this node needs: ${omitted.join(', ')}`]),
     ...Array.from(files, (path) => `the configuration needs the file ${path}; copy it from the inviter`),
   ];
-  return { settings, secrets, notes };
+  return { settings, secrets, notes, apiNetworks: networksOfOtherHosts(file) };
 }

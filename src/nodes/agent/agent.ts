@@ -17,7 +17,7 @@ import { ConfigurationError } from '../../inputs/configuration/problem.ts';
 import { readConfigurationAgain } from '../../inputs/configuration/read.ts';
 import { changesNeedingRestart, logVariables } from '../../inputs/configuration/restart-required.ts';
 import { selectSocketWatch } from '../../native/select-tcp-info.ts';
-import { listenMetrics } from '../../outputs/metrics/listen.ts';
+import { serveMetrics } from '../../outputs/metrics/listen.ts';
 import { type Clock, systemClock } from '../../platform/clock.ts';
 import { type Closer, closeAll } from '../../platform/close-all.ts';
 import type { Logger } from '../../platform/logger.ts';
@@ -124,7 +124,7 @@ async function openListeners(options: ListenerOptions): Promise<Agent> {
   const translation = hasOldWords(configuration.compatibility) ? oldAgentReply : undefined;
   const socket = await openControlSocket(controlPath(settings), execute, translation);
   closers.push(() => socket.close());
-  const metricsListener = configuration.metrics.enabled ? await listenMetrics(metrics, configuration.metrics.address) : undefined;
+  const metricsListener = configuration.metrics.enabled ? await serveMetrics(metrics, configuration.metrics, logger) : undefined;
   closers.push(() => metricsListener?.close());
   const drainFile = settings.drain_file === undefined ? undefined : watchDrainFile(drainFileOptions(settings.drain_file, drains, clock));
   closers.push(() => drainFile?.close());

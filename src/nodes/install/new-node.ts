@@ -18,6 +18,8 @@ export interface NewNode {
   readonly address: string;
   readonly listen: string;
   readonly ports: Readonly<Record<PortName, number>>;
+  /** Of an overwatch, on loopback. Omitted: no metrics. */
+  readonly metricsAddress?: string | undefined;
   /** Absolute paths. */
   readonly config: string;
   readonly dataDir: string;
@@ -79,12 +81,31 @@ function checkWritable(folder: string): void {
   }
 }
 
+async function tryListening(host: string, port: number): Promise<void> {
+  const server = createServer().listen({ host, port });
+  await once(server, 'listening');
+  await once(server.close(), 'close');
+}
+
+const metricsPorts = { first: 9090, last: 9099 };
+
+/** The first port is also that of Prometheus, which often runs on the host. */
+export async function freeMetricsAddress({ listen, ports }: NewNode): Promise<string> {
+  const host = listen.startsWith('127.') || listen === '::1' ? listen : '127.0.0.1';
+  const isFree = (port: number) =>
+    tryListening(host, port).then(
+      () => !Object.values(ports).includes(port),
+      () => false,
+    );
+  let port = metricsPorts.first;
+  while (port < metricsPorts.last && !(await isFree(port))) port += 1;
+  return joinHostPort(host, port);
+}
+
 /** A privileged port is left to the start, which may have other rights. */
 async function checkPort(node: NewNode, name: PortName): Promise<void> {
-  const server = createServer().listen({ host: node.listen, port: node.ports[name] });
   try {
-    await once(server, 'listening');
-    await once(server.close(), 'close');
+    await tryListening(node.listen, node.ports[name]);
   } catch (error) {
     if (errorCode(error) === 'EACCES') return;
     if (errorCode(error) === 'EADDRINUSE')

@@ -17,12 +17,13 @@ export interface OverwatchFiles extends NodeFiles {
   readonly context: { readonly endpoints: readonly string[]; readonly token_file: string; readonly ca_file: string };
 }
 
-export type OverwatchSetup = Pick<OverwatchAdmission, 'settings' | 'secrets' | 'peers' | 'nameserver' | 'replaced'>;
+export type OverwatchSetup = Pick<OverwatchAdmission, 'settings' | 'secrets' | 'peers' | 'nameserver' | 'replaced' | 'apiNetworks'>;
 
 const comments = {
   '': 'An overwatch. All settings: docs/configuration.md. After a change: opengslb config reload.\n"opengslb apply FILE" sets domains, regions and records on all overwatches.',
   'dns.zones': 'The same on all overwatches.',
-  'api.allowed_networks': 'Add the networks of operators and pipelines.',
+  'api.allowed_networks': 'This host, and the networks of operators and pipelines. Overwatches that join copy those.',
+  metrics: 'For Prometheus: see docs/metrics.md. Without authentication, so on loopback.',
   'api.tls': 'Self-signed: the context of the command line trusts it. Renewed files are loaded without a restart.',
   'log.max_downtime': 'A start with a clock that is further ahead expires and deletes nothing until the time is confirmed.',
   'overwatch.nameserver_address': 'Zones without nameservers list this address as nsN.ZONE, beside those of the peers.',
@@ -52,7 +53,7 @@ export function firstOverwatch(zone: string, serverNetworks: readonly string[] |
 /** `identity`: the certificate that the peers have pinned. Omitted: the first start creates one. */
 export function overwatchFiles(
   node: NewNode,
-  { settings, secrets, peers, nameserver, replaced }: OverwatchSetup,
+  { settings, secrets, peers, nameserver, replaced, apiNetworks = [] }: OverwatchSetup,
   identity?: OwnCertificate,
 ): OverwatchFiles {
   const { name, address, dataDir } = node;
@@ -68,13 +69,14 @@ export function overwatchFiles(
     files.set(keyPath, keyPem(identity.privateKey)).set(certPath, pemOf(identity));
   }
 
+  const ownNetwork = /^127\.|^::1$/.test(local) ? [] : [`${local}/${local.includes(':') ? 128 : 32}`];
   const { dns, overwatch, api: _api, log, ...others }: Partial<Record<string, Record<string, object>>> = withFolder(settings, folder);
   const configuration = {
     dns: { listen_address: listenAddress(node, 'dns'), ...dns },
     api: {
       enabled: true,
       address: listenAddress(node, 'api'),
-      allowed_networks: ['127.0.0.0/8', '::1/128', ...(/^127\.|^::1$/.test(local) ? [] : [`${local}/${local.includes(':') ? 128 : 32}`])],
+      allowed_networks: [...new Set(['127.0.0.0/8', '::1/128', ...ownNetwork, ...apiNetworks])],
       tls: { cert_path: join(folder, 'api.crt'), key_path: join(folder, 'api.key') },
       tokens: [{ name: 'admin', role: 'admin', kind: 'human', token: `\${file:${join(folder, 'admin.token')}}` }],
     },
@@ -89,6 +91,7 @@ export function overwatchFiles(
       dnssec: { ...overwatch?.dnssec, ds_requires_peers: true },
       gossip: overwatch?.gossip && { ...gossipAddresses(node), ...overwatch.gossip },
     },
+    metrics: node.metricsAddress && { enabled: true, address: node.metricsAddress, required: false },
     log: { ...log, max_downtime: '180d' },
     ...others,
   };

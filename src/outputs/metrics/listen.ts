@@ -3,8 +3,10 @@
  * connect to it and its data is not confidential.
  */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import type { Configuration } from '../../events/settings/configuration.ts';
 import { limitConnections } from '../../platform/connection-limit.ts';
-import { openHttpListener } from '../../platform/listen.ts';
+import { ListenError, openHttpListener } from '../../platform/listen.ts';
+import type { Logger } from '../../platform/logger.ts';
 import type { Metrics } from './metrics.ts';
 
 /** All limits of this listener (I9). */
@@ -33,6 +35,21 @@ export async function listenMetrics(metrics: ReadableMetrics, listenAddress: str
   const server = createServer(timeouts, (request, response) => void answer(metrics, request, response));
   limitConnections(server, limits.connectionsMax);
   return openHttpListener(server, 'metrics', listenAddress);
+}
+
+/** Undefined: the listener is not required, and cannot start. */
+export async function serveMetrics(
+  metrics: ReadableMetrics,
+  { address, required = true }: Configuration['metrics'],
+  logger: Logger,
+): Promise<MetricsListener | undefined> {
+  try {
+    return await listenMetrics(metrics, address);
+  } catch (error) {
+    if (required || !(error instanceof ListenError)) throw error;
+    logger.error({ reason: error.message, remedy: error.remedy }, 'metrics are not served');
+    return undefined;
+  }
 }
 
 async function answer(metrics: ReadableMetrics, { method, url = '/' }: IncomingMessage, response: ServerResponse): Promise<void> {

@@ -13,7 +13,7 @@ import { entriesOf, type Intent, wholeEntry } from './intent.ts';
 
 /**
  * `nameserver`: its label in each zone, such as `ns2`. `joining`: its answers have not equalled those of its peers yet. Then the node removes
- * it, and sets `address`, that of the label.
+ * it, and sets `address`, that of the label. `api`: where clients reach its API, and its self-signed certificate in PEM.
  */
 const memberValue = z.object({
   url: z.url(),
@@ -24,6 +24,7 @@ const memberValue = z.object({
     .optional(),
   address: address.optional(),
   joining: z.literal(true).optional(),
+  api: z.object({ url: z.url(), certificate: z.string() }).optional(),
 });
 export type MemberValue = z.output<typeof memberValue>;
 

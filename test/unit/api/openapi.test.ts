@@ -83,6 +83,7 @@ const accesses: Readonly<Record<string, 'open' | Role>> = {
   'POST /invitations': 'admin',
   'DELETE /invitations': 'admin',
   'POST /recovery/begin-alone': 'admin',
+  'GET /peers/endpoints': 'viewer',
   'POST /peers/accept-differences': 'admin',
   'DELETE /peers/{peer}': 'admin',
   'GET /peers': 'viewer',

@@ -29,3 +29,29 @@ export const listPeers = operation({
     }),
   },
 });
+
+export const listEndpoints = operation({
+  method: 'GET',
+  path: '/peers/endpoints',
+  summary: 'List the API endpoints of all overwatches',
+  access: 'viewer',
+  responses: {
+    200: z.strictObject({
+      overwatches: z
+        .array(
+          z.strictObject({
+            name: z.string(),
+            api: z
+              .strictObject({ url: z.string(), certificate: z.string().describe('In PEM.') })
+              .nullable()
+              .describe('null: it has announced no self-signed certificate for its `overwatch.nameserver_address`.'),
+          }),
+        )
+        .describe('This node first.'),
+      version: z
+        .string()
+        .nullable()
+        .describe('The greater text is the later list. null: this node was removed, or has reached no peer since its start.'),
+    }),
+  },
+});

@@ -11,6 +11,7 @@ import { runInForeground } from '../run/run-node.ts';
 interface InitFlags extends SetupFlags {
   readonly zone?: string;
   readonly serverNetwork?: readonly string[];
+  readonly apiNetwork?: string[];
 }
 
 const zoneName = parsedBy(
@@ -18,19 +19,17 @@ const zoneName = parsedBy(
   'a DNS name such as gslb.example.com',
 );
 const network = parsedBy(cidr, 'a network such as 192.0.2.0/24');
+const networks = (text: string, before: readonly string[] = []): string[] => [...before, network(text)];
 
 export function initCommand(): Command {
   const command = commandWith('init', 'Set up the first overwatch', 'opengslb init --zone gslb.example.com --address 192.0.2.53')
     .addOption(new Option('--zone <name>', 'zone that is delegated to the overwatches').env('OPENGSLB_ZONE').argParser(zoneName))
-    .option(
-      '--server-network <cidr>',
-      'network of servers (repeatable; default: private networks)',
-      (text, before: readonly string[] = []) => [...before, network(text)],
-    );
+    .option('--server-network <cidr>', 'network of servers (repeatable; default: private networks)', networks)
+    .option('--api-network <cidr>', 'network of operators and pipelines (repeatable; default: this host)', networks);
   return withSetupFlags(command).action(async (flags: InitFlags) => {
     const zone = flags.zone ?? (await asked('--zone', 'zone to serve, such as gslb.example.com', zoneName));
     const node = await newNodeOf('overwatch', flags);
-    const first = firstOverwatch(zone, flags.serverNetwork);
+    const first = { ...firstOverwatch(zone, flags.serverNetwork), apiNetworks: flags.apiNetwork };
     const files = flags.containers
       ? containerHostFiles(node, withWildcard(first, zone), flags.privateAddress)
       : overwatchFiles(node, first);

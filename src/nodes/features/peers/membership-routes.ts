@@ -1,10 +1,12 @@
 /** Changes of the membership: join tokens, the end of a join, and the removal of a peer. */
+
 import { commandEnvelope, executeChange } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
 import type { ResponseOf } from '../../../api/operations/operation.ts';
 import { acceptDifferences, cancelInvitations, createInvitations } from '../../../api/operations/peers/invitations.ts';
+import { listEndpoints } from '../../../api/operations/peers/peers.ts';
 import { removePeer } from '../../../api/operations/peers/removal.ts';
 import type { RouteContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
@@ -16,8 +18,8 @@ import type { Exchange } from '../../../cluster/peers/exchange.ts';
 import { formatJoinToken } from '../../../cluster/peers/join-protocol.ts';
 import type { Configured } from '../../../commands/intent/intent-values.ts';
 import { inviterUrl, regionsFor, seatOf } from '../../../commands/intent/join-rules.ts';
-import { memberIn, removalEntries } from '../../../commands/intent/member-entries.ts';
-import type { Member, Seat } from '../../../projections/intent/peers.ts';
+import { isSelf, memberIn, removalEntries, type Self } from '../../../commands/intent/member-entries.ts';
+import { type Member, membersOf, type Seat } from '../../../projections/intent/peers.ts';
 import { isSigned } from '../../../projections/keys/key-rotation.ts';
 import type { AdmissionParts } from './admission-routes.ts';
 import { findPeer } from './routes.ts';
@@ -70,6 +72,8 @@ export function membershipRoutes(api: Api, context: RouteContext, { invitations,
     }),
   );
 
+  serve(api, listEndpoints, () => encodeEndpoints(state, self()));
+
   serve(api, cancelInvitations, () => orRejected(() => ({ cancelled: invitations.cancelAll() })));
 
   serve(api, acceptDifferences, (request) => {
@@ -96,6 +100,19 @@ export function membershipRoutes(api: Api, context: RouteContext, { invitations,
       change,
     };
   });
+}
+
+function encodeEndpoints(state: Configured, self: Self): ResponseOf<typeof listEndpoints> {
+  const peers = membersOf(state).filter((member) => !isSelf(member, self));
+  const versions = [...(state.intent.get('peer')?.values() ?? [])].flat().map(({ change }) => change.version);
+  const isCurrent = !self.isRemoved && (self.hasMerged || peers.length === 0);
+  return {
+    overwatches: [
+      { name: self.name, api: self.api ?? null },
+      ...peers.map(({ name, url, api }) => ({ name: name ?? url, api: api ?? null })),
+    ],
+    version: isCurrent ? (versions.sort().at(-1) ?? '') : null,
+  };
 }
 
 function encodeSeat(state: Configured, seat: Seat, exchange: Exchange): ResponseOf<typeof createInvitations>['replaces'] {

@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import { type Joining, openJoining } from '../../../cluster/joining/joining.ts';
 import { openInvitations } from '../../../cluster/peers/invitations.ts';
+import { ownApi } from '../../../cluster/peers/own-api.ts';
 import { isRejection } from '../../../commands/command.ts';
 import type { Configured } from '../../../commands/intent/intent-values.ts';
 import { isSelf, ownEntries, type Self } from '../../../commands/intent/member-entries.ts';
@@ -42,6 +43,7 @@ export function setupMembership(
     fingerprints: channel.fingerprints(),
     hasMerged: exchange.views().some(({ syncedAt }) => syncedAt !== null),
     isRemoved: exchange.isRemoved(),
+    api: ownApi(node.configuration.api, state.configuration.configuration.overwatch.nameserver_address),
   });
 
   const joining = openJoining(node, channel, exchange, self, isComplete);

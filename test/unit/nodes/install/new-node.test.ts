@@ -65,7 +65,7 @@ regions:
     health_check: { path: "/health?token=0123456789abcdef", headers: { Authorization: Bearer secret } }
     servers: [{ service: app.example.com, address: 10.0.0.1, weight: 3 }]
 domains: [{ name: app.example.com, regions: [eu] }]
-metrics: { enabled: true }
+metrics: { enabled: true, address: "10.0.0.53:9090" }
 overwatch:
   gossip: { encryption_key: ${Buffer.alloc(32, 7).toString('base64')} }
   validation: { retry_interval: 2s, recheck_region_after: 3 }
