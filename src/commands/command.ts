@@ -10,6 +10,7 @@ import type { StaticRecord } from '../events/settings/zones.ts';
 import type { GeoDatabase } from '../projections/clients/geo-mappings.ts';
 import type { Authority } from '../projections/overrides/overrides.ts';
 import type { AppliedFile, AppliedWebhooks } from './configuration/applied-file.ts';
+import type { SetZone } from './configuration/zone-commands.ts';
 import type { ChangeChallenges } from './intent/challenge-commands.ts';
 import type { KeyCommand } from './keys/key-commands.ts';
 import type { RejectionReason } from './rejection-reasons.ts';
@@ -314,6 +315,7 @@ export type Command =
   | SetEntries
   | ApplyFile
   | SetRecords
+  | SetZone
   | ChangeChallenges
   | MergeIntent
   | { readonly kind: 'resumeIntent' }

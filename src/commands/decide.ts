@@ -23,6 +23,7 @@ import { applyConfiguration } from './configuration/apply-own-configuration.ts';
 import { fileEntries } from './configuration/apply-shared-file.ts';
 import { removeUnusedDomains } from './configuration/discovered-domains.ts';
 import { recordEntries } from './configuration/records.ts';
+import { zoneEntries } from './configuration/zones.ts';
 import { guard } from './guard.ts';
 import { challengeEntries } from './intent/challenges.ts';
 import {
@@ -177,6 +178,7 @@ const kinds: { readonly [C in Command as C['kind']]: CommandKind<C> } = {
   startShift: { entries: shiftEntries, from: 'operator', action: 'overrides' },
   endShift: { entries: endShiftEntries, from: 'operator', action: 'overrides' },
   abortShift: { entries: abortEntries, from: 'node' },
+  setZone: { entries: zoneEntries, from: 'administrator' },
   applyFile: { entries: fileEntries, from: 'administrator' },
   undoChange: { entries: undoEntries, from: 'administrator' },
   setEntries: { entries: ({ entries }) => entries, from: 'administrator' },

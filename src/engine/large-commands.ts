@@ -21,6 +21,7 @@ export function isLarge(command: Command, { configuration, registry, intent }: S
   if (command.kind === 'resumeIntent' || command.kind === 'undoChange') return subjectsIn(intent) >= manyEntries;
   if (command.kind === 'attestAnswers') return (configuration?.domains.size ?? 0) >= manyAttestedNames;
   if (command.kind === 'drainRegion' || command.kind === 'undrainRegion') return (configuration?.domains.size ?? 0) >= manyEntries;
-  if (command.kind === 'changeAtRunTime' || command.kind === 'setRecords') return (configuration?.domains.size ?? 0) >= manyNames;
+  if (command.kind === 'changeAtRunTime' || command.kind === 'setRecords' || command.kind === 'setZone')
+    return (configuration?.domains.size ?? 0) >= manyNames;
   return command.kind === 'applyConfiguration' && command.configuration.domains.length >= manyNames;
 }

@@ -15,7 +15,7 @@ import { keyStages } from '../base/values/vocabulary.ts';
 import { agentPinned, mark } from './agents/agents.ts';
 import { claimedBackend, claims, labelsChanged } from './agents/heartbeats.ts';
 import { geoDatabaseFields, mappingFields } from './clients/geo.ts';
-import { domainChanged, recordChange, regionChanged } from './configuration/runtime-changes.ts';
+import { domainChanged, recordChange, regionChanged, zoneChange } from './configuration/runtime-changes.ts';
 import { defineEvent } from './define-event.ts';
 import { actor } from './envelope-parts.ts';
 import { firstCheckpoint } from './first-release.ts';
@@ -348,6 +348,10 @@ const version9 = {
 
 const version10 = {
   ...version9,
+  runtimeChanges: version9.runtimeChanges
+    .unwrap()
+    .extend({ zones: z.array(z.strictObject({ ...zoneChange.shape, ...eventPosition.shape, suspended })).optional() })
+    .optional(),
   /** The number of `log.checkpoint_part` events that follow, with the other elements of its lists. Omitted: it is complete. */
   parts: z.int().positive().optional(),
 };

@@ -96,6 +96,7 @@ const wordings: Readonly<Record<string, Wording>> = {
   },
   peer: { subject: (name) => `peer ${name}`, value: ({ api: _certificate, ...member }) => valueText(member) },
   network: { subject: (name) => `network ${name}`, value: ({ region, comment }) => withReason(`region ${region}`, comment) },
+  zone: { subject: (name) => `zone ${name}`, value: () => 'served', none: 'not served' },
   record: { subject: (name) => `record ${name}`, value: ({ settings }) => recordsText(Object(settings).records) },
   server: { subject: (name) => `server ${serverText(name)}`, value: ({ settings }) => valueText(settings) },
 };

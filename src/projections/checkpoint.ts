@@ -153,10 +153,11 @@ const sections: { readonly [Field in keyof Restated]: Section<Restated[Field], D
     restore: (domains) => new Map(domains?.map(({ service, ...domain }) => [service, domain])),
   },
   runtimeChanges: {
-    restate: ({ domains, regions, records }) => ({
+    restate: ({ domains, regions, records, zones }) => ({
       domains: [...domains],
       regions: [...regions],
       ...(records && { records: [...records] }),
+      ...(zones && { zones: [...zones] }),
     }),
     restore: (changes) => changes ?? noChanges,
   },

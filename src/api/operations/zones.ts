@@ -1,8 +1,10 @@
 /** The zones of an overwatch, their delegation, and the origin of an answer that a resolver gave. */
+
 import { z } from 'zod';
 import { exact } from '../../base/compatibility/response-marks.ts';
 import { domainName, isoTime } from '../../base/values/scalars.ts';
 import { checkResults, findingKinds, origins } from '../../dns/delegation/findings.ts';
+import { changeFields, dryRunSchema, guardedCommand } from './command-fields.ts';
 import { operation } from './operation.ts';
 
 /** Load-balanced names that a list shows of each zone. */
@@ -32,6 +34,35 @@ export const listZones = operation({
       generated_at: isoTime,
     }),
   },
+});
+
+const zoneChange = {
+  path: '/zones/:zone',
+  access: 'admin',
+  rejectsBody: true,
+  params: z.strictObject({ zone: domainName }),
+  ...guardedCommand,
+  preview: dryRunSchema,
+} as const;
+const changed = z.strictObject({ repeated: z.boolean().describe('Whether the request was executed before.'), ...changeFields });
+
+export const addZone = operation({
+  ...zoneChange,
+  method: 'PUT',
+  summary: 'Add a zone',
+  responses: {
+    200: changed.extend({
+      signed: z.boolean(),
+      parent_records: z.array(z.string()).describe('NS and glue. Empty: this node serves the parent.'),
+    }),
+  },
+});
+
+export const removeZone = operation({
+  ...zoneChange,
+  method: 'DELETE',
+  summary: 'Remove a zone that was added at run time',
+  responses: { 200: changed.extend({ warnings: z.array(z.string()).describe('Consequences for its delegation.') }) },
 });
 
 export const checkDelegation = operation({

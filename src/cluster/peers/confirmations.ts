@@ -1,7 +1,10 @@
 /** Whether a node follows a change, for the response to the request that made it. A change is not applied before DNS answers with it. */
+
 import type { IntentChange } from '../../events/intent/intent.ts';
 import type { Clock } from '../../platform/clock.ts';
 import { sectionsOfFile } from '../../projections/intent/intent-subjects.ts';
+import { isSigned } from '../../projections/keys/key-rotation.ts';
+import type { State } from '../../projections/state.ts';
 import { whyTooOld } from './first-releases.ts';
 import { type ChangeStatus, exchangeLimits } from './intent-protocol.ts';
 import type { Peer } from './operation.ts';
@@ -29,6 +32,13 @@ const sectionsOfManyNames: ReadonlySet<string> = new Set([...sectionsOfFile, 'co
 
 /** Other changes affect few answers, and are published before their command ends. */
 const changesNames = ({ entries }: IntentChange): boolean => entries.some(({ section }) => sectionsOfManyNames.has(section));
+
+/** A zone that the changes add is not answered before it has a key. */
+export function hasKeys(state: State, changes: readonly IntentChange[]): boolean {
+  return changes.every(({ entries }) =>
+    entries.every(({ section, name }) => section !== 'zone' || !isSigned(state, name) || state.keys.has(name)),
+  );
+}
 
 /** Whether DNS does not answer with the changes yet. Waits briefly until it does. */
 export async function isStillPublishing(changes: readonly IntentChange[], isPublished: () => boolean, clock: Clock): Promise<boolean> {

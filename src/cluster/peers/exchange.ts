@@ -12,7 +12,7 @@ import { changesOf, isShared } from '../../projections/intent/intent.ts';
 import type { DataStatus } from '../recovery/data-status.ts';
 import { statusesOf } from './change-status.ts';
 import { createComparisons } from './comparisons.ts';
-import { type Confirmation, confirmationBy, confirmationOf, isStillPublishing } from './confirmations.ts';
+import { type Confirmation, confirmationBy, confirmationOf, hasKeys, isStillPublishing } from './confirmations.ts';
 import { createIntentDigests, type IntentDigests } from './intent-digests.ts';
 import { type ChangeStatus, compare, exchangeLimits, pull, push, toWire } from './intent-protocol.ts';
 import { mergeReceived } from './merge-received.ts';
@@ -114,7 +114,10 @@ export function createExchange(parts: ExchangeParts): Exchange {
     },
     async confirm(change) {
       const asked = receiversOf(change).map((peer) => confirmationBy(peer, change, confirming));
-      const [isPublishing, ofPeers] = await Promise.all([isStillPublishing([change], isPublished, clock), Promise.all(asked)]);
+      const [isPublishing, ofPeers] = await Promise.all([
+        isStillPublishing([change], () => isPublished() && hasKeys(engine.state, [change]), clock),
+        Promise.all(asked),
+      ]);
       const status = statusesOf(engine.state, [change])[0] as ChangeStatus;
       return [confirmationOf(node, change, { status, isPublishing }), ...ofPeers];
     },
@@ -147,6 +150,10 @@ function servePeers(parts: ExchangeParts, links: PeerLinks, digests: IntentDiges
   serve(push, async ({ node: from, changes, confirm }) => {
     const merged = await mergeReceived(parts, from, changes);
     if (!confirm) return { version, statuses: [] };
-    return { version, statuses: statusesOf(engine.state, merged), publishing: await isStillPublishing(merged, isPublished, clock) };
+    return {
+      version,
+      statuses: statusesOf(engine.state, merged),
+      publishing: await isStillPublishing(merged, () => isPublished() && hasKeys(engine.state, merged), clock),
+    };
   });
 }

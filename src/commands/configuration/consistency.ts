@@ -19,6 +19,7 @@ import { changedRecordProblems } from '../settings/changed-records.ts';
 import type { ConfigurationProblem } from '../settings/problem.ts';
 import { repeatedRecordProblems } from '../settings/repeated-records.ts';
 import { configurationErrors } from '../settings/validate.ts';
+import { addedZoneProblems } from './zones.ts';
 
 type Changed = Pick<ChangeAtRunTime, 'subject' | 'name'>;
 
@@ -29,10 +30,10 @@ export interface Inconsistency {
 }
 
 /** The errors of the first rule that fails; empty: the configuration is valid. `changed`: the only change; undefined: any. */
-export function* inconsistenciesOf(
-  { configuration, named, changedRecords }: ActiveConfiguration,
-  changed?: Changed,
-): Steps<readonly Inconsistency[]> {
+export function* inconsistenciesOf(active: ActiveConfiguration, changed?: Changed): Steps<readonly Inconsistency[]> {
+  const { configuration, named, changedRecords } = active;
+  const ofZones = [...addedZoneProblems(active)];
+  if (ofZones.length > 0) return ofZones;
   const ofRecords = changed === undefined ? [...changedRecordProblems(configuration.dns.zones, changedRecords)] : [];
   if (changed === undefined && changedRecords.length > 0 && ofRecords.length === 0)
     for (const problem of repeatedRecordProblems(configuration.dns.zones, configuration.overwatch.dnssec.enabled)) ofRecords.push(problem);
@@ -93,6 +94,7 @@ export function blamed(subjects: readonly string[], problems: readonly Inconsist
 function subjectsIn(sentence: string): readonly string[] {
   return sentence.split(/[\s,:]+/).flatMap((word, index, words) => {
     const before = words[index - 1];
+    if (before === 'zone' && index === 1) return [`zone ${word}`];
     if (before === 'record') return [`record ${word} ${words[index + 1]}`, `domain ${word}`];
     return before === 'region' || before === 'named' ? [`domain ${word}`, `region ${word}`] : [`domain ${word}`];
   });

@@ -80,11 +80,17 @@ function* namedServers({ regions, domains }: AppliedFile, prune: boolean, { conf
 }
 
 function* zones({ zones = [] }: AppliedFile, { configuration }: Configured): Findings {
-  const own = new Map(configuration.file.configuration.dns.zones.map((zone) => [zone.name, zone]));
+  const own = new Map(
+    [...configuration.configuration.dns.zones, ...configuration.file.configuration.dns.zones].map((zone) => [zone.name, zone]),
+  );
   const apexes = new Set(zones.map(({ name }) => name));
   for (const { name, nameservers, records } of zones) {
     const zone = own.get(name);
-    if (zone === undefined) yield local(`zone ${name}`, 'a new zone');
+    if (zone === undefined)
+      yield {
+        ...local(`zone ${name}`, 'a new zone'),
+        remedy: `add it first with "opengslb zones add ${name}", or remove it from this file`,
+      };
     else if (nameservers.length > 0 && !isSame(nameservers, zone.nameservers)) yield local(`zone ${name}, nameservers`, 'nameservers');
     for (const record of records) {
       const owner = ownerName(record.name, name);

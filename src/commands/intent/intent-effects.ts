@@ -60,6 +60,7 @@ const rules: Readonly<Record<Section, Rule>> = {
   domain: none,
   region: none,
   record: none,
+  zone: none,
   challenge: none,
   webhook: webhookEffects,
   peer: none,

@@ -4,7 +4,7 @@
  */
 
 import type { Steps } from '../../base/steps.ts';
-import { serviceName } from '../../base/values/scalars.ts';
+import { domainName, serviceName } from '../../base/values/scalars.ts';
 import { domainChanged, recordSettings, recordType, regionChanged } from '../../events/configuration/runtime-changes.ts';
 import type { Event, NewEvent } from '../../events/event.ts';
 import { isSame } from '../../projections/configuration/configuration.ts';
@@ -27,6 +27,7 @@ import { domainConsequences } from '../configuration/apply-own-configuration.ts'
 import { settingsAfter } from '../configuration/changed-settings.ts';
 import { blamed, inconsistenciesOf } from '../configuration/consistency.ts';
 import { discoveredUnder } from '../configuration/discovered-domains.ts';
+import { zoneInUse } from '../configuration/zones.ts';
 import { type Configured, fittingEntries, liveEntries, settingsWith, unlessFaulty } from './intent-values.ts';
 
 export const anotherFile = 'the configuration file of this node defines it differently from the file where it was changed';
@@ -63,7 +64,8 @@ export function* settingsEffects(state: Configured, subjects: readonly Subject[]
   while (candidates.length > 0) {
     const event = eventOf(candidates, state);
     const { configuration: next = state.configuration } = configurationAfter(state, placed(event, state) as ConfigurationChange);
-    const problems = yield* inconsistenciesOf(next);
+    const inUse = candidates.flatMap((candidate) => zoneInUse(candidate, next) ?? []);
+    const problems = inUse.length > 0 ? inUse : yield* inconsistenciesOf(next);
     if (problems.length === 0) {
       const services = new Set(candidates.flatMap(({ section, name }) => (section === 'domain' ? [name] : [])));
       const events = candidates.every(({ section }) => section === 'region')
@@ -108,6 +110,7 @@ function differenceOf(
   if (!isSame(wanted, settingsWith(fittingEntries(entries, state, subject), base))) return anotherFile;
   if (!isValidName(section, name)) return 'its name is invalid';
   if (wanted === undefined) return { section, name, settings: null };
+  if (section === 'zone') return isSame(wanted, {}) ? { section, name, settings: {} } : 'this release cannot apply its settings';
   const settings = section === 'record' ? validRecords(name, wanted) : validSettings(section, wanted, ofFile);
   if (typeof settings === 'string') return settings;
   // Defaults were completed.
@@ -116,6 +119,7 @@ function differenceOf(
 }
 
 function isValidName(section: Wanted['section'], name: string): boolean {
+  if (section === 'zone') return domainName.safeParse(name).data === name;
   if (section !== 'record') return (section === 'domain' ? domainChanged : regionChanged).data.shape.name.safeParse(name).data === name;
   const [owner, type] = name.split(' ');
   return `${serviceName.safeParse(owner).data} ${recordType.safeParse(type).data}` === name;

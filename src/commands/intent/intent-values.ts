@@ -16,6 +16,7 @@
  *     network                    CIDR                       {region, comment}
  *     domain, region             NAME                       {settings}, "removed", or null: as in the file
  *     record                     OWNER TYPE                 the same
+ *     zone                       NAME                       {settings: {}}, or null: as in the file
  *     challenge                  OWNER HOLDER               see `projections/intent/challenges.ts`
  *     server                     SERVICE ENDPOINT           the same, with the `order` of its addition or its `position` in an applied file
  *     peer                       FINGERPRINT                {url, name, nameserver, address}, and two settings: `projections/intent/peers.ts`

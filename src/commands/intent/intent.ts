@@ -30,6 +30,7 @@ import { allZones, nextSerial } from '../../projections/intent/serials.ts';
 import { decidingEntry, isSet } from '../../projections/overrides/override-origin.ts';
 import type { CommandEnvelope, Decision, MergeIntent, Origin, Rejection, UndoChange } from '../command.ts';
 import { beyondLimits, lostNames } from '../configuration/runtime-changes.ts';
+import { movedNames } from '../configuration/zones.ts';
 import { resumedDrain } from '../traffic-moves/region-drains.ts';
 import { abortedVersion } from '../traffic-moves/shifts.ts';
 import { effectsOf, subjectsOf } from './intent-effects.ts';
@@ -121,10 +122,10 @@ export function* commitEntries(entries: readonly IntentEntry[], force: boolean, 
   // The first is the cause: others may only refer to it.
   const [key, reason] = [...suspended].find(([each]) => keys.has(each)) ?? [];
   if (key !== undefined && reason !== undefined) {
-    const error = /^(?:domain|region|record) [^:]+: /.test(reason) ? reason : `${key}: ${reason}`;
+    const error = /^(?:domain|region|record|zone) [^:]+: /.test(reason) ? reason : `${key}: ${reason}`;
     return { rejected: 'configuration-inconsistent', error, remedy: remedies.get(key) ?? 'correct that first' };
   }
-  const lost = beyondLimits(events, state) ?? (force ? undefined : lostNames(events, state));
+  const lost = beyondLimits(events, state) ?? (force ? undefined : (movedNames(entries, state) ?? lostNames(events, state)));
   if (lost !== undefined) return lost;
   // The servers of a removed domain do not return with a later domain of the same name.
   const orphans = events

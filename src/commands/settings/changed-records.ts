@@ -39,7 +39,8 @@ export function* changedRecordProblems(
 
 /** Zone files have relative names, so the zone is more often left out than missing. */
 export function remedyOutsideZones(owner: string, zones: readonly Zone[]): string {
-  const addZone = 'add its zone to dns.zones in the configuration file of each overwatch';
+  const addZone =
+    zones.length === 0 ? 'add its zone to dns.zones in the configuration file of each overwatch' : 'add its zone with "opengslb zones add"';
   const names = zones.slice(0, 3).map(({ name }) => name);
   if (names.length === 0) return addZone;
   if (!owner.includes('.')) return `write the name with its zone, such as ${names.map((zone) => `${owner}.${zone}`).join(' or ')}`;

@@ -34,7 +34,7 @@ export interface Consequence {
 export function withdrawalsOf(state: State, next: Configuration): Withdrawals {
   const active = state.configuration;
   if (active === undefined) return { listed: [], omitted: 0, parents: [] };
-  const { dns, overwatch } = active.configuration;
+  const { dns, overwatch } = active.file.configuration;
   const removed = removedZones(dns.zones, next);
   const endsSignatures = overwatch.dnssec.enabled && !next.overwatch.dnssec.enabled;
   const names = [...(endsSignatures ? active.zones : removed)].filter((name) => !namesAbove(name).some((above) => active.zones.has(above)));
@@ -46,6 +46,19 @@ export function withdrawalsOf(state: State, next: Configuration): Withdrawals {
     return { zone, kind: removed.has(zone.name) ? 'zone' : 'signatures', isAsked };
   });
   return { listed, omitted: names.length - listed.length, parents };
+}
+
+/** The consequence of removing a zone at run time. `isGuarded`: it needs force. */
+export async function removalOf(state: State, name: string): Promise<(Consequence & { readonly isGuarded: boolean }) | undefined> {
+  const active = state.configuration;
+  if (!active?.zones.has(name) || active.file.zones.has(name)) return undefined;
+  const zone = ownZoneReader(state)(name);
+  if (zone.inside !== undefined) return undefined;
+  const { delegation, dnssec } = active.configuration.overwatch;
+  const isAsked = delegation?.guard === true && mayHaveParent(zone, dnssec.parents);
+  const withdrawals = { listed: [{ zone, kind: 'zone', isAsked } as const], omitted: 0, parents: dnssec.parents };
+  const [found] = await consequencesOf(withdrawals, new AbortController().signal);
+  return found && { ...found, isGuarded: isAsked };
 }
 
 function removedZones(zones: Configuration['dns']['zones'], next: Configuration): ReadonlySet<string> {

@@ -57,6 +57,7 @@ const entryValues: ReadonlyMap<string, Schema> = new Map<string, Schema>([
   ['region', ofFile(regionSettings)],
   ['server', ofFile(regionSettings)],
   ['record', ofFile(recordSettings)],
+  ['zone', z.object({ settings: z.object({}) })],
   ['drain', regionDrained.data],
   ['shift', shiftStarted.data],
   ['shift-abort', shiftStarted.data],

@@ -1,6 +1,6 @@
 /** Events about domains, regions and static records that were changed at run time, in addition to the configuration file. */
 import { z } from 'zod';
-import { serviceName } from '../../base/values/scalars.ts';
+import { domainName, serviceName } from '../../base/values/scalars.ts';
 import { defineEvent } from '../define-event.ts';
 import { domain } from '../settings/domains.ts';
 import { region } from '../settings/regions.ts';
@@ -87,13 +87,20 @@ function editsOf<S extends z.ZodType>(name: z.ZodType<string, string>, settings:
 /** `name`: the owner and the type, such as `www.example.com TXT`. */
 export const recordChange = z.strictObject({ name: z.string().max(300), settings: recordSettings.nullable() });
 
+/** An added zone has no settings: its nameservers are those of the first zone of the file. */
+export const zoneChange = z.strictObject({ name: domainName, settings: z.strictObject({}).nullable() });
+
+const withoutZones = z.strictObject({
+  domains: editsOf(serviceName, domainSettings),
+  regions: editsOf(regionName, regionSettings),
+  records: editsOf(recordChange.shape.name, recordSettings).optional(),
+});
+
 export const configurationChanged = defineEvent({
   type: 'configuration.changed',
   code: 98,
-  meaning: 'Static records changed, or several domains and regions at once, each as by its own `changed`, `reset` or `suspended` event.',
-  data: z.strictObject({
-    domains: editsOf(serviceName, domainSettings),
-    regions: editsOf(regionName, regionSettings),
-    records: editsOf(recordChange.shape.name, recordSettings).optional(),
-  }),
+  meaning:
+    'Zones or static records changed, or several domains and regions at once, each as by its own `changed`, `reset` or `suspended` event.',
+  data: withoutZones.extend({ zones: editsOf(domainName, zoneChange.shape.settings.unwrap()).optional() }),
+  older: [{ data: withoutZones, upcast: (data: never) => data }],
 });

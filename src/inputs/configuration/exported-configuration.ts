@@ -21,7 +21,7 @@ type Settings = Readonly<Record<string, unknown>>;
 export interface ExportedConfiguration {
   readonly regions: readonly Settings[];
   readonly domains: readonly Settings[];
-  /** Only if records were changed at run time: a file that includes the export may define the zones itself. */
+  /** Only if zones or records were changed at run time: a file that includes the export may define the zones itself. */
   readonly dns?: { readonly zones: Settings[] };
   /** Settings with secrets. */
   readonly omitted: readonly string[];
@@ -52,15 +52,15 @@ export function exportedConfiguration(state: State, changed: boolean): ExportedC
     .filter(({ name }) => isWantedDomain(name) && !discovered.has(name))
     .map(({ name, ...settings }) => ({ name, ...withoutDefaults(settings, domainDefaults) }));
   const zones = zonesWith(active, changed ? active.changedRecords : undefined);
-  return { regions, domains, ...(changes.records?.length && { dns: { zones } }), omitted };
+  return { regions, domains, ...((changes.records?.length || changes.zones?.length) && { dns: { zones } }), omitted };
 }
 
 /** `names`: of the record sets; undefined: all. */
-function zonesWith({ configuration }: ActiveConfiguration, names: readonly string[] | undefined): Settings[] {
+function zonesWith({ configuration, file }: ActiveConfiguration, names: readonly string[] | undefined): Settings[] {
   const wanted = names && new Set(names);
   return configuration.dns.zones.flatMap(({ name, nameservers, records: all }) => {
     const records = all.filter((record) => wanted?.has(recordSetName(record, name)) ?? true);
-    if (wanted !== undefined) return records.length === 0 ? [] : [{ name, records }];
+    if (wanted !== undefined) return records.length === 0 && file.zones.has(name) ? [] : [{ name, records }];
     return [{ name, ...(nameservers.length > 0 && { nameservers }), records }];
   });
 }

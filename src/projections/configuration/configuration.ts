@@ -180,12 +180,12 @@ export function isSame(one: unknown, other: unknown): boolean {
 }
 
 /** Everything but domains and regions, except the settings of regions that concern clients of any service. */
-function settingsText({ configuration: { regions }, file }: ActiveConfiguration): string {
+function settingsText({ configuration: { regions, dns }, file }: ActiveConfiguration): string {
   // Records that change at run time affect no service.
   const { domains: _domains, regions: _regions, ...settings } = file.configuration;
   const forClients = regions.map(({ name, allowed_regions, nearest, coordinates }) => ({ name, allowed_regions, nearest, coordinates }));
   const isUsed = forClients.some(({ allowed_regions, nearest, coordinates }) => allowed_regions ?? nearest ?? coordinates);
-  return JSON.stringify(sorted(isUsed ? { settings, forClients } : settings));
+  return JSON.stringify(sorted({ settings, zones: dns.zones.map(({ name }) => name), ...(isUsed && { forClients }) }));
 }
 
 /** By name, everything but the servers, as text. */

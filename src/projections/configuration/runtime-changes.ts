@@ -1,5 +1,5 @@
 /**
- * Domains, regions and static records that were changed at run time, by API. The active configuration follows from the configuration file and these
+ * Zones, domains, regions and static records that were changed at run time, by API. The active configuration follows from the configuration file and these
  * changes:
  *
  *     changed at run time   in the file   active
@@ -42,29 +42,31 @@ export interface RuntimeChanges {
   readonly regions: readonly RuntimeChange<RegionSettings>[];
   /** Omitted: none. */
   readonly records?: readonly RuntimeChange<RecordSettings>[] | undefined;
+  readonly zones?: readonly RuntimeChange<Record<string, never>>[] | undefined;
 }
 
 export const noChanges: RuntimeChanges = { domains: [], regions: [] };
 
-export function hasChanges({ domains, regions, records = [] }: RuntimeChanges): boolean {
-  return domains.length + regions.length + records.length > 0;
+export function hasChanges({ domains, regions, records = [], zones = [] }: RuntimeChanges): boolean {
+  return domains.length + regions.length + records.length + zones.length > 0;
 }
 
 /** Those that apply. */
 export const activeChanges = (changes: RuntimeChanges): RuntimeChanges => selected(changes, false);
 export const suspendedChanges = (changes: RuntimeChanges): RuntimeChanges => selected(changes, true);
 
-function selected({ domains, regions, records }: RuntimeChanges, areSuspended: boolean): RuntimeChanges {
+function selected({ domains, regions, records, zones }: RuntimeChanges, areSuspended: boolean): RuntimeChanges {
   const isSelected = ({ suspended }: RuntimeChange<unknown>) => (suspended !== undefined) === areSuspended;
   return {
     domains: domains.filter(isSelected),
     regions: regions.filter(isSelected),
     ...(records && { records: records.filter(isSelected) }),
+    ...(zones && { zones: zones.filter(isSelected) }),
   };
 }
 
 /** Regions first, because domains refer to them. */
-export const changedSections = ['region', 'domain', 'record'] as const;
+export const changedSections = ['region', 'zone', 'domain', 'record'] as const;
 
 interface ChangedSubject {
   readonly section: (typeof changedSections)[number];
@@ -86,7 +88,7 @@ export type Edit = ChangedSubject &
 /** One event for several, because each rebuilds the tables of all names. */
 export function editEvent(edits: readonly Edit[]): NewEventOf<RuntimeChangeEvent['type']> {
   const [only] = edits;
-  if (only !== undefined && edits.length === 1 && only.section !== 'record') {
+  if (only !== undefined && edits.length === 1 && (only.section === 'domain' || only.section === 'region')) {
     const { section, action, ...data } = only;
     return { type: `${section}.${action}`, data } as NewEventOf<RuntimeChangeEvent['type']>;
   }
@@ -99,8 +101,13 @@ export function editEvent(edits: readonly Edit[]): NewEventOf<RuntimeChangeEvent
     }
     return lists;
   };
-  const hasRecords = edits.some(({ section }) => section === 'record');
-  const data = { domains: of('domain'), regions: of('region'), ...(hasRecords && { records: of('record') }) };
+  const has = (wanted: ChangedSubject['section']): boolean => edits.some(({ section }) => section === wanted);
+  const data = {
+    domains: of('domain'),
+    regions: of('region'),
+    ...(has('record') && { records: of('record') }),
+    ...(has('zone') && { zones: of('zone') }),
+  };
   return { type: 'configuration.changed', data } as NewEventOf<'configuration.changed'>;
 }
 
@@ -152,10 +159,12 @@ export function changesAfter(changes: RuntimeChanges, event: Placed<RuntimeChang
       const { records: before = [] } = changes;
       const edits = event.data.records;
       const records = edits === undefined ? before : allReplaced(before, edits, event, recordSetsIn(file.configuration.dns.zones));
+      const zones = allReplaced(changes.zones ?? [], event.data.zones ?? {}, event, file.zones);
       return {
         domains: allReplaced(changes.domains, event.data.domains, event, file.domains),
         regions: allReplaced(changes.regions, event.data.regions, event, file.regions),
         ...(records.length > 0 && { records }),
+        ...(zones.length > 0 && { zones }),
       };
     }
     default:
@@ -174,7 +183,7 @@ function allReplaced<S>(
   changes: readonly RuntimeChange<S>[],
   { changed = [], reset = [], replaced = [], suspended = [] }: Edits<S>,
   { position, at }: Pick<Event, 'position' | 'at'>,
-  file: ReadonlyMap<string, unknown>,
+  file: Pick<ReadonlySet<string>, 'has'>,
 ): readonly RuntimeChange<S>[] {
   const names = new Set([...reset, ...[...changed, ...replaced].map(({ name }) => name)]);
   const reasons = new Map(suspended.map(({ name, reason }) => [name, reason]));
@@ -228,10 +237,11 @@ function tablesWith(file: LookupTables, all: RuntimeChanges): LookupTables {
   if (!hasChanges(changes)) return file;
   const omitted = omittedServers(file, changes);
   const { dns } = file.configuration;
-  const { records = [] } = changes;
+  const { records = [], zones: added = [] } = changes;
+  const zones = merged(dns.zones, added, (name) => ({ name, nameservers: dns.zones[0]?.nameservers ?? [], records: [] }));
   const configuration: Configuration = {
     ...file.configuration,
-    dns: records.length === 0 ? dns : { ...dns, zones: withRecordSets(dns.zones, records) },
+    dns: records.length + added.length === 0 ? dns : { ...dns, zones: withRecordSets(zones, records) },
     domains: merged(file.configuration.domains, changes.domains, (name, settings): Domain => ({ name, ...settings })),
     regions: changedRegions(file, changes, omitted),
   };

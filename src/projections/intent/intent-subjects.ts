@@ -48,6 +48,7 @@ export function targetOfName(name: string): { service: string; address: string; 
 /** Everything but the name and the servers; undefined: the tables do not contain the subject. */
 export function settingsIn(tables: LookupTables, { section, name }: Subject): Settings | undefined {
   if (section === 'server') return listedServer(tables, name);
+  if (section === 'zone') return tables.configuration.dns.zones.length > 0 && tables.zones.has(name) ? {} : undefined;
   if (section === 'record') return recordSetsIn(tables.configuration.dns.zones).get(name);
   if (section !== 'domain' && section !== 'region') return undefined;
   const item = (section === 'domain' ? tables.domains : tables.regions).get(name);
@@ -96,7 +97,7 @@ export function fileDigestOf(file: LookupTables, subject: Subject): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 16);
 }
 
-export const sectionsOfFile = ['region', 'domain', 'server', 'record'] as const satisfies readonly Section[];
+export const sectionsOfFile = ['region', 'domain', 'server', 'record', 'zone'] as const satisfies readonly Section[];
 
 export const isOfFile = ({ section }: Subject): boolean => sectionsOfFile.some((each) => each === section);
 

@@ -32,6 +32,7 @@ export type Section =
   | 'domain'
   | 'region'
   | 'record'
+  | 'zone'
   | 'challenge'
   | 'webhook'
   | 'peer'

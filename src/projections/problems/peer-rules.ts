@@ -153,7 +153,7 @@ function unconnected(evidence: Evidence, wanted: PeerFacts['connection'], predic
 }
 
 function suspendedOccurrences({ configuration, runtimeChanges }: State): readonly (Occurrence & { readonly subject: string })[] {
-  const { domains, regions, records = [] } = suspendedChanges(runtimeChanges);
+  const { domains, regions, records = [], zones = [] } = suspendedChanges(runtimeChanges);
   const words = (subject: string, reason: string | undefined, command: string) => ({
     subject,
     title: `The change of ${subject} is suspended`,
@@ -168,5 +168,6 @@ function suspendedOccurrences({ configuration, runtimeChanges }: State): readonl
       return { ...found, severity: 'critical', text: `clients receive no address, because ${found.text}` } as const;
     }),
     ...records.map(({ name, suspended }) => words(`record ${name}`, suspended, 'opengslb records list')),
+    ...zones.map(({ name, suspended }) => ({ ...words(`zone ${name}`, suspended, 'opengslb changes'), severity: 'critical' }) as const),
   ];
 }

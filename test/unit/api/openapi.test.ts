@@ -63,6 +63,8 @@ const accesses: Readonly<Record<string, 'open' | Role>> = {
   'GET /health/vantage-points': 'viewer',
   'GET /leases': 'viewer',
   'GET /zones': 'viewer',
+  'PUT /zones/{zone}': 'admin',
+  'DELETE /zones/{zone}': 'admin',
   'GET /zones/{zone}/delegation': 'viewer',
   'GET /names/{name}/origins': 'viewer',
   'GET /traffic': 'viewer',

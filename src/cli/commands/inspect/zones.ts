@@ -1,4 +1,5 @@
 /** `opengslb zones`: lists the zones of an overwatch, and checks their delegation. The exit code of a check is its result. */
+
 import { type Command, InvalidArgumentError } from 'commander';
 import { checkDelegation, listZones } from '../../../api/operations/zones.ts';
 import { domainName } from '../../../base/values/scalars.ts';
@@ -8,6 +9,7 @@ import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
 import { requestOne } from '../../terminal/node-selection.ts';
 import { columns, minuteOf, plain, style } from '../../terminal/table.ts';
+import { zoneChangeCommand } from '../change/zone-changes.ts';
 import { checkResolver, resolverArgument, resolverText } from './zones-resolver.ts';
 
 interface CheckFlags extends NodeFlags {
@@ -30,8 +32,10 @@ const timeout = '2m';
 
 export function zonesCommand(): Command {
   const examples = ['opengslb zones check', 'opengslb zones check app.example.com --resolver 127.0.0.1'];
-  return commandWith('zones', 'List zones and check their delegation', 'opengslb zones list')
+  return commandWith('zones', 'Manage zones and check their delegation', 'opengslb zones list')
     .addCommand(withNodeFlags(commandWith('list', 'List zones', 'opengslb zones list')).action(list))
+    .addCommand(zoneChangeCommand('add', zoneArgument))
+    .addCommand(zoneChangeCommand('remove', zoneArgument))
     .addCommand(
       withNodeFlags(commandWith('check', 'Check the delegation of zones', ...examples))
         .argument('[zone]', 'zone name; with --resolver also a name in a zone (default: all zones)', zoneArgument)

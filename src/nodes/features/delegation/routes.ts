@@ -1,4 +1,5 @@
 /** The zones of an overwatch, and the check of their delegation. */
+
 import { identityOf } from '../../../api/http/authentication.ts';
 import { ApiError } from '../../../api/http/errors.ts';
 import type { Api } from '../../../api/http/server.ts';
@@ -18,10 +19,16 @@ import { runInSlices } from '../../../platform/run-in-slices.ts';
 import { servicesOf } from '../../../projections/configuration/configuration.ts';
 import { getOrCreate } from '../../../projections/servers/endpoint.ts';
 import type { State } from '../../../projections/state.ts';
+import { zoneRoutes } from '../configuration/zone-routes.ts';
 
 const listRemedy = 'see the zones with "opengslb zones list"';
 
-export function delegationRoutes(api: Api, { engine: { state }, generatedAt }: RouteContext, checker: DelegationChecker): void {
+export function delegationRoutes(api: Api, context: RouteContext, checker: DelegationChecker): void {
+  const {
+    engine: { state },
+    generatedAt,
+  } = context;
+  zoneRoutes(api, context);
   serve(api, listZones, async () => ({ zones: await runInSlices(zonesOf(state, checker)), generated_at: generatedAt() }));
 
   serve(api, checkDelegation, async ({ params }) => {

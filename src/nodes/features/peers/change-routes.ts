@@ -1,4 +1,5 @@
 /** The changes of operators on all overwatches: who changed what, where and why; where a change applies; and its undo. */
+
 import type { z } from 'zod';
 import { commandEnvelope, executeChange, executeDryRun } from '../../../api/execute-command.ts';
 import { identityOf } from '../../../api/http/authentication.ts';
@@ -24,6 +25,7 @@ import {
 } from '../../../projections/intent/intent.ts';
 import { fileDigestOf, settingsIn, withoutFileSecrets } from '../../../projections/intent/intent-subjects.ts';
 import type { State } from '../../../projections/state.ts';
+import { guardRemoval } from '../configuration/zone-routes.ts';
 
 /** Each listed change with all its entries that have not been replaced, else with those of the list. */
 function completed({ intent }: State, changes: readonly ListedChange[]): readonly ListedChange[] {
@@ -100,6 +102,12 @@ export function changeRoutes(api: Api, context: RouteContext): void {
     const identity = identityOf(request);
     const command = { kind: 'undoChange', id: params.id, authority: identity.authority, force: query.force } as const;
     const envelope = commandEnvelope(identity, headers['idempotency-key'], command);
+    for (const { name, change, value } of [...(state.intent.get('zone')?.values() ?? [])].flat()) {
+      if (change.id !== params.id) continue;
+      if (identity.role !== 'admin')
+        throw new ApiError('role-insufficient', `change ${params.id} adds or removes a zone`, 'use a token with the role admin');
+      if (value !== null) await guardRemoval(state, name, query.force);
+    }
     if (query.dry_run) return executeDryRun(context, envelope);
     const { repeated, change } = await executeChange(context, request, envelope);
     return { repeated, change };

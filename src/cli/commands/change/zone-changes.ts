@@ -1,0 +1,51 @@
+/** `opengslb zones add` and `remove`: change the zones of all overwatches. */
+import type { Command } from 'commander';
+import type { RequestOf } from '../../../api/operations/operation.ts';
+import { addZone, removeZone } from '../../../api/operations/zones.ts';
+import { yes } from '../../client/client.ts';
+import { applyToNodes, type ChangeFlags, requireReason, withChangeFlags } from '../../terminal/change.ts';
+import { commandWith, warn } from '../../terminal/node-flags.ts';
+import { plain } from '../../terminal/table.ts';
+
+type ZoneFlags = ChangeFlags & { readonly reason?: string };
+
+export function zoneChangeCommand(name: 'add' | 'remove', parseZone: (text: string) => string): Command {
+  const description = name === 'add' ? 'Add a zone' : 'Remove an added zone';
+  return withChangeFlags(commandWith(name, description, `opengslb zones ${name} gslb.example.org`))
+    .argument('<zone>', 'zone name', parseZone)
+    .option('--reason <text>', 'reason, required with --force')
+    .action(name === 'add' ? add : remove);
+}
+
+function requestOf(zone: string, { force, reason }: ZoneFlags): RequestOf<typeof addZone> {
+  requireReason(force === true, reason);
+  return { params: { zone }, query: { reason, force: yes(force === true) } };
+}
+
+async function add(zone: string, flags: ZoneFlags): Promise<void> {
+  const request = requestOf(zone, flags);
+  let lines: readonly string[] = [];
+  await applyToNodes(flags, {
+    async apply(client, key) {
+      const { repeated, change, signed, parent_records: records } = await client.call(addZone, { ...request, key });
+      const ds = signed ? [`Then add the DS record that this prints: opengslb dnssec ds --zone ${zone}`] : [];
+      if (records.length > 0)
+        lines = ['', 'Add these records to the parent zone:', ...records.map((record) => `  ${plain(record)}`), ...ds];
+      return repeated || change === undefined ? 'already added' : 'added';
+    },
+    preview: (client) => client.preview(addZone, request),
+  });
+  if (!flags.json && lines.length > 0) process.stdout.write(`${lines.join('\n')}\n`);
+}
+
+function remove(zone: string, flags: ZoneFlags): Promise<void> {
+  const request = requestOf(zone, flags);
+  return applyToNodes(flags, {
+    async apply(client, key) {
+      const { repeated, warnings } = await client.call(removeZone, { ...request, key });
+      for (const warning of warnings) warn(warning);
+      return repeated ? 'already removed' : 'removed';
+    },
+    preview: (client) => client.preview(removeZone, request),
+  });
+}

@@ -1,0 +1,7 @@
+/** Adds or removes a zone at run time. `zones.ts` decides it. */
+export interface SetZone {
+  readonly kind: 'setZone';
+  readonly zone: string;
+  readonly isServed: boolean;
+  readonly force: boolean;
+}

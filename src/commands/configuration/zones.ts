@@ -1,0 +1,83 @@
+/**
+ * Zones that are added and removed at run time. A zone of the file is removed in the file, whose records and domains depend on it. The rules
+ * judge entries, so they also hold for an undo.
+ */
+import type { IntentEntry } from '../../events/intent/intent.ts';
+import { type ActiveConfiguration, isInZone, namesOf } from '../../projections/configuration/configuration.ts';
+import { closestZoneName, ownerName, ownerOfSet } from '../../projections/configuration/record-sets.ts';
+import { type Subject, subjectKey } from '../../projections/intent/intent.ts';
+import { settingsIn } from '../../projections/intent/intent-subjects.ts';
+import { zonesWithNameservers } from '../../projections/intent/peers.ts';
+import type { Rejection } from '../command.ts';
+import { type Configured, isWanted, wholeSubject } from '../intent/intent-values.ts';
+import type { SetZone } from './zone-commands.ts';
+
+type Problem = Pick<Rejection, 'error' | 'remedy'>;
+
+const rejected = (error: string, remedy: string): Rejection => ({ rejected: 'configuration-inconsistent', error, remedy });
+
+export function zoneEntries({ zone, isServed }: SetZone, state: Configured): readonly IntentEntry[] | Rejection {
+  const subject = { section: 'zone', name: zone };
+  const exists = settingsIn(state.configuration, subject) !== undefined;
+  if (isServed) {
+    const hosts = zonesWithNameservers(state).flatMap(({ nameservers }) => nameservers);
+    if (!exists && hosts.some(({ name }) => name === zone)) return rejected(`${zone} is the name of a nameserver`, 'use another name');
+    return exists ? [] : [wholeSubject(subject, { settings: {} }, state)];
+  }
+  if (state.configuration.file.zones.has(zone)) {
+    const remedy = 'remove it from the configuration file of each overwatch, and reload';
+    return { rejected: 'local-setting', error: `${zone} is a zone of the configuration file`, remedy };
+  }
+  if (exists || isWanted(state, subject)) return [wholeSubject(subject, null, state)];
+  return rejected(`${zone} is not a zone of this node`, 'see the zones with "opengslb zones list"');
+}
+
+/** The names at or below an apex that belong to whichever zone is closest. */
+function namesBelow(apex: string, { configuration, changedRecords }: ActiveConfiguration): readonly string[] {
+  return [...new Set([...configuration.domains.flatMap(namesOf), ...changedRecords.map(ownerOfSet)])].filter((name) =>
+    isInZone(name, apex),
+  );
+}
+
+function listed(names: readonly string[]): string {
+  return (names.length > 10 ? [...names.slice(0, 10), `${names.length - 10} more`] : names).join(', ');
+}
+
+/** `next`: with the change of the subject. */
+export function zoneInUse(subject: Subject, next: ActiveConfiguration): Problem | undefined {
+  if (subject.section !== 'zone' || next.zones.has(subject.name)) return undefined;
+  const names = namesBelow(subject.name, next).filter((name) => closestZoneName(next.zones, name) === undefined);
+  if (names.length === 0) return undefined;
+  return { error: `${subjectKey(subject)}: it still has ${listed(names)}`, remedy: 'remove these domains and records first' };
+}
+
+/** Names that change their zone are signed with another key than resolvers have cached. */
+export function movedNames(entries: readonly IntentEntry[], { configuration: active }: Configured): Rejection | undefined {
+  for (const { name: apex, value } of entries.filter(({ section }) => section === 'zone')) {
+    if (active.zones.has(apex) === (value !== null)) continue;
+    const before = closestZoneName(active.zones, apex);
+    const names = namesBelow(apex, active).filter((name) => closestZoneName(active.zones, name) === before);
+    if (names.length === 0) continue;
+    const remedy = 'remove them first, or use force with a reason: validating resolvers may reject them until their caches expire';
+    return rejected(`zone ${apex}: these names would leave the zone ${before} for another one: ${listed(names)}`, remedy);
+  }
+  return undefined;
+}
+
+/** Conflicts between added zones and the file. */
+export function* addedZoneProblems({ configuration, zones, file }: ActiveConfiguration): Iterable<Problem> {
+  const ofFile = file.configuration.dns.zones;
+  if (configuration.dns.zones.length <= ofFile.length) return;
+  for (const name of ofFile.length === 0 ? zones : []) {
+    const error = `zone ${name}: the configuration file has no dns.zones, so each domain is its own zone`;
+    yield { error, remedy: 'list the present zones in dns.zones of each overwatch' };
+  }
+  for (const { name, records } of ofFile) {
+    for (const owner of records.map((record) => ownerName(record.name, name))) {
+      const closest = closestZoneName(zones, owner);
+      if (closest === undefined || file.zones.has(closest)) continue;
+      const error = `zone ${closest}: it would hide ${owner}, which the configuration file has in ${name}`;
+      yield { error, remedy: 'remove these records from the file, and set them with "opengslb records set"' };
+    }
+  }
+}
