@@ -107,6 +107,8 @@ export const requestErrors: Readonly<Record<ErrorReason, Explanation>> = {
     'The change would move a larger share of the recent queries than `guards.max_shift`',
     'Change fewer servers at a time, or use `force` with a reason',
   ],
+  'api-token-exists': ['An API token has this name or secret', 'Choose another name, or generate a new secret'],
+  'unknown-api-token': ['No shared API token has this name', 'Remove a token of `api.tokens` from the file, and reload'],
   'static-mapping': ['The configuration defines this mapping', 'Change the file and reload'],
   'local-setting': [
     'An applied file has a zone, a `dns_name` or a secret that differs from the configuration',

@@ -73,7 +73,9 @@ export function createApi(options: ApiOptions): Api {
   api.decorateRequest('change', undefined);
   api.addHook('onSend', addChangeHeaders);
   closeAfterIgnoredUpgrades(api);
-  authenticateRequests(api, access, clock, logger);
+  const { engine, sharing, isUnconfirmed = () => false } = options;
+  const tokens = { intent: () => engine.state.intent, now: () => clock.now(), caughtUp: sharing?.caughtUp, isUnconfirmed };
+  authenticateRequests(api, access, clock, logger, tokens);
   limitReadTime(api);
   handleErrors(api, logger);
   limitCloseTime(api, clock);

@@ -38,6 +38,8 @@ export interface RouteContext {
   readonly engine: Engine;
   /** Undefined: changes stay on this node. */
   readonly sharing?: Sharing | undefined;
+  /** Whether the node has lost data that no peer has sent again. Undefined: never. */
+  readonly isUnconfirmed?: (() => boolean) | undefined;
   /** Read-only. */
   readonly log: EventLog;
   /** Limits reads of the log. */

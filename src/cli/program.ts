@@ -21,6 +21,7 @@ const groups: Readonly<Record<string, Readonly<Record<string, Load>>>> = {
     invite: async () => (await import('./commands/set-up/invite.ts')).inviteCommand(),
     join: async () => (await import('./commands/set-up/join.ts')).joinCommand(),
     peers: async () => (await import('./commands/set-up/peers.ts')).peersCommand(),
+    tokens: async () => (await import('./commands/set-up/tokens.ts')).tokensCommand(),
   },
   'Run:': {
     overwatch: async () => (await import('./commands/run/overwatch.ts')).overwatchCommand(),

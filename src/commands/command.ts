@@ -8,6 +8,7 @@ import type { HealthCheck } from '../events/settings/health-check.ts';
 import type { MonitorSettings } from '../events/settings/monitor.ts';
 import type { StaticRecord } from '../events/settings/zones.ts';
 import type { GeoDatabase } from '../projections/clients/geo-mappings.ts';
+import type { Grant } from '../projections/intent/api-tokens.ts';
 import type { Authority } from '../projections/overrides/overrides.ts';
 import type { AppliedFile, AppliedWebhooks } from './configuration/applied-file.ts';
 import type { SetZone } from './configuration/zone-commands.ts';
@@ -318,6 +319,8 @@ export type Command =
   | SetZone
   | ChangeChallenges
   | MergeIntent
+  | { readonly kind: 'createApiToken'; readonly hash: string; readonly grant: Grant; readonly expiresInMs: number | null }
+  | { readonly kind: 'revokeApiToken'; readonly name: string }
   | { readonly kind: 'resumeIntent' }
   | { readonly kind: 'raiseSerials' }
   | ApplyConfiguration

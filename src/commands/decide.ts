@@ -25,6 +25,7 @@ import { removeUnusedDomains } from './configuration/discovered-domains.ts';
 import { recordEntries } from './configuration/records.ts';
 import { zoneEntries } from './configuration/zones.ts';
 import { guard } from './guard.ts';
+import { apiTokenEntries, apiTokenRevocations } from './intent/api-tokens.ts';
 import { challengeEntries } from './intent/challenges.ts';
 import {
   changeEvent,
@@ -181,6 +182,8 @@ const kinds: { readonly [C in Command as C['kind']]: CommandKind<C> } = {
   setZone: { entries: zoneEntries, from: 'administrator' },
   applyFile: { entries: fileEntries, from: 'administrator' },
   undoChange: { entries: undoEntries, from: 'administrator' },
+  createApiToken: { entries: apiTokenEntries, from: 'administrator' },
+  revokeApiToken: { entries: apiTokenRevocations, from: 'administrator' },
   setEntries: { entries: ({ entries }) => entries, from: 'administrator' },
   raiseSerials: { entries: (_command, state) => [serialEntry(allZones, state)], from: 'node' },
   mergeIntent: { rule: mergeIntent, from: 'peer' },

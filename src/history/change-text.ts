@@ -107,6 +107,8 @@ export function entryText({ section, name, setting, value, previous, configured 
   const wording = (Object.hasOwn(wordings, section) && wordings[section]) || generic;
   if (section === 'challenge')
     return `challenge ${name.replace(' ', ' of ')}: ${setting ?? 'earlier values'} ${value === null ? 'removed' : 'added'}`;
+  if (section === 'api-token') return `API token ${Object(value).name}: created with role ${Object(value).role}`;
+  if (section === 'revoked-api-token') return `API token ${Object(value).name}: revoked`;
   if (section === 'agent-token') return `agent token of ${name}: ${value === null ? 'replaced' : 'created'}`;
   const textOf = (shown: unknown): string => {
     if (shown === null && configured !== undefined) return `${textOf(configured)} (as configured)`;

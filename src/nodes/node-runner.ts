@@ -72,7 +72,7 @@ interface OpenNode {
   readiness(): Readiness;
   configure(): Promise<void>;
   /** `ofOverwatch`: what its changes and dry runs need. */
-  serve(ofOverwatch?: Pick<RouteContext, 'sharing' | 'previewReadiness'>): Promise<RunningNode>;
+  serve(ofOverwatch?: Pick<RouteContext, 'sharing' | 'previewReadiness' | 'isUnconfirmed'>): Promise<RunningNode>;
   /** Notifies the service supervisor. */
   reportReady(status: string): void;
 }

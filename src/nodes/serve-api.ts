@@ -16,7 +16,7 @@ import { sharedRoutes } from './shared-routes.ts';
 /** Returns the port. */
 export function serveApi(
   node: Node,
-  options: Pick<ApiOptions, 'routes' | 'reload' | 'readiness' | 'compatibility' | 'sharing' | 'previewReadiness'>,
+  options: Pick<ApiOptions, 'routes' | 'reload' | 'readiness' | 'compatibility' | 'sharing' | 'previewReadiness' | 'isUnconfirmed'>,
 ): Promise<number> {
   const { configuration, version, engine, world, logger, secrets } = node;
   let access = accessOf(engine.state, secrets);

@@ -80,6 +80,14 @@ test('each command line reads and changes the overwatch of the other release, an
   await assertAgreement(old, checkout);
 });
 
+test('a token names the old overwatch with exit code 3, and its revocation too', async () => {
+  for (const words of ['create ci --role viewer', 'revoke ci']) {
+    const { code, stderr } = await site.attempt(checkout, `tokens ${words} ${only(site, 'overwatch-1')}`);
+    assert.equal(code, 3, stderr);
+    assert.match(stderr, /overwatches of an earlier release: overwatch-2/);
+  }
+});
+
 test('the last agent and overwatch are upgraded, and no answer has failed or changed', async (context) => {
   await site.stop('agent-2');
   await site.start(checkout, 'agent-2');
@@ -94,4 +102,17 @@ test('the upgraded nodes still react to changes', async () => {
   await resolver.stop();
   await site.run(checkout, 'drain off --config agent-2.yaml');
   await answers(site, overwatches, app, 1, 101, 102);
+});
+
+test('both accept a token of one with its role, until the other revokes it', async () => {
+  const secret = (await site.run(checkout, `tokens create laptop --role viewer ${only(site, 'overwatch-1')}`)).trim();
+  const statuses = (path: string) =>
+    Promise.all(overwatches.map(async (node) => (await site.request(node, 'GET', path, undefined, secret)).status));
+  await becomes(() => statuses('/changes'), [200, 200]);
+  assert.deepEqual(await statuses('/tokens'), [403, 403]);
+  await becomes(async () => (await site.attempt(checkout, `tokens revoke laptop ${only(site, 'overwatch-2')}`)).code, 0);
+  assert.deepEqual(await statuses('/changes'), [401, 401]);
+  const { tokens } = await site.get<{ tokens: { name: string; status: string }[] }>('overwatch-2', '/tokens');
+  assert.equal(tokens.find(({ name }) => name === 'ci')?.status, 'revoked');
+  for (const node of overwatches) assert.ok(!JSON.stringify([site.output(node), await site.get(node, '/changes')]).includes(secret));
 });

@@ -11,6 +11,8 @@
  *     some     anywhere       none                401 token-missing
  *     some     anywhere       any other           401 token-unknown
  *     some     anywhere       one of the tokens   the token's name   the token's role
+ *
+ * A shared token (`shared-tokens.ts`) counts before this table, and changes nothing for requests without it.
  */
 
 import { createHash, randomUUID, timingSafeEqual } from 'node:crypto';
@@ -21,6 +23,7 @@ import type { Actor } from '../../events/event.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { Clock } from '../../platform/clock.ts';
 import type { Logger } from '../../platform/logger.ts';
+import type { Grant } from '../../projections/intent/api-tokens.ts';
 import type { Authority } from '../../projections/overrides/overrides.ts';
 import type { Access } from '../operations/operation.ts';
 import { allowList, clientAddress, isForwarded, isLoopback } from './allowed-networks.ts';
@@ -29,6 +32,7 @@ import { ApiError } from './errors.ts';
 import { apiLimits } from './limits.ts';
 import { createRateLimiter } from './rate-limit.ts';
 import type { Api } from './server.ts';
+import { findSharedToken, type TokenSource } from './shared-tokens.ts';
 import { isServiceAccount } from './socket-owner.ts';
 import type { TokenLimits } from './token-limits.ts';
 
@@ -59,7 +63,7 @@ export interface AccessSettings {
  * Routes with the access `open` skip these checks. `access` returns the active settings, which a reload replaces: another object means
  * other settings.
  */
-export function authenticateRequests(api: Api, access: () => AccessSettings, clock: Clock, logger: Logger): void {
+export function authenticateRequests(api: Api, access: () => AccessSettings, clock: Clock, logger: Logger, shared?: TokenSource): void {
   let rules = accessRules(access());
   const rates = createRateLimiter(clock);
   let nextWarningAt = 0;
@@ -96,10 +100,12 @@ export function authenticateRequests(api: Api, access: () => AccessSettings, clo
     const client = clientAddress(peer, Array.isArray(forwardedFor) ? forwardedFor.join(',') : forwardedFor, trustProxyHeaders, isAllowed);
     if (client === undefined || !isAllowed(client)) throw notAllowed(client);
     if (request.routeOptions.config.access === 'network') return rates.admit(client);
-    const byToken = tokens.length > 0;
+    const secret = secretIn(headers.authorization ?? browserAuthorization(headers));
+    const currentGrant = shared && (await findSharedToken(shared, secret));
+    const byToken = tokens.length > 0 || currentGrant !== undefined;
     // The rate limit does not apply to valid tokens: other clients may share their address.
     const tokenIdentity = byToken
-      ? limited(client, () => identify(client, headers.authorization ?? browserAuthorization(headers)))
+      ? limited(client, () => (currentGrant ? sharedIdentity(currentGrant, client) : identify(client, secret)))
       : undefined;
     if (!byToken) rates.admit(client);
     const fromLoopback = isLoopback(peer);
@@ -177,23 +183,41 @@ export interface Identity {
   readonly byToken: boolean;
   /** Services and actions to which the token is limited. */
   readonly limits: TokenLimits;
+  /** Of a shared token: whether it has expired or was revoked since the request began. */
+  readonly hasEnded?: () => boolean;
 }
 
 export type Token = Configuration['api']['tokens'][number];
 
 /** Identifies the client by its token. Throws if it is missing or unknown. */
-function createIdentify(tokens: readonly Token[]): (address: string, authorization: string | undefined) => Identity {
+function createIdentify(tokens: readonly Token[]): (address: string, presented: string | undefined) => Identity {
   const known = tokens.map((token) => ({ ...token, digest: digestOf(Buffer.from(token.token, 'utf8')) }));
-  return (address, authorization) => {
-    const presented = /^Bearer +(.*)$/i.exec(authorization ?? '')?.[1]?.trim();
+  return (address, presented) => {
     if (presented === undefined) throw new ApiError('token-missing', 'missing API token', `send the header ${howToSend}`);
     // Node decodes header bytes as Latin-1. Every token is compared in constant time, to prevent timing attacks.
     const digest = digestOf(Buffer.from(presented, 'latin1'));
     const [token] = known.filter((candidate) => timingSafeEqual(candidate.digest, digest));
     if (token === undefined) throw new ApiError('token-unknown', 'unknown API token', 'use a token from api.tokens');
-    const { name, kind, role, services, actions } = token;
-    return { actor: { kind, name, address }, authority: kind, role, byToken: true, limits: { services, actions } };
+    return identityOfGrant(token, address);
   };
+}
+
+const secretIn = (authorization = ''): string | undefined => /^Bearer +(.*)$/i.exec(authorization)?.[1]?.trim();
+
+function identityOfGrant({ name, kind, role, services, actions }: Grant, address: string): Identity {
+  return { actor: { kind, name, address }, authority: kind, role, byToken: true, limits: { services, actions } };
+}
+
+function sharedIdentity(currentGrant: () => Grant, address: string): Identity {
+  function hasEnded(): boolean {
+    try {
+      currentGrant();
+      return false;
+    } catch {
+      return true;
+    }
+  }
+  return { ...identityOfGrant(currentGrant(), address), hasEnded };
 }
 
 const howToSend = 'Authorization: Bearer TOKEN';

@@ -57,6 +57,8 @@ const rejectionStatuses: Readonly<Record<RejectionReason, number>> = {
   outranked: 403,
   'service-alias': 404,
   'unknown-agent': 404,
+  'unknown-api-token': 404,
+  'api-token-exists': 409,
   'unknown-change': 404,
   'unknown-mapping': 404,
   'unknown-override': 404,

@@ -26,6 +26,8 @@ const firstReleases: Readonly<Record<Section, Release>> = {
   rekey: '0.3',
   zone: '0.3',
   webhook: '0.3',
+  'api-token': '0.3',
+  'revoked-api-token': '0.3',
 };
 
 /** Scripts of this release rely on the exit code 0 of its commands, also with an older peer. */

@@ -55,6 +55,8 @@ const rules: Readonly<Record<Section, Rule>> = {
   'agent-token': none,
   'gossip-key': none,
   rekey: none,
+  'api-token': none,
+  'revoked-api-token': none,
   network: networkEffects,
   server: serverEffects,
   domain: none,

@@ -80,7 +80,17 @@ export function changeId(version: string, request: IdempotencyKey | undefined): 
 
 /** The sections whose subjects belong to one service, and those that change no zone. Others may change any. */
 const ofService: ReadonlySet<string> = new Set(['override', 'server', 'shift', 'shift-abort']);
-const ofNoZone: ReadonlySet<string> = new Set(['local-override', 'agent-token', 'gossip-key', 'rekey', 'webhook', 'serial', 'upgrade']);
+const ofNoZone: ReadonlySet<string> = new Set([
+  'local-override',
+  'agent-token',
+  'gossip-key',
+  'rekey',
+  'api-token',
+  'revoked-api-token',
+  'webhook',
+  'serial',
+  'upgrade',
+]);
 
 function zoneOf(name: string, zones: ActiveConfiguration['zones']): string {
   if (zones.has(name)) return name;
@@ -176,6 +186,8 @@ export function undoEntries({ id, authority }: UndoChange, state: Configured): r
     const error = `the values before change ${id} were dropped, because later changes replaced too many bytes`;
     return { rejected: 'final-change', error, remedy: 'set them again, for example with "opengslb apply"' };
   }
+  if (final?.section.endsWith('api-token'))
+    return { rejected: 'final-change', error: 'changes of API tokens are final', remedy: 'revoke the token, or create another one' };
   if (final !== undefined) {
     const remedy = final.section === 'shift-abort' ? 'start a new shift' : 'add or enroll it again';
     return { rejected: 'final-change', error: `the change of ${subjectKey(final)} is final`, remedy };

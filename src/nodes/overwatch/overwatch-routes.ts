@@ -5,6 +5,7 @@ import { openSnapshotFolder } from '../../engine/snapshots.ts';
 import { nearestSnapshot } from '../../history/nearest-snapshot.ts';
 import type { SnapshotPlace } from '../../history/open-history.ts';
 import { openHistory } from '../../history/open-history.ts';
+import { apiTokenRoutes } from '../features/api-tokens/routes.ts';
 import { availabilityRoutes } from '../features/availability/routes.ts';
 import { auditLogRoutes } from '../features/compat/audit-log-routes.ts';
 import { compatDomainRoutes } from '../features/compat/domain-routes.ts';
@@ -52,6 +53,7 @@ const subjects = [
   recordRoutes,
   trafficMoveRoutes,
   applyRoute,
+  apiTokenRoutes,
   compatServerRoutes,
   compatDomainRoutes,
   compatLatencyRoutes,

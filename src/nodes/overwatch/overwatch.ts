@@ -136,7 +136,7 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
       );
     }
 
-    const running = await serve({ sharing: peers, previewReadiness });
+    const running = await serve({ sharing: peers, previewReadiness, isUnconfirmed: () => needsConfirmation(recovery.status()) });
     const gossipPort = gossip?.port ?? null;
     const ports = Object.entries({ dns: dnsPort, api: running.apiPort, metrics: running.metricsPort, gossip: gossipPort });
     const listeners = ports.map(([name, port]) => [name, port === null ? 'off' : `port ${port}`] as const);

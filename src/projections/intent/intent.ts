@@ -27,6 +27,8 @@ export type Section =
   | 'agent-token'
   | 'gossip-key'
   | 'rekey'
+  | 'api-token'
+  | 'revoked-api-token'
   | 'network'
   | 'server'
   | 'domain'

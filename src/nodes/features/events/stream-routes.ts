@@ -8,7 +8,7 @@
 import type { Socket } from 'node:net';
 import websocket from '@fastify/websocket';
 import type { FastifyRequest } from 'fastify';
-import { identityOf, streamProtocol } from '../../../api/http/authentication.ts';
+import { type Identity, identityOf, streamProtocol } from '../../../api/http/authentication.ts';
 import { followsMode } from '../../../api/http/compatibility.ts';
 import { crossSiteError } from '../../../api/http/cross-site.ts';
 import { ApiError, shortened } from '../../../api/http/errors.ts';
@@ -57,11 +57,11 @@ export function streamRoutes(api: Api, { log, scans, logger, access, clock, rece
   }
 
   /** A token or network of the client may be gone. Returns the function that ends the checks. */
-  function closeOnAccessChange(consumer: StreamConsumer): () => void {
+  function closeOnAccessChange(consumer: StreamConsumer, { hasEnded }: Identity): () => void {
     const accessAtStart = access();
     let cancel = () => {};
     const check = () => {
-      if (access() !== accessAtStart) return consumer.close(...accessChanged);
+      if (access() !== accessAtStart || hasEnded?.()) return consumer.close(...accessChanged);
       cancel = clock.schedule(clock.now() + apiLimits.streamAccessMs, check);
     };
     check();
@@ -109,7 +109,7 @@ export function streamRoutes(api: Api, { log, scans, logger, access, clock, rece
         const consumer = serveStream(source, socket, request.raw.socket, query as StreamQuery, translation);
         void consumer.caughtUp.then(admitted.get(request.raw.socket)?.endScan);
         open.add(consumer);
-        const endAccessChecks = closeOnAccessChange(consumer);
+        const endAccessChecks = closeOnAccessChange(consumer, identityOf(request));
         socket.on('close', () => {
           endAccessChecks();
           open.delete(consumer);

@@ -19,6 +19,7 @@ import { formatJoinToken } from '../../../cluster/peers/join-protocol.ts';
 import type { Configured } from '../../../commands/intent/intent-values.ts';
 import { inviterUrl, regionsFor, seatOf } from '../../../commands/intent/join-rules.ts';
 import { isSelf, memberIn, removalEntries, type Self } from '../../../commands/intent/member-entries.ts';
+import { sharedTokensIn } from '../../../projections/intent/api-tokens.ts';
 import { type Member, membersOf, type Seat } from '../../../projections/intent/peers.ts';
 import { isSigned } from '../../../projections/keys/key-rotation.ts';
 import type { AdmissionParts } from './admission-routes.ts';
@@ -147,10 +148,16 @@ function stepsAfterRemoval(state: Configured, name: string, member: Member | und
 function stepsAfterTheft(state: Configured, name: string, member: Member | undefined): string[] {
   const { zones, configuration } = state.configuration;
   const signed = [...zones].filter((zone) => isSigned(state, zone));
+  const tokens = sharedTokensIn(state.intent, state.at).flatMap(({ status, grant }) => (status === 'valid' ? grant.name : []));
   const rotations = signed.length > 5 ? ['ZONE, for each zone'] : signed;
   return [
     `remove ${member?.nameserver ?? name} from the delegation in the parent zone now`,
     'look for peers and changes of the thief: opengslb peers list, opengslb changes',
+    ...(tokens.length === 0
+      ? []
+      : [
+          `revoke the API tokens that you did not create, or that clients sent to ${name}; review ${tokens.join(', ')}: opengslb tokens revoke NAME`,
+        ]),
     ...bootstrapStep(state, name, member),
     ...rotations.map((zone) => `rotate the zone key: opengslb dnssec rotate ${zone}`),
     ...(configuration.overwatch.gossip === undefined

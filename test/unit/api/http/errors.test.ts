@@ -60,6 +60,8 @@ describe('a rejected command', () => {
     'shift-too-large': 409,
     'stage-not-due': 409,
     'static-mapping': 409,
+    'api-token-exists': 409,
+    'unknown-api-token': 404,
     'static-region': 409,
     'static-server': 409,
     'too-many-agents': 409,

@@ -1,0 +1,34 @@
+/** Identifies clients by the API tokens that overwatches share. The lookup is by hash, so its time reveals nothing about a secret. */
+import { createHash } from 'node:crypto';
+import { type Grant, isRevoked, sharedTokenOf } from '../../projections/intent/api-tokens.ts';
+import type { Intent } from '../../projections/intent/intent.ts';
+import { ApiError } from './errors.ts';
+
+export interface TokenSource {
+  readonly intent: () => Intent;
+  readonly now: () => number;
+  /** Resolves when the node has merged the revocations that it missed while it was down, or has waited long enough. */
+  readonly caughtUp: Promise<void> | undefined;
+  /** Whether the node has lost data that no peer has sent again. */
+  readonly isUnconfirmed: () => boolean;
+}
+
+export const hashOfSecret = (secret: string): string => createHash('sha256').update(secret).digest('hex');
+
+/** Undefined: the secret is not that of a shared token. The returned function throws if the token does not apply now. */
+export async function findSharedToken(source: TokenSource, secret: string | undefined): Promise<(() => Grant) | undefined> {
+  const { intent, now, caughtUp, isUnconfirmed } = source;
+  if (secret === undefined) return undefined;
+  const hash = hashOfSecret(secret);
+  if (!intent().get('api-token')?.has(hash) && !isRevoked(intent(), hash)) return undefined;
+  await caughtUp;
+  return () => {
+    const token = sharedTokenOf(intent(), hash, now());
+    if (token === undefined) throw new ApiError('token-unknown', 'unknown API token', 'create one with "opengslb tokens create"');
+    if (token.status !== 'valid')
+      throw new ApiError('token-unknown', `API token ${token.grant.name} is ${token.status}`, 'create one with "opengslb tokens create"');
+    if (!isUnconfirmed()) return token.grant;
+    const error = 'this node may lack revocations, so it accepts no shared token until a peer confirms its data';
+    throw new ApiError('not-available', error, 'use another overwatch, or a token of api.tokens');
+  };
+}

@@ -1,0 +1,78 @@
+/** The API tokens that overwatches share. The client generates the secret, so no response contains it, and a request can be repeated. */
+import { z } from 'zod';
+import { durationPattern } from '../../base/values/duration.ts';
+import { isoTime, serviceName } from '../../base/values/scalars.ts';
+import { changeFields, commandHeaders, dryRunSchema } from './command-fields.ts';
+import { flag } from './fields.ts';
+import { operation } from './operation.ts';
+
+export const tokenRoles = ['viewer', 'operator', 'admin', 'probe'] as const;
+export const tokenActions = ['drains', 'overrides', 'servers', 'domains', 'agents', 'mappings', 'records'] as const;
+
+const grant = {
+  role: z.enum(tokenRoles),
+  kind: z.enum(['human', 'tool']).describe('The overrides of a person win over those of a tool.'),
+  services: z.array(serviceName).min(1).max(1_000).optional().describe('What an operator may change. Omitted: all.'),
+  actions: z.array(z.enum(tokenActions)).min(1).max(100).optional().describe('The changes that an operator may make. Omitted: all.'),
+};
+
+const command = {
+  access: 'admin',
+  query: z.strictObject({ dry_run: flag.describe('Returns the effect without applying it.') }),
+  headers: commandHeaders,
+  responses: { 200: z.strictObject({ repeated: z.boolean().describe('Whether the request was executed before.'), ...changeFields }) },
+  preview: dryRunSchema,
+} as const;
+
+export const listApiTokens = operation({
+  method: 'GET',
+  path: '/tokens',
+  summary: 'List API tokens',
+  access: 'admin',
+  responses: {
+    200: z.strictObject({
+      tokens: z.array(
+        z.strictObject({
+          name: z.string(),
+          ...grant,
+          services: z.array(z.string()).optional(),
+          actions: z.array(z.enum(tokenActions)).optional(),
+          source: z.enum(['shared', 'file']).describe('`file`: of `api.tokens`, and valid on this node only.'),
+          status: z.enum(['valid', 'expired', 'revoked']),
+          created_by: z.string().optional(),
+          expires_at: isoTime.optional(),
+        }),
+      ),
+    }),
+  },
+});
+
+export const createApiToken = operation({
+  method: 'POST',
+  path: '/tokens',
+  summary: 'Create an API token for all overwatches',
+  ...command,
+  body: z
+    .strictObject({
+      name: z.string().regex(/^[A-Za-z0-9][\w.@-]{0,99}$/, 'expected 1 to 100 letters, digits and . _ @ -, the first a letter or digit'),
+      ...grant,
+      secret: z
+        .string()
+        .regex(/^[\w-]{40,200}$/, 'expected 40 to 200 random letters, digits, _ and -')
+        .describe('Random, such as the output of `openssl rand -hex 32`. Only its hash is stored.'),
+      ttl: z.string().max(20).regex(durationPattern, 'expected a duration such as 12h').optional().describe('Omitted: it never expires.'),
+    })
+    .refine(({ role, services, actions }) => role === 'operator' || (services ?? actions) === undefined, {
+      path: ['role'],
+      message: 'expected operator: no other role can be limited to services or actions',
+    }),
+});
+
+export const revokeApiToken = operation({
+  method: 'DELETE',
+  path: '/tokens/:name',
+  summary: 'Revoke a shared API token for good',
+  ...command,
+  rejectsBody: true,
+  params: z.strictObject({ name: z.string().min(1).max(100) }),
+});

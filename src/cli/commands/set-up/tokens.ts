@@ -1,0 +1,75 @@
+/** `opengslb tokens`: API tokens that all overwatches accept. A change goes to one overwatch, which asks its peers. */
+import { randomBytes, randomUUID } from 'node:crypto';
+import { type Command, Option } from 'commander';
+import { createApiToken, listApiTokens, revokeApiToken, tokenActions, tokenRoles } from '../../../api/operations/api-tokens.ts';
+import { confirmationRows, requireCurrentReleases, requireMember } from '../../terminal/confirmations.ts';
+import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
+import { commandWith, durationFlag, type NodeFlags, printJson, warn, withNodeFlags } from '../../terminal/node-flags.ts';
+import { requestOne } from '../../terminal/node-selection.ts';
+import { columns, plain } from '../../terminal/table.ts';
+
+interface CreateFlags extends NodeFlags {
+  readonly role: (typeof tokenRoles)[number];
+  readonly kind: 'human' | 'tool';
+  readonly services?: string[];
+  readonly actions?: (typeof tokenActions)[number][];
+  readonly ttl?: string;
+}
+
+export function tokensCommand(): Command {
+  const example = 'opengslb tokens create ci --role operator --ttl 2160h';
+  const creating = commandWith('create', 'Create a token, and print it once', example)
+    .argument('<name>', 'name, recorded with its changes')
+    .addOption(new Option('--role <role>', 'role').choices(tokenRoles).makeOptionMandatory())
+    .addOption(new Option('--kind <kind>', 'precedence of its overrides').choices(['human', 'tool']).default('tool'))
+    .option('--services <names...>', 'services that an operator may change (default: all)')
+    .addOption(new Option('--actions <actions...>', 'changes that an operator may make (default: all)').choices(tokenActions))
+    .option('--ttl <duration>', 'time until it expires (default: never)', durationFlag);
+  const revoking = commandWith('revoke', 'Revoke a token for good', 'opengslb tokens revoke ci').argument('<name>', 'name of the token');
+  return commandWith('tokens', 'Manage API tokens', 'opengslb tokens list')
+    .addCommand(withNodeFlags(commandWith('list', 'List tokens', 'opengslb tokens list')).action(list))
+    .addCommand(withNodeFlags(creating).action(create))
+    .addCommand(withNodeFlags(revoking).action(revoke));
+}
+
+async function list(flags: NodeFlags): Promise<void> {
+  const { tokens } = await requestOne(flags, (client) => client.call(listApiTokens));
+  if (flags.json) return printJson({ tokens });
+  const rows = tokens.map(({ name, role, services = [], actions = [], source, status, expires_at = 'never', created_by = '' }) =>
+    [name, role, [...actions, ...services].join(', '), source, status, expires_at, created_by].map(plain),
+  );
+  const head = ['name', 'role', 'limits', 'source', 'status', 'expires', 'created by'];
+  process.stdout.write(`${rows.length === 0 ? 'no tokens' : columns(head, rows)}\n`);
+}
+
+async function create(name: string, flags: CreateFlags): Promise<void> {
+  const { role, kind, services, actions, ttl } = flags;
+  const secret = `opengslb_${randomBytes(32).toString('base64url')}`;
+  const request = { body: { name, role, kind, services, actions, ttl, secret }, key: randomUUID() };
+  const { change } = await requestOne(flags, (client) => client.call(createApiToken, request));
+  const overwatches = change?.overwatches ?? [];
+  if (flags.json) printJson({ name, token: secret, change });
+  else {
+    process.stdout.write(`${secret}\n`);
+    process.stderr.write(`${[`token ${name} is shown only now`, ...confirmationRows(overwatches)].join('\n')}\n`);
+  }
+  requireMember(overwatches, '');
+  requireCurrentReleases(overwatches, '');
+}
+
+async function revoke(name: string, flags: NodeFlags): Promise<void> {
+  const request = { params: { name }, key: randomUUID() };
+  const { tokens, change } = await requestOne(flags, async (client) => ({
+    ...(await client.call(listApiTokens)),
+    ...(await client.call(revokeApiToken, request)),
+  }));
+  const overwatches = change?.overwatches ?? [];
+  if (flags.json) printJson({ name, change });
+  else process.stdout.write(`${[`token ${plain(name)} revoked`, ...confirmationRows(overwatches)].join('\n')}\n`);
+  if (tokens.some((token) => token.name === name && token.source === 'file')) warn(`the token ${name} of api.tokens stays valid`);
+  requireMember(overwatches, '');
+  const lacking = overwatches.filter(({ status, cause }) => status !== 'applied' && status !== 'replaced' && cause !== 'earlier-release');
+  if (lacking.length === 0) return requireCurrentReleases(overwatches, '');
+  const message = plain(`token ${name} may still be accepted by ${lacking.map(({ node }) => node).join(', ')}`);
+  throw new CommandFailure(message, exitCodes.unreachable, 'the revocation follows when they are reachable; repeat the command to check');
+}

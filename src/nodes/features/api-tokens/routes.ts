@@ -1,0 +1,52 @@
+/** The API tokens that overwatches share, and those of this node's file. */
+import { commandEnvelope, executeChange, executeDryRun } from '../../../api/execute-command.ts';
+import { identityOf } from '../../../api/http/authentication.ts';
+import { ApiError } from '../../../api/http/errors.ts';
+import type { Api } from '../../../api/http/server.ts';
+import { hashOfSecret } from '../../../api/http/shared-tokens.ts';
+import { createApiToken, listApiTokens, revokeApiToken } from '../../../api/operations/api-tokens.ts';
+import type { RouteContext } from '../../../api/route-context.ts';
+import { serve } from '../../../api/serve.ts';
+import { formatDeadline } from '../../../api/shown-values.ts';
+import { durationMs } from '../../../base/values/duration.ts';
+import { sharedTokensIn } from '../../../projections/intent/api-tokens.ts';
+
+/** 100 years: the log stores no time after the year 9999. */
+const ttlMsMax = 36_500 * 86_400_000;
+
+export function apiTokenRoutes(api: Api, context: RouteContext): void {
+  const { engine, clock, access } = context;
+
+  serve(api, listApiTokens, () => ({
+    tokens: [
+      ...access().tokens.map(({ token: _secret, ...grant }) => ({ ...grant, source: 'file' as const, status: 'valid' as const })),
+      ...sharedTokensIn(engine.state.intent, clock.now()).map(({ grant, status, until, change }) => ({
+        ...grant,
+        source: 'shared' as const,
+        status,
+        created_by: change.actor?.name,
+        expires_at: until === undefined ? until : formatDeadline(clock, until),
+      })),
+    ],
+  }));
+
+  serve(api, createApiToken, async (request) => {
+    const { secret, ttl, ...grant } = request.body;
+    const expiresInMs = ttl === undefined ? null : durationMs(ttl);
+    if (expiresInMs !== null && !(expiresInMs > 0 && expiresInMs <= ttlMsMax))
+      throw new ApiError('request-invalid', 'body.ttl: expected more than 0, and at most 100 years', 'omit it for a token without expiry');
+    const command = { kind: 'createApiToken', hash: hashOfSecret(secret), grant, expiresInMs } as const;
+    const envelope = commandEnvelope(identityOf(request), request.headers['idempotency-key'], command);
+    if (request.query.dry_run) return executeDryRun(context, envelope);
+    const { repeated, change } = await executeChange(context, request, envelope);
+    return { repeated, change };
+  });
+
+  serve(api, revokeApiToken, async (request) => {
+    const command = { kind: 'revokeApiToken', name: request.params.name } as const;
+    const envelope = commandEnvelope(identityOf(request), request.headers['idempotency-key'], command);
+    if (request.query.dry_run) return executeDryRun(context, envelope);
+    const { repeated, change } = await executeChange(context, request, envelope);
+    return { repeated, change };
+  });
+}
