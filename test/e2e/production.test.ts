@@ -93,7 +93,7 @@ test('follows a later overwatch, a replacement and a removal', async () => {
   await untilShown('ci', 'ns1', 'ns3');
   assert.equal(readFileSync(at('ci', 'opengslb/contexts/production.crt'), 'utf8').split('BEGIN').length - 1, 2);
   await stop('ns2');
-  await run('ci', 'records', 'add', 'www.gslb.example.com', 'A', '127.0.2.10', '--wait');
+  await run('ci', 'records', 'set', 'www.gslb.example.com', 'A', '127.0.2.10', '--wait');
 });
 
 test('serves DNS although another program has taken the port of the metrics', async (context) => {
