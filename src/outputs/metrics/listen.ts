@@ -29,7 +29,7 @@ export interface MetricsListener {
  * Listens on `host:port`. Port 0 selects a free port; without a host, it listens on all addresses. Rejects with a
  * ListenError.
  */
-export async function listenMetrics(metrics: ReadableMetrics, listenAddress: string): Promise<MetricsListener> {
+async function listenMetrics(metrics: ReadableMetrics, listenAddress: string): Promise<MetricsListener> {
   const { requestMsMax } = limits;
   const timeouts = { requestTimeout: requestMsMax, headersTimeout: requestMsMax, connectionsCheckingInterval: 1_000 };
   const server = createServer(timeouts, (request, response) => void answer(metrics, request, response));
