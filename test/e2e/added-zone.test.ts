@@ -10,9 +10,10 @@ const zone = 'example.org';
 after(end);
 
 async function join(host) {
-  await run(host, 'join', (await run('ns1', 'invite', 'overwatch')).trim(), '--address', addresses[host]);
+  const output = await run(host, 'join', (await run('ns1', 'invite', 'overwatch')).trim(), '--address', addresses[host]);
   await start(host);
   await until('the join', async () => (await ask('ns1', `${host}.gslb.example.com`)) === addresses[host]);
+  return output;
 }
 
 test('an added zone has one key on all overwatches, also after a removal, a restart and a join', async () => {
@@ -37,7 +38,7 @@ test('an added zone has one key on all overwatches, also after a removal, a rest
   await run('ns1', 'records', 'set', `www.${zone}`, 'A', '127.0.0.9', '--wait');
   await stop('ns2');
   await start('ns2');
-  await join('ns3');
+  assert.match(await join('ns3'), /ns3\.example\.org\. 3600 IN A 127\.0\.4\.53/);
   for (const host of ['ns1', 'ns2', 'ns3']) {
     await hasKey(host);
     await until('the record', async () => (await ask(host, `www.${zone}`)) === '127.0.0.9');

@@ -6,6 +6,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { after, test } from 'node:test';
+import { WebSocket } from 'ws';
 import { parse } from 'yaml';
 import { read } from '../house/source.ts';
 import { until } from '../support/until.ts';
@@ -105,4 +106,29 @@ test('serves DNS although another program has taken the port of the metrics', as
   await start('ns3');
   assert.equal(await hosts.ask('ns3', 'www.gslb.example.com'), '127.0.2.10');
   assert.match(hosts.output('ns3'), /metrics are not served/);
+});
+
+test('ends the stream of a revoked token, and brings a restored overwatch up to date', async () => {
+  await run('ns3', 'backup', 'ns3.tar.gz');
+  const url = `wss://${parse(fileOf('ns3')).api.address}/api/v1/events/stream`;
+  const ca = readFileSync(at('ci', 'opengslb/contexts/production.crt'));
+  const stream = new WebSocket(url, { ca, headers: { authorization: `Bearer ${token}` } });
+  await once(stream, 'open');
+  const closed = once(stream, 'close');
+  await run('ns1', 'tokens', 'revoke', 'ci');
+  await closed;
+  const later = (await run('ns1', 'tokens', 'create', 'later', '--role', 'operator')).trim();
+  await run('ns1', 'zones', 'add', 'example.org', '--wait');
+
+  await hosts.loseData('ns3');
+  await run('ns3', 'restore', 'ns3.tar.gz');
+  await start('ns3');
+  const key = await hosts.ask('ns1', 'example.org', 'DNSKEY');
+  assert.match(key, /^\S{88}$/);
+  await until('the added zone', async () => (await hosts.ask('ns3', 'example.org', 'DNSKEY')) === key);
+  const notify = (secret: string) => on('ns3').run('monitors', 'notify', 'incidents', '--token', secret);
+  const before = received.length;
+  await until('the later token', async () => (await notify(later)).code === 0, { pause: 200 });
+  assert.equal(received.length, before + 1);
+  assert.match((await notify(token)).stderr, /API token ci is revoked/);
 });

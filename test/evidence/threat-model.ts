@@ -35,6 +35,7 @@ const files = {
   names: 'test/integration/agent-names.test.ts',
   owner: 'test/unit/commands/agents/server-owner.test.ts',
   pins: 'test/unit/commands/agents/agents.test.ts',
+  production: 'test/e2e/production.test.ts',
   proxy: 'test/integration/api-behind-proxy.test.ts',
   reads: 'test/unit/api/http/rate-limit.test.ts',
   reload: 'test/unit/commands/configuration/apply-own-configuration.test.ts',
@@ -267,6 +268,14 @@ export const threatModel: Evidence<keyof typeof files> = {
       {
         claim: 'A reload with another `api.tokens` immediately ends access with the old tokens, also for open event streams',
         tests: { api: ['rejects a replaced token after a reload'], stream: ['tokens that a reload replaced'] },
+      },
+      {
+        claim: 'A revocation ends the open streams of a shared token, and outlasts the restore of an earlier backup',
+        tests: { production: ['ends the stream of a revoked token, and brings a restored overwatch up to date'] },
+      },
+      {
+        claim: '`context add` sends the token only to the pinned certificates',
+        tests: { production: ['sends the token to no node with another certificate, and writes no context'] },
       },
       {
         claim: "A tool cannot clear a person's override",

@@ -53,7 +53,7 @@ export interface Change<Preview extends DryRun = DryRun> {
   /** Default: the nodes that the flags select. */
   readonly clients?: readonly NodeClient[];
   /** What the command does: a text that is shown first if a node accepts it, and further fields for `--json`. */
-  readonly summary?: { readonly text: string; readonly fields: object };
+  readonly summary?: { readonly text?: string; readonly fields: object };
 }
 
 export function withChangeFlags(command: Command): Command {
@@ -171,7 +171,7 @@ async function checkShift(
 }
 
 const summaryLines = (summary: Change['summary'], outcomes: readonly NodeOutcome<unknown>[]) =>
-  summary !== undefined && outcomes.some(({ ok }) => ok) ? [summary.text, ''] : [];
+  summary?.text !== undefined && outcomes.some(({ ok }) => ok) ? [summary.text, ''] : [];
 
 const where = ({ endpoint, ok }: NodeOutcome<unknown>) => ({ endpoint, ok });
 

@@ -137,6 +137,7 @@ export interface Setup {
   readonly files: NodeFiles | OverwatchFiles;
   /** The label of this overwatch in the zones that derive their nameservers. */
   readonly nameserver?: string | undefined;
+  readonly addedZones?: readonly string[] | undefined;
   readonly notes?: readonly string[];
   readonly replaced?: OverwatchAdmission['replaced'];
 }
@@ -173,8 +174,14 @@ export function completeSetup(setup: Setup, flags: SetupFlags): void {
 }
 
 /** The records that the parent zone needs, and the sentence before them. */
-function delegationOf({ node: { address }, nameserver, replaced }: Setup, zones: readonly Zone[]): { head: string; records: string[] } {
-  const derived = nameserver === undefined ? [] : zones.filter(({ nameservers }) => nameservers.length === 0).map(({ name }) => name);
+function delegationOf(
+  { node: { address }, nameserver, replaced, addedZones = [] }: Setup,
+  zones: readonly Zone[],
+): { head: string; records: string[] } {
+  const added = addedZones.map((name) => ({ name, nameservers: zones[0]?.nameservers ?? [] }));
+  const derived = [...zones, ...added]
+    .filter(({ nameservers }) => nameserver !== undefined && nameservers.length === 0)
+    .map(({ name }) => name);
   const glue = (zone: string) => `${nameserver}.${zone}. 3600 IN ${address.includes(':') ? 'AAAA' : 'A'} ${address}`;
   if (replaced?.address === address) return { head: 'The parent zone needs no change.', records: [] };
   if (replaced?.address !== undefined)

@@ -60,6 +60,8 @@ const forOverwatch = z.object({
   replaced: z.object({ name: z.string(), address: z.string().optional(), missing: z.array(z.string()) }).optional(),
   /** Those of the inviter's `api.allowed_networks` that are not its own host. */
   apiNetworks: z.array(z.string()).optional(),
+  /** The zones of `opengslb zones add`, which have the nameservers of the first zone. */
+  addedZones: z.array(z.string()).optional(),
 });
 export type OverwatchAdmission = z.output<typeof forOverwatch>;
 

@@ -46,7 +46,8 @@ function problemOf(
   if (value !== undefined && !isChallengeValue(value))
     return { error: 'the value is not 1 to 100 printable ASCII characters', remedy: 'send the value that the ACME client computed' };
   const zone = closestZoneName(active.zones, name);
-  if (zone === undefined) return { error: `${name} is in no zone of this overwatch`, remedy: 'add its zone to dns.zones' };
+  if (zone === undefined)
+    return { error: `${name} is in no zone of this overwatch`, remedy: 'add its zone with "opengslb zones add", or to dns.zones' };
   if (action === 'remove') return undefined;
   const sets = recordSetsIn(active.configuration.dns.zones);
   const remedy = 'remove that record, or set the challenge where it leads';

@@ -30,7 +30,7 @@ export function* zoneProblems({ dns, domains }: Configuration): Iterable<Configu
     const zone = closestZoneName(apexes, name);
     if (zone !== undefined) getOrCreate(domainsByZone, zone, () => new Map()).set(name, path);
     else {
-      const remedy = `add its zone to dns.zones, or use a name in ${[...apexes].slice(0, 5).join(', ')}`;
+      const remedy = `add its zone to dns.zones or with "opengslb zones add", or use a name in ${[...apexes].slice(0, 5).join(', ')}`;
       yield error(path, `${name} is not in any zone`, remedy);
     }
   }

@@ -25,15 +25,18 @@ function requestOf(zone: string, { force, reason }: ZoneFlags): RequestOf<typeof
 async function add(zone: string, flags: ZoneFlags): Promise<void> {
   const request = requestOf(zone, flags);
   let lines: readonly string[] = [];
+  const fields = {};
   await applyToNodes(flags, {
     async apply(client, key) {
       const { repeated, change, signed, parent_records: records } = await client.call(addZone, { ...request, key });
+      Object.assign(fields, { signed, parent_records: records });
       const ds = signed ? [`Then add the DS record that this prints: opengslb dnssec ds --zone ${zone}`] : [];
       if (records.length > 0)
         lines = ['', 'Add these records to the parent zone:', ...records.map((record) => `  ${plain(record)}`), ...ds];
       return repeated || change === undefined ? 'already added' : 'added';
     },
     preview: (client) => client.preview(addZone, request),
+    summary: { fields },
   });
   if (!flags.json && lines.length > 0) process.stdout.write(`${lines.join('\n')}\n`);
 }

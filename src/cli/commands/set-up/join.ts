@@ -39,11 +39,11 @@ export function joinCommand(): Command {
     });
     if (admission.role === 'agent') completeSetup({ mode, node, files: agentFiles(node, admission) }, flags);
     else {
-      const { nameserver, notes, replaced } = admission;
+      const { nameserver, addedZones, notes, replaced } = admission;
       const files = containers
         ? containerHostFiles(node, admission, flags.privateAddress, certificate)
         : overwatchFiles(node, admission, certificate);
-      completeSetup({ mode, node, files, nameserver, notes, replaced }, flags);
+      completeSetup({ mode, node, files, nameserver, addedZones, notes, replaced }, flags);
       if (replaced !== undefined) reportMissing(replaced, flags);
     }
     if (flags.foreground) await runInForeground({ config: node.config, mode });

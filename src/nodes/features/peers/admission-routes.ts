@@ -101,6 +101,9 @@ export function serveAdmission(node: Node, { channel, invitations, self, origin,
       ...shared,
       peers: members.map(({ url, fingerprint }) => ({ url, fingerprint })),
       nameserver,
+      addedZones: state.configuration.configuration.dns.zones
+        .map(({ name }) => name)
+        .filter((zone) => !state.configuration.file.zones.has(zone)),
       replaced: seat && { name: seat.name, address: replaced?.address, missing },
     };
   }

@@ -334,8 +334,8 @@ test('accepts every domain without configured zones', () => assert.deepEqual(pro
 
 test('rejects a domain outside the configured zones', () => {
   assert.deepEqual(problemsOf(['example.com'], ['app.example.com', 'app.example.net', 'notexample.com', 'example.com']), [
-    'error name: app.example.net is not in any zone; add its zone to dns.zones, or use a name in example.com',
-    'error name: notexample.com is not in any zone; add its zone to dns.zones, or use a name in example.com',
+    'error name: app.example.net is not in any zone; add its zone to dns.zones or with "opengslb zones add", or use a name in example.com',
+    'error name: notexample.com is not in any zone; add its zone to dns.zones or with "opengslb zones add", or use a name in example.com',
   ]);
 });
 
