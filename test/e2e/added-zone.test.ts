@@ -5,7 +5,7 @@ import { until } from '../support/until.ts';
 import { overwatchHosts } from './overwatch-hosts.ts';
 
 const addresses = { ns1: '127.0.2.53', ns2: '127.0.3.53', ns3: '127.0.4.53' };
-const { ask, run, start, stop, end } = await overwatchHosts(addresses);
+const { ask, on, run, start, stop, end } = await overwatchHosts(addresses);
 const zone = 'example.org';
 after(end);
 
@@ -43,4 +43,12 @@ test('an added zone has one key on all overwatches, also after a removal, a rest
     await hasKey(host);
     await until('the record', async () => (await ask(host, `www.${zone}`)) === '127.0.0.9');
   }
+});
+
+test('does not show a zone as signed while the overwatch that creates keys is down', async () => {
+  await stop('ns1');
+  assert.match((await on('ns2').run('zones', 'add', 'example.net')).stderr, /example\.net gets SERVFAIL until/);
+  assert.match(await run('ns2', 'zones', 'list'), /example\.net .* no key yet/);
+  await start('ns1');
+  await until('the key', async () => !(await run('ns2', 'zones', 'list')).includes('no key yet'), { pause: 200 });
 });

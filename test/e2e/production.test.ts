@@ -79,10 +79,14 @@ test('follows a later overwatch, a replacement and a removal', async () => {
   await join('ns3', 'ns2');
   await untilShown('ci', 'ns1', 'ns2', 'ns3');
 
+  await run('ns1', 'backup', 'old.tar.gz');
   await hosts.loseData('ns1');
   for (const file of ['node.yaml', 'opengslb']) rmSync(at('ns1', file), { recursive: true });
   await join('ns1', 'ns3', '--replace', 'ns1');
   await until('the replacement', async () => (await on('ci').run('status')).code === 0 && (await shown('ci')).length === 3, { pause: 200 });
+
+  const restored = await on('ns1').run('restore', 'old.tar.gz', '--config', 'node.yaml');
+  assert.match(`${restored.code} ${restored.stderr}`, /^1 .*the backup is of an earlier host/s);
 
   // A pipeline begins with the old line each time.
   const { code, stderr } = await on('job').run(...shared, '--token', token);
@@ -120,8 +124,9 @@ test('ends the stream of a revoked token, and brings a restored overwatch up to 
   const later = (await run('ns1', 'tokens', 'create', 'later', '--role', 'operator')).trim();
   await run('ns1', 'zones', 'add', 'example.org', '--wait');
 
-  await hosts.loseData('ns3');
-  await run('ns3', 'restore', 'ns3.tar.gz');
+  await hosts.loseData('ns3', 'credentials');
+  writeFileSync(at('ns3', 'data/credentials/admin.token'), 'a'.repeat(48));
+  assert.deepEqual(JSON.parse(await run('ns3', 'restore', 'ns3.tar.gz', '--json')).otherCredentials, ['admin.token']);
   await start('ns3');
   const key = await hosts.ask('ns1', 'example.org', 'DNSKEY');
   assert.match(key, /^\S{88}$/);

@@ -25,6 +25,7 @@ export const listZones = operation({
           name: z.string(),
           nameservers,
           signed: z.boolean(),
+          waits_for_key: z.boolean().describe('Whether it is answered with SERVFAIL, because this node has no key for it yet.'),
           names: z.array(z.string()).describe(`The first ${namesShown} load-balanced names, without wildcards.`),
           name_count: z.int().describe('Number of all these names.'),
           check_repeated: z.boolean().describe('Whether the node checks the delegation by itself.'),
@@ -53,6 +54,7 @@ export const addZone = operation({
   responses: {
     200: changed.extend({
       signed: z.boolean(),
+      waits_for_key: z.boolean().describe('Whether the overwatch that creates keys has not sent one yet.'),
       parent_records: z.array(z.string()).describe('NS and glue. Empty: this node serves the parent.'),
     }),
   },

@@ -53,6 +53,17 @@ function identityIn(dataFolder: string): MembershipRecord['identity'] {
   return Object.fromEntries(names.map((name) => [name, readFileSync(join(secrets, name), 'utf8')]));
 }
 
+/** Whether the record is that of another host than the `secrets/` in `otherFolder`: they share no key, present or earlier. */
+export function isOfAnotherHost(dataFolder: string, otherFolder: string): boolean {
+  const path = recordPath(dataFolder);
+  const record = existsSync(path) ? membershipRecord.safeParse(parseJson(readFileSync(path, 'utf8'))).data : undefined;
+  const [own, others] = [keysIn(record?.identity ?? {}), keysIn(identityIn(otherFolder))];
+  return own.length > 0 && others.length > 0 && !own.some((key) => others.includes(key));
+}
+
+const keysIn = (identity: MembershipRecord['identity']): readonly string[] =>
+  Object.values(identity).flatMap((text) => text.match(/(?<=BEGIN PRIVATE KEY-----)[^-]+/g) ?? []);
+
 /** Puts back the files of the identity that are lost, or from before its renewal. Another identity stays. Returns their names. */
 export function restoreIdentity(dataFolder: string, { identity }: MembershipRecord): readonly string[] {
   const remaining = identityIn(dataFolder);

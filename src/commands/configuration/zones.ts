@@ -20,6 +20,7 @@ export function zoneEntries({ zone, isServed }: SetZone, state: Configured): rea
   const subject = { section: 'zone', name: zone };
   const exists = settingsIn(state.configuration, subject) !== undefined;
   if (isServed) {
+    if (/^[\d.]+$/.test(zone)) return rejected(`${zone} is an address, not a zone`, 'use a DNS name such as gslb.example.org');
     const hosts = zonesWithNameservers(state).flatMap(({ nameservers }) => nameservers);
     if (!exists && hosts.some(({ name }) => name === zone)) return rejected(`${zone} is the name of a nameserver`, 'use another name');
     return exists ? [] : [wholeSubject(subject, { settings: {} }, state)];

@@ -20,8 +20,10 @@ import { writeMark } from './unconfirmed-mark.ts';
 export interface RestoreOptions {
   /** The data directory; it is created if necessary. */
   readonly folder: string;
-  /** Whether the data of a node with another name, or with other DNSSEC keys, may be replaced. */
+  /** Whether the data of another node, or of one with other DNSSEC keys, may be replaced. */
   readonly force: boolean;
+  /** Whether the peers know the node of the data directory by another certificate than that of the unpacked backup. */
+  readonly isOfAnotherHost?: (folder: string, unpacked: string) => boolean;
   readonly now: Date;
   readonly onProgress: (share: number) => void;
   /** Called when a running node has begun the exchange. */
@@ -35,6 +37,8 @@ export interface Restored extends BackupContents {
   readonly restarted: boolean;
   /** Where the replaced data is; null: there was none. */
   readonly previousData: string | null;
+  /** The files of `credentials/` that stay although they differ from those of the backup. */
+  readonly otherCredentials: readonly string[];
 }
 
 const pollMs = 100;
@@ -56,13 +60,15 @@ export async function restoreBackup(file: string, options: RestoreOptions): Prom
   try {
     const contents = await unpackTo(partial, file, options);
     if (!options.force) rejectLaterKeys(folder, contents);
+    if (!options.force && !isOfEarlierRelease(contents) && options.isOfAnotherHost?.(folder, partial)) throw ofReplacedHost(folder);
+    const otherCredentials = differingCredentials(partial, folder);
     writeMark(partial, isOfEarlierRelease(contents) ? 'complete' : 'restored');
     takeOwner(partial, folder);
     addCredentials(partial, folder);
     let staged = join(folder, `restore-${timeInName(now)}`);
     while (existsSync(previousDataOf(staged))) staged += '-2';
     const restarted = await exchange(partial, staged, options);
-    return { ...contents, restarted, previousData: existsSync(previousDataOf(staged)) ? previousDataOf(staged) : null };
+    return { ...contents, restarted, otherCredentials, previousData: existsSync(previousDataOf(staged)) ? previousDataOf(staged) : null };
   } finally {
     await remove();
   }
@@ -86,6 +92,20 @@ function rejectLaterKeys(folder: string, { files }: BackupContents): void {
   if (later === undefined) return;
   const remedy = 'use a later backup; or, if no parent zone has a DS record of that key, repeat with --force';
   throw new BackupError(`the node has the DNSSEC key ${later}, which is not in the backup; ${folder} is unchanged`, remedy);
+}
+
+/** The node would start with a certificate that its peers have removed, and overwrite the last copy of its own. */
+function ofReplacedHost(folder: string): BackupError {
+  const remedy = 'use a backup from after its join, or start the node without one: it recovers from its peers';
+  return new BackupError(`the backup is of an earlier host of this name, with another certificate; ${folder} is unchanged`, remedy);
+}
+
+/** The record of the membership changes all the time. */
+function differingCredentials(partial: string, folder: string): readonly string[] {
+  const [source, target] = [join(partial, 'credentials'), join(folder, 'credentials')];
+  return (existsSync(source) ? readdirSync(source) : [])
+    .filter((name) => name !== 'membership.json' && statSync(join(target, name), { throwIfNoEntry: false })?.isFile())
+    .filter((name) => !readFileSync(join(target, name)).equals(readFileSync(join(source, name))));
 }
 
 function rejectVolumes(folder: string): void {

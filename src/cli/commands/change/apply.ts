@@ -42,7 +42,8 @@ async function apply(path: string, given: ApplyFlags): Promise<void> {
   const { readAppliedFile } = await import('../../../inputs/configuration/read-applied-file.ts');
   const { file, webhooks, notApplied, warnings, locate } = readAppliedFile(path, process.env, given.webhooks);
   warnings.forEach(warn);
-  if (notApplied.length > 0) warn(`not applied, because each overwatch reads them from its own file: ${notApplied.join(', ')}`);
+  const hint = notApplied.includes('webhooks') ? '. --webhooks shares those of this file' : '';
+  if (notApplied.length > 0) warn(`not applied, because each overwatch reads them from its own file: ${notApplied.join(', ')}${hint}`);
   const { regions, domains, zones } = file;
   const count = (regions ?? []).reduce((sum, { servers }) => sum + servers.length, domains?.length ?? 0);
   if (count >= manySubjects) warn(`sending ${count} domains and servers`);

@@ -120,7 +120,7 @@ function abortCommand(): Command {
 }
 
 function removeCommand(): Command {
-  const description = 'Delete the keys of a zone';
+  const description = 'Delete the keys of a zone on each node';
   return withReason(commandWith('remove', description, 'opengslb dnssec remove old.example --reason "sold"')).action(
     (zone: string, flags: ReasonFlags) =>
       applyToNodes(flags, {

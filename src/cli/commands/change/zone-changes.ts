@@ -25,10 +25,18 @@ function requestOf(zone: string, { force, reason }: ZoneFlags): RequestOf<typeof
 async function add(zone: string, flags: ZoneFlags): Promise<void> {
   const request = requestOf(zone, flags);
   let lines: readonly string[] = [];
+  let hasKey = false;
   const fields = {};
   await applyToNodes(flags, {
     async apply(client, key) {
-      const { repeated, change, signed, parent_records: records } = await client.call(addZone, { ...request, key });
+      const {
+        repeated,
+        change,
+        signed,
+        waits_for_key: waitsForKey,
+        parent_records: records,
+      } = await client.call(addZone, { ...request, key });
+      hasKey ||= !waitsForKey;
       Object.assign(fields, { signed, parent_records: records });
       const ds = signed ? [`Then add the DS record that this prints: opengslb dnssec ds --zone ${zone}`] : [];
       if (records.length > 0)
@@ -38,6 +46,11 @@ async function add(zone: string, flags: ZoneFlags): Promise<void> {
     preview: (client) => client.preview(addZone, request),
     summary: { fields },
   });
+  // A wait ends only with the key.
+  if (!hasKey && !flags.wait && !flags.dryRun)
+    warn(
+      `${zone} gets SERVFAIL until the overwatch that creates keys has sent one. Delegate it when "opengslb zones list" shows it as signed`,
+    );
   if (!flags.json && lines.length > 0) process.stdout.write(`${lines.join('\n')}\n`);
 }
 

@@ -138,7 +138,9 @@ function statusText(
   const { services, agents, leases } = status;
   const overrides = nodes.flatMap((node, index) => node.status.overrides.filter(({ only_this_node: isLocal }) => index === 0 || isLocal));
   const { lines, unlisted } = linesOf(problems, nodes);
-  const parts = [summary(failedServices(problems, nodes), warningCount(lines, nodes), serviceCount, available, all)];
+  const critical = problems.filter(({ severity }) => severity === 'critical').length;
+  const counts = { failed: failedServices(problems, nodes), critical, warnings: warningCount(lines, nodes) };
+  const parts = [summary(counts, serviceCount, available, all)];
   parts.push(...drainLines(drains), ...shiftLines(shifts), '');
   for (const problem of lines.slice(0, problemsShown)) parts.push(...problemLines(problem, nodes.length));
   const more = Math.max(0, lines.length - problemsShown) + unlisted;
@@ -157,14 +159,22 @@ function failedServices(problems: readonly SeenProblem[], nodes: readonly NodePr
   return Math.max(listed.length, ...nodes.map(({ serviceCounts }) => serviceCounts.critical));
 }
 
-function summary(failed: number, warnings: number, services: number, available: number, all: number): string {
+function summary(
+  { failed, critical, warnings }: Record<'failed' | 'critical' | 'warnings', number>,
+  services: number,
+  available: number,
+  all: number,
+): string {
   const ready = `${available} of ${all} ${all === 1 ? 'node is' : 'nodes are'} ready`;
+  // The counts of services and nodes would look like good news.
+  const isHidden = critical > 0 && failed === 0 && available === all;
   const text = [
     `${services - failed} of ${counted(services, 'service')} ${services === 1 ? 'works' : 'work'}`,
     ready,
+    ...(isHidden ? [counted(critical, 'critical problem')] : []),
     ...(warnings === 0 ? [] : [counted(warnings, 'warning')]),
   ].join(', ');
-  if (failed > 0 || available < all) return style.bad(text);
+  if (failed > 0 || available < all || isHidden) return style.bad(text);
   return warnings === 0 ? style.good(text) : style.odd(text);
 }
 

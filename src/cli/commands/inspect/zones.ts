@@ -54,12 +54,17 @@ function zoneArgument(text: string): string {
 async function list(flags: NodeFlags): Promise<void> {
   const shown = await requestOne(flags, (client) => client.call(listZones));
   if (flags.json) return printJson(shown);
-  const rows = shown.zones.map((zone) => [plain(zone.name), nameserversText(zone), zone.signed ? 'yes' : 'no', lastCheckText(zone)]);
+  const rows = shown.zones.map((zone) => [plain(zone.name), nameserversText(zone), signedText(zone), lastCheckText(zone)]);
   process.stdout.write(`${rows.length === 0 ? 'no zones' : columns(['zone', 'nameservers', 'signed', 'delegation'], rows)}\n`);
 }
 
 function nameserversText({ nameservers }: Pick<Zone, 'nameservers'>): string {
   return plain(nameservers.map(({ name, addresses }) => (addresses.length === 0 ? name : `${name} (${addresses.join(', ')})`)).join(', '));
+}
+
+function signedText({ signed, waits_for_key: waitsForKey }: Zone): string {
+  if (waitsForKey) return style.bad('no key yet: SERVFAIL');
+  return signed ? 'yes' : 'no';
 }
 
 function lastCheckText({ last_check: last, check_repeated: isRepeated }: Zone): string {

@@ -1,7 +1,9 @@
 /** `opengslb backup` and `opengslb restore`: save and restore the data directory of a running or stopped node on this host. */
+
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { type Command, Option } from 'commander';
+import { isOfAnotherHost } from '../../../cluster/recovery/membership-record.ts';
 import { type BackupContents, readBackup } from '../../../engine/backup/read-backup.ts';
 import { type Restored, restoreBackup } from '../../../engine/backup/restore.ts';
 import { writeBackup } from '../../../engine/backup/write-backup.ts';
@@ -48,7 +50,7 @@ export function restoreCommand(): Command {
   const command = commandWith('restore', 'Restore a node from a backup', ...examples);
   return withBackupFlags(command.argument('<file>', 'backup, with which a running node restarts; -: standard input'))
     .option('--dry-run', 'only verify the backup')
-    .option('--force', 'also replace the data of a node with another name or other DNSSEC keys')
+    .option('--force', 'also replace the data of a node with another name, certificate or DNSSEC key')
     .action(restore);
 }
 
@@ -86,9 +88,20 @@ async function restore(file: string, flags: RestoreFlags): Promise<void> {
     line.clear();
     warn('waiting for the running node to restart');
   };
-  const restored = await restoreBackup(file, { folder, force: flags.force === true, now: new Date(), onProgress, onRestart })
+  const restored = await restoreBackup(file, {
+    folder,
+    force: flags.force === true,
+    isOfAnotherHost,
+    now: new Date(),
+    onProgress,
+    onRestart,
+  })
     .catch(withRemedy)
     .finally(line.clear);
+  if (restored.otherCredentials.length > 0) {
+    const files = plain(restored.otherCredentials.join(', '));
+    warn(`these credentials differ from the backup, and stay: ${files}. If "opengslb init" wrote them, delete them and restore again`);
+  }
   if (!restored.restarted) rejectMissingKeys(restored, 'everything else was restored');
   if (flags.json) printJson({ file, dataDir: folder, ...restored });
   else process.stdout.write(restoredText(file, folder, restored));

@@ -38,7 +38,8 @@ function listCommand(): Command {
 const beginnings: Readonly<Record<string, string>> = {
   recovering:
     'It answers with its configuration file alone, and denies all other names: apply them again.\nIf it has lost a zone key, it needs a new one, and so does the parent: compare "opengslb dnssec ds" with the DS there.',
-  restored: 'It answers with the data of its backup, and denies all other names: repeat the later changes.',
+  restored:
+    'It answers with the data of its backup, and denies all other names: repeat the later changes.\nIt also accepts what was revoked since: review "opengslb tokens list" and "opengslb peers list".',
 };
 
 function beginAloneCommand(): Command {

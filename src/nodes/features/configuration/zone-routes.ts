@@ -42,7 +42,13 @@ export function zoneRoutes(api: Api, context: RouteContext): void {
         (address) => `${name}. ${ttlSeconds} IN ${address.includes(':') ? 'AAAA' : 'A'} ${address}`,
       ),
     ]);
-    return { repeated, change, signed: isSigned, parent_records: inside === undefined ? records : [] };
+    return {
+      repeated,
+      change,
+      signed: isSigned,
+      waits_for_key: isSigned && !state.keys.has(zone),
+      parent_records: inside === undefined ? records : [],
+    };
   });
 
   serve(api, removeZone, async (request) => {

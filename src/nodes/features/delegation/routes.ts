@@ -88,6 +88,7 @@ function* zonesOf(state: State, checker: DelegationChecker): Steps<ShownZone[]> 
       name,
       nameservers: nameserversOf(zone),
       signed: zone.isSigned,
+      waits_for_key: zone.isSigned && !state.keys.has(name),
       names: names.get(name)?.slice(0, namesShown) ?? [],
       name_count: names.get(name)?.length ?? 0,
       check_repeated: checker.isRepeated(zone),

@@ -5,7 +5,13 @@ import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { overwatchPaths } from '../../../../src/cluster/identity/node-identity.ts';
 import { openIdentity, rotateIdentity } from '../../../../src/cluster/identity/own-certificate.ts';
-import { readMembership, recordPath, restoreIdentity, writeMembership } from '../../../../src/cluster/recovery/membership-record.ts';
+import {
+  isOfAnotherHost,
+  readMembership,
+  recordPath,
+  restoreIdentity,
+  writeMembership,
+} from '../../../../src/cluster/recovery/membership-record.ts';
 
 const now = Date.UTC(2026, 11, 1);
 const logger = { warn() {} };
@@ -48,4 +54,11 @@ it('ignores the record of another node, but not a damaged one', async (test) => 
   assert.equal(readMembership(folder, 'ns2', logger), undefined);
   writeFileSync(recordPath(folder), '{"version":1,');
   assert.equal(readMembership(folder, 'ns1', logger)?.position, 0);
+});
+
+it('tells a backup from before a renewal from one of a replaced host', async (test) => {
+  const [{ folder, older }, replaced] = [await recorded(test), await recorded(test)];
+  assert.equal(isOfAnotherHost(folder, replaced.folder), true);
+  for (const [path, content] of older) writeFileSync(path.replace(folder, replaced.folder), content);
+  assert.equal(isOfAnotherHost(folder, replaced.folder), false);
 });
