@@ -1,11 +1,13 @@
 /** A zone that is added at run time, on overwatches of `init` and `join`. */
 import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { after, test } from 'node:test';
+import { parse } from 'yaml';
 import { until } from '../support/until.ts';
 import { overwatchHosts } from './overwatch-hosts.ts';
 
 const addresses = { ns1: '127.0.2.53', ns2: '127.0.3.53', ns3: '127.0.4.53' };
-const { ask, on, run, start, stop, end } = await overwatchHosts(addresses);
+const { ask, at, on, run, start, stop, end } = await overwatchHosts(addresses);
 const zone = 'example.org';
 after(end);
 
@@ -51,4 +53,17 @@ test('does not show a zone as signed while the overwatch that creates keys is do
   assert.match(await run('ns2', 'zones', 'list'), /example\.net .* no key yet/);
   await start('ns1');
   await until('the key', async () => !(await run('ns2', 'zones', 'list')).includes('no key yet'), { pause: 200 });
+});
+
+test('keeps a zone on the peers of a node whose file gains and loses it', async () => {
+  const path = at('ns2', 'node.yaml');
+  const file = parse(readFileSync(path, 'utf8'));
+  for (const zones of [[...file.dns.zones, 'example.net'], file.dns.zones]) {
+    writeFileSync(path, JSON.stringify({ ...file, dns: { ...file.dns, zones } }));
+    await run('ns2', 'config', 'reload');
+  }
+  const syncedAt = async () => JSON.parse(await run('ns1', 'peers', 'list', '--json')).peers.find(({ name }) => name === 'ns2').synced_at;
+  const before = await syncedAt();
+  await until('a comparison', async () => (await syncedAt()) !== before, { pause: 200 });
+  assert.match(await ask('ns1', 'example.net', 'DNSKEY'), /^\S{88}$/);
 });

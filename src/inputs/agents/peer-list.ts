@@ -28,8 +28,14 @@ const describe: Operation<Description, Description> = {
 const askEveryMs = 10_000;
 const responseMsMax = 5_000;
 
-/** `keys`: fingerprints of the gossip keys of this node. */
-export function announcePeers(node: Runtime, channel: Peers, agents: Agents, keys: () => readonly string[]): void {
+/** `keys`: fingerprints of the gossip keys of this node. `isUnconfirmed`: it has lost data, so its list may lack later peers. */
+export function announcePeers(
+  node: Runtime,
+  channel: Peers,
+  agents: Agents,
+  keys: () => readonly string[],
+  isUnconfirmed: () => boolean,
+): void {
   const { state } = node.engine;
   const { clock, log } = node.world;
   const described = new WeakMap<Peer, Description>();
@@ -43,6 +49,8 @@ export function announcePeers(node: Runtime, channel: Peers, agents: Agents, key
   }
 
   function announce(): void {
+    // Agents would leave the peers that it lacks.
+    if (isUnconfirmed()) return;
     const members = channel.peers().map((peer) => {
       const known = described.get(peer);
       const overwatch = known && {

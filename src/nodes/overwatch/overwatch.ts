@@ -58,6 +58,7 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
     const nodeId = configuration.overwatch.identity.node_id;
     const { node, readiness, configure, serve, reportReady } = await runner.open({ folder, nodeId, firstNeeded: exports.firstNeeded });
     const recovery = setupRecovery(node);
+    const isUnconfirmed = (): boolean => needsConfirmation(recovery.status());
     setupTraefik(node, traefik);
     const isUpgrade = node.engine.state.configuration !== undefined && node.engine.state.intent.size === 0;
     const delegation = await setupDelegation(node, recovery);
@@ -69,7 +70,7 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
     const answers = await setupAnswers(node, { countries, dnssec, recovery, incomplete: peers.joining.incomplete });
     setupAudit(node);
     const checks = setupChecks(node);
-    const { agents, facts: agentFacts } = await setupAgents(node, peers);
+    const { agents, facts: agentFacts } = await setupAgents(node, peers, isUnconfirmed);
     const gossip = agents?.gossip;
     const connections = setupConnections(node, agents);
     setupDrainDecay(node, connections);
@@ -94,7 +95,7 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
     const publishers = setupPublishers(node, {
       answerOf: answers.readers.writer.answerOf,
       // It would delete the records of names that it does not know.
-      isReady: () => checks.isReady() && !needsConfirmation(recovery.status()) && !peers.joining.isWithholding(),
+      isReady: () => checks.isReady() && !isUnconfirmed() && !peers.joining.isWithholding(),
       permission: leases.permission,
       traefik,
     });
@@ -136,7 +137,7 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
       );
     }
 
-    const running = await serve({ sharing: peers, previewReadiness, isUnconfirmed: () => needsConfirmation(recovery.status()) });
+    const running = await serve({ sharing: peers, previewReadiness, isUnconfirmed });
     const gossipPort = gossip?.port ?? null;
     const ports = Object.entries({ dns: dnsPort, api: running.apiPort, metrics: running.metricsPort, gossip: gossipPort });
     const listeners = ports.map(([name, port]) => [name, port === null ? 'off' : `port ${port}`] as const);

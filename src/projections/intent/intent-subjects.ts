@@ -109,7 +109,9 @@ export function supersedeEntries(intent: Intent, before: LookupTables, after: Lo
       const subject = { section, name };
       if (isSame(settingsIn(before, subject), settingsIn(after, subject))) continue;
       const [old, superseded] = [fileDigestOf(before, subject), fileDigestOf(after, subject)];
-      const ends = (entry: Entry) => entry.superseded !== undefined || ((entry.file ?? old) === old && entry.seen !== superseded);
+      // A file that gains a zone and loses it again must not take it from the peers whose files never had it.
+      const ends = (entry: Entry) =>
+        entry.superseded === undefined ? (entry.file ?? old) === old && entry.seen !== superseded : section !== 'zone';
       subjects?.set(
         name,
         entries.map((entry) => (ends(entry) ? { ...entry, superseded } : entry)),

@@ -29,9 +29,10 @@ interface NodeAgents {
   readonly facts: FactSources<'rejectedAgents' | 'rejectedBackends'>;
 }
 
-export async function setupAgents(node: Node, peers: NodePeers): Promise<NodeAgents> {
+export async function setupAgents(node: Node, peers: NodePeers, isUnconfirmed: () => boolean): Promise<NodeAgents> {
   const keys = node.configuration.overwatch.gossip && openOverwatchKeys(node);
   const agents = keys && (await joinGossip(node, peers, keys));
+  if (keys && agents) announcePeers(node, peers.channel, agents, () => keys.texts().map(fingerprintOf), isUnconfirmed);
   const rekeying = keys && agents && { agents, gossipKeys: keys.texts, secrets: peers.secrets, exchange: peers.exchange };
   const keySharing = agents && { secrets: peers.secrets, announcer: agents.announcer };
   node.routes((api, context) => {
@@ -72,6 +73,5 @@ async function joinGossip(node: Node, peers: NodePeers, keys: StoredKeys): Promi
   tailscale?.begin(() => agents.gossip);
   node.onStart(() => agents.begin());
   followSharedKeys(node, peers.secrets, agents, keys);
-  announcePeers(node, peers.channel, agents, () => keys.texts().map(fingerprintOf));
   return agents;
 }
