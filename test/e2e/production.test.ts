@@ -121,6 +121,7 @@ test('ends the stream of a revoked token, and brings a restored overwatch up to 
   const closed = once(stream, 'close');
   await run('ns1', 'tokens', 'revoke', 'ci');
   await closed;
+  assert.match((await on('ns1').run('undo')).stderr, /changes of API tokens are final/);
   const later = (await run('ns1', 'tokens', 'create', 'later', '--role', 'operator')).trim();
   await run('ns1', 'zones', 'add', 'example.org', '--wait');
 

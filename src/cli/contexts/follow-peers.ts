@@ -65,7 +65,10 @@ export function warnOfMissing({ overwatches }: OverwatchList, warn: Warn): void 
 
 /** The present overwatches, which are stored for the next command. The first one has just responded. Without a list, nothing changes. */
 export async function followPeers(name: string, settings: ClientSettings, environment: Environment, warn: Warn): Promise<ClientSettings> {
-  const list = newestList((await requestLists(settings.endpoints, settings)).lists);
+  const { lists, errors } = await requestLists(settings.endpoints, settings);
+  if (lists.length === 0 && errors.every(({ kind }) => kind === 'unreachable'))
+    warn(`no overwatch of the context ${name} responds. If all were replaced or have moved, ${pinsRemedy}`);
+  const list = newestList(lists);
   const first = list?.overwatches[0]?.api;
   if (list === undefined || first == null) return settings;
   warnOfMissing(list, warn);

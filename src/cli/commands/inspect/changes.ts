@@ -105,9 +105,13 @@ async function findChange(clients: readonly NodeClient[], id: string) {
 
 const hasExpired = ({ entries }: ShownChange) => entries.every(({ expires_at: end }) => end !== undefined && Date.parse(end) <= Date.now());
 
+/** A change of an API token is final too, but is selected: its rejection is safer than the undo of an earlier change. */
+const isSelectable = ({ section, previous }: ShownChange['entries'][number]): boolean =>
+  previous !== undefined || section.endsWith('api-token');
+
 async function newestToUndo(clients: readonly NodeClient[]): Promise<string> {
   const found = (await listChanges(clients, listedMax)).find(
-    ({ change }) => change.status !== 'replaced' && !hasExpired(change) && change.entries.every(({ previous }) => previous !== undefined),
+    ({ change }) => change.status !== 'replaced' && !hasExpired(change) && change.entries.every(isSelectable),
   );
   if (found !== undefined) return found.change.id;
   throw new CommandFailure('there is no change to undo', exitCodes.failed, 'list changes with "opengslb changes"');
