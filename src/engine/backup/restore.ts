@@ -59,8 +59,8 @@ export async function restoreBackup(file: string, options: RestoreOptions): Prom
   const remove = removeAtExit(partial);
   try {
     const contents = await unpackTo(partial, file, options);
-    if (!options.force) rejectLaterKeys(folder, contents);
     if (!options.force && !isOfEarlierRelease(contents) && options.isOfAnotherHost?.(folder, partial)) throw ofReplacedHost(folder);
+    if (!options.force) rejectLaterKeys(folder, contents);
     const otherCredentials = differingCredentials(partial, folder);
     writeMark(partial, isOfEarlierRelease(contents) ? 'complete' : 'restored');
     takeOwner(partial, folder);
