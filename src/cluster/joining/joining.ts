@@ -16,9 +16,9 @@ import { hasJoinPending, type Member, membersOf } from '../../projections/intent
 import { isSigned, keysOf } from '../../projections/keys/key-rotation.ts';
 import type { Facts } from '../../projections/problems/facts.ts';
 import type { Exchange } from '../peers/exchange.ts';
-import type { Peers } from '../peers/operation.ts';
+import type { Peer, Peers } from '../peers/operation.ts';
 import type { PeerView } from '../peers/peer-links.ts';
-import { servePeerAnswers } from './peer-answers.ts';
+import { hasEqualAnswers, servePeerAnswers } from './peer-answers.ts';
 
 /** The services that get SERVFAIL, because this node may not know all their servers yet. */
 export interface IncompleteServices {
@@ -35,6 +35,8 @@ export interface Joining {
   isWithholding(): boolean;
   /** Compares with the peers once. Resolves to whether this node is whole. */
   compare(): Promise<boolean>;
+  /** Whether all answers equal those of the peer now, also after the join. Undefined: it cannot tell. */
+  answersLike(peer: Peer): Promise<boolean | undefined>;
   /** Ends the wait for answers, and returns the differences. Zone keys are still required. */
   acceptDifferences(): readonly string[];
   problem(): Facts['joining'];
@@ -99,6 +101,11 @@ export function openJoining(node: Runtime, channel: Peers, exchange: Exchange, s
       differences = await compareAnswers();
       return differences.length === 0 && missingKeys().length === 0 && isComplete();
     },
+    answersLike: (peer) =>
+      hasEqualAnswers(
+        state,
+        exchange.views().find((view) => view.peer === peer),
+      ),
     acceptDifferences() {
       const accepted = joining && !isAccepted ? differences : [];
       update(() => (isAccepted ||= joining));

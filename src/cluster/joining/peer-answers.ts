@@ -60,6 +60,12 @@ export function servePeerAnswers(
   };
 }
 
+/** Undefined: the peer does not respond, has lost data itself, or runs 0.2.0. */
+export async function hasEqualAnswers(state: Configured, view: PeerView | undefined): Promise<boolean | undefined> {
+  const result = view && (await compareWith(state, view));
+  return result?.isExact ? result.differences.size === 0 : undefined;
+}
+
 /** Undefined: the peer does not respond. */
 async function compareWith(state: Configured, view: PeerView): Promise<{ differences: Differences; isExact: boolean } | undefined> {
   try {

@@ -89,7 +89,8 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
     const updates = setupAcme(node, peers, answers.publisher);
     const traffic = setupTraffic(node, answers.readers, peers, connections);
     const { preview: previewReadiness, facts: loadFacts } = setupReadiness(node, traffic);
-    recovery.start({ fetchKeys: dnssec.fetchKeys, isChecked: checks.isReady, isPublished: answers.publisher.isCurrent });
+    const { answersLike } = peers.joining;
+    recovery.start({ fetchKeys: dnssec.fetchKeys, answersLike, isChecked: checks.isReady, isPublished: answers.publisher.isCurrent });
     await peers.open(answers.publisher.isCurrent);
     const dnsPort = await setupDns(node, answers, dnsThreads, updates);
     const publishers = setupPublishers(node, {

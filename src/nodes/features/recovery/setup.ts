@@ -29,6 +29,8 @@ export interface Recovery {
 interface Conditions {
   /** Resolves to whether the keys of the peer were fetched. */
   fetchKeys(peer: Peer): Promise<boolean>;
+  /** Whether all answers equal those of the peer. Undefined: it cannot tell. */
+  answersLike(peer: Peer): Promise<boolean | undefined>;
   /** Whether the servers have been checked. */
   isChecked(): boolean;
   /** Whether DNS answers with the current state. */
@@ -37,8 +39,12 @@ interface Conditions {
 
 /** A recovering node waits this long for the first checks of its servers. */
 const firstChecksMsMax = 10_000;
-/** Agents enroll again after their next heartbeat, by default within ten seconds. The node cannot tell when all have. */
+/** Agents enroll again after their next heartbeat, by default within ten seconds. The wait if no peer can show whether all have. */
 const agentsMs = 15_000;
+/** The wait while the answers of the peer differ, which may be right for its site. */
+const differencesMsMax = 60_000;
+/** Many names take seconds to compare, and the next comparison waits several times as long. */
+const comparisonPause = { minMs: 500, factor: 4 };
 const pollMs = 100;
 /** A backup may be older than all peers. They connect every three seconds, and are then rejected as unknown. */
 const unknownPeersMs = 10_000;
@@ -77,10 +83,10 @@ export function setupRecovery(node: Node): Recovery {
     for (const listener of listeners) listener(isAlone);
   }
 
-  async function confirm(peer: Peer, ofPeer: DataStatus, { fetchKeys, isChecked }: Conditions): Promise<void> {
+  async function confirm(peer: Peer, ofPeer: DataStatus, { fetchKeys, answersLike, isChecked }: Conditions): Promise<void> {
     if (!(await fetchKeys(peer))) return;
     const isOver = (): boolean => status !== 'recovering' || isStopped;
-    if (mayHaveAgents(engine.state)) await untilOrAfter(clock, isOver, agentsMs);
+    if (mayHaveAgents(engine.state)) await untilAgentsReported(clock, isOver, () => answersLike(peer));
     await untilOrAfter(clock, () => isOver() || isChecked(), firstChecksMsMax);
     change(statusAfterSync(status, ofPeer), peer.name ?? peer.url);
   }
@@ -128,6 +134,16 @@ export function setupRecovery(node: Node): Recovery {
 function mayHaveAgents({ configuration, intent }: State): boolean {
   const { gossip, agent_tokens: tokens = {} } = configuration?.configuration.overwatch ?? {};
   return gossip !== undefined && (intent.has('agent-token') || Object.keys(tokens).length > 0);
+}
+
+async function untilAgentsReported(clock: Clock, isOver: () => boolean, compare: () => Promise<boolean | undefined>): Promise<void> {
+  const begun = clock.now();
+  while (!isOver()) {
+    const askedAt = clock.now();
+    const isEqual = await compare();
+    if (isEqual || clock.now() - begun >= (isEqual === undefined ? agentsMs : differencesMsMax)) return;
+    await untilOrAfter(clock, isOver, Math.max(comparisonPause.minMs, comparisonPause.factor * (clock.now() - askedAt)));
+  }
 }
 
 async function untilOrAfter(clock: Clock, holds: () => boolean, ms: number): Promise<void> {

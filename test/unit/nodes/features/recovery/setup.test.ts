@@ -61,9 +61,17 @@ it('recovers when it has the keys of a complete peer, and has checked its server
   assert.equal(await statusAt(22_000), 'complete');
 });
 
-it('gives agents time to report before it recovers', async (test) => {
-  const { recovery, statusAt } = await started(test, 'recovering', { peers: [peer], agents: { 'app.example.com': 'token' } });
-  recovery.start({ fetchKeys: async () => true, isChecked: () => true });
-  recovery.synced(peer, 'complete');
-  assert.deepEqual([await statusAt(14_000), await statusAt(16_000)], ['recovering', 'complete']);
-});
+for (const [what, answers, endsAt] of [
+  ['until its answers equal those of the peer', [false, false, false, false, true], 2_000],
+  ['for a minute while its answers differ', [false], 60_000],
+  ['for 15 seconds if the peer cannot compare', [undefined], 15_000],
+] as const) {
+  it(`waits for agents ${what}`, async (test) => {
+    const { recovery, statusAt } = await started(test, 'recovering', { peers: [peer], agents: { 'app.example.com': 'token' } });
+    let asked = 0;
+    const answersLike = async () => answers[Math.min(asked++, answers.length - 1)];
+    recovery.start({ fetchKeys: async () => true, answersLike, isChecked: () => true });
+    recovery.synced(peer, 'complete');
+    assert.deepEqual([await statusAt(endsAt - 500), await statusAt(endsAt + 500)], ['recovering', 'complete']);
+  });
+}
