@@ -20,6 +20,7 @@ import { replaceSynced } from '../platform/synced-files.ts';
 import { membersOf } from '../projections/intent/peers.ts';
 import type { State } from '../projections/state.ts';
 import type { Engine } from './engine.ts';
+import { possibleTimes } from './possible-times.ts';
 
 const dayMs = 86_400_000;
 const limits = {
@@ -31,6 +32,8 @@ const limits = {
   /** A shorter downtime is believed. */
   restartMsMax: 600_000,
   checkEveryMs: 60_000,
+  /** A step may end a suspension, which the monotonic clock does not count. So earlier times of other machines count only this much longer. */
+  othersAfterStepMs: 10_000,
 } as const;
 
 export interface GuardedClockOptions extends Omit<SystemClockOptions, 'notBefore' | 'isHeld'> {
@@ -53,7 +56,7 @@ export interface GuardedClock {
 }
 
 export function createGuardedClock({ lastEventAt, downtimeMsMax, folder, logger, onStep, ...sources }: GuardedClockOptions): GuardedClock {
-  const { wall = Date.now } = sources;
+  const { wall = Date.now, monotonic = (): number => performance.now() } = sources;
   const leapMsMax = downtimeMsMax ?? limits.downtimeMsDefault;
   const isHeld = lastEventAt >= earliestRightTime && wall() - lastEventAt > leapMsMax;
   const resumption = openResumption(join(folder, 'resumed'), logger);
@@ -62,6 +65,11 @@ export function createGuardedClock({ lastEventAt, downtimeMsMax, folder, logger,
   let doubtedAt = 0;
   let catchUpIfSafe = (): void => {};
   let cancel = (): void => {};
+  let cancelForgetting = (): void => {};
+  /** The time of each other machine, and when it was received, by the monotonic clock. */
+  const others = new Map<string, { readonly time: number; readonly at: number }>();
+  const listeners: (() => void)[] = [];
+  const notify = (): void => listeners.forEach((listener) => void listener());
 
   const { catchUp, ...clock } = systemClock({
     ...sources,
@@ -70,10 +78,18 @@ export function createGuardedClock({ lastEventAt, downtimeMsMax, folder, logger,
     onStep(step) {
       isConfirmed = false;
       doubtedAt = clock.now();
+      const steppedAt = monotonic();
+      cancelForgetting();
+      cancelForgetting = clock.schedule(doubtedAt + limits.othersAfterStepMs, () => forgetOthersUntil(steppedAt));
       onStep?.(step);
     },
   });
   const agrees = (time: number): boolean => Math.abs(time - wall()) <= limits.differenceMsMax;
+
+  function forgetOthersUntil(until: number): void {
+    for (const [machine, { at }] of others) if (at <= until) others.delete(machine);
+    notify();
+  }
 
   function check(): void {
     cancel = clock.schedule(clock.now() + limits.checkEveryMs, check);
@@ -96,14 +112,24 @@ export function createGuardedClock({ lastEventAt, downtimeMsMax, folder, logger,
   }
 
   const trust: ClockTrust = {
-    isConfirmed: () => isConfirmed,
+    possibleTimes(event) {
+      if (isConfirmed) return [wall()];
+      const times = Array.from(others.values(), ({ time, at }) => time + Math.round(monotonic() - at));
+      return possibleTimes({ system: wall(), event, others: times, differenceMsMax: limits.differenceMsMax, leapMsMax });
+    },
+    onChange: (listener) => void listeners.push(listener),
     isPlausible: () => isConfirmed || agrees(clock.now()),
     resumedAt: () => Math.min(resumption.get(), clock.now()),
-    compare(time) {
+    compare(time, machine) {
       const now = clock.now();
+      const before = others.get(machine);
+      const isNews = before === undefined || Math.abs(before.time + monotonic() - before.at - time) > limits.differenceMsMax;
+      const isChange = !isConfirmed && (isNews || agrees(time));
+      others.set(machine, { time, at: monotonic() });
       if (agrees(time)) isConfirmed = true;
       else doubtedAt = now;
       catchUpIfSafe();
+      if (isChange) notify();
     },
   };
 
@@ -122,6 +148,7 @@ export function createGuardedClock({ lastEventAt, downtimeMsMax, folder, logger,
     },
     stop() {
       cancel();
+      cancelForgetting();
       catchUpIfSafe = () => {};
     },
   };

@@ -16,14 +16,16 @@ export interface Clock {
 
 /** What a live node knows about its system time: `engine/guarded-clock.ts`. */
 export interface ClockTrust {
-  /** Whether another machine, or a day without contradiction, has confirmed it since its last step. */
-  isConfirmed(): boolean;
+  /** The times that may be right, the likeliest first. Only the system time if a machine or a day has confirmed it since its last step. */
+  possibleTimes(eventTime: number): readonly number[];
+  /** The listener is called when they may have changed, except by a step. */
+  onChange(listener: () => void): void;
   /** Whether it is confirmed, or event time agrees with it. Only then may it confirm that of another node. */
   isPlausible(): boolean;
   /** The end of the last long downtime; 0: none. It may have been shorter than it seems, so it counts for no wait that must not end early. */
   resumedAt(): number;
   /** Takes the plausible system time of another machine. Event time may leap forward in this call. */
-  compare(time: number): void;
+  compare(time: number, machine: string): void;
 }
 
 /** A clock that shows an earlier time is wrong: this code did not exist. */
@@ -119,6 +121,12 @@ export function systemClock(options: SystemClockOptions = {}): SystemClock {
       return () => cancel();
     },
   };
+}
+
+/** The system time, unless other machines have shown that it is wrong: then theirs. */
+export function likelyNow(clock: Clock): number {
+  const times = clock.trust?.possibleTimes(clock.now()) ?? [];
+  return times[0] ?? clock.systemNow();
 }
 
 /** How far event timestamps are ahead of the system clock, in whole seconds: they always differ by a little. */

@@ -102,7 +102,7 @@ export async function startLeaseKeeper(options: LeaseKeeperOptions): Promise<Lea
   /** Warns once, until the clocks agree again. The answer was sent after `requestedAt`. */
   function compareClocks(requestedAt: number, storeNow: number): void {
     const differenceMs = storeNow - Math.min(Math.max(storeNow, requestedAt), clock.now());
-    clock.trust?.compare(storeNow);
+    clock.trust?.compare(storeNow, 'lease store');
     const wasWrong = isClockWrong;
     isClockWrong = Math.abs(differenceMs) > (wasWrong ? clockDifferenceMsMax / 2 : clockDifferenceMsMax);
     if (!isClockWrong || wasWrong) return;

@@ -9,12 +9,14 @@ import { exchangeLimits } from './intent-protocol.ts';
 export interface CatchUp {
   /** Resolves when the node has merged what it missed, or has waited long enough. */
   readonly caughtUp: Promise<void>;
+  /** Resolves when a peer has sent its time, so that the first signatures are not made by a wrong clock; or after long enough. */
+  readonly hasPeerTime: Promise<void>;
   /** Call when the port for peers is open. Resolves when DNS may open. */
   mayAnswer(): Promise<void>;
 }
 
 /** Starts the exchange. `isUpgrade`: the first start after a release without intent, whose merging begins only when the port is open. */
-export function startCatchUp(exchange: Exchange, isUpgrade: boolean): CatchUp {
+export function startCatchUp(exchange: Exchange, isUpgrade: boolean, isClockPlausible: boolean): CatchUp {
   const { responded, merged } = exchange.start();
   const after = (ms: number): Promise<void> => setTimeout(ms, undefined, { ref: false });
   const mergedInTime = (): Promise<void> => Promise.race([merged, after(exchangeLimits.firstMergeMsMax)]);
@@ -22,5 +24,6 @@ export function startCatchUp(exchange: Exchange, isUpgrade: boolean): CatchUp {
   const whileTransferring = (): Promise<void> | undefined =>
     exchange.views().some(({ connection }) => connection === 'connected') ? caughtUp : undefined;
   const isCurrent = Promise.race([responded.then(() => caughtUp), after(exchangeLimits.firstResponseMsMax).then(whileTransferring)]);
-  return { caughtUp, mayAnswer: () => (isUpgrade ? mergedInTime() : isCurrent) };
+  const hasPeerTime = Promise.race([responded, after(isClockPlausible ? exchangeLimits.firstResponseMsMax : exchangeLimits.compareMsMax)]);
+  return { caughtUp, hasPeerTime, mayAnswer: () => (isUpgrade ? mergedInTime() : isCurrent) };
 }

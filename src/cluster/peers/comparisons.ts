@@ -47,7 +47,7 @@ export function createComparisons(parts: ComparisonParts): Comparisons {
     const response = await peer.request(compare, { node, digest: digests.root() }, exchangeLimits.compareMsMax);
     const { node: name, version, now, doubted, buckets, data = 'complete' } = response;
     // Before the merge, whose times count from event time.
-    if (!doubted) clock.trust?.compare(now);
+    if (!doubted) clock.trust?.compare(now, name);
     links.succeeded(peer, { name, version, clockOffsetMs: now - clock.systemNow() });
     onResponse();
     const differing = digests.buckets().flatMap((digest, bucket) => (buckets === undefined || buckets[bucket] === digest ? [] : [bucket]));

@@ -4,7 +4,7 @@
  * so that keys, signatures and denials of a zone always match.
  *
  *     event                                          signed                table
- *     timer, or a step of the system clock           due signatures        renews these names, a few at a time
+ *     timer, a clock step, or the time of a peer     due signatures        renews these names, a few at a time
  *     key event                                      all affected answers  is rebuilt
  *     new configuration                              on request            is rebuilt (`published-answers.ts`)
  */
@@ -87,8 +87,9 @@ export async function openSigning({ engine, clock, random, secrets, logger, memb
   const keys = await openKeys({ engine, clock, secrets, logger, membership, onChange, servedSince: servedChanges.servedSince });
   const signingOf: ZoneSigningSource['signingOf'] = (zone) => keys.signingOf(zone.name);
   const waitsForKey: ZoneSigningSource['waitsForKey'] = (zone) => isSigned(state, zone.name) && keys.signingOf(zone.name) === undefined;
-  const otherNow = (): number | undefined => (clock.trust?.isConfirmed() === false ? state.at : undefined);
-  const store = createSignatureStore({ signingOf, now: clock.systemNow, otherNow, random });
+  const times = (): readonly number[] => clock.trust?.possibleTimes(state.at) ?? [clock.systemNow()];
+  const store = createSignatureStore({ signingOf, now: () => Math.min(...times()), otherNow: () => Math.max(...times()), random });
+  clock.trust?.onChange(() => requestWork('renewals'));
 
   const logFailure = (error: unknown) => logger.error({ err: error }, 'parallel signing failed, signing on demand');
 

@@ -45,7 +45,7 @@ import { type Command, isRejection, type Rejection } from '../../commands/comman
 import type { RejectionReason } from '../../commands/rejection-reasons.ts';
 import type { AgentRejectionReason } from '../../events/agents/agents.ts';
 import { backoffMs } from '../../platform/backoff.ts';
-import type { Clock } from '../../platform/clock.ts';
+import { type Clock, likelyNow } from '../../platform/clock.ts';
 import { isReachable } from '../../projections/agents/agent-terms.ts';
 import { type AgentMessenger, type Sender, sourceText } from './agent-messenger.ts';
 import type { CommandQueue } from './command-queue.ts';
@@ -111,7 +111,7 @@ export function createEnrollmentHandler(options: EnrollmentOptions): EnrollmentH
   /** The address to which the nonce of this message was sent. */
   function challengedAddress(message: MessageOf<'enroll'>, from: Sender): string {
     const member = messenger.addressOf(message.agent);
-    const isChallenged = member !== undefined && isOwnNonce(identityAt(member), message, clock.systemNow());
+    const isChallenged = member !== undefined && isOwnNonce(identityAt(member), message, likelyNow(clock));
     return isChallenged ? member : from.address;
   }
 
@@ -156,7 +156,7 @@ export function createEnrollmentHandler(options: EnrollmentOptions): EnrollmentH
     const { message } = decoded;
     const { agent } = message;
     const address = challengedAddress(message, from);
-    const result = verifyEnrollment(identityAt(address, proven), decoded, sessions.trustOf(agent, address), clock.systemNow());
+    const result = verifyEnrollment(identityAt(address, proven), decoded, sessions.trustOf(agent, address), likelyNow(clock));
     if (
       proven === undefined &&
       provenToPeers !== undefined &&
@@ -195,7 +195,7 @@ export function createEnrollmentHandler(options: EnrollmentOptions): EnrollmentH
       const member = from.stream === undefined || isTested ? messenger.addressOf(message.agent) : undefined;
       const identity = identityAt(member ?? from.address);
       const rotation = rotationAfter(identity, failedAttempts(session, message.agentNonce));
-      const challenge = createChallenge({ ...identity, rotation }, message, clock.systemNow());
+      const challenge = createChallenge({ ...identity, rotation }, message, likelyNow(clock));
       if (member === undefined) messenger.answerPlain(message.agent, from, challenge);
       else messenger.sendToMember(message.agent, challenge);
     },

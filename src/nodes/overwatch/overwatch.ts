@@ -67,6 +67,7 @@ export function startOverwatch(options: NodeOptions): Promise<Overwatch> {
 
     const countries = await setupGeography(node);
     const dnssec = await setupDnssec(node, peers.channel, recovery);
+    await peers.hasPeerTime;
     const answers = await setupAnswers(node, { countries, dnssec, recovery, incomplete: peers.joining.incomplete });
     setupAudit(node);
     const checks = setupChecks(node);

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { createGuardedClock } from '../../../src/engine/guarded-clock.ts';
-import { virtualClock } from '../../../src/platform/clock.ts';
+import { likelyNow, virtualClock } from '../../../src/platform/clock.ts';
 import { silentLogger } from '../../../src/platform/logger.ts';
 import { setDeadline } from '../../../src/projections/deadlines.ts';
 import { initialState } from '../../../src/projections/state.ts';
@@ -95,4 +95,39 @@ test('without the setting, believes any downtime unless the node has peers', (co
   const state = initialState();
   state.intent.set('peer', new Map([['ab'.repeat(32), [{ value: { url: 'https://192.0.2.1' } }]]]));
   assert.equal(started(context, last + 3 * year, { state, downtimeMsMax: undefined }).lag(), 3 * year);
+});
+
+test('takes the time of a peer in place of a system time that its log contradicts', async (context) => {
+  const { trust, pass } = started(context, last + 3 * year);
+  let changes = 0;
+  trust.onChange(() => (changes += 1));
+  assert.deepEqual(trust.possibleTimes(last), [last + 3 * year, last]);
+  trust.compare(last + 9 * day, 'ns2');
+  await pass(5_000);
+  trust.compare(last + 9 * day + 5_000, 'ns2');
+  await pass(hour);
+  assert.deepEqual([trust.possibleTimes(last + hour), changes], [[last + 9 * day + 5_000 + hour], 1]);
+});
+
+test('without a log, covers the time of one peer too, and follows two', (context) => {
+  const wrong = last + 3 * year;
+  const { clock, trust } = started(context, wrong, { lastEventAt: 0 });
+  trust.compare(last, 'ns2');
+  assert.deepEqual(trust.possibleTimes(wrong), [wrong, wrong, last]);
+  assert.equal(likelyNow(clock), wrong);
+  trust.compare(last + 1, 'ns3');
+  assert.deepEqual(trust.possibleTimes(wrong), [last, last + 1]);
+  assert.equal(likelyNow(clock), last);
+});
+
+test('keeps a confirmed time against peers, and drops their times soon after a step, which may end a suspension', async (context) => {
+  const node = started(context, last);
+  node.trust.compare(last, 'ns2');
+  node.trust.compare(last + year, 'ns3');
+  assert.deepEqual(node.trust.possibleTimes(last), [last]);
+  node.systemTime += 10 * day;
+  node.clock.now();
+  assert.deepEqual(node.trust.possibleTimes(last), [last]);
+  await node.pass(11_000);
+  assert.deepEqual(node.trust.possibleTimes(last), [last + 10 * day + 11_000, last]);
 });

@@ -24,6 +24,8 @@ export interface NodePeers extends Sharing, Membership {
   readonly channel: Channel;
   readonly exchange: Exchange;
   readonly secrets: SharedSecrets;
+  /** Await it before the first signatures. */
+  readonly hasPeerTime: Promise<void>;
   /** Opens the port, after all features have registered their operations. Returns when DNS may open. */
   open(isPublished: () => boolean): Promise<void>;
 }
@@ -70,11 +72,12 @@ export async function setupPeers(node: Node, isUpgrade: boolean, recovery: Recov
   if (isRaiseDue(state)) await raiseSerials();
   node.onChange(({ cause }) => void ('event' in cause && cause.event.type === 'configuration.applied' && raiseSerials()));
 
-  const { caughtUp, mayAnswer } = startCatchUp(exchange, isUpgrade);
+  const { caughtUp, hasPeerTime, mayAnswer } = startCatchUp(exchange, isUpgrade, clock.trust?.isPlausible() ?? true);
   const sharing = { origin, caughtUp, confirm: exchange.confirm, isPublished: exchange.isPublished, channel, exchange };
   const peers: NodePeers = {
     ...sharing,
     secrets,
+    hasPeerTime,
     ...setupMembership(node, { ...sharing, agentToken: secrets.agentToken }, () => !needsConfirmation(recovery.status())),
     async open(ofAnswers) {
       isPublished = ofAnswers;
