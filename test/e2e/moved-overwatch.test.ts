@@ -1,8 +1,6 @@
 /** Runs the section of `docs/replace-an-overwatch.md` about a new address. */
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { after, test } from 'node:test';
-import { read } from '../house/source.ts';
 import { missing } from '../support/programs.ts';
 import { until } from '../support/until.ts';
 import { overwatchHosts } from './overwatch-hosts.ts';
@@ -21,14 +19,7 @@ test('a peer that was down during the move serves the new address and connects t
   await until('the join', async () => (await ask('ns1', 'ns2.gslb.example.com')) === addresses.ns2);
   await stop('ns1', 'ns2');
 
-  const [, commands] = /^## The address has changed\n.*?^# on ns1\n(.*?)^systemctl restart/ms.exec(read('docs/replace-an-overwatch.md'));
-  const script = commands
-    .replaceAll(/192(\\?\.0\\?\.2)/g, '127$1')
-    .replaceAll('/etc/opengslb/config.yaml', 'node.yaml')
-    .replaceAll('~/.config/', '')
-    .replaceAll('/var/lib/opengslb', 'data');
-  execFileSync('sh', ['-ec', script], { cwd: hosts.at('ns1'), stdio: 'pipe' });
-  addresses.ns1 = moved;
+  hosts.move('ns1', moved);
   await start('ns1');
   await start('ns2');
 

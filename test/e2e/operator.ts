@@ -7,7 +7,8 @@ import { collectOutput, type Finished, program } from './overwatch-process.ts';
 export interface RunningCommand {
   /** Standard output so far. */
   output(): string;
-  interrupt(): void;
+  /** Default: SIGINT. */
+  interrupt(signal?: NodeJS.Signals): void;
   readonly finished: Promise<Finished>;
 }
 
@@ -34,7 +35,7 @@ export function operatorAt(home: string, variables: Readonly<Record<string, stri
       child.stdout.on('data', (data: Buffer) => {
         text += String(data);
       });
-      return { output: () => text, interrupt: () => void child.kill('SIGINT'), finished: collectOutput(child) };
+      return { output: () => text, interrupt: (signal = 'SIGINT') => void child.kill(signal), finished: collectOutput(child) };
     },
     with: (more) => operatorAt(home, { ...variables, ...more }),
   };

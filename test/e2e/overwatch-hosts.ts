@@ -1,18 +1,27 @@
 /** Overwatches of `init` and `join`, with a folder and a loopback address in place of each host, and a process in place of its unit. */
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { decode, encode, type RecordType } from 'dns-packet';
+import { read } from '../house/source.ts';
 import { until } from '../support/until.ts';
 import { operatorAt, type RunningCommand } from './operator.ts';
 import { freePort } from './overwatch-process.ts';
 
+interface HostOptions {
+  /** Default: a free one. */
+  readonly dnsPort?: number;
+  /** Further environment variables of the node. */
+  readonly variablesOf?: (host: string) => Readonly<Record<string, string>>;
+}
+
 /** `addresses`: by the name of the host. */
-export async function overwatchHosts(addresses: Record<string, string>) {
-  const ports = new Set<number>();
+export async function overwatchHosts(addresses: Record<string, string>, { dnsPort, variablesOf = () => ({}) }: HostOptions = {}) {
+  const ports = new Set<number>(dnsPort === undefined ? [] : [dnsPort]);
   while (ports.size < 4) ports.add(await freePort());
   const [dns, api, peer, gossip] = [...ports] as [number, number, number, number];
   const folder = mkdtempSync(join(tmpdir(), 'opengslb-hosts-'));
@@ -40,7 +49,7 @@ export async function overwatchHosts(addresses: Record<string, string>) {
   }
 
   async function start(host: string): Promise<void> {
-    const node = on(host).start('overwatch', '--config', 'node.yaml');
+    const node = on(host).with(variablesOf(host)).start('overwatch', '--config', 'node.yaml');
     nodes.set(host, node);
     const failed = node.finished.then(({ stdout, stderr }) => assert.fail(`${host} ended: ${stdout}${stderr}`));
     await Promise.race([failed, until(host, () => node.output().includes('"serving"'), { pause: 50 })]);
@@ -72,6 +81,25 @@ export async function overwatchHosts(addresses: Record<string, string>) {
     start,
     stop,
     ask,
+    apiPort: api,
+    async kill(host: string): Promise<void> {
+      nodes.get(host)?.interrupt('SIGKILL');
+      await nodes.get(host)?.finished;
+    },
+    /** Runs the commands of the manual for a new address, up to the restart. */
+    move(host: string, to: string): void {
+      const [, commands] = /^## The address has changed\n.*?^# on ns1\n(.*?)^systemctl restart/ms.exec(
+        read('docs/replace-an-overwatch.md'),
+      );
+      const script = commands
+        .replaceAll('192\\.0\\.2\\.53', addresses[host].replaceAll('.', '\\.'))
+        .replaceAll('192.0.2.54', to)
+        .replaceAll('/etc/opengslb/config.yaml', 'node.yaml')
+        .replaceAll('~/.config/', '')
+        .replaceAll('/var/lib/opengslb', 'data');
+      execFileSync('sh', ['-ec', script], { cwd: at(host), stdio: 'pipe' });
+      addresses[host] = to;
+    },
     output: (host: string) => nodes.get(host)?.output() ?? '',
     /** Runs the `sh` blocks of a text, in which `# on HOST` selects the host, and `TOKEN` is the output of `invite`. */
     async follow(text: string): Promise<void> {

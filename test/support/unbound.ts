@@ -25,6 +25,8 @@ export interface UnboundOptions {
   readonly isAggressive?: boolean;
   /** Ports of the servers of zones. */
   readonly stubs?: Readonly<Record<string, readonly number[]>>;
+  /** Further lines of the section `server`. */
+  readonly settings?: readonly string[];
   /** The port of the resolver that it asks everything. */
   readonly forwardTo?: number;
 }
@@ -44,7 +46,8 @@ export interface Unbound {
   end(): Promise<void>;
 }
 
-function configuration(port: number, { anchor, caches = false, isAggressive = false, stubs = {}, forwardTo }: UnboundOptions): string {
+function configuration(port: number, options: UnboundOptions): string {
+  const { anchor, caches = false, isAggressive = false, stubs = {}, settings = [], forwardTo } = options;
   return [
     'server:',
     `  interface: 127.0.0.1@${port}`,
@@ -65,6 +68,7 @@ function configuration(port: number, { anchor, caches = false, isAggressive = fa
     ...(anchor === undefined ? ['  module-config: "iterator"'] : ['  module-config: "validator iterator"', `  trust-anchor: "${anchor}"`]),
     ...(caches ? [] : ['  cache-max-ttl: 0', '  cache-max-negative-ttl: 0']),
     `  aggressive-nsec: ${isAggressive ? 'yes' : 'no'}`,
+    ...settings.map((line) => `  ${line}`),
     'remote-control:',
     '  control-enable: no',
     ...Object.entries(stubs).flatMap(([zone, ports]) => [

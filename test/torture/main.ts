@@ -8,6 +8,7 @@
  *     npm run torture -- properties [--times 30] [--seed N]                   every property with a new seed and this multiple of runs
  *     npm run torture -- gossip [--seeds 200] [--seed N] [--members 1000]     gossip clusters in virtual time
  *     npm run torture -- peers [--seeds 5000] [--seed N]                      overwatches that share their intent, in virtual time
+ *     npm run torture -- recovery [--rounds 20] [--seed N]                    overwatches that are wiped, restored, replaced and moved
  *     npm run torture -- starts [--rounds 1000] [--seed N]                    starts that are ended at random moments
  *     npm run torture -- dashboard                                            the browser tests of causes, with 3,000 services
  *     npm run torture -- windows-service                                      the Windows service of the agent, with Wine
@@ -24,6 +25,7 @@ import { explainAnswers, figuresTable } from './explain/campaign.ts';
 import { canMount, failDisk } from './failing-disk.ts';
 import { type FuzzFigures, playFuzz } from './fuzz/fuzz.ts';
 import { tryProperties } from './properties.ts';
+import { playRecovery } from './recovery/campaign.ts';
 import { endStarts } from './starts.ts';
 import { hasWine, tryWindowsService } from './windows-service.ts';
 
@@ -43,7 +45,7 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
 });
 const [campaign = 'all'] = positionals;
-const named = ['dashboard', 'dns', 'explain', 'fuzz', 'gossip', 'peers', 'properties', 'starts', 'windows-service'];
+const named = ['dashboard', 'dns', 'explain', 'fuzz', 'gossip', 'peers', 'properties', 'recovery', 'starts', 'windows-service'];
 if (positionals.length > 1 || ![...named, 'all'].includes(campaign)) {
   console.error(`torture: unknown campaign ${positionals.join(' ')}; use ${named.join(', ')}, or none for kill -9 and disk failures`);
   process.exit(2);
@@ -113,6 +115,10 @@ if (campaign === 'peers') {
   await part(`${seeds} groups of overwatches in virtual time, from --seed ${seed}`, () =>
     playPeersCampaign({ seeds, firstSeed: seed, onSeed }),
   );
+}
+if (campaign === 'recovery') {
+  for (let played = seed; played < seed + whole('rounds', 20); played += 1)
+    await part(`a round of losses and recoveries, --seed ${played}`, () => playRecovery(played));
 }
 if (campaign === 'starts') {
   const starts = whole('rounds', 1_000);

@@ -11,6 +11,7 @@ import { fileURLToPath } from 'node:url';
 import type { Machine } from '../../src/cli/demo/agents/machines.ts';
 import { buildNetwork, type Cable, type Traffic } from '../e2e/network-namespaces.ts';
 import { program as opengslb } from '../e2e/overwatch-process.ts';
+import { fakedClock } from '../support/faked-clock.ts';
 import { startParentZone } from '../support/parent-zone.ts';
 import { until } from '../support/until.ts';
 import { type Clients, startClients } from './clients.ts';
@@ -207,15 +208,4 @@ function isServed({ requests }: Clients, client: string): boolean {
 /** Waits for a condition, and fails if a program exits unexpectedly. */
 async function whole(programs: Programs, what: string, holds: () => boolean): Promise<void> {
   await Promise.race([programs.broken, until(what, () => holds(), { withinMs: readyWithinMs })]);
-}
-
-/** The wall clock follows the file. The monotonic clock is real. */
-function fakedClock(file: string): Readonly<Record<string, string>> {
-  return {
-    LD_PRELOAD: 'libfaketimeMT.so.1',
-    LD_LIBRARY_PATH: '/usr/lib/x86_64-linux-gnu/faketime:/usr/lib/aarch64-linux-gnu/faketime',
-    FAKETIME_TIMESTAMP_FILE: file,
-    FAKETIME_NO_CACHE: '1',
-    FAKETIME_DONT_FAKE_MONOTONIC: '1',
-  };
 }
