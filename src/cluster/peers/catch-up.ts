@@ -18,12 +18,22 @@ export interface CatchUp {
 /** Starts the exchange. `isUpgrade`: the first start after a release without intent, whose merging begins only when the port is open. */
 export function startCatchUp(exchange: Exchange, isUpgrade: boolean, isClockPlausible: boolean): CatchUp {
   const { responded, merged } = exchange.start();
-  const after = (ms: number): Promise<void> => setTimeout(ms, undefined, { ref: false });
-  const mergedInTime = (): Promise<void> => Promise.race([merged, after(exchangeLimits.firstMergeMsMax)]);
-  const caughtUp = mergedInTime();
-  const whileTransferring = (): Promise<void> | undefined =>
-    exchange.views().some(({ connection }) => connection === 'connected') ? caughtUp : undefined;
-  const isCurrent = Promise.race([responded.then(() => caughtUp), after(exchangeLimits.firstResponseMsMax).then(whileTransferring)]);
-  const hasPeerTime = Promise.race([responded, after(isClockPlausible ? exchangeLimits.firstResponseMsMax : exchangeLimits.compareMsMax)]);
-  return { caughtUp, hasPeerTime, mayAnswer: () => (isUpgrade ? mergedInTime() : isCurrent) };
+  const mergedInTime = (): Promise<void> => within(exchangeLimits.firstMergeMsMax, merged);
+  const hasPeerTime = within(isClockPlausible ? exchangeLimits.firstResponseMsMax : exchangeLimits.compareMsMax, responded);
+  async function mayAnswer(): Promise<void> {
+    if (isUpgrade) return mergedInTime();
+    await within(exchangeLimits.firstResponseMsMax, responded);
+    if (exchange.views().some(({ connection }) => connection !== 'unreachable')) await mergedInTime();
+  }
+  return { caughtUp: mergedInTime(), hasPeerTime, mayAnswer };
+}
+
+const stepMs = 20;
+
+/** Waits in steps, and a late one counts no more: while the start keeps this thread busy, it can read no response. */
+async function within(ms: number, awaited: Promise<void>): Promise<void> {
+  const done = awaited.then(() => true);
+  for (let waitedMs = 0; waitedMs < ms; waitedMs += stepMs) {
+    if (await Promise.race([done, setTimeout(stepMs, false, { ref: false })])) return;
+  }
 }

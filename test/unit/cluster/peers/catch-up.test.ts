@@ -1,0 +1,16 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setTimeout } from 'node:timers/promises';
+import { startCatchUp } from '../../../../src/cluster/peers/catch-up.ts';
+import { exchangeLimits } from '../../../../src/cluster/peers/intent-protocol.ts';
+
+test('does not count the time in which the start keeps the thread busy as silence of the peers', async () => {
+  let respond = () => {};
+  const responded = new Promise<void>((resolve) => (respond = resolve));
+  const { mayAnswer } = startCatchUp({ start: () => ({ responded, merged: responded }), views: () => [] }, false, true);
+  const answering = mayAnswer().then(() => 'answers');
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, exchangeLimits.firstResponseMsMax + 50);
+  assert.equal(await Promise.race([answering, setTimeout(10, 'waits')]), 'waits');
+  respond();
+  assert.equal(await answering, 'answers');
+});
