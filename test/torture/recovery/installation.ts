@@ -101,7 +101,7 @@ export async function install() {
   }
 
   // Faults follow each other within seconds, so a resolver must not avoid a nameserver for 15 minutes. It then tries dead ones often, and must not wait long for them.
-  const settings = ['infra-host-ttl: 2', 'infra-keep-probing: yes', 'unknown-server-time-limit: 100'];
+  const settings = ['infra-host-ttl: 2', 'infra-keep-probing: yes', 'unknown-server-time-limit: 100', 'infra-cache-max-rtt: 3000'];
   const common = { folder: '/run/parent', stubs: { test: parent.ports }, settings };
   const resolvers = {
     plain: await startUnbound({ ...common, name: 'plain' }),

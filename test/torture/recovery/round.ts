@@ -8,7 +8,7 @@ import { execFileSync } from 'node:child_process';
 import { setTimeout as pause } from 'node:timers/promises';
 import { until } from '../../support/until.ts';
 import { drawsFrom } from '../chance.ts';
-import { createChanges } from './changes.ts';
+import { addressOf, createChanges } from './changes.ts';
 import { createFaults, drawFault, type Fault, wrongClocks } from './faults.ts';
 import { install, type Seat, seats, zone } from './installation.ts';
 import { createJudge, type Situation } from './judge.ts';
@@ -186,7 +186,8 @@ async function playRound(): Promise<void> {
 
 try {
   await changes.make('ns1');
-  await waitFor('the first change is due', async () => (await hosts.ask('ns3', `n0.${zone}`)) === (await hosts.ask('ns2', `n0.${zone}`)));
+  for (const seat of seats)
+    await waitFor(`${seat} has the first change`, async () => (await hosts.ask(seat, `n0.${zone}`)) === addressOf(0));
   await judge.start();
   await untilResolvable();
   await Promise.race([playRound(), changeAllTheTime()]);
