@@ -21,9 +21,14 @@ export function startCatchUp(exchange: Exchange, isUpgrade: boolean, isClockPlau
   const mergedInTime = (): Promise<void> => within(exchangeLimits.firstMergeMsMax, merged);
   const hasPeerTime = within(isClockPlausible ? exchangeLimits.firstResponseMsMax : exchangeLimits.compareMsMax, responded);
   async function mayAnswer(): Promise<void> {
+    // Peers found the port closed when they responded to the first comparison, and would not wait for this node until their next one.
+    // The first comparison may also have timed out while the start kept this thread busy.
+    const compared = exchange.syncNow();
     if (isUpgrade) return mergedInTime();
-    await within(exchangeLimits.firstResponseMsMax, responded);
-    if (exchange.views().some(({ connection }) => connection !== 'unreachable')) await mergedInTime();
+    const hasMerged = (): boolean => exchange.views().some(({ syncedAt }) => syncedAt !== null);
+    const hasResponse = (): boolean => exchange.views().some(({ connection }) => connection !== 'unreachable');
+    await within(exchangeLimits.firstResponseMsMax, compared, hasResponse);
+    if (hasResponse()) await within(exchangeLimits.firstMergeMsMax, compared, hasMerged);
   }
   return { caughtUp: mergedInTime(), hasPeerTime, mayAnswer };
 }
@@ -31,9 +36,9 @@ export function startCatchUp(exchange: Exchange, isUpgrade: boolean, isClockPlau
 const stepMs = 20;
 
 /** Waits in steps, and a late one counts no more: while the start keeps this thread busy, it can read no response. */
-async function within(ms: number, awaited: Promise<void>): Promise<void> {
+async function within(ms: number, awaited: Promise<void>, isEnough = (): boolean => false): Promise<void> {
   const done = awaited.then(() => true);
-  for (let waitedMs = 0; waitedMs < ms; waitedMs += stepMs) {
+  for (let waitedMs = 0; waitedMs < ms && !isEnough(); waitedMs += stepMs) {
     if (await Promise.race([done, setTimeout(stepMs, false, { ref: false })])) return;
   }
 }

@@ -82,10 +82,9 @@ export async function setupPeers(node: Node, isUpgrade: boolean, recovery: Recov
     async open(ofAnswers) {
       isPublished = ofAnswers;
       await channel.listen();
-      // Peers found the port closed when they responded to the first comparison, and would not wait for this node until their next one.
-      void exchange.syncNow();
+      const caughtUpForDns = mayAnswer();
       firstMerge.start();
-      await mayAnswer();
+      await caughtUpForDns;
     },
   };
   node.routes((api, context) => peerRoutes(api, context, peers));

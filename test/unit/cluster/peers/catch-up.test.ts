@@ -7,7 +7,10 @@ import { exchangeLimits } from '../../../../src/cluster/peers/intent-protocol.ts
 test('does not count the time in which the start keeps the thread busy as silence of the peers', async () => {
   let respond = () => {};
   const responded = new Promise<void>((resolve) => (respond = resolve));
-  const { mayAnswer } = startCatchUp({ start: () => ({ responded, merged: responded }), views: () => [] }, false, true);
+  // The first comparison has failed.
+  const start = () => ({ responded: Promise.resolve(), merged: Promise.resolve() });
+  const exchange = { start, syncNow: () => responded, views: () => [] };
+  const { mayAnswer } = startCatchUp(exchange, false, true);
   const answering = mayAnswer().then(() => 'answers');
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, exchangeLimits.firstResponseMsMax + 50);
   assert.equal(await Promise.race([answering, setTimeout(10, 'waits')]), 'waits');
