@@ -66,8 +66,6 @@ const keyOf = ({ data: { flags, algorithm, key } }) => ({
   keyTag: keyTagOf(Buffer.concat([Buffer.from([flags >> 8, flags & 255, 3, algorithm]), key])),
 });
 
-export type Judge = ReturnType<typeof createJudge>;
-
 export function createJudge({ addresses, resolvers, parentDs }: Installation, changes: Changes, situation: Situation) {
   const findings: string[] = [];
   const counts = { answers: 0, withheld: 0, lookups: 0 };
