@@ -26,6 +26,8 @@ export interface Situation {
   readonly wholeSince: Map<Seat, number>;
   /** Overwatches that started without a peer, and so may have old addresses and cannot check their clock. */
   readonly isolated: Set<Seat>;
+  /** Overwatches whose clock and log are both ahead. Until two peers respond they sign for all times, as the manual says. */
+  readonly undecided: Set<Seat>;
   /** Since when resolvers must succeed; `Infinity` while no overwatch is whole. */
   resolvableSince: number;
   /** The tags of the first key and of its successor. */
@@ -146,7 +148,7 @@ export function createJudge({ addresses, resolvers, parentDs }: Installation, ch
     }
     counts.answers += 1;
     const fault = contentFault(question, reply) ?? signatureFault(packet, reply, sentAt, [...trusted, ...parentTags()]);
-    record(seat, question, fault === 'replayable' && situation.isolated.has(seat) ? undefined : fault);
+    record(seat, question, fault === 'replayable' && (situation.isolated.has(seat) || situation.undecided.has(seat)) ? undefined : fault);
     return true;
   }
 

@@ -27,6 +27,7 @@ const tagOf = (ds: string) => Number.parseInt(ds, 10);
 const situation: Situation = {
   wholeSince: new Map(seats.map((seat) => [seat, 0])),
   isolated: new Set(),
+  undecided: new Set(),
   resolvableSince: Infinity,
   keyTags: new Set(installation.parentDs().map(tagOf)),
   expectsKey: false,
@@ -35,6 +36,8 @@ const judge = createJudge(installation, changes, situation);
 const faults = createFaults(installation, start);
 const rotationFaults: string[] = [];
 const slowWaits: string[] = [];
+/** Overwatches that have begun a log with a clock that was ahead. */
+const datedAhead = new Set<Seat>();
 let changing = Promise.resolve();
 
 /** As `until`, but the first finding ends it. */
@@ -90,6 +93,8 @@ async function play(fault: Fault): Promise<void> {
   say(JSON.stringify(fault));
   await crash(seat, ...(absent === undefined ? [] : [absent]));
   setClock(seat, clock ?? '+0');
+  if (clock !== undefined && datedAhead.has(seat)) situation.undecided.add(seat);
+  if (clock === '+3y' && ['wipe', 'replace'].includes(fault.kind)) datedAhead.add(seat);
   await faults.repair(fault);
   await untilWhole(seat);
   if (clock !== undefined) {
@@ -100,6 +105,7 @@ async function play(fault: Fault): Promise<void> {
     await start(absent);
     await untilWhole(absent);
   }
+  situation.undecided.delete(seat);
   await untilKnown(seat);
   await faults.backUpAfter(fault);
 }
