@@ -24,15 +24,19 @@ export interface ImportOptions {
   readonly client: KeySyncClient;
   /** The peer's name in events. */
   readonly from: string;
+  /** Whether this node has lost data that no peer has confirmed. Omitted: false. */
+  readonly isUnconfirmed?: boolean | undefined;
   readonly onRejected: (offer: Offer, rejection: Rejection) => void;
 }
 
 /** Returns the number of imported keys. Rejects with a `PeerError` if the peer sends invalid data. */
 export async function importKeys(parts: ImportOptions, listed: readonly ListedZone[]): Promise<number> {
-  const { engine, from } = parts;
+  const { engine, from, isUnconfirmed } = parts;
   let imported = 0;
   for (const some of chunksOf(listed.filter(isStorable(parts)), keySyncLimits.privateKeysPerRequest / keySyncLimits.keysPerZone)) {
-    const candidates = some.flatMap((zone) => offersOf(zone, keysOf(engine.state, zone.zone), from).map((offer) => ({ zone, offer })));
+    const candidates = some.flatMap((zone) =>
+      offersOf(zone, keysOf(engine.state, zone.zone), from, isUnconfirmed).map((offer) => ({ zone, offer })),
+    );
     const wanted = candidates.filter(({ offer }) => isWanted(parts, offer));
     const privateKeys = await fetchPrivateKeys(parts, wanted);
     for (const [index, { offer }] of wanted.entries()) {
@@ -155,12 +159,12 @@ export function* chunksOf<T>(all: readonly T[], size: number): Generator<readonl
  *                                                without a retiring key only the active one; then the successor
  *     signs with the peer's active key           the successor
  *     has the peer's active key in another       the active key; it replaces the signing key if the peer no longer lists
- *     stage, or not at all                       the retiring one
+ *     stage, or not at all                       the retiring one, or if this node is restored: other peers may have removed that
  */
 
 export type Offer = Omit<ImportKey, 'kind'>;
 
-export function offersOf({ zone, keys }: ListedZone, local: readonly ZoneKey[], from: string): readonly Offer[] {
+export function offersOf({ zone, keys }: ListedZone, local: readonly ZoneKey[], from: string, isUnconfirmed = false): readonly Offer[] {
   const [active, retiring, successor] = [
     keys.find(({ stage }) => stage === 'active'),
     keys.find(({ stage }) => stage === 'retiring'),
@@ -174,7 +178,7 @@ export function offersOf({ zone, keys }: ListedZone, local: readonly ZoneKey[], 
     return [...offer(retiring, { signs: true }), ...signing, ...offer(successor, { signs: false })];
   }
   if (activeKeyOf(local)?.publicKey === active.public_key) return offer(successor, { signs: false });
-  return offer(active, { signs: true, takesOver: retiring === undefined });
+  return offer(active, { signs: true, takesOver: retiring === undefined || isUnconfirmed });
 }
 
 function partsOf({ key_tag: keyTag, algorithm, public_key: publicKey, successor_of: successorOf, created_at: createdAt }: ListedKey) {

@@ -34,6 +34,8 @@ export interface KeySyncParts {
   readonly logger: Pick<Logger, 'info' | 'warn' | 'error'>;
   /** Whether the unrelated keys of a peer replace those of this node. Omitted: never. */
   readonly yieldsTo?: (listed: ListedZone) => Promise<boolean>;
+  /** Whether this node has lost no data, or a peer has confirmed them. Omitted: always. */
+  readonly isConfirmed?: () => boolean;
 }
 
 /** Result of one round of requests to all peers. */
@@ -68,7 +70,8 @@ export interface KeySync {
   stop(): Promise<void>;
 }
 
-export async function openKeySync({ engine, clock, random, keys, channel, node, logger, yieldsTo }: KeySyncParts): Promise<KeySync> {
+export async function openKeySync(parts: KeySyncParts): Promise<KeySync> {
+  const { engine, clock, random, keys, channel, node, logger, yieldsTo, isConfirmed = () => true } = parts;
   const { state } = engine;
   const peerStates = new WeakMap<Peer, PeerState>();
   let round: Promise<SyncResult> | undefined;
@@ -119,7 +122,10 @@ export async function openKeySync({ engine, clock, random, keys, channel, node, 
     let imported = 0;
     for (const names of chunksOf(requested, keySyncLimits.zonesPerRequest)) {
       const listed = await client.zones(names);
-      imported += await importOrReplace({ engine, keys, client, from: peer.url, onRejected: report }, listed);
+      imported += await importOrReplace(
+        { engine, keys, client, from: peer.url, isUnconfirmed: !isConfirmed(), onRejected: report },
+        listed,
+      );
       for (const one of listed) if (keysOf(state, one.zone).length > 1) zones.set(one.zone, one);
     }
     stateOf(peer).answered(clock.now(), zones);

@@ -42,7 +42,16 @@ export async function setupDnssec(node: Node, channel: Channel, recovery: Recove
   node.onChange(missing.listener);
   node.onReload((applied) => void (applied && missing.stopWaiting()));
   const conflicts = createKeyConflicts(engine.state, isConfirmed);
-  const keySync = await openKeySync({ engine, ...world, keys, channel, node: world.log.node, logger, yieldsTo: conflicts.yieldsTo });
+  const keySync = await openKeySync({
+    engine,
+    ...world,
+    keys,
+    channel,
+    node: world.log.node,
+    logger,
+    isConfirmed,
+    yieldsTo: conflicts.yieldsTo,
+  });
   node.onStop(() => keySync.stop());
   node.onStop(conflicts.stop);
   node.onChange(({ cause }) => {

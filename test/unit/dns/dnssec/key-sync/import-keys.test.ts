@@ -63,3 +63,9 @@ describe('offersOf a peer', () => {
     });
   }
 });
+
+it('lets a restored node sign with the active key of a peer at once, also while the peer lists the retiring one', () => {
+  const zone = { zone: app, signed: true, keys: [listed(1, 'retiring'), listed(2, 'active')] };
+  const takesOver = (isUnconfirmed: boolean) => offersOf(zone, [here(1, 'active')], 'peer', isUnconfirmed)[0]?.takesOver;
+  assert.deepEqual([takesOver(true), takesOver(false)], [true, false]);
+});
