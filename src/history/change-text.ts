@@ -94,7 +94,6 @@ const wordings: Readonly<Record<string, Wording>> = {
     subject: (name) => `webhook ${name}`,
     value: ({ settings, secret }) => `${valueText(settings)} secrets=#${String(secret).slice(0, 8)}`,
   },
-  peer: { subject: (name) => `peer ${name}`, value: ({ api: _certificate, ...member }) => valueText(member) },
   network: { subject: (name) => `network ${name}`, value: ({ region, comment }) => withReason(`region ${region}`, comment) },
   zone: { subject: (name) => `zone ${name}`, value: () => 'served', none: 'not served' },
   record: { subject: (name) => `record ${name}`, value: ({ settings }) => recordsText(Object(settings).records) },

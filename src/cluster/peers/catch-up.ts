@@ -20,7 +20,7 @@ export function startCatchUp(exchange: Exchange, isUpgrade: boolean, isClockPlau
   const { responded, merged } = exchange.start();
   const mergedInTime = (): Promise<void> => within(exchangeLimits.firstMergeMsMax, merged);
   const hasPeerTime = within(isClockPlausible ? exchangeLimits.firstResponseMsMax : exchangeLimits.compareMsMax, responded);
-  async function mayAnswer(): Promise<void> {
+  async function untilMerged(): Promise<void> {
     // Peers found the port closed when they responded to the first comparison, and would not wait for this node until their next one.
     // The first comparison may also have timed out while the start kept this thread busy.
     const compared = exchange.syncNow();
@@ -29,6 +29,12 @@ export function startCatchUp(exchange: Exchange, isUpgrade: boolean, isClockPlau
     const hasResponse = (): boolean => exchange.views().some(({ connection }) => connection !== 'unreachable');
     await within(exchangeLimits.firstResponseMsMax, compared, hasResponse);
     if (hasResponse()) await within(exchangeLimits.firstMergeMsMax, compared, hasMerged);
+  }
+  async function mayAnswer(): Promise<void> {
+    await untilMerged();
+    // The table of the names is rebuilt after a merge. Until then it has the addresses from before the stop.
+    const isPending = (): boolean => !exchange.isPublished() && exchange.views().some(({ connection }) => connection === 'connected');
+    for (let waitedMs = 0; waitedMs < exchangeLimits.firstMergeMsMax && isPending(); waitedMs += stepMs) await setTimeout(stepMs);
   }
   return { caughtUp: mergedInTime(), hasPeerTime, mayAnswer };
 }

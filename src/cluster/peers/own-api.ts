@@ -3,10 +3,10 @@ import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { joinHostPort, splitHostPort } from '../../base/values/host-port.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
-import type { MemberValue } from '../../projections/intent/peers.ts';
+import type { MemberApi } from '../../projections/intent/peers.ts';
 
 /** Undefined: the API has no self-signed certificate for the address of the nameserver, as `init` and `join` write one. */
-export function ownApi({ enabled, address, tls }: Configuration['api'], nameserverAddress: string | undefined): MemberValue['api'] {
+export function ownApi({ enabled, address, tls }: Configuration['api'], nameserverAddress: string | undefined): MemberApi | undefined {
   if (!enabled || tls === undefined || nameserverAddress === undefined) return undefined;
   const certificate = certificateAt(tls.cert_path);
   if (certificate?.checkIP(nameserverAddress) === undefined || certificate.issuer !== certificate.subject) return undefined;

@@ -19,7 +19,7 @@
  *     zone                       NAME                       {settings: {}}, or null: as in the file
  *     challenge                  OWNER HOLDER               see `projections/intent/challenges.ts`
  *     server                     SERVICE ENDPOINT           the same, with the `order` of its addition or its `position` in an applied file
- *     peer                       FINGERPRINT                {url, name, nameserver, address}, and two settings: `projections/intent/peers.ts`
+ *     peer                       FINGERPRINT                {url, name, nameserver, address}, and three settings: `projections/intent/peers.ts`
  *     webhook                    NAME                       see `projections/intent/shared-webhooks.ts`
  *     serial                     ZONE, or . for all         a number
  *     upgrade                    log                        the last position of an earlier release, until the first merge has read it

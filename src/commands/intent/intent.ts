@@ -105,7 +105,7 @@ function zonesChangedBy({ section, name }: Subject, { domains, zones }: ActiveCo
 }
 
 function serialEntries(entries: readonly IntentEntry[], state: Configured): readonly IntentEntry[] {
-  const names = new Set(entries.flatMap((entry) => zonesChangedBy(entry, state.configuration)));
+  const names = new Set(entries.filter(isRequested).flatMap((entry) => zonesChangedBy(entry, state.configuration)));
   return (names.has(allZones) || names.size > zonesMax ? [allZones] : [...names]).map((zone) => serialEntry(zone, state));
 }
 

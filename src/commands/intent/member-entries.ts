@@ -6,9 +6,11 @@ import type { IntentEntry } from '../../events/intent/intent.ts';
 import { isSame } from '../../projections/configuration/configuration.ts';
 import { toJson } from '../../projections/intent/intent-subjects.ts';
 import {
+  apiOf,
   certificatesOf,
   hasJoinPending,
   type Member,
+  type MemberApi,
   type MemberValue,
   membersOf,
   peerSettings,
@@ -27,7 +29,7 @@ export interface Self {
   readonly hasMerged: boolean;
   /** Whether a peer has reported its removal. */
   readonly isRemoved: boolean;
-  readonly api?: MemberValue['api'];
+  readonly api?: MemberApi | undefined;
 }
 
 export const isSelf = (member: Member, { fingerprints }: Self): boolean =>
@@ -74,17 +76,16 @@ function ownMember(state: Configured, self: Self, url: string, isWhole: boolean)
     nameserver: address && (known?.nameserver ?? freeNameserver(state)),
     address: isWhole ? address : known?.address,
     joining: isWhole ? undefined : known?.joining,
-    api: self.api,
   };
 }
 
-function entriesFor({ fingerprint, url, name, nameserver, address, joining, api }: Member, state: Configured): readonly IntentEntry[] {
-  const value = toJson({ url, name, nameserver, address, joining, api } satisfies MemberValue);
+function entriesFor({ fingerprint, url, name, nameserver, address, joining }: Member, state: Configured): readonly IntentEntry[] {
+  const value = toJson({ url, name, nameserver, address, joining } satisfies MemberValue);
   const stored = storedMember(state.intent, fingerprint);
   return stored === null || isSame(stored, value) ? [] : [{ section: 'peer', name: fingerprint, value }];
 }
 
-/** What peers do not know about this node yet: a renewed certificate, its nameserver, and the end of its join. Empty without peers. */
+/** What peers do not know about this node yet: a renewed certificate, its nameserver, its API, and the end of its join. Empty without peers. */
 export function ownEntries(state: Configured, self: Self, isWhole: boolean): readonly IntentEntry[] {
   const members = membersOf(state);
   const [current, ...earlier] = self.fingerprints;
@@ -100,7 +101,14 @@ export function ownEntries(state: Configured, self: Self, isWhole: boolean): rea
   // Before a merge, it would not know the label that its inviter has reserved, or those that are taken.
   const takesLabel = self.hasMerged && state.configuration.configuration.overwatch.nameserver_address !== undefined;
   const describesItself = known?.nameserver !== undefined || known?.joining === true || takesLabel;
-  return describesItself && url !== undefined ? entriesFor(ownMember(state, self, url, isWhole), state) : [];
+  if (!describesItself || url === undefined) return [];
+  const own = ownMember(state, self, url, isWhole);
+  return [...entriesFor(own, state), ...apiEntries(own, self, state)];
+}
+
+function apiEntries(own: Member, { api }: Self, { intent }: Configured): readonly IntentEntry[] {
+  if (storedMember(intent, own.fingerprint) === null || isSame(apiOf(intent, own), api)) return [];
+  return [{ section: 'peer', name: own.fingerprint, setting: 'api', value: toJson(api) }];
 }
 
 /**

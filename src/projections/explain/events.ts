@@ -170,7 +170,10 @@ function describeSuspension(event: EventOf<'domain.suspended' | 'region.suspende
   return `change of ${subjectOf(event)} ${event.data.name} suspended: ${event.data.reason}`;
 }
 
-const changeText = ({ id, entries }: IntentChange) => (entries.some(isRequested) ? `change ${id}` : 'new SOA serial');
+function changeText({ id, entries }: IntentChange): string {
+  if (entries.some(isRequested)) return `change ${id}`;
+  return entries.some(({ section }) => section === 'peer') ? 'announced API' : 'new SOA serial';
+}
 
 const subjectOf = ({ type }: RuntimeChangeEvent) => type.slice(0, type.indexOf('.'));
 

@@ -13,7 +13,7 @@ import { entriesOf, type Intent, wholeEntry } from './intent.ts';
 
 /**
  * `nameserver`: its label in each zone, such as `ns2`. `joining`: its answers have not equalled those of its peers yet. Then the node removes
- * it, and sets `address`, that of the label. `api`: where clients reach its API, and its self-signed certificate in PEM.
+ * it, and sets `address`, that of the label.
  */
 const memberValue = z.object({
   url: z.url(),
@@ -24,7 +24,6 @@ const memberValue = z.object({
     .optional(),
   address: address.optional(),
   joining: z.literal(true).optional(),
-  api: z.object({ url: z.url(), certificate: z.string() }).optional(),
 });
 export type MemberValue = z.output<typeof memberValue>;
 
@@ -71,6 +70,16 @@ export function renewalsIn(intent: Intent): ReadonlyMap<string, readonly string[
     if (renewed !== undefined) for (const fingerprint of [first, ...renewed]) renewals.set(fingerprint, [first, ...renewed]);
   }
   return renewals;
+}
+
+const apiValue = z.object({ url: z.url(), certificate: z.string() });
+
+/** Where clients reach the API of a member, and its self-signed certificate in PEM. */
+export type MemberApi = z.output<typeof apiValue>;
+
+/** The setting `api`. Undefined: the member has announced none. */
+export function apiOf(intent: Intent, { fingerprint: name }: Member): MemberApi | undefined {
+  return apiValue.safeParse(entriesOf(intent, { section: 'peer', name }).find(({ setting }) => setting === 'api')?.value).data;
 }
 
 const retiredValue = z.object({ to: z.string(), name: z.string().optional() });

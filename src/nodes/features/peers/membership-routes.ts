@@ -20,7 +20,7 @@ import type { Configured } from '../../../commands/intent/intent-values.ts';
 import { inviterUrl, regionsFor, seatOf } from '../../../commands/intent/join-rules.ts';
 import { isSelf, memberIn, removalEntries, type Self } from '../../../commands/intent/member-entries.ts';
 import { sharedTokensIn } from '../../../projections/intent/api-tokens.ts';
-import { type Member, membersOf, type Seat } from '../../../projections/intent/peers.ts';
+import { apiOf, type Member, membersOf, type Seat } from '../../../projections/intent/peers.ts';
 import { isSigned } from '../../../projections/keys/key-rotation.ts';
 import type { AdmissionParts } from './admission-routes.ts';
 import { findPeer } from './routes.ts';
@@ -110,7 +110,7 @@ function encodeEndpoints(state: Configured, self: Self): ResponseOf<typeof listE
   return {
     overwatches: [
       { name: self.name, api: self.api ?? null },
-      ...peers.map(({ name, url, api }) => ({ name: name ?? url, api: api ?? null })),
+      ...peers.map((peer) => ({ name: peer.name ?? peer.url, api: apiOf(state.intent, peer) ?? null })),
     ],
     version: isCurrent ? (versions.sort().at(-1) ?? '') : null,
   };

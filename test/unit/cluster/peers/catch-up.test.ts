@@ -9,11 +9,24 @@ test('does not count the time in which the start keeps the thread busy as silenc
   const responded = new Promise<void>((resolve) => (respond = resolve));
   // The first comparison has failed.
   const start = () => ({ responded: Promise.resolve(), merged: Promise.resolve() });
-  const exchange = { start, syncNow: () => responded, views: () => [] };
+  const exchange = { start, syncNow: () => responded, views: () => [], isPublished: () => true };
   const { mayAnswer } = startCatchUp(exchange, false, true);
   const answering = mayAnswer().then(() => 'answers');
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, exchangeLimits.firstResponseMsMax + 50);
   assert.equal(await Promise.race([answering, setTimeout(10, 'waits')]), 'waits');
   respond();
+  assert.equal(await answering, 'answers');
+});
+
+test('opens DNS only when the table has what a peer has sent', async () => {
+  let isPublished = false;
+  const done = async () => {};
+  const start = () => ({ responded: done(), merged: done() });
+  const exchange = { start, syncNow: done, views: () => [{ connection: 'connected' }], isPublished: () => isPublished };
+  const answering = startCatchUp(exchange, false, true)
+    .mayAnswer()
+    .then(() => 'answers');
+  assert.equal(await Promise.race([answering, setTimeout(50, 'waits')]), 'waits');
+  isPublished = true;
   assert.equal(await answering, 'answers');
 });
