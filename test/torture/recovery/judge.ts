@@ -26,7 +26,7 @@ export interface Situation {
   readonly wholeSince: Map<Seat, number>;
   /** Overwatches that started without a peer, and so may have old addresses and cannot check their clock. */
   readonly isolated: Set<Seat>;
-  /** Overwatches whose clock and log are both ahead. Until two peers respond they sign for all times, as the manual says. */
+  /** Overwatches whose log is dated ahead, while too few peers respond to tell the time. They sign for all times, as the manual says. */
   readonly undecided: Set<Seat>;
   /** Since when resolvers must succeed; `Infinity` while no overwatch is whole. */
   resolvableSince: number;

@@ -127,8 +127,12 @@ async function restoreAlone(seat: Seat): Promise<void> {
   situation.isolated.add(seat);
   await faults.repair({ seat, kind: 'restore', how: 'oldest' });
   assert.equal(await judge.answersAll(seat), false);
+  // The first of them finds one peer down, and the restored one may not know its certificate yet.
+  for (const ahead of datedAhead) situation.undecided.add(ahead);
   for (const other of seats) if (other !== seat) await start(other);
   for (const each of seats) await untilWhole(each);
+  for (const each of seats) await untilKnown(each);
+  situation.undecided.clear();
   situation.isolated.delete(seat);
   await untilResolvable();
 }
