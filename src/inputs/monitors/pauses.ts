@@ -21,9 +21,10 @@ type StoredPause = z.output<typeof storedPause>;
 
 /** Time for all nodes to read the end of a pause, before it is deleted. */
 const keptMs = 60_000;
+const recordingMsMax = 1_000;
 
 export interface Pauses {
-  /** Resolves when the store has it. Without a pause: resumes the monitor. */
+  /** Resolves when the store and the state have it. Without a pause: resumes the monitor. */
   set(monitor: string, actor: Actor, pause?: { readonly reason: string; readonly until: number }): Promise<void>;
   /** Records the differences between store and state. */
   poll(): Promise<void>;
@@ -44,12 +45,21 @@ export function sharePauses(shared: SharedValues, engine: Pick<Engine, 'state' |
     }
   }
 
+  /** The event is only queued, and the client may read the monitor next. */
+  async function untilRecorded(monitor: string, reason: string | undefined): Promise<void> {
+    const end = clock.now() + recordingMsMax;
+    while (activePause(engine.state.monitors.get(monitor) ?? {}, clock.now())?.reason !== reason && clock.now() < end)
+      await new Promise<void>((resolve) => clock.schedule(clock.now() + 5, resolve));
+  }
+
   return {
-    set: (monitor, by, pause) =>
-      shared.request(async () => {
+    async set(monitor, by, pause) {
+      await shared.request(async () => {
         const stored = { reason: pause?.reason ?? null, until: (pause?.until ?? clock.now()) - offsetMs(), actor: by };
         record(monitor, await table.update(monitor, () => stored));
-      }),
+      });
+      await untilRecorded(monitor, pause?.reason);
+    },
     async poll() {
       const all = await table.list();
       for (const [id, { pause }] of engine.state.monitors) if (pause !== undefined || all.has(id)) record(id, all.get(id));

@@ -1,6 +1,6 @@
 /** A webhook that is applied on one overwatch is notified by its peer, with real processes and a real receiver. */
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { freePort, runProgram, startWebServer } from '../../e2e/overwatch-process.ts';
@@ -41,6 +41,9 @@ test('a peer notifies an applied webhook, also after a restart and the loss of i
   await first.kill();
   await server.close();
   await waitFor('the outage', () => story().length > 0);
+  // A message is recorded after its delivery.
+  const records = join(folder, second.name, 'data', 'notifications.json');
+  await waitFor('its record', () => existsSync(records) && readFileSync(records, 'utf8').includes('"key"'));
   await second.kill();
   server = await startWebServer(address, port);
   await second.start();
