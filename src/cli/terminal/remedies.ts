@@ -4,7 +4,7 @@ import type { NodeError } from '../client/node-error.ts';
 const byReason: Readonly<Record<string, string>> = {
   'token-missing': 'set OPENGSLB_TOKEN, or token_file of the context',
   'token-unknown':
-    'use a token of "opengslb tokens create", or one of the api.tokens of the node: set OPENGSLB_TOKEN, or token_file of the context',
+    'use one of the api.tokens of the node: set OPENGSLB_TOKEN, or token_file of the context. "opengslb tokens create" makes a new one',
   'tokens-needed': 'configure api.tokens on the node and set OPENGSLB_TOKEN, or run the command on the host of the node',
   'unknown-service': 'list services with "opengslb status"',
   'unknown-server': 'list servers with "opengslb servers list"',
