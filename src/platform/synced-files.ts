@@ -10,14 +10,13 @@ import {
   linkSync,
   mkdirSync,
   openSync,
-  readdirSync,
   renameSync,
   rmSync,
   statSync,
   writeSync,
 } from 'node:fs';
 import { open, rename, rm } from 'node:fs/promises';
-import { basename, dirname, join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 
 /** Whether a write failed because the disk is full or read-only, and not because of this user or this file. */
 export function isDiskUnwritable(error: unknown): boolean {
@@ -69,9 +68,6 @@ function writeFile(path: string, content: Uint8Array | string, mode: number): vo
   }
 }
 
-/** In each folder. */
-const damagedFilesMax = 20;
-
 /**
  * Keeps a file that cannot be read under a second name, before it is replaced or deleted. Returns that name; undefined: the disk rejects
  * it, which must not prevent a start.
@@ -84,19 +80,10 @@ export function keepDamaged(path: string): string | undefined {
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') copyFileSync(path, kept, constants.COPYFILE_EXCL);
     }
-    removeOldestDamaged(kept);
     return kept;
   } catch {
     return undefined;
   }
-}
-
-/** Each power loss can leave another one. */
-function removeOldestDamaged(kept: string): void {
-  const timeOf = (name: string) => /\.damaged-(\d{8}T\d{6}Z)$/.exec(name)?.[1] ?? '';
-  const others = readdirSync(dirname(kept)).filter((name) => timeOf(name) !== '' && name !== basename(kept));
-  others.sort((a, b) => timeOf(b).localeCompare(timeOf(a)));
-  for (const name of others.slice(damagedFilesMax - 1)) rmSync(join(dirname(kept), name), { force: true });
 }
 
 /** Such as `20261225T190003Z`. */

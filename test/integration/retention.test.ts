@@ -214,7 +214,8 @@ it('an overwatch that was stopped for long deletes old events, logs this, append
   assert.match(explained.stdout, new RegExp(`${a}:80: healthy since`));
   assert.match(changes.stdout, new RegExp(`${app}: .*${a}`), changes.stderr);
   assert.match(changes.stderr, /only the changes of that time are stored/);
-  assert.match(status.stdout, new RegExp(`events since ${beginsText}\\S*, log position \\d+\n`));
+  assert.match(status.stdout, /opengslb [^,]+, log position \d+\n$/);
+  assert.match(status.stderr, new RegExp(`^log of .+: events since ${beginsText}\\S*\n`));
   const { events, oldest } = told();
   assert.deepEqual([events, oldest], [4, { position: 5, at: now - 5 * dayMs }]);
   await withLog(async (log) => {

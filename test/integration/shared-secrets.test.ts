@@ -66,7 +66,7 @@ it('creates one token, which survives a restart and is in no event', async (t) =
   );
 });
 
-it('keeps the newest 1,000 secrets that no entry names, and a named one however old it is', async (t) => {
+it('keeps all secrets that no entry names, as 0.2.0 did', async (t) => {
   const { secrets, open, folder } = await nodeOf(t, 'a');
   const token = await secrets.agentToken(app);
   const shared = join(folder, 'shared');
@@ -78,7 +78,7 @@ it('keeps the newest 1,000 secrets that no entry names, and a named one however 
     utimesSync(join(shared, name), 10 + index, 10 + index);
   }
   const added = open().add('another one');
-  assert.deepEqual(readdirSync(shared).sort(), [...unnamed.slice(2), named, added].sort());
+  assert.deepEqual(readdirSync(shared).sort(), [...unnamed, named, added].sort());
   assert.equal(await open().agentToken(app), token);
 });
 

@@ -4,7 +4,7 @@
  * The digest is public, so only random or salted secrets belong here.
  */
 import { createHash, randomBytes } from 'node:crypto';
-import { readdirSync, rmSync, statSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { CodedError } from '../../base/program-error.ts';
@@ -61,9 +61,6 @@ const secretLengthMax = 8_192;
 /** As JSON. The others follow in the next exchange. */
 const secretBytesPerMessage = 400_000;
 const secretsPerMessage = 1_000;
-/** Stored secrets that no entry names, such as those of replaced tokens. */
-const unnamedMax = 1_000;
-const removalIntervalMs = 3_600_000;
 const responseMsMax = 2_000;
 /** While this node lacks a secret, and otherwise for peers that cannot connect to it. */
 const intervalsMs = { lacking: 2_000, complete: 20_000 };
@@ -100,25 +97,10 @@ export function openSharedSecrets({ engine, clock, channel, origin, folder, ofFi
     return known.get(digest);
   }
 
-  let removedAt = Number.NEGATIVE_INFINITY;
-  /** Only before another one is stored: a node that has lost its log names none, and may get the log back. */
-  function removeUnnamed(): void {
-    if (clock.now() < removedAt + removalIntervalMs) return;
-    removedAt = clock.now();
-    const needed = new Set(named());
-    const unnamed = readdirSync(shared).filter((name) => /^[0-9a-f]{64}$/.test(name) && !needed.has(name));
-    const dated = unnamed.map((digest) => ({ digest, at: statSync(join(shared, digest)).mtimeMs }));
-    for (const { digest } of dated.sort((a, b) => b.at - a.at).slice(unnamedMax)) {
-      known.delete(digest);
-      rmSync(join(shared, digest), { force: true });
-    }
-  }
-
   function add(secret: string): string {
     const digest = digestOf(secret);
     withSecretsErrors(shared, () => {
       makeSyncedFolder(shared);
-      removeUnnamed();
       replaceSynced(join(shared, digest), secret, 0o600);
     });
     known.set(digest, secret);

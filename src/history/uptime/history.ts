@@ -41,9 +41,6 @@ export interface HistoryOptions {
 
 /** Summaries of hours are deleted after this time; those of days are kept. */
 export const hoursKeptMs = 8 * dayMs;
-const daysKeptMsMin = 366 * dayMs;
-/** 25 years of 1,000 monitors. */
-const daysBytesMax = 1024 ** 3;
 /** Of a longer time without events, such as a step of the clock, only the end is summarized. */
 const silenceMsMax = 366 * dayMs;
 const intervalMs = 5_000;
@@ -79,7 +76,7 @@ export function followUptime({ log, folder, clock, warn, holders }: HistoryOptio
     // Once a day is enough for the older part of a long log.
     if (storedPosition > 0 && log.synced.at - at > hourMs && open.from % dayMs !== 0) return;
     await store();
-    removeExpiredSummaries(open, files);
+    removeExpiredHours(open, files);
   }
 
   async function readLog(): Promise<void> {
@@ -146,16 +143,9 @@ export async function storeHoursBefore(open: OpenHours, files: SummaryFiles, end
   }
 }
 
-/** Hours expire by their age. Days expire by their size, but not within the longest period of a query. */
-export function removeExpiredSummaries(open: Pick<OpenHours, 'from'>, files: SummaryFiles): void {
+export function removeExpiredHours(open: OpenHours, files: SummaryFiles): void {
   const isExpired = ([from, to]: Period) => to - from === hourMs && to <= floorTo(open.from - hoursKeptMs, dayMs);
-  const periods = files.periods();
-  for (const period of periods.filter(isExpired)) files.remove(period);
-  let bytes = 0;
-  for (const day of periods.filter(([from, to]) => to - from === dayMs).sort(([a], [b]) => b - a)) {
-    bytes += files.bytesOf(day);
-    if (bytes > daysBytesMax && day[1] <= open.from - daysKeptMsMin) files.remove(day);
-  }
+  for (const period of files.periods().filter(isExpired)) files.remove(period);
 }
 
 /** Of the first open hour. */

@@ -41,8 +41,6 @@ export interface Holders {
   store(): void;
 }
 
-const termsMax = 10_000;
-
 /** `dataFolder`: the data directory. */
 export function openHolders(dataFolder: string, warn: Warn, readTerms: () => Promise<readonly KnownTerm[]>): Holders {
   const path = join(dataFolder, 'uptime', 'v1', 'holders');
@@ -60,15 +58,13 @@ export function openHolders(dataFolder: string, warn: Warn, readTerms: () => Pro
 
   function add(added: readonly KnownTerm[]): void {
     for (const term of added) {
-      // The store still has those that were dropped here.
-      if (terms.length >= termsMax && term.beganAt < terms[0]!.beganAt) continue;
       const known = find(term);
       if (known === undefined) terms.push(term);
       else if (term.holder === null && known.holder !== null) known.holder = null;
       else continue;
       [changedAt, isStored] = [Math.min(changedAt, term.beganAt), false];
     }
-    terms.sort((a, b) => a.beganAt - b.beganAt).splice(0, terms.length - termsMax);
+    terms.sort((a, b) => a.beganAt - b.beganAt);
     if (!isStored) store();
   }
 

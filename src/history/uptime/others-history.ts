@@ -14,7 +14,7 @@ import type { MonitorSettings } from '../../events/settings/monitor.ts';
 import type { Warn } from '../../platform/logger.ts';
 import { runInSlices } from '../../platform/run-in-slices.ts';
 import { intervalMsOf } from '../../projections/monitors/schedule.ts';
-import { hoursKeptMs, removeExpiredSummaries, storeHoursBefore, type UptimeHistory } from './history.ts';
+import { hoursKeptMs, removeExpiredHours, storeHoursBefore, type UptimeHistory } from './history.ts';
 import type { Holders, Tenure } from './holders.ts';
 import { addCheck, defineAll, endResults, graceMs, type OpenHours } from './open-hours.ts';
 import { openSummaryFiles } from './summary-files.ts';
@@ -97,7 +97,7 @@ export function openOthersHistory({ folder, holders, source, isStopping, warn }:
     if (end <= open.from) return;
     await storeHoursBefore(open, files, end, isStopping);
     await store();
-    removeExpiredSummaries(open, files);
+    removeExpiredHours(open, files);
   }
 
   async function readTenure(from: number, end: number, monitors: readonly MonitorSettings[]): Promise<void> {

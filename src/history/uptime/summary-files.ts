@@ -8,7 +8,7 @@
  *
  * A summary is a keyed file (`platform/keyed-file.ts`) with two parts, by the id of the monitor: timelines, then timings.
  */
-import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { gunzipSync, gzip } from 'node:zlib';
@@ -44,7 +44,6 @@ export interface SummaryFiles {
   /** `period`: an hour or a day. */
   write(period: Period, summary: Summary): Promise<void>;
   remove(period: Period): void;
-  bytesOf(period: Period): number;
   /** Undefined: missing or damaged. */
   readOpen(): { readonly open: OpenHours; readonly progress: Progress } | undefined;
   /** `open` must not change meanwhile. */
@@ -76,7 +75,6 @@ export function openSummaryFiles(dataFolder: string, warn: Warn, subfolder = '')
       await replaceInBackground(pathOf(period), await runInSlices(encodeKeyedFile([timelines, timings])));
     },
     remove: (period) => rmSync(pathOf(period), { force: true }),
-    bytesOf: (period) => statSync(pathOf(period), { throwIfNoEntry: false })?.size ?? 0,
     readOpen() {
       if (!existsSync(openPath)) return undefined;
       try {

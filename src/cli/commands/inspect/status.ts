@@ -21,7 +21,7 @@ import {
   problemsOfNodes,
   type SeenProblem,
 } from '../../client/problems/problems.ts';
-import { findingExitCode } from '../../terminal/compatibility.ts';
+import { findingExitCode, laterLines } from '../../terminal/compatibility.ts';
 import { CommandFailure, exitCodes } from '../../terminal/failure.ts';
 import { addressDrainLines, drainLines, freezeLines, shiftLines } from '../../terminal/move-rows.ts';
 import { commandWith, type NodeFlags, printJson, withNodeFlags } from '../../terminal/node-flags.ts';
@@ -88,7 +88,11 @@ async function statusOfNodes(clients: readonly NodeClient[], { json }: StatusFla
       causes: causesOfNodes(nodes),
       nodes: shown,
     });
-  } else process.stdout.write(statusText(nodes, first.moves, problems, clients.length - unavailable.length, clients.length));
+  } else {
+    process.stdout.write(statusText(nodes, first.moves, problems, clients.length - unavailable.length, clients.length));
+    // Scripts of 0.2.0 read standard output, and have no compatibility mode.
+    for (const line of laterLines(nodes.flatMap(({ status }) => reachLines(status)))) process.stderr.write(`${line}\n`);
+  }
   const statuses = nodes.map(({ status }) => status);
   failIfUnavailable(unavailable.length, clients.length, findingExitCode(exitCodes.unreachable), unavailableRemedy(statuses, errors.length));
   const { critical } = countProblems(problems, nodes);
@@ -215,9 +219,12 @@ function serviceRows(services: NodeStatus['services'], problems: readonly SeenPr
 }
 
 function nodeLine(status: NodeStatus): string {
-  const { endpoint, node, version, position, logBegins } = status;
-  const reach = logBegins === null ? '' : `events since ${momentOf(logBegins)}, `;
-  return `${style.strong(plain(node ?? endpoint))} at ${endpoint}: ${readinessText(status)}, opengslb ${plain(version)}, ${reach}log position ${position}`;
+  const { endpoint, node, version, position } = status;
+  return `${style.strong(plain(node ?? endpoint))} at ${endpoint}: ${readinessText(status)}, opengslb ${plain(version)}, log position ${position}`;
+}
+
+function reachLines({ endpoint, node, logBegins }: NodeStatus): string[] {
+  return logBegins === null ? [] : [`log of ${plain(node ?? endpoint)}: events since ${momentOf(logBegins)}`];
 }
 
 function leaseLine({ name, holder, own }: NodeStatus['leases'][number]): string {

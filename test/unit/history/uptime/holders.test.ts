@@ -38,17 +38,13 @@ test('a restart of the only node ends no result', async (context) => {
   assert.equal(await stripWith(context, []), 'dddddddddddd');
 });
 
-test('keeps the newest 10,000 terms, and does not take older ones from the store again', async (context) => {
+test('keeps all terms, as 0.2.0 did', async (context) => {
   const terms = Array.from({ length: 10_002 }, (_, token) => ({ token, beganAt: start + token, holder: `node-${token % 2}` }));
-  let asked = terms.length;
   const holders = openHolders(
     monitorFolder(context),
     () => {},
-    async () => terms.slice(0, asked),
+    async () => terms,
   );
   await holders.refresh();
-  assert.deepEqual([holders.others().length, holders.others()[0]?.first.token, holders.takeChange()], [10_000, 2, start]);
-  asked = 2;
-  await holders.refresh();
-  assert.equal(holders.takeChange(), Infinity);
+  assert.deepEqual([holders.others().length, holders.others()[0]?.first.token], [10_002, 0]);
 });
