@@ -106,6 +106,12 @@ async function runCommand(words: string, { apiUrl }: ProbedNode, folder: string)
   return { bytes: output.length, clientMs: childrenCpuMs() - before, failure };
 }
 
+async function reloadChanged(node: ProbedNode, folder: string): Promise<Outcome> {
+  const [file, domain] = [join(folder, 'config.yaml'), `"name":"${nameAt(1)}"`];
+  await writeFile(file, readFileSync(file, 'utf8').replace(domain, `${domain},"ttl":25`));
+  return runCommand('config reload', node, folder);
+}
+
 /** Until each route that the page asks has responded once. It keeps asking some. */
 async function openPage(fragment: string, { apiUrl }: ProbedNode): Promise<Outcome> {
   const browser = await startBrowser();
@@ -182,6 +188,7 @@ async function measure(count: number): Promise<ReadonlyMap<string, Row>> {
       ...(await routeCases(node)),
       ['GET /metrics', () => download(`http://${metrics}/metrics`)],
       ...commands.map((words) => [words, () => runCommand(words, node, folder)] as const),
+      ['config reload, with another TTL of one name', () => reloadChanged(node, folder)],
       ...pages.map((fragment) => [`page #/${fragment}`, () => openPage(fragment, node)] as const),
     ];
     const rows = await measureCases(node, cases);

@@ -48,6 +48,8 @@ export interface HealthChecker {
    * spread over the interval. If a backend is listed twice, the last entry applies.
    */
   setChecks(targets: readonly ScheduledCheck[]): void;
+  /** One target for each check that runs: backends with the same endpoint and settings share one. */
+  distinctChecks(): readonly ScheduledCheck[];
   /**
    * Runs checks immediately, before scheduled ones, and resolves with the results after they are recorded. A running check
    * started too early to count, so it is followed by another one. Backends that are removed meanwhile are left out. A failure
@@ -149,6 +151,10 @@ export function createHealthChecker(options: HealthCheckerOptions): HealthChecke
     setChecks(targets) {
       if (stopping === undefined) replace(targets);
     },
+    distinctChecks: () =>
+      Array.from(shared.backends.values())
+        .filter((backend) => backend.check.backends[0] === backend)
+        .map(({ target }) => target),
     async checkNow(filter = () => true) {
       const requested = [...shared.backends.values()].filter(({ target }) => filter(target));
       const answers = requested.map((backend) => {

@@ -79,6 +79,7 @@ export function createSharedChecks({ clock, left, removed }: SharedChecksOptions
   const backends = new Map<string, Backend>();
   /** By check key: the newest check with these settings. */
   const checks = new Map<string, SharedCheck>();
+  let lastListed: readonly ScheduledCheck[] = [];
 
   /** Adds the backend to the existing check with its settings, if that is not full, or to a new one. */
   function join(backend: string, target: ScheduledCheck): SharedCheck {
@@ -107,10 +108,20 @@ export function createSharedChecks({ clock, left, removed }: SharedChecksOptions
     if (checks.get(check.key) === check) checks.delete(check.key);
   }
 
+  /** The keys of the backends that may be gone, and the targets that may be new. All of them, if a backend is or was listed twice. */
+  function differenceTo(listed: readonly ScheduledCheck[]): readonly [Iterable<string>, ReadonlyMap<string, ScheduledCheck>] {
+    const [before, after] = withoutCommonEnds(lastListed, listed);
+    const [keys, targets] = [new Set(before.map(backendKeyOf)), byBackend(after)];
+    const isListedTwice = lastListed.length > backends.size || [...targets.keys()].some((key) => backends.has(key) && !keys.has(key));
+    return isListedTwice ? [backends.keys(), byBackend(listed)] : [keys, targets];
+  }
+
   function replace(listed: readonly ScheduledCheck[]): readonly SharedCheck[] {
-    const targets = new Map(listed.map((target) => [backendKeyOf(target), target]));
-    for (const [key, backend] of backends) {
+    const [keys, targets] = differenceTo(listed);
+    lastListed = listed;
+    for (const key of keys) {
       if (targets.has(key)) continue;
+      const backend = backends.get(key) as Backend;
       backends.delete(key);
       leave(backend);
       removed(backend);
@@ -126,6 +137,19 @@ export function createSharedChecks({ clock, left, removed }: SharedChecksOptions
   }
 
   return { backends, replace, forget };
+}
+
+/** Both lists without the objects with which both begin, and with which both end. */
+function withoutCommonEnds<T>(one: readonly T[], other: readonly T[]): readonly [readonly T[], readonly T[]] {
+  const shorter = Math.min(one.length, other.length);
+  let [head, tail] = [0, 0];
+  while (head < shorter && one[head] === other[head]) head += 1;
+  while (head + tail < shorter && one[one.length - 1 - tail] === other[other.length - 1 - tail]) tail += 1;
+  return [one.slice(head, one.length - tail), other.slice(head, other.length - tail)];
+}
+
+function byBackend(targets: readonly ScheduledCheck[]): ReadonlyMap<string, ScheduledCheck> {
+  return new Map(targets.map((target) => [backendKeyOf(target), target]));
 }
 
 function backendKeyOf({ service, address, port }: ScheduledCheck): string {

@@ -81,15 +81,14 @@ export function createCapacityWarning(atStart: Configuration, openFilesMax: numb
   };
 }
 
-/** Servers with the same endpoint and settings share one check. */
+/** `scheduled`: one target for each check, also if several servers share it. */
 export function loadOfScheduled(scheduled: readonly ScheduledCheck[]): Load {
-  const entryOf = ({ intervalMs, retries, check }: ScheduledCheck) =>
-    [
-      JSON.stringify([intervalMs, retries?.intervalMs, check]),
-      { ...withRetries({ timeoutMs: check.timeoutMs, intervalMs }, retries), parts: singleTargetsOf(check).length },
-    ] as const;
+  const loadOfOne = ({ intervalMs, retries, check }: ScheduledCheck): CheckLoad => {
+    const times = withRetries({ timeoutMs: check.timeoutMs, intervalMs }, retries);
+    return { timeoutMs: times.timeoutMs, intervalMs: times.intervalMs, parts: singleTargetsOf(check).length };
+  };
   const count = scheduled.reduce((sum, { check }) => sum + singleTargetsOf(check).length, 0);
-  return { count, checks: () => [...new Map(scheduled.map(entryOf)).values()] };
+  return { count, checks: () => scheduled.map(loadOfOne) };
 }
 
 export function loadOfMonitors(monitors: readonly MonitorSettings[]): Load {

@@ -43,7 +43,7 @@ export interface CheckingParts {
   readonly maxConcurrent: number;
   readonly secrets: ActiveSecrets;
   readonly logger: Logger;
-  /** Called with each list of scheduled checks. */
+  /** Called after each assignment, with one target for each check that runs. */
   readonly assigned?: (scheduled: readonly ScheduledCheck[]) => void;
   /** Default: those that connect to the servers. */
   readonly checks?: Checks;
@@ -92,8 +92,8 @@ export function prepareChecks(
       if (isStopped) return;
       const scheduled = targets();
       if (scheduled.length >= serversForThread) threads.movePlainChecks();
-      parts.assigned?.(scheduled);
       checker.setChecks(scheduled);
+      parts.assigned?.(checker.distinctChecks());
     },
     stop() {
       isStopped = true;

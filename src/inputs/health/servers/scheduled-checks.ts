@@ -16,14 +16,14 @@ import { withPlainSecrets } from './plain-secrets.ts';
  * while events contain digests. An unchanged server keeps its object, so that schedules can be compared by identity.
  */
 export function validationTargets(state: State, secrets: () => ReadonlyMap<string, string>): () => readonly ScheduledCheck[] {
-  let cache: KnownTargets = noTargets();
+  let cache: KnownTargets = noTargets(undefined);
   let inputs: readonly unknown[] = [];
   const withOldChecks = oldCheckAdder(state);
   return () => {
     const { configuration: active, registry } = state;
     if (active === undefined || !isValidationEnabled(active)) return [];
     const values = secrets();
-    if (active !== inputs[0] || values !== inputs[1]) cache = noTargets();
+    if (active !== inputs[0] || values !== inputs[1]) cache = stillValid(cache, active, values);
     inputs = [active, values];
     const build = targetBuilder(active, values);
     const targets: ScheduledCheck[] = [];
@@ -38,12 +38,23 @@ export function validationTargets(state: State, secrets: () => ReadonlyMap<strin
 }
 
 interface KnownTargets {
+  /** Besides the server, all that a check depends on. */
+  readonly sources: unknown;
   readonly byServer: WeakMap<Server, ScheduledCheck>;
   readonly byService: Map<string, { readonly list: ServersOfService; readonly targets: readonly ScheduledCheck[] }>;
 }
 
-function noTargets(): KnownTargets {
-  return { byServer: new WeakMap(), byService: new Map() };
+function noTargets(sources: unknown): KnownTargets {
+  return { sources, byServer: new WeakMap(), byService: new Map() };
+}
+
+/** A change of domains or records changes no check. */
+function stillValid(known: KnownTargets, active: ActiveConfiguration, secrets: ReadonlyMap<string, string>): KnownTargets {
+  const ofRegions = Array.from(active.regions, ([name, region]) => [name, region.health_check]);
+  const sources = [active.configuration.overwatch.validation, ofRegions, secrets];
+  if (!isDeepStrictEqual(sources, known.sources)) return noTargets(sources);
+  for (const service of known.byService.keys()) if (!active.domains.has(service)) known.byService.delete(service);
+  return known;
 }
 
 function ofServer({ byServer }: KnownTargets, server: Server, build: (server: Server) => ScheduledCheck): ScheduledCheck {

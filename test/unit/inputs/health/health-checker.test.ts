@@ -403,6 +403,7 @@ test('shares one check between backends with the same target and settings', asyn
   await clock.moveTo(1_500);
   assert.deepEqual(startsOf(80), [0, 1_000]);
   assert.deepEqual(servicesOf(recorded), [...names, ...names]);
+  assert.equal(validator.distinctChecks().length, 1);
 });
 
 test('does not share checks with another path, header or interval', async () => {

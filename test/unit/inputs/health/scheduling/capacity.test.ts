@@ -81,13 +81,9 @@ test('warns of scheduled checks that are not in the file, and again only when th
     typeof createCapacityWarning
   >[2];
   const warn = createCapacityWarning(configuration.parse(overwatch([], limited)), 65_536, logger);
-  const assign = (count: number, endpoints = count) =>
-    warn(
-      loadOfScheduled(
-        many(count, (index) => ({ intervalMs: 5_000, check: { port: index % endpoints, timeoutMs: 2_500 } }) as ScheduledCheck),
-      ),
-    );
-  assign(1_000, 10);
+  const assign = (count: number) =>
+    warn(loadOfScheduled(many(count, (index) => ({ intervalMs: 5_000, check: { port: index, timeoutMs: 2_500 } }) as ScheduledCheck)));
+  assign(10);
   assert.equal(remedies.length, 0);
   for (const count of [1_000, 1_000, 1_100, 2_000, 100, 2_000]) assign(count);
   assert.deepEqual(

@@ -83,6 +83,23 @@ describe('the targets of health checks', () => {
     assert.deepEqual(targets(), []);
   });
 
+  it('stay identical when only a domain changes', () => {
+    const state = known();
+    const targets = validationTargets(state, () => new Map());
+    const [before] = targets();
+    fold(state, applied(oneDomain([a, b], { ttl: 7 })));
+    assert.equal(state.configuration?.domains.get('app.example.com')?.ttl, 7);
+    assert.equal(targets()[0], before);
+  });
+
+  it('are replaced when the check of their region changes', () => {
+    const state = known(withHeader('first'));
+    const targets = validationTargets(state, () => none);
+    targets();
+    fold(state, applied(withHeader('second')));
+    assert.deepEqual(targets()[0]?.check.headers, { 'X-Key': 'second' });
+  });
+
   it('contain the current secrets instead of their digests', () => {
     let secrets: ReadonlyMap<string, string> = new Map([['digest', 'first']]);
     const targets = validationTargets(known(withHeader('digest')), () => secrets);
