@@ -100,11 +100,13 @@ function* decideUntried(
   yield;
   const isChange = origin !== undefined && entries.length > 0;
   const implied = isChange && entries.every(isShared) ? yield* impliedPrimaries(events, state) : [];
-  const shared = isChange ? [changeEvent([...entries, ...implied], envelope, origin, request, state as Configured)] : [];
+  const shared = isChange ? [yield* changeEvent([...entries, ...implied], envelope, origin, request, state as Configured)] : [];
   let plan: TrialPlan | undefined;
   const onPlan = trial && ((planned: TrialPlan): void => void (plan = planned));
+  const tooLarge = beyondLimit(entries, state);
+  yield;
   const rejection =
-    beyondLimit(entries, state) ??
+    tooLarge ??
     (isForced(command) ? undefined : zoneGuard(command, events, state, recentQueries)) ??
     (isForced(command) ? undefined : yield* guard([...events, ...shared.filter(isPreviewed)], state, recentQueries, onChange, onPlan));
   if (rejection !== undefined) return rejection;
@@ -116,7 +118,8 @@ function* decideUntried(
 function* effectsAndEntries({ command, origin, onlyThisNode }: CommandEnvelope, state: Configured): Steps<IntentDecision | Rejection> {
   const kind = kinds[command.kind] as CommandKind<Command>;
   if ('entries' in kind) {
-    const entries = kind.entries(command, state);
+    const wanted = kind.entries(command, state);
+    const entries = 'next' in wanted ? yield* wanted : wanted;
     return isRejection(entries) ? entries : yield* commitEntries(entries, isForced(command), state);
   }
   const { rule } = 'shared' in kind ? kind.shared : kind;
@@ -155,7 +158,7 @@ type TokenAction = NonNullable<Configuration['api']['tokens'][number]['actions']
 
 /** The entries are shared, and their effects are the events. */
 interface WithEntries<C> {
-  readonly entries: (command: C, state: Configured) => readonly IntentEntry[] | Rejection;
+  readonly entries: (command: C, state: Configured) => readonly IntentEntry[] | Rejection | Steps<readonly IntentEntry[] | Rejection>;
 }
 
 /** The events stay on this node. */

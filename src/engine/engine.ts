@@ -15,8 +15,8 @@
  */
 
 import assert from 'node:assert/strict';
-import { runSteps } from '../base/steps.ts';
-import type { CommandEnvelope, Rejection } from '../commands/command.ts';
+import { runSteps, type Steps } from '../base/steps.ts';
+import type { Command, CommandEnvelope, Rejection } from '../commands/command.ts';
 import type { TriedEnvelope, Untried } from '../commands/trial/trial.ts';
 import type { Event, NewEvent, NewEventOf } from '../events/event.ts';
 import { runInSlices } from '../platform/run-in-slices.ts';
@@ -68,6 +68,8 @@ export interface Engine {
   execute(envelope: CommandEnvelope, options?: { readonly mayBuffer?: boolean }): Promise<Tried<Outcome>>;
   /** Returns the events of a command and the resulting change of answers, or its rejection. Appends nothing. */
   dryRun(envelope: CommandEnvelope, changesMax?: number): Promise<Tried<DryRun>>;
+  /** Runs steps that read the state for a command: in slices if the command is large. The state does not change between them. */
+  examine<T>(command: Command, steps: Steps<T>): Promise<T | Rejection>;
   /** Stops accepting input, and waits until everything queued is appended and synced. */
   stop(): Promise<void>;
 }
@@ -116,10 +118,9 @@ export function createEngine(
     });
   }
 
-  async function dryRun(envelope: TriedEnvelope, changesMax: number): Promise<DryRun | Rejection> {
+  async function examine<T>(command: Command, steps: Steps<T>): Promise<T | Rejection> {
     loop.wake();
-    const steps = dryRunInSteps(envelope, state, world.recentQueries, changesMax);
-    if (!loop.isRunning() || !isLarge(envelope.command, state)) return runSteps(steps);
+    if (!loop.isRunning() || !isLarge(command, state)) return runSteps(steps);
     if (loop.queuedTasks() >= queuedCommandsMax) return tooMany(queuedCommandsMax);
     return new Promise((resolve, reject) => loop.runBetweenTurns(() => runInSlices(steps).then(resolve, reject)));
   }
@@ -154,7 +155,9 @@ export function createEngine(
     },
     flush,
     execute: (envelope, { mayBuffer = false } = {}) => trials.execute(envelope, (tried) => execute(tried, mayBuffer)),
-    dryRun: (envelope, changesMax = Number.POSITIVE_INFINITY) => trials.dryRun(envelope, (tried) => dryRun(tried, changesMax)),
+    dryRun: (envelope, changesMax = Number.POSITIVE_INFINITY) =>
+      trials.dryRun(envelope, (tried) => examine(tried.command, dryRunInSteps(tried, state, world.recentQueries, changesMax))),
+    examine,
     async stop() {
       trials.stop();
       for (flush(); loop.turning() !== undefined; flush()) await loop.turning();

@@ -10,6 +10,16 @@ const manyEntries = 1_000;
 /** Lower, because an attestation follows each minute in which an answer changed. */
 const manyAttestedNames = 2_000;
 
+/** The guard computes an answer for each name that these affect. */
+const mayAffectAllNames: ReadonlySet<Command['kind']> = new Set([
+  'drainRegion',
+  'undrainRegion',
+  'drainHost',
+  'undrainHost',
+  'endFreeze',
+  'changeAtRunTime',
+]);
+
 export function isLarge(command: Command, { configuration, registry, intent }: State): boolean {
   if (command.kind === 'takeCheckpoint') return serversIn(registry) + subjectsIn(intent) >= manyEntries;
   if (command.kind === 'compactIntent') return subjectsIn(intent) >= manyEntries;
@@ -20,8 +30,7 @@ export function isLarge(command: Command, { configuration, registry, intent }: S
   }
   if (command.kind === 'resumeIntent' || command.kind === 'undoChange') return subjectsIn(intent) >= manyEntries;
   if (command.kind === 'attestAnswers') return (configuration?.domains.size ?? 0) >= manyAttestedNames;
-  if (command.kind === 'drainRegion' || command.kind === 'undrainRegion') return (configuration?.domains.size ?? 0) >= manyEntries;
-  if (command.kind === 'changeAtRunTime' || command.kind === 'setRecords' || command.kind === 'setZone')
-    return (configuration?.domains.size ?? 0) >= manyNames;
+  if (mayAffectAllNames.has(command.kind)) return (configuration?.domains.size ?? 0) >= manyEntries;
+  if (command.kind === 'setRecords' || command.kind === 'setZone') return (configuration?.domains.size ?? 0) >= manyNames;
   return command.kind === 'applyConfiguration' && command.configuration.domains.length >= manyNames;
 }

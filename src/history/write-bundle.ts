@@ -78,8 +78,11 @@ async function* textInSteps(source: BundleSource, options: BundleOptions): Async
     }
     // A configuration and all its servers are one batch.
     for (let from = 0; from < batch.events.length; from += entriesInStep) {
+      // A large configuration takes long to decode, to apply and to write.
+      await pause?.();
       const written = batch.events.slice(from, from + entriesInStep).map(redact);
       for (const event of joiner.add(written.map(upcast))) evolve(state, event);
+      await pause?.();
       yield `${written.map(readableLine).join('\n')}\n`;
     }
     for (const mark of markOf(batch, events === 0)) yield `${mark}\n`;

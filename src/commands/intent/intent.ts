@@ -4,7 +4,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import type { Steps } from '../../base/steps.ts';
+import { mapInSteps, type Steps } from '../../base/steps.ts';
 import type { IdempotencyKey, NewEvent } from '../../events/event.ts';
 import type { IntentChange, IntentEntry } from '../../events/intent/intent.ts';
 import { type ActiveConfiguration, namesOf } from '../../projections/configuration/configuration.ts';
@@ -43,13 +43,16 @@ import { restoredChanges } from './restore-asserted.ts';
 const zonesMax = 100;
 
 /** The event that shares the entries. */
-export function changeEvent(
+export function* changeEvent(
   entries: readonly IntentEntry[],
   { command, actor, reason }: CommandEnvelope,
   origin: Origin,
   request: IdempotencyKey | undefined,
   state: Configured,
-): NewEvent {
+): Steps<NewEvent> {
+  const withFiles = yield* mapInSteps(entries, (entry) => withSeenFile(entry, state));
+  const serials = serialEntries(entries, state);
+  yield;
   const version = versionOf(nextTime(state), originOf(entries, command, origin));
   const change: IntentChange = {
     id: changeId(version, request),
@@ -60,7 +63,7 @@ export function changeEvent(
     ...(reason !== undefined && { reason }),
     ...(request !== undefined && { request }),
     ...(command.kind === 'undoChange' && { undoes: command.id }),
-    entries: [...entries.map((entry) => withSeenFile(entry, state)), ...serialEntries(entries, state)],
+    entries: [...withFiles, ...serials],
   };
   return { type: 'intent.changed', data: { change } };
 }

@@ -572,6 +572,21 @@ describe('a command', () => {
   });
 });
 
+it('examines a large command while the event loop runs, and before a later command applies', async () => {
+  const { engine } = await running();
+  await executed(engine, applying(manyDomains(1_000), { force: true }));
+  let later: Promise<unknown> | undefined;
+  function* positions() {
+    const [first, seen] = [engine.state.position, { turn: false }];
+    later = executed(engine, settingOverride(a, 'down'));
+    setImmediate(() => (seen.turn = true));
+    for (let step = 0; !seen.turn && step < 1e8; step += 1) yield;
+    return { turn: seen.turn, moved: engine.state.position - first };
+  }
+  assert.deepEqual(await engine.examine({ kind: 'endFreeze', services: null, force: false }, positions()), { turn: true, moved: 0 });
+  await later;
+});
+
 describe('a dry run', () => {
   for (const overMs of [0, 60_000]) {
     it(`of a drain over ${overMs} ms counts each of many names once, before a later command applies`, async () => {
