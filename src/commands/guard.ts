@@ -22,7 +22,7 @@ import type { Candidate } from '../projections/answers/candidate-tiers.ts';
 import { type ClientView, clientViewsOf, everyone } from '../projections/clients/client-views.ts';
 import { createShift, type QueryMix, type Shift } from '../projections/clients/query-mix.ts';
 import type { ActiveConfiguration } from '../projections/configuration/configuration.ts';
-import { recordSetNamesIn } from '../projections/configuration/record-sets.ts';
+import { hasRecordSet } from '../projections/configuration/record-sets.ts';
 import { type AnswerChange, answerChange, stateAfter } from '../projections/preview.ts';
 import type { State } from '../projections/state.ts';
 import { completed } from '../projections/traffic-moves/traffic-moves.ts';
@@ -130,8 +130,8 @@ export function* unguardedPlan(events: readonly NewEvent[], state: State): Steps
 /** Whether a name that is no domain yet has addresses from static records, or as an alias. They count as one healthy server. */
 function hasOtherAddress({ configuration: active }: State, name: string): boolean {
   if (active === undefined || active.domains.has(name)) return false;
-  const sets = recordSetNamesIn(active.configuration.dns.zones);
-  return active.aliases.has(name) || ['A', 'AAAA', 'CNAME'].some((type) => sets.has(`${name} ${type}`));
+  const { zones } = active.configuration.dns;
+  return active.aliases.has(name) || ['A', 'AAAA', 'CNAME'].some((type) => hasRecordSet(zones, `${name} ${type}`));
 }
 
 /** Whether all servers are replaced that are answered although their checks fail. The checks may be wrong, so a successor must pass. */

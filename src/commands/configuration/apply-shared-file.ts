@@ -16,7 +16,7 @@ import { runtimeChangesMax } from '../../events/configuration/runtime-changes.ts
 import type { IntentEntry, Json } from '../../events/intent/intent.ts';
 import type { Region } from '../../events/settings/regions.ts';
 import { isSame } from '../../projections/configuration/configuration.ts';
-import { closestZoneName, ownerOfSet, recordSetsIn } from '../../projections/configuration/record-sets.ts';
+import { closestZoneName, ownerOfSet, recordSetNamesIn, recordSetsIn } from '../../projections/configuration/record-sets.ts';
 import { belongsTo, conflictsIn, digestOfValue, type Statement } from '../../projections/intent/assertions.ts';
 import { entriesOf, type Subject, subjectKey } from '../../projections/intent/intent.ts';
 import { type Settings, serverName, targetOfName, toJson, withoutFileSecrets } from '../../projections/intent/intent-subjects.ts';
@@ -161,7 +161,10 @@ function* subjectsBeside({ regions, domains, zones = [] }: AppliedFile, state: C
   const servers = regions === undefined ? undefined : allServers(registry);
   if (servers) yield* all('server', servers.filter(({ source, dnsName }) => source !== 'agent' && dnsName === undefined).map(serverName));
   const apexes = new Set(zones.map(({ name }) => name));
-  const records = all('record', recordSetsIn(active.configuration.dns.zones).keys());
+  const records = all(
+    'record',
+    recordSetNamesIn(active.configuration.dns.zones, () => true),
+  );
   yield* records.filter(({ name }) => apexes.has(closestZoneName(active.zones, ownerOfSet(name)) ?? ''));
 }
 

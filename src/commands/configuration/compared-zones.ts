@@ -1,16 +1,13 @@
 /** The static records of a configuration by their name, and what a name resolves to: for comparing the zones before and after a change. */
 
 import type { StaticRecord, Zone } from '../../events/settings/zones.ts';
-import { type ActiveConfiguration, namesOf } from '../../projections/configuration/configuration.ts';
-import { closestZoneName, namedRecord } from '../../projections/configuration/record-sets.ts';
-import { getOrCreate } from '../../projections/servers/endpoint.ts';
-import { answeringWildcard } from '../settings/hidden-names.ts';
+import { type ActiveConfiguration, differInRecordsOnly, namesOf } from '../../projections/configuration/configuration.ts';
+import { changedOwners, closestZoneName, ownerName, recordsByOwner, zonesByName } from '../../projections/configuration/record-sets.ts';
+import { answeringWildcard, hasWildcards } from '../settings/hidden-names.ts';
 import { ancestorsOf } from '../settings/zones.ts';
 
 export interface ComparedZones {
   readonly active: ActiveConfiguration;
-  /** By owner. */
-  readonly records: ReadonlyMap<string, readonly StaticRecord[]>;
   /** The nameservers that have an address from their zone. */
   readonly nameservers: ReadonlySet<string>;
 }
@@ -22,30 +19,35 @@ export function comparedZones(active: ActiveConfiguration, labels: readonly stri
     for (const { name, address } of zone.nameservers) if (address !== undefined) nameservers.add(name);
     for (const label of zone.nameservers.length === 0 ? labels : []) nameservers.add(`${label}.${zone.name}`);
   }
-  return { active, records: recordsByOwner(active.configuration.dns.zones), nameservers };
+  return { active, nameservers };
 }
 
-/** The zones after one change are those before the next. */
-const knownRecords = new WeakMap<readonly Zone[], ComparedZones['records']>();
+/** With glue, which a zone above its own may have. */
+export function recordsAt({ active }: ComparedZones, owner: string): readonly StaticRecord[] {
+  const byName = zonesByName(active.configuration.dns.zones);
+  return [...ancestorsOf(owner)].flatMap((name) => {
+    const zone = byName.get(name);
+    return (zone && recordsByOwner(zone).get(owner)) ?? [];
+  });
+}
 
-function recordsByOwner(zones: readonly Zone[]): ComparedZones['records'] {
-  const known = knownRecords.get(zones);
-  if (known !== undefined) return known;
-  const records = new Map<string, StaticRecord[]>();
-  for (const zone of zones)
-    for (const record of zone.records) getOrCreate(records, namedRecord(record, zone.name).owner, () => []).push(record);
-  knownRecords.set(zones, records);
-  return records;
+export const hasRecords = (zones: ComparedZones, owner: string): boolean => recordsAt(zones, owner).length > 0;
+
+/** Of the selected records. */
+export function ownersIn({ active }: ComparedZones, isSelected: (record: StaticRecord, zone: string) => boolean): ReadonlySet<string> {
+  const ownersOf = ({ name, records }: Zone) =>
+    records.filter((record) => isSelected(record, name)).map((record) => ownerName(record.name, name));
+  return new Set(active.configuration.dns.zones.flatMap(ownersOf));
 }
 
 type RecordOf<T> = StaticRecord & { readonly type: T };
 
 export function recordsOfType<T extends StaticRecord['type']>(
-  { records }: ComparedZones,
+  zones: ComparedZones,
   owner: string,
   ...types: readonly T[]
 ): readonly RecordOf<T>[] {
-  return (records.get(owner) ?? []).filter((record): record is RecordOf<T> => types.includes(record.type as T));
+  return recordsAt(zones, owner).filter((record): record is RecordOf<T> => types.includes(record.type as T));
 }
 
 export function isLoadBalanced({ active: { domains, aliases } }: ComparedZones, name: string): boolean {
@@ -65,7 +67,8 @@ export function lacksAddress(zones: ComparedZones, name: string, aliasesLeft = a
   const zone = closestZoneName(zones.active.zones, name);
   if (zone === undefined) return false;
   if ([...ancestorsOf(name)].some((each) => each.length > zone.length && recordsOfType(zones, each, 'NS').length > 0)) return false;
-  const owner = hasOwnAddress(zones, name) ? name : (answeringWildcard(zones.active.configuration, name) ?? name);
+  const { configuration } = zones.active;
+  const owner = hasOwnAddress(zones, name) || !hasWildcards(configuration) ? name : (answeringWildcard(configuration, name) ?? name);
   const [alias] = recordsOfType(zones, owner, 'CNAME');
   if (alias === undefined) return !hasOwnAddress(zones, owner);
   return aliasesLeft === 0 || lacksAddress(zones, alias.target === '@' ? zone : alias.target, aliasesLeft - 1);
@@ -76,17 +79,44 @@ export interface ZoneChange {
   readonly after: ComparedZones;
   /** The names whose static records may differ. */
   readonly owners: readonly string[];
+  /** The names that may lead to other addresses, or have other targets. Undefined: any. */
+  readonly affected: ReadonlySet<string> | undefined;
 }
 
-/** A change at run time keeps the objects of the other records, so these are not compared. */
 export function zoneChange(before: ComparedZones, after: ComparedZones): ZoneChange {
-  const isKept = (owner: string, records: readonly StaticRecord[]) => {
-    const now = after.records.get(owner);
-    return now?.length === records.length && now.every((record, index) => record === records[index]);
-  };
-  const changed: string[] = [];
-  for (const [owner, records] of before.records) if (!isKept(owner, records)) changed.push(owner);
-  return { before, after, owners: [...changed, ...[...after.records.keys()].filter((owner) => !before.records.has(owner))] };
+  const [these, those] = [zonesByName(before.active.configuration.dns.zones), zonesByName(after.active.configuration.dns.zones)];
+  const changed = [...new Set([...these.keys(), ...those.keys()])].flatMap((name) => [
+    ...changedOwners(these.get(name) ?? { name, records: [] }, those.get(name) ?? { name, records: [] }),
+  ]);
+  const owners = [...new Set([...changed.filter((owner) => hasRecords(before, owner)), ...changed])];
+  const isLocal = differInRecordsOnly(before.active, after.active) && !owners.some((owner) => affectsNamesBelow(owner, before, after));
+  return { before, after, owners, affected: isLocal ? withReferrers(after, owners) : undefined };
+}
+
+/** A delegation or a wildcard answers for other names, and a name that begins or ends to exist decides which wildcard does. */
+function affectsNamesBelow(owner: string, before: ComparedZones, after: ComparedZones): boolean {
+  if (owner.startsWith('*') || [before, after].some((zones) => recordsOfType(zones, owner, 'NS').length > 0)) return true;
+  return hasRecords(before, owner) !== hasRecords(after, owner) && hasWildcards(before.active.configuration);
+}
+
+/** Adds the names whose records lead to them. Undefined: a wildcard is among those. */
+function withReferrers(zones: ComparedZones, owners: readonly string[]): ReadonlySet<string> | undefined {
+  const names = new Set(owners);
+  const leadsThere = (record: StaticRecord, zone: string): boolean =>
+    'target' in record && names.has(record.target === '@' ? zone : record.target);
+  // The longest chain of CNAMEs, and an MX record before it.
+  for (let round = 0, known = 0; round <= aliasesMax + 1 && known < names.size; round += 1) {
+    known = names.size;
+    for (const owner of ownersIn(zones, leadsThere)) names.add(owner);
+  }
+  return [...names].some((name) => name.startsWith('*')) ? undefined : names;
+}
+
+/** The names with a record of this type whose target may lead elsewhere after the change. */
+export function affectedOwners({ after, affected }: ZoneChange, type: 'CNAME' | 'MX'): Iterable<string> {
+  if (affected === undefined)
+    return ownersIn(after, (record) => record.type === type && 'target' in record && !isLoadBalanced(after, record.target));
+  return [...affected].filter((owner) => recordsOfType(after, owner, type).length > 0);
 }
 
 /** Something that a change does to a zone, and that its author may not intend. */

@@ -14,7 +14,7 @@ import type { Domain } from '../../events/settings/domains.ts';
 import { publishedZones } from '../../events/settings/publishers.ts';
 import { withoutServers } from '../../projections/configuration/compact-configuration.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
-import { namedRecord, ownerOfSet, recordSetName } from '../../projections/configuration/record-sets.ts';
+import { ownerOfSet, recordSetName, recordsOfOwners } from '../../projections/configuration/record-sets.ts';
 import type { ChangeAtRunTime } from '../command.ts';
 import { changedRecordProblems } from '../settings/changed-records.ts';
 import type { ConfigurationProblem } from '../settings/problem.ts';
@@ -71,10 +71,10 @@ const concernsOtherNames = (set: string): boolean => / (?:NS|SVCB|HTTPS|TYPE\d+)
 function aroundNames(configuration: Configuration, owners: ReadonlySet<string>): Configuration {
   const { dns, domains } = configuration;
   const names = new Set([...owners, ...dns.zones.flatMap(({ nameservers }) => nameservers.map(({ name }) => name))]);
-  const zones = dns.zones.map((zone) => ({
-    ...zone,
-    records: zone.records.filter((record) => record.type === 'NS' || names.has(namedRecord(record, zone.name).owner)),
-  }));
+  const zones = dns.zones.map((zone) => {
+    const delegations = zone.records.filter(({ type }) => type === 'NS');
+    return { ...zone, records: [...new Set([...delegations, ...recordsOfOwners(zone, names)])] };
+  });
   return { ...configuration, dns: { ...dns, zones }, domains: withNames(domains, names) };
 }
 

@@ -91,7 +91,8 @@ export function discoveredUnder(next: ActiveConfiguration, { discovered, registr
   const kept: DiscoveredDomains = new Map();
   const removed: string[] = [];
   const added: NewEventOf<'domain.discovered'>[] = [];
-  for (const service of new Set([...discovered.keys(), ...registry.keys()])) {
+  const mayDiscover = discovered.size > 0 || next.configuration.domains.some(({ discover }) => discover);
+  for (const service of mayDiscover ? new Set([...discovered.keys(), ...registry.keys()]) : []) {
     if (next.domains.has(service)) continue;
     const before = discovered.get(service);
     const behind = wildcardFor(next, service)?.name;

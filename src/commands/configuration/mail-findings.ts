@@ -10,13 +10,12 @@
  */
 import { closestZoneName } from '../../projections/configuration/record-sets.ts';
 import { isSpf } from '../settings/values/doubtful-text.ts';
-import { type ComparedZones, type Finding, lacksAddress, recordsOfType, type ZoneChange } from './compared-zones.ts';
+import { affectedOwners, type ComparedZones, type Finding, lacksAddress, recordsOfType, type ZoneChange } from './compared-zones.ts';
 
 export function* mailFindings(change: ZoneChange): Iterable<Finding> {
   for (const owner of change.owners) yield* lostRecords(owner, change);
   const { before, after } = change;
-  for (const [owner, records] of after.records) {
-    if (!records.some(({ type }) => type === 'MX')) continue;
+  for (const owner of affectedOwners(change, 'MX')) {
     const known = new Set(exchangesOf(before, owner));
     for (const host of exchangesOf(after, owner)) {
       if (!lacksAddress(after, host) || (known.has(host) && lacksAddress(before, host))) continue;

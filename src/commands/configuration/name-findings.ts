@@ -1,15 +1,19 @@
-/** The names that a change removes, hides or delegates. Each function is linear in the number of names. */
+/** The names that a change removes, hides or delegates. */
 
 import { differInRecordsOnly, isSame, namesOf } from '../../projections/configuration/configuration.ts';
 import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import { answeringWildcard, hiddenNames } from '../settings/hidden-names.ts';
 import { ancestorsOf } from '../settings/zones.ts';
 import {
+  affectedOwners,
   type ComparedZones,
   type Finding,
   hasOwnAddress,
+  hasRecords,
   isLoadBalanced,
   lacksAddress,
+  ownersIn,
+  recordsAt,
   recordsOfType,
   type ZoneChange,
 } from './compared-zones.ts';
@@ -45,19 +49,21 @@ export function* removedNames({ before, after, owners }: ZoneChange): Iterable<F
   for (const name of balancedNamesOnlyIn(before, after))
     if (!isLoadBalanced(after, name)) yield removed(name, hasOwnAddress(after, name) ? 'is no longer load-balanced' : 'is removed');
   for (const owner of owners) {
-    if (isLoadBalanced(before, owner) || hasOwnAddress(after, owner) || !before.records.has(owner)) continue;
-    if (!after.records.has(owner)) yield removed(owner, 'is removed');
+    if (isLoadBalanced(before, owner) || hasOwnAddress(after, owner) || !hasRecords(before, owner)) continue;
+    if (!hasRecords(after, owner)) yield removed(owner, 'is removed');
     else if (hasOwnAddress(before, owner)) yield removed(owner, 'loses its addresses');
   }
 }
 
 /** Guarded if the name had an address. Names with an underscore are aliases of other data, such as DKIM keys. */
-export function* danglingCnames({ before, after }: ZoneChange): Iterable<Finding> {
-  for (const [name, [record]] of after.records) {
-    if (record?.type !== 'CNAME' || isLoadBalanced(after, record.target)) continue;
+export function* danglingCnames(change: ZoneChange): Iterable<Finding> {
+  const { before, after } = change;
+  for (const name of affectedOwners(change, 'CNAME')) {
+    const [record] = recordsOfType(after, name, 'CNAME');
+    if (record === undefined || isLoadBalanced(after, record.target)) continue;
     if (/(?:^|\.)_/.test(name) || !lacksAddress(after, name)) continue;
     const hadAddress = !lacksAddress(before, name);
-    if (!hadAddress && isSame(before.records.get(name), [record])) continue;
+    if (!hadAddress && isSame(recordsOfType(before, name, 'CNAME')[0], record)) continue;
     const message = `${name} is an alias of ${record.target}, which has no address after this change`;
     const remedy = `correct the CNAME record, or give ${record.target} an address`;
     yield { kind: 'dangling-cname', name, message, remedy, queried: [name], isGuarded: hadAddress };
@@ -78,7 +84,7 @@ export function* delegations({ before, after, owners }: ZoneChange): Iterable<Fi
   );
   const newCuts = new Set([...cuts.keys()].filter((cut) => targetsAt(before, cut).length === 0));
   const hidden = new Map<string, string[]>();
-  for (const name of newCuts.size === 0 ? [] : new Set([...balancedNames(before), ...before.records.keys()])) {
+  for (const name of newCuts.size === 0 ? [] : new Set([...balancedNames(before), ...ownersIn(before, () => true)])) {
     const cut = [...ancestorsOf(name)].findLast((each) => newCuts.has(each));
     if (cut !== undefined && !cuts.get(cut)?.includes(name)) getOrCreate(hidden, cut, () => []).push(name);
   }
@@ -94,19 +100,19 @@ export function* delegations({ before, after, owners }: ZoneChange): Iterable<Fi
 /** `wildcard-guard.ts` guards those with addresses. `hasServers`: as for `hiddenNames`. */
 export function* hiddenWildcards({ before, after, owners }: ZoneChange, hasServers: (domain: string) => boolean): Iterable<Finding> {
   const { configuration } = before.active;
-  const candidates = [...owners.filter((owner) => after.records.has(owner)), ...balancedNamesOnlyIn(after, before)];
-  const added = candidates.filter((name) => !before.records.has(name) && !isLoadBalanced(before, name));
+  const candidates = [...owners.filter((owner) => hasRecords(after, owner)), ...balancedNamesOnlyIn(after, before)];
+  const added = candidates.filter((name) => !hasRecords(before, name) && !isLoadBalanced(before, name));
   if (added.length === 0) return;
   const common = { kind: 'hidden-wildcard', isGuarded: false } as const;
   for (const hidden of hiddenNames(configuration, after.active.configuration, hasServers)) {
     const remedy = 'if clients need these names, give them addresses, such as with aliases of the wildcard';
     yield { ...common, name: hidden.wildcard, message: hiddenText(hidden), remedy, queried: [hidden.wildcard] };
   }
-  if (![...before.records.keys()].some((owner) => owner.startsWith('*.'))) return;
+  if (ownersIn(before, ({ name }) => name.startsWith('*')).size === 0) return;
   for (const name of added) {
     const wildcard = answeringWildcard(configuration, name);
     if (wildcard === undefined || name.startsWith('_') || recordsOfType(after, name, 'CNAME', 'NS').length > 0) continue;
-    const types = new Set((before.records.get(wildcard) ?? []).map(({ type }) => type));
+    const types = new Set(recordsAt(before, wildcard).map(({ type }) => type));
     const lost = [...types].filter((type) => !['A', 'AAAA', 'CNAME'].includes(type) && recordsOfType(after, name, type).length === 0);
     if (lost.length === 0) continue;
     const message = `${name} hides the wildcard ${wildcard} (RFC 4592), so it loses its ${lost.join(', ')} records`;

@@ -5,7 +5,7 @@
  */
 
 import { type ActiveConfiguration, isInZone } from '../../projections/configuration/configuration.ts';
-import { closestZoneName, recordSetNamesIn } from '../../projections/configuration/record-sets.ts';
+import { closestZoneName, hasRecordSet } from '../../projections/configuration/record-sets.ts';
 import { subjectKey } from '../../projections/intent/intent.ts';
 import { type NameserverClaim, nameserverClaims, nameserverLabels } from '../../projections/intent/nameserver-names.ts';
 import type { Membership } from '../../projections/intent/peers.ts';
@@ -47,7 +47,7 @@ function* lostAddresses(before: ActiveConfiguration, next: ActiveConfiguration):
 }
 
 function addressSets(host: string, { configuration }: ActiveConfiguration): readonly string[] {
-  return [`${host} A`, `${host} AAAA`].filter((set) => recordSetNamesIn(configuration.dns.zones).has(set));
+  return [`${host} A`, `${host} AAAA`].filter((set) => hasRecordSet(configuration.dns.zones, set));
 }
 
 /** Whether the zone of the host gives it an address as one of its own nameservers. */
@@ -59,5 +59,5 @@ function hasGlue(host: string, { configuration, zones }: ActiveConfiguration): b
 
 function cutAbove(host: string, { configuration, zones }: ActiveConfiguration): string | undefined {
   const apex = closestZoneName(zones, host) ?? host;
-  return [...ancestorsOf(host)].find((name) => isInZone(name, apex) && recordSetNamesIn(configuration.dns.zones).has(`${name} NS`));
+  return [...ancestorsOf(host)].find((name) => isInZone(name, apex) && hasRecordSet(configuration.dns.zones, `${name} NS`));
 }

@@ -2,7 +2,7 @@
 import type { NewEvent } from '../../events/event.ts';
 import { answerOf, hasHealthyServer } from '../../projections/answers/answers.ts';
 import type { ActiveConfiguration } from '../../projections/configuration/configuration.ts';
-import { recordSetsIn } from '../../projections/configuration/record-sets.ts';
+import { hasRecordSet } from '../../projections/configuration/record-sets.ts';
 import type { State } from '../../projections/state.ts';
 import type { Rejection } from '../command.ts';
 import { type HiddenNames, hiddenNames } from '../settings/hidden-names.ts';
@@ -21,7 +21,7 @@ export function hiddenWildcard(next: ActiveConfiguration, events: readonly NewEv
   const domain = next.domains.get(next.aliases.get(wildcard) ?? wildcard);
   // Aliases may have other records, but cannot be domains or delegations.
   const allowsAliases =
-    !next.domains.has(by) && ['A', 'AAAA', 'CNAME', 'NS'].every((type) => !recordSetsIn(next.configuration.dns.zones).has(`${by} ${type}`));
+    !next.domains.has(by) && ['A', 'AAAA', 'CNAME', 'NS'].every((type) => !hasRecordSet(next.configuration.dns.zones, `${by} ${type}`));
   const keep =
     domain === undefined || !allowsAliases || next.aliases.has(by)
       ? `give ${lost.join(', ')} addresses in the same change, with opengslb apply`

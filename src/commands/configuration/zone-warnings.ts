@@ -16,7 +16,15 @@ import type { State } from '../../projections/state.ts';
 import type { Command, Rejection } from '../command.ts';
 import type { ConfigurationProblem } from '../settings/problem.ts';
 import { doubtfulCheck, doubtfulRecord } from '../settings/values/doubtful-values.ts';
-import { type ComparedZones, comparedZones, type Finding, isLoadBalanced, type ZoneChange, zoneChange } from './compared-zones.ts';
+import {
+  type ComparedZones,
+  comparedZones,
+  type Finding,
+  isLoadBalanced,
+  recordsAt,
+  type ZoneChange,
+  zoneChange,
+} from './compared-zones.ts';
 import { mailFindings } from './mail-findings.ts';
 import { danglingCnames, delegations, emptiedZones, hiddenWildcards, removedNames, strayAddresses } from './name-findings.ts';
 
@@ -119,8 +127,8 @@ function wrongValue(subject: string, { path, message, remedy = '' }: Configurati
 function* wrongRecords({ before, after, owners }: ZoneChange): Iterable<Finding> {
   for (const owner of owners) {
     const zone = closestZoneName(after.active.zones, owner) ?? owner;
-    const findingsIn = ({ records }: ComparedZones) =>
-      (records.get(owner) ?? []).flatMap((record) =>
+    const findingsIn = (zones: ComparedZones) =>
+      recordsAt(zones, owner).flatMap((record) =>
         Array.from(doubtfulRecord({ ...record, name: `${owner}.` }, zone), (problem) => ({
           finding: wrongValue(`record ${owner} ${record.type}`, problem, true),
           key: JSON.stringify([record.type, problem.path, [Reflect.get(record, problem.path[0] ?? '')].flat().join(''), problem.message]),

@@ -3,7 +3,7 @@
  * record of the command prevents a replay.
  */
 import type { IntentEntry } from '../../events/intent/intent.ts';
-import { closestZoneName, ownerOfSet, recordSetsIn } from '../../projections/configuration/record-sets.ts';
+import { closestZoneName, hasRecordSet, ownerOfSet } from '../../projections/configuration/record-sets.ts';
 import { challengePrefix, challengesIn, challengesOf, isChallengeName, isChallengeValue } from '../../projections/intent/challenges.ts';
 import { entriesOf, type Subject } from '../../projections/intent/intent.ts';
 import { getOrCreate } from '../../projections/servers/endpoint.ts';
@@ -49,11 +49,11 @@ function problemOf(
   if (zone === undefined)
     return { error: `${name} is in no zone of this overwatch`, remedy: 'add its zone with "opengslb zones add", or to dns.zones' };
   if (action === 'remove') return undefined;
-  const sets = recordSetsIn(active.configuration.dns.zones);
+  const { zones } = active.configuration.dns;
   const remedy = 'remove that record, or set the challenge where it leads';
-  if (sets.has(`${name} CNAME`)) return { error: `${name} has a CNAME record`, remedy };
+  if (hasRecordSet(zones, `${name} CNAME`)) return { error: `${name} has a CNAME record`, remedy };
   for (let above = name; above !== zone; above = above.slice(above.indexOf('.') + 1)) {
-    if (sets.has(`${above} NS`)) return { error: `an NS record delegates ${above} to other nameservers`, remedy };
+    if (hasRecordSet(zones, `${above} NS`)) return { error: `an NS record delegates ${above} to other nameservers`, remedy };
   }
   const isBalanced = active.domains.has(name) || active.aliases.has(name);
   return isBalanced ? { error: `${name} is a load-balanced name`, remedy: 'remove that domain or alias' } : undefined;

@@ -5,7 +5,7 @@
 
 import { characterStrings, genericBytes } from '../../base/values/record-data.ts';
 import type { StaticRecord, Zone } from '../../events/settings/zones.ts';
-import { closestZoneName, ownerOfSet, recordSetsIn } from '../../projections/configuration/record-sets.ts';
+import { closestZoneName, ownerOfSet, recordSetIn } from '../../projections/configuration/record-sets.ts';
 
 /** As in `dns/protocol/limits.ts`. */
 export const setBytesMax = 48_000;
@@ -21,12 +21,11 @@ export function* changedRecordProblems(
   if (names.length === 0) return;
   const apexes = new Set(zones.map(({ name }) => name));
   const defaultNameservers = new Set(zones.flatMap(({ name, nameservers }) => (nameservers.length === 0 ? [`ns1.${name}`] : [])));
-  const sets = recordSetsIn(zones);
   for (const name of names) {
     const [owner, type] = [ownerOfSet(name), name.slice(name.indexOf(' ') + 1)];
     const zone = closestZoneName(apexes, owner);
     const problem = (message: string, remedy: string) => ({ error: `record ${name}: ${message}`, remedy });
-    const records = [name, `${owner} ${otherForms[type]}`].flatMap((each) => sets.get(each)?.records ?? []);
+    const records = [name, `${owner} ${otherForms[type]}`].flatMap((each) => recordSetIn(zones, each)?.records ?? []);
     if (zone === undefined) {
       yield problem(`${owner} is not in any zone of dns.zones`, remedyOutsideZones(owner, zones));
     } else if (type === 'CNAME' && defaultNameservers.has(owner)) {

@@ -4,8 +4,9 @@
  * An ACME challenge is the exception, because a program sets it: the names that it would hide become aliases of the wildcard's domain.
  */
 import type { Configuration } from '../../events/settings/configuration.ts';
+import type { StaticRecord } from '../../events/settings/zones.ts';
 import { namesOf, zoneOfDomain } from '../../projections/configuration/configuration.ts';
-import { ownerOfSet, recordSetNamesIn } from '../../projections/configuration/record-sets.ts';
+import { changedOwners, ownerOfSet, recordSetNamesIn, recordsByOwner } from '../../projections/configuration/record-sets.ts';
 import { wildcardsAbove } from '../../projections/configuration/wildcards.ts';
 import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import { ownerOf } from './zones.ts';
@@ -48,14 +49,31 @@ function* existingNames(configuration: Names): Iterable<string> {
 }
 
 /** The names of ACME challenges (RFC 8555 section 8.4) whose closest wildcard is that of a domain. */
-function challengesOf({ domains, dns }: Names): ReadonlySet<string> {
-  const sets = [...recordSetNamesIn(dns.zones).keys()];
+function challengesOf(configuration: Names): ReadonlySet<string> {
+  const { domains, dns } = configuration;
+  if (!hasWildcards(configuration)) return new Set();
+  const sets = recordSetNamesIn(dns.zones, ({ name }) => name.startsWith('_acme-challenge') || name === '@');
   const challenges = sets.filter((name) => name.startsWith('_acme-challenge.')).map(ownerOfSet);
   if (challenges.length === 0) return new Set();
-  const owners = new Set(sets.map(ownerOfSet));
+  const owners = new Set(recordSetNamesIn(dns.zones, isAtWildcard).map(ownerOfSet));
   const balanced = new Set(domains.flatMap(namesOf));
   const closest = (name: string) => wildcardsAbove(name).find((wildcard) => balanced.has(wildcard) || owners.has(wildcard));
   return new Set(challenges.filter((name) => balanced.has(closest(name) ?? '')));
+}
+
+const isAtWildcard = ({ name }: StaticRecord): boolean => name.startsWith('*');
+const knownWildcards = new WeakMap<readonly unknown[], boolean>();
+
+function hasAny<T>(list: readonly T[], isWildcard: (item: T) => boolean): boolean {
+  const known = knownWildcards.get(list) ?? list.some(isWildcard);
+  knownWildcards.set(list, known);
+  return known;
+}
+
+/** Without any, it does not matter to a name which others exist, and that takes long to find. */
+export function hasWildcards({ domains, dns }: Names): boolean {
+  const ofDomains = hasAny(domains, (domain) => namesOf(domain).some((name) => name.startsWith('*')));
+  return ofDomains || hasAny(dns.zones, ({ records }) => records.some(isAtWildcard));
 }
 
 /** With the empty non-terminals. */
@@ -144,11 +162,13 @@ export function hiddenNames(
   after: Names,
   hasServers: (domain: string, when: 'before' | 'after') => boolean,
 ): readonly HiddenNames[] {
+  if (!hasWildcards(before)) return [];
   const wildcards = addressedNames(
     before,
+    isAtWildcard,
     (name, domain) => name.startsWith('*.') && (domain === undefined || hasServers(domain, 'before')),
   );
-  if (wildcards.size === 0) return [];
+  if (wildcards.size === 0 || !mayAddNames(before, after)) return [];
   const existed = withAncestors(existingNames(before));
   /** Name -> the wildcard that answered for it, and the name with records because of which it exists. */
   const taken = new Map<string, Omit<HiddenNames, 'lost'>>();
@@ -160,6 +180,7 @@ export function hiddenNames(
   if (taken.size === 0) return [];
   const kept = addressedNames(
     after,
+    () => true,
     (name, domain) => taken.has(zoneOfDomain(name)) && (domain === undefined || hasServers(domain, 'after')),
   );
   const byCause = new Map<string, HiddenNames & { readonly lost: string[] }>();
@@ -170,13 +191,27 @@ export function hiddenNames(
   return [...byCause.values()];
 }
 
+/** False if only records differ, of names that had some. The name of a challenge may begin to count when a wildcard comes or goes. */
+function mayAddNames(before: Names, after: Names): boolean {
+  if (before.domains !== after.domains || before.dns.zones.length !== after.dns.zones.length) return true;
+  return after.dns.zones.some((zone, index) => {
+    const old = before.dns.zones[index];
+    if (old?.name !== zone.name || old.nameservers !== zone.nameservers) return true;
+    return [...changedOwners(old, zone)].some((owner) => owner.startsWith('*') || !recordsByOwner(old).has(owner));
+  });
+}
+
 const parentOf = (name: string): string => (name.includes('.') ? name.slice(name.indexOf('.') + 1) : '');
 
 /** The selected names of domains, and of static records that lead to addresses. */
-function addressedNames({ domains, dns }: Names, isSelected: (name: string, domain?: string) => boolean): ReadonlySet<string> {
+function addressedNames(
+  { domains, dns }: Names,
+  maySelect: (record: StaticRecord) => boolean,
+  isSelected: (name: string, domain?: string) => boolean,
+): ReadonlySet<string> {
   const names = new Set<string>();
   for (const domain of domains) for (const name of namesOf(domain)) if (isSelected(name, domain.name)) names.add(name);
-  for (const set of recordSetNamesIn(dns.zones).keys())
-    if (/ (?:A|AAAA|CNAME)$/.test(set) && isSelected(ownerOfSet(set))) names.add(ownerOfSet(set));
+  const sets = recordSetNamesIn(dns.zones, (record) => maySelect(record) && ['A', 'AAAA', 'CNAME'].includes(record.type));
+  for (const owner of sets.map(ownerOfSet)) if (isSelected(owner)) names.add(owner);
   return names;
 }

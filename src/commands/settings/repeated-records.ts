@@ -3,7 +3,7 @@
  * wildcard, and all that again with signatures. So a small change at run time could need more memory than the answer table can have.
  */
 import type { Zone } from '../../events/settings/zones.ts';
-import { closestZoneName, namedRecord, ownerOfSet, recordSetsIn } from '../../projections/configuration/record-sets.ts';
+import { closestZoneName, ownerName, ownerOfSet, recordSetsIn } from '../../projections/configuration/record-sets.ts';
 import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import { recordBytes } from './changed-records.ts';
 
@@ -54,7 +54,7 @@ function repeatedBytesAtMost(zones: readonly Zone[]): number {
     for (const record of zone.records) {
       if (record.type === 'CNAME') cnames += 1;
       else {
-        const { owner } = namedRecord(record, zone.name);
+        const owner = ownerName(record.name, zone.name);
         const bytes = (bytesAt.get(owner) ?? 0) + recordBytes([record], zone.name);
         bytesAt.set(owner, bytes);
         largest = Math.max(largest, bytes);

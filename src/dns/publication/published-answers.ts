@@ -22,8 +22,8 @@ import { type AnswerTable, createAnswerTable } from '../compiled/answer-table.ts
 import type { TableWriter } from '../compiled/table-writer.ts';
 import { createGeography } from '../geography/geography.ts';
 import { nameOf } from '../protocol/names.ts';
+import { type BuiltZones, zonesAfter } from '../zones/changed-zones.ts';
 import type { ZoneSet } from '../zones/zone.ts';
-import { checkedZoneSet } from '../zones/zones.ts';
 import type { Presigner } from './presigner.ts';
 import { createSlicedPublisher } from './sliced-publisher.ts';
 import { createZonePublisher } from './zone-publisher.ts';
@@ -225,7 +225,10 @@ function* answersFor(services: Iterable<string>, state: State, incomplete: Incom
 
 const furtherAliases = ({ configuration: active }: State) => challengeAliases((active as ActiveConfiguration).configuration);
 
-function zonesOf(state: State) {
+/** The zones that were built last from each state. */
+const builtZones = new WeakMap<State, BuiltZones>();
+
+function zonesOf(state: State): ZoneSet {
   const active = state.configuration as ActiveConfiguration;
   const { configuration } = active;
   const dns = { ...configuration.dns, zones: zonesWithNameservers(state) };
@@ -233,8 +236,8 @@ function zonesOf(state: State) {
   const withFurther = (domain: Domain): Domain =>
     further.has(domain.name) ? { ...domain, aliases: [...(domain.aliases ?? []), ...(further.get(domain.name) ?? [])] } : domain;
   const domains = further.size === 0 ? configuration.domains : configuration.domains.map(withFurther);
-  return checkedZoneSet(
-    withoutClaims({ dns, domains }, active, nameserverLabels(state)),
-    reachableListenAddresses(configuration.dns.listen_address),
-  );
+  const settings = withoutClaims({ dns, domains }, active, nameserverLabels(state));
+  const built = zonesAfter(builtZones.get(state), settings, reachableListenAddresses(configuration.dns.listen_address));
+  builtZones.set(state, built);
+  return built.set;
 }

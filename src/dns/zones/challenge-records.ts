@@ -3,6 +3,7 @@
  * or the names below it (RFC 4592 section 2.2.1). Each ancestor that begins to exist therefore gets a copy of that wildcard, at itself and
  * below itself.
  */
+import { patched } from '../../base/patched-map.ts';
 import type { Challenge } from '../../projections/intent/challenges.ts';
 import { getOrCreate } from '../../projections/servers/endpoint.ts';
 import { types } from '../protocol/codes.ts';
@@ -28,10 +29,10 @@ export function withChallenges(base: ZoneSet, challenges: readonly Pick<Challeng
     const owner = nameOf(name);
     const zone = owner && closestZone(base.zones, owner);
     if (!owner || !zone || cutAbove(zone, owner) !== undefined || zone.nodes.get(owner)?.rrsets.has(types.CNAME)) continue;
-    const nodes = getOrCreate(changed, zone, () => new Map(zone.nodes));
+    const nodes = getOrCreate(changed, zone, () => new Map());
     const wildcard = zone.nodes.get(wildcardBelow(closestEncloser(zone, owner)));
     for (const ancestor of suffixesOf(owner).slice(1)) {
-      if (nodes.has(ancestor) || owner === zone.apex) break;
+      if (nodes.has(ancestor) || zone.nodes.has(ancestor) || owner === zone.apex) break;
       nodes.set(ancestor, empty);
       if (wildcard === undefined) continue;
       for (const each of [ancestor, wildcardBelow(ancestor)]) {
@@ -40,11 +41,11 @@ export function withChallenges(base: ZoneSet, challenges: readonly Pick<Challeng
         if (wildcard.service !== undefined) getOrCreate(copies, wildcard.service, () => []).push(textOf(each));
       }
     }
-    nodes.set(owner, withText(nodes.get(owner) ?? empty, owner, value));
+    nodes.set(owner, withText(nodes.get(owner) ?? zone.nodes.get(owner) ?? empty, owner, value));
   }
   if (changed.size === 0) return { zones: base, copies };
   const zones = new Map(base.zones);
-  for (const [zone, nodes] of changed) zones.set(zone.apex, { ...zone, nodes });
+  for (const [zone, nodes] of changed) zones.set(zone.apex, { ...zone, nodes: patched(zone.nodes, nodes) });
   return { zones: { ...base, zones }, copies };
 }
 

@@ -29,7 +29,7 @@ interface Diagnostics {
   readonly warnings: string[];
 }
 
-type ZoneSettings = Pick<Configuration, 'dns' | 'domains'>;
+export type ZoneSettings = Pick<Configuration, 'dns' | 'domains'>;
 
 /** `listenAddress`: of this server, for zones without configured nameservers. */
 export function zoneSet(configuration: ZoneSettings, listenAddress: ListenSetting): ZoneSet {

@@ -6,7 +6,7 @@
 
 import { durationMs } from '../../base/values/duration.ts';
 import type { Configuration } from '../../events/settings/configuration.ts';
-import { type ActiveConfiguration, isInZone, namesOf, ttlSecondsOf } from '../configuration/configuration.ts';
+import { type ActiveConfiguration, differInRecordsOnly, isInZone, namesOf, ttlSecondsOf } from '../configuration/configuration.ts';
 
 /**
  * TTL of negative answers, unless the zone's SOA has a shorter one (RFC 9077). It is short because a missing name may
@@ -51,9 +51,14 @@ function ttlOfAll(configuration: Configuration): number {
   return Math.max(dnskeyTtlSecondsOf(configuration), ofDefault ?? 0, ofApex);
 }
 
+/** Changes of records leave the domains and their TTLs alone. */
+function domainsToCompare(previous: ActiveConfiguration, next: ActiveConfiguration): Configuration['domains'] {
+  return differInRecordsOnly(previous, next) ? [] : previous.configuration.domains;
+}
+
 /** Whether any record of `previous` no longer exists or has a lower TTL. */
 function lowersAny(previous: ActiveConfiguration, next: ActiveConfiguration): boolean {
-  for (const domain of previous.configuration.domains) {
+  for (const domain of domainsToCompare(previous, next)) {
     if (domain.behind !== undefined) continue;
     const now = next.domains.get(domain.name);
     const lost = domain.aliases?.some((alias) => next.aliases.get(alias) !== domain.name);
@@ -101,7 +106,7 @@ export function cachedUntilAfter(before: CachedUntil, previous: ActiveConfigurat
 
 function cachedAnswersAfter({ answers = [] }: CachedUntil, previous: ActiveConfiguration, next: ActiveConfiguration) {
   const cached = new Map(answers.filter(({ until }) => until > next.at).map(({ service, until }) => [service, until]));
-  for (const domain of previous.configuration.domains) {
+  for (const domain of domainsToCompare(previous, next)) {
     const now = next.domains.get(domain.name);
     const ttlSeconds = ttlSecondsOf(previous.configuration, domain);
     if (now === undefined || ttlSecondsOf(next.configuration, now) >= ttlSeconds) continue;

@@ -2,6 +2,7 @@
  * Static records as subjects that can change at run time: all records of one name and type (an RRset), named `www.example.com TXT`. A set
  * belongs to the closest zone above its name, so glue of a nested zone in its parent is in none.
  */
+import { keysToCompare, patched } from '../../base/patched-map.ts';
 import { characterStrings } from '../../base/values/record-data.ts';
 import type { RecordSettings } from '../../events/configuration/runtime-changes.ts';
 import type { StaticRecord, Zone } from '../../events/settings/zones.ts';
@@ -20,7 +21,7 @@ export function recordSetName({ name, type }: Pick<StaticRecord, 'name' | 'type'
 export const ownerOfSet = (name: string): string => name.slice(0, name.indexOf(' '));
 
 /** The longest of the zones that contains the name. */
-export function closestZoneName(zones: ReadonlySet<string>, name: string): string | undefined {
+export function closestZoneName(zones: Pick<ReadonlySet<string>, 'has'>, name: string): string | undefined {
   if (zones.has(name)) return name;
   return name.includes('.') ? closestZoneName(zones, name.slice(name.indexOf('.') + 1)) : undefined;
 }
@@ -33,79 +34,112 @@ export function recordSetOf(owner: string, records: readonly StaticRecord[]): Re
   return { records: [...new Map(texts)].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, record]) => record) };
 }
 
-/** The owner and set of a record in its zone. */
-interface NamedRecord {
-  readonly zone: string;
-  readonly owner: string;
-  readonly set: string;
-  /** The set that has only this record. */
-  alone?: RecordSettings;
+type ZoneRecords = Pick<Zone, 'name' | 'records'>;
+type RecordsByOwner = ReadonlyMap<string, readonly StaticRecord[]>;
+
+/** By the list of records. The index of a list from `withRecordSets` is a patch of the file's. */
+const knownOwners = new WeakMap<Zone['records'], { readonly zone: string; readonly index: RecordsByOwner }>();
+
+export function recordsByOwner({ name, records }: ZoneRecords): RecordsByOwner {
+  const known = knownOwners.get(records);
+  if (known?.zone === name) return known.index;
+  const index = new Map<string, StaticRecord[]>();
+  for (const record of records) getOrCreate(index, ownerName(record.name, name), () => []).push(record);
+  knownOwners.set(records, { zone: name, index });
+  return index;
 }
 
-/** A change at run time keeps the objects of all other records. */
-const namedRecords = new WeakMap<StaticRecord, NamedRecord>();
-
-export function namedRecord(record: StaticRecord, zone: string): NamedRecord {
-  const known = namedRecords.get(record);
-  if (known?.zone === zone) return known;
-  const named = { zone, owner: ownerName(record.name, zone), set: recordSetName(record, zone) };
-  namedRecords.set(record, named);
-  return named;
+/** Visits the smaller of both: there may be many records, or many zones with a name in each. */
+export function recordsOfOwners(zone: ZoneRecords, owners: ReadonlySet<string>): StaticRecord[] {
+  const index = recordsByOwner(zone);
+  const found = owners.size < index.size ? [...owners] : [...index.keys()].filter((owner) => owners.has(owner));
+  return found.flatMap((owner) => index.get(owner) ?? []);
 }
 
-const knownSets = new WeakMap<readonly Zone[], ReadonlyMap<string, RecordSettings>>();
+/** The owners whose records are other objects in two versions of a zone. A change at run time keeps those of all other records. */
+export function* changedOwners(before: ZoneRecords, after: ZoneRecords): Iterable<string> {
+  const [these, those] = [recordsByOwner(before), recordsByOwner(after)];
+  for (const owner of keysToCompare(these, those)) {
+    const [was = [], now = []] = [these.get(owner), those.get(owner)];
+    if (was.length !== now.length || was.some((record, index) => record !== now[index])) yield owner;
+  }
+}
 
+const knownZones = new WeakMap<readonly Zone[], ReadonlyMap<string, Zone>>();
+
+export function zonesByName(zones: readonly Zone[]): ReadonlyMap<string, Zone> {
+  const known = knownZones.get(zones) ?? new Map(zones.map((zone) => [zone.name, zone]));
+  knownZones.set(zones, known);
+  return known;
+}
+
+function recordsOfSet(zones: readonly Zone[], name: string): readonly StaticRecord[] {
+  const [byName, owner] = [zonesByName(zones), ownerOfSet(name)];
+  const zone = byName.get(closestZoneName(byName, owner) ?? '');
+  const type = name.slice(owner.length + 1);
+  const records = zone && recordsByOwner(zone).get(owner);
+  return records?.filter((record) => record.type === type) ?? [];
+}
+
+export function hasRecordSet(zones: readonly Zone[], name: string): boolean {
+  return recordsOfSet(zones, name).length > 0;
+}
+
+export function recordSetIn(zones: readonly Zone[], name: string): RecordSettings | undefined {
+  const records = recordsOfSet(zones, name);
+  return records.length === 0 ? undefined : recordSetOf(ownerOfSet(name), records);
+}
+
+/** All of them, in the order of their first records. */
 export function recordSetsIn(zones: readonly Zone[]): ReadonlyMap<string, RecordSettings> {
-  const known = knownSets.get(zones);
-  if (known !== undefined) return known;
-  const sets = new Map<string, RecordSettings>();
-  const larger = new Map<string, StaticRecord[]>();
-  forRecordsOfSets(zones, (named, record) => {
-    const first = sets.get(named.set);
-    if (first !== undefined) getOrCreate(larger, named.set, () => [...first.records]).push(record);
-    else sets.set(named.set, (named.alone ??= recordSetOf(named.owner, [record])));
-  });
-  for (const [name, records] of larger) sets.set(name, recordSetOf(ownerOfSet(name), records));
-  knownSets.set(zones, sets);
-  return sets;
+  const sets = new Map<string, StaticRecord[]>();
+  for (const [name, record] of recordsOfSets(zones, () => true)) getOrCreate(sets, name, () => []).push(record);
+  return new Map(Array.from(sets, ([name, records]) => [name, recordSetOf(ownerOfSet(name), records)]));
 }
 
-const knownNames = new WeakMap<readonly Zone[], ReadonlySet<string>>();
-
-/** The keys of `recordSetsIn`, without the cost of sorting each set. */
-export function recordSetNamesIn(zones: readonly Zone[]): Pick<ReadonlySet<string>, 'has' | 'keys'> {
-  const known = knownSets.get(zones) ?? knownNames.get(zones);
-  if (known !== undefined) return known;
-  const names = new Set<string>();
-  forRecordsOfSets(zones, ({ set }) => names.add(set));
-  knownNames.set(zones, names);
-  return names;
+/** The names of the sets that have a selected record. */
+export function recordSetNamesIn(zones: readonly Zone[], isSelected: (record: StaticRecord) => boolean): readonly string[] {
+  return [...new Set(Array.from(recordsOfSets(zones, isSelected), ([name]) => name))];
 }
 
-function forRecordsOfSets(zones: readonly Zone[], visit: (named: NamedRecord, record: StaticRecord) => void): void {
-  const apexes = new Set(zones.map(({ name }) => name));
+function* recordsOfSets(zones: readonly Zone[], isSelected: (record: StaticRecord) => boolean): Iterable<readonly [string, StaticRecord]> {
+  const byName = zonesByName(zones);
   for (const zone of zones) {
-    for (const record of zone.records) {
-      const named = namedRecord(record, zone.name);
-      if (closestZoneName(apexes, named.owner) === zone.name) visit(named, record);
+    for (const record of zone.records.filter(isSelected)) {
+      const owner = ownerName(record.name, zone.name);
+      if (closestZoneName(byName, owner) === zone.name) yield [`${owner} ${record.type}`, record];
     }
   }
 }
 
-/** The zones with these sets instead of their own. null: removed. */
-export function withRecordSets(
-  zones: readonly Zone[],
-  sets: readonly { readonly name: string; readonly settings: RecordSettings | null }[],
-): Zone[] {
-  const apexes = new Set(zones.map(({ name }) => name));
-  const byZone = new Map<string | undefined, Map<string, readonly StaticRecord[]>>();
+interface ChangedSet {
+  readonly name: string;
+  /** null: removed. */
+  readonly settings: RecordSettings | null;
+}
+
+/** The zones with these sets instead of their own. No set is named twice. */
+export function withRecordSets(zones: readonly Zone[], sets: readonly ChangedSet[]): Zone[] {
+  const byName = zonesByName(zones);
+  const byZone = new Map<string | undefined, ChangedSet[]>();
+  for (const set of sets) getOrCreate(byZone, closestZoneName(byName, ownerOfSet(set.name)), () => []).push(set);
+  return zones.map((zone) => (byZone.has(zone.name) ? zoneWithSets(zone, byZone.get(zone.name) ?? []) : zone));
+}
+
+function zoneWithSets(zone: Zone, sets: readonly ChangedSet[]): Zone {
+  const index = recordsByOwner(zone);
+  const patch = new Map<string, readonly StaticRecord[] | undefined>();
+  const replaced = new Set<StaticRecord>();
   for (const { name, settings } of sets) {
-    getOrCreate(byZone, closestZoneName(apexes, ownerOfSet(name)), () => new Map()).set(name, settings?.records ?? []);
+    const owner = ownerOfSet(name);
+    const before = (patch.has(owner) ? patch.get(owner) : index.get(owner)) ?? [];
+    const type = name.slice(owner.length + 1);
+    for (const record of before) if (record.type === type) replaced.add(record);
+    const after = before.filter((record) => record.type !== type).concat(settings?.records ?? []);
+    patch.set(owner, after.length === 0 ? undefined : after);
   }
-  return zones.map((zone) => {
-    const changed = byZone.get(zone.name);
-    if (changed === undefined) return zone;
-    const kept = zone.records.filter((record) => !changed.has(namedRecord(record, zone.name).set));
-    return { ...zone, records: kept.concat([...changed.values()].flat()) };
-  });
+  const records = zone.records.filter((record) => !replaced.has(record));
+  for (const { settings } of sets) records.push(...(settings?.records ?? []));
+  knownOwners.set(records, { zone: zone.name, index: patched(index, patch) });
+  return { ...zone, records };
 }

@@ -23,7 +23,7 @@ import { getOrCreate } from '../servers/endpoint.ts';
 import { withoutServers, withSettings } from './compact-configuration.ts';
 import { type ActiveConfiguration, evolveConfiguration, type LookupTables, namesIn } from './configuration.ts';
 import { type DiscoveredDomains, withDiscovered } from './discovered-domains.ts';
-import { recordSetsIn, withRecordSets } from './record-sets.ts';
+import { hasRecordSet, withRecordSets } from './record-sets.ts';
 
 export interface RuntimeChange<Settings> {
   readonly name: string;
@@ -158,7 +158,8 @@ export function changesAfter(changes: RuntimeChanges, event: Placed<RuntimeChang
     case 'configuration.changed': {
       const { records: before = [] } = changes;
       const edits = event.data.records;
-      const records = edits === undefined ? before : allReplaced(before, edits, event, recordSetsIn(file.configuration.dns.zones));
+      const ofFile = { has: (name: string) => hasRecordSet(file.configuration.dns.zones, name) };
+      const records = edits === undefined ? before : allReplaced(before, edits, event, ofFile);
       const zones = allReplaced(changes.zones ?? [], event.data.zones ?? {}, event, file.zones);
       return {
         domains: allReplaced(changes.domains, event.data.domains, event, file.domains),

@@ -16,7 +16,7 @@ import type { Json } from '../../events/intent/intent.ts';
 import { withoutFileOnlySettings } from '../../events/settings/connection.ts';
 import type { HealthCheck } from '../../events/settings/health-check.ts';
 import { isSame, type LookupTables, sorted } from '../configuration/configuration.ts';
-import { recordSetsIn } from '../configuration/record-sets.ts';
+import { recordSetIn } from '../configuration/record-sets.ts';
 import { secretPathsOf, withoutSecretPaths } from '../health/check-parts.ts';
 import { endpointText, targetText } from '../servers/endpoint.ts';
 import type { Entry, Intent, Section, Subject } from './intent.ts';
@@ -49,7 +49,7 @@ export function targetOfName(name: string): { service: string; address: string; 
 export function settingsIn(tables: LookupTables, { section, name }: Subject): Settings | undefined {
   if (section === 'server') return listedServer(tables, name);
   if (section === 'zone') return tables.configuration.dns.zones.length > 0 && tables.zones.has(name) ? {} : undefined;
-  if (section === 'record') return recordSetsIn(tables.configuration.dns.zones).get(name);
+  if (section === 'record') return recordSetIn(tables.configuration.dns.zones, name);
   if (section !== 'domain' && section !== 'region') return undefined;
   const item = (section === 'domain' ? tables.domains : tables.regions).get(name);
   if (item === undefined) return undefined;

@@ -8,7 +8,7 @@
 import type { Configuration } from '../../events/settings/configuration.ts';
 import type { StaticRecord, Zone } from '../../events/settings/zones.ts';
 import { type ActiveConfiguration, namesOf } from '../configuration/configuration.ts';
-import { namedRecord, recordSetNamesIn } from '../configuration/record-sets.ts';
+import { hasRecordSet, recordsOfOwners } from '../configuration/record-sets.ts';
 import type { Subject } from './intent.ts';
 import { type Membership, membersOf } from './peers.ts';
 
@@ -37,8 +37,7 @@ function* subjectsAt(host: string, { domains, aliases, zones, configuration }: A
   const domain = domains.get(aliases.get(host) ?? host);
   if (domain !== undefined && namesOf(domain).includes(host)) yield { section: 'domain', name: domain.name };
   if (zones.has(host)) yield { section: 'zone', name: host };
-  for (const name of [`${host} CNAME`, `${host} NS`])
-    if (recordSetNamesIn(configuration.dns.zones).has(name)) yield { section: 'record', name };
+  for (const name of [`${host} CNAME`, `${host} NS`]) if (hasRecordSet(configuration.dns.zones, name)) yield { section: 'record', name };
 }
 
 type Names = Pick<Configuration, 'dns' | 'domains'>;
@@ -59,9 +58,10 @@ export function withoutClaims(served: Names, active: ActiveConfiguration, labels
     return name === undefined ? [] : [{ ...domain, name, aliases }];
   });
   const zones = served.dns.zones.map((zone) => {
-    const kept = zone.records.filter((record) => !claimingTypes.has(record.type) || !hosts.has(namedRecord(record, zone.name).owner));
+    const claims = recordsOfOwners(zone, hosts).filter(({ type }) => claimingTypes.has(type));
     const added = hosts.has(zone.name) ? apexAddresses(zone.name, served.dns.zones) : [];
-    return kept.length === zone.records.length && added.length === 0 ? zone : { ...zone, records: [...kept, ...added] };
+    if (claims.length + added.length === 0) return zone;
+    return { ...zone, records: [...zone.records.filter((record) => !claims.includes(record)), ...added] };
   });
   return { dns: { ...served.dns, zones }, domains: domains ?? served.domains };
 }

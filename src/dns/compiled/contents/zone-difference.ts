@@ -8,6 +8,7 @@
  * | a delegation, or whether a zone exists            | every name at and below it                      |
  * | the keys of a zone, the TTL of its denials, or what is withheld | every name of the zone            |
  */
+import { keysToCompare } from '../../../base/patched-map.ts';
 import { cachedNsecRing, rankAtOrBefore, rankIn } from '../../dnssec/nsec.ts';
 import { types } from '../../protocol/codes.ts';
 import { isWildcard, type Name, parentOf, suffixesOf } from '../../protocol/names.ts';
@@ -94,14 +95,9 @@ function changesOf(before: Layout, { zones: { zones, withheld }, dnssec, keyVers
 }
 
 function differingNames(old: Zone | undefined, { nodes }: Zone, isWhole: boolean): Set<Name> {
+  if (old === undefined || isWhole) return new Set([...nodes.keys(), ...(old?.nodes.keys() ?? [])]);
   const names = new Set<Name>();
-  let kept = 0;
-  for (const [name, node] of nodes) {
-    const was = old?.nodes.get(name);
-    if (was !== undefined) kept += 1;
-    if (isWhole || was === undefined || !isSameNode(was, node)) names.add(name);
-  }
-  if (old !== undefined && kept < old.nodes.size) for (const name of old.nodes.keys()) if (!nodes.has(name)) names.add(name);
+  for (const name of keysToCompare(nodes, old.nodes)) if (!isSameNode(old.nodes.get(name), nodes.get(name))) names.add(name);
   return names;
 }
 
@@ -139,7 +135,8 @@ function hasSameRoute(one: ZoneNode | undefined, other: ZoneNode | undefined): b
   return [types.CNAME, types.NS].every((type) => isSameRRset(one.rrsets.get(type), other.rrsets.get(type)));
 }
 
-function isSameNode(one: ZoneNode, other: ZoneNode): boolean {
+function isSameNode(one: ZoneNode | undefined, other: ZoneNode | undefined): boolean {
+  if (one === other || one === undefined || other === undefined) return one === other;
   if (one.service !== other.service || one.rrsets.size !== other.rrsets.size) return false;
   if (one.rrsets === other.rrsets) return true;
   for (const [type, rrset] of one.rrsets) if (!isSameRRset(rrset, other.rrsets.get(type))) return false;

@@ -1,0 +1,142 @@
+/** Whatever follows a change of static records by its difference equals what is computed from all records. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import fc from 'fast-check';
+import { keysToCompare, patched } from '../../src/base/patched-map.ts';
+import { comparedZones, zoneChange } from '../../src/commands/configuration/compared-zones.ts';
+import { mailFindings } from '../../src/commands/configuration/mail-findings.ts';
+import { danglingCnames } from '../../src/commands/configuration/name-findings.ts';
+import { hiddenNames } from '../../src/commands/settings/hidden-names.ts';
+import { zonesAfter } from '../../src/dns/zones/changed-zones.ts';
+import { checkedZoneSet } from '../../src/dns/zones/zones.ts';
+import { staticRecord } from '../../src/events/settings/zones.ts';
+import { activeConfigurationOf } from '../../src/projections/configuration/configuration.ts';
+import { recordSetIn, recordSetsIn, recordsByOwner } from '../../src/projections/configuration/record-sets.ts';
+import { noChanges, withRuntimeChanges } from '../../src/projections/configuration/runtime-changes.ts';
+import { a, app, configurationOf } from '../support/given.ts';
+import { tries } from '../support/tries.ts';
+
+const hosts = ['', 'a.', 'b.', 'c.', 'x.a.', 'y.x.a.', 'z.app.', 'ns1.', 'sub.', 'a.sub.'];
+const owners = [...hosts, '*.a.', '*.', '_acme-challenge.z.app.'].map((labels) => `${labels}example.com`);
+const name = fc.constantFrom(app, ...owners);
+const target = fc.constantFrom(app, '@', ...hosts.map((labels) => `${labels}example.com`));
+const recordSet = fc
+  .tuple(
+    name,
+    fc.oneof(
+      { weight: 4, arbitrary: fc.record({ type: fc.constant('A'), address: fc.constantFrom('192.0.2.1', '192.0.2.2') }) },
+      { weight: 6, arbitrary: fc.record({ type: fc.constantFrom('CNAME', 'CNAME', 'MX'), target }) },
+      { weight: 1, arbitrary: fc.record({ type: fc.constant('NS'), target }) },
+    ),
+  )
+  .filter(([owner, { type }]) => type !== 'NS' || !['example.com', 'sub.example.com'].includes(owner))
+  .filter(([owner, { type }]) => type !== 'CNAME' || owner !== app)
+  .map(([owner, fields]) => ({
+    name: `${owner} ${fields.type}`,
+    settings: { records: [staticRecord.parse({ name: `${owner}.`, ...fields })] },
+  }));
+
+/** So many that a patch is not merged at once. */
+const others = Array.from({ length: 40 }, (_, index) => ({ name: `other${index}`, type: 'A', address: a }));
+const file = configurationOf({
+  dns: { zones: [{ name: 'example.com', records: others as never }, { name: 'sub.example.com' }] },
+  regions: [{ name: 'eu', servers: [{ service: app, address: a }] }],
+  domains: [{ name: app, regions: ['eu'] }],
+});
+
+/** The active configuration after each edit. */
+const versions = fc
+  .tuple(
+    fc.array(recordSet, { maxLength: 8 }),
+    fc.array(fc.tuple(fc.nat(20), fc.constantFrom('set', 'remove', 'reset'), recordSet)),
+    fc.boolean(),
+  )
+  .map(([ofFile, edits, hasWildcard]) => {
+    const [zone, nested] = file.dns.zones;
+    const added = ofFile.flatMap(({ settings }) => settings.records);
+    // The parent keeps the addresses, as glue.
+    const below = added.filter(({ name, type }) => name.endsWith('sub.example.com.') && type !== 'A');
+    const records = [...zone.records, ...added.filter((record) => !below.includes(record))];
+    const domains = file.domains.map((domain) => ({ ...domain, aliases: hasWildcard ? [`*.${app}`] : [] }));
+    const configuration = {
+      ...file,
+      domains,
+      dns: {
+        ...file.dns,
+        zones: [
+          { ...zone, records },
+          { ...nested, records: below },
+        ],
+      },
+    };
+    const first = activeConfigurationOf({ configuration, digest: '', position: 1, at: 0 });
+    const changes = new Map();
+    const later = edits.map(([number, action, set]) => {
+      const known = [...ofFile.map(({ name }) => name), ...changes.keys()];
+      const name = action === 'set' ? set.name : (known[number % known.length] ?? set.name);
+      if (action === 'reset') changes.delete(name);
+      else changes.set(name, { name, settings: action === 'set' ? set.settings : null, position: 1, at: 0 });
+      return withRuntimeChanges(first, { ...noChanges, records: [...changes.values()] });
+    });
+    return [first, ...later];
+  });
+
+test('zones that are built from their previous version equal new ones', () => {
+  fc.assert(
+    fc.property(versions, (all) => {
+      let built: ReturnType<typeof zonesAfter> | undefined;
+      for (const { configuration } of all) {
+        built = zonesAfter(built, configuration, '127.0.0.1:53');
+        const plain = ({ zones }) => [...zones.values()].map((zone) => ({ ...zone, size: zone.nodes.size, nodes: new Map(zone.nodes) }));
+        assert.deepEqual(plain(built.set), plain(checkedZoneSet(configuration, '127.0.0.1:53')));
+      }
+    }),
+    tries(100),
+  );
+});
+
+test('a changed record has the sets and findings that a search of all names gives', () => {
+  fc.assert(
+    fc.property(versions, (all) => {
+      for (const [index, after] of all.slice(1).entries()) {
+        const [before, { zones }] = [all[index], after.configuration.dns];
+        for (const zone of zones) assert.deepEqual(new Map(recordsByOwner(zone)), recordsByOwner({ ...zone, records: [...zone.records] }));
+        for (const [name, settings] of recordSetsIn(zones)) assert.deepEqual(recordSetIn(zones, name), settings);
+        const change = zoneChange(comparedZones(before, ['ns1']), comparedZones(after, ['ns1']));
+        const findings = (of) => [...danglingCnames(of), ...mailFindings(of)].map(({ message }) => message).sort();
+        assert.deepEqual(findings(change), findings({ ...change, affected: undefined }));
+        const hidden = (domains) => hiddenNames(before.configuration, { ...after.configuration, domains }, () => true);
+        assert.deepEqual(hidden(after.configuration.domains), hidden([...after.configuration.domains]));
+      }
+    }),
+    tries(200),
+  );
+});
+
+test('a patched map equals a changed copy, and knows the keys in which it differs', () => {
+  const patch = fc.array(fc.tuple(fc.nat(50), fc.option(fc.record({ value: fc.nat() }), { nil: undefined })), { maxLength: 3 });
+  fc.assert(
+    fc.property(fc.array(patch), (patches) => {
+      let map: ReadonlyMap<number, object> = new Map(Array.from({ length: 40 }, (_, key) => [key, {}]));
+      const expected = new Map(map);
+      for (const changes of patches.map((each) => new Map(each))) {
+        const before = map;
+        map = patched(before, changes);
+        for (const [key, value] of changes) value === undefined ? expected.delete(key) : expected.set(key, value);
+        assert.deepEqual([map.size, new Map(map)], [expected.size, expected]);
+        const compared = [...keysToCompare(before, map)];
+        for (const key of changes.keys()) assert.ok(before.get(key) === map.get(key) || compared.includes(key));
+      }
+    }),
+    tries(100),
+  );
+});
+
+test('a changed record leaves the other names of its zone uncompared', () => {
+  const first = activeConfigurationOf({ configuration: file, digest: '', position: 1, at: 0 });
+  const records = [{ name: 'other7.example.com A', settings: null, position: 1, at: 0 }];
+  const before = zonesAfter(undefined, first.configuration, '127.0.0.1:53');
+  const after = zonesAfter(before, withRuntimeChanges(first, { ...noChanges, records }).configuration, '127.0.0.1:53');
+  const [was, now] = [before, after].map(({ set }) => [...set.zones.values()][0].nodes);
+  assert.deepEqual([...keysToCompare(was, now)], ['\x06other7\x07example\x03com\0']);
+});
