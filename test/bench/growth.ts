@@ -53,7 +53,12 @@ async function writeFiles(folder: string, count: number, metrics: string): Promi
     regions: regions.map((name, region) => ({
       name,
       health_check: { type: 'tcp', interval: '1h', timeout: '5s', success_threshold: 1, failure_threshold: 1 },
-      servers: names.map((service, index) => ({ service, address: addressAt(index, region), port: webPort + region })),
+      // The last name has no server in the first region, which leaves room below the limit of 20,000 for `servers add`.
+      servers: (region === 0 ? names.slice(0, -1) : names).map((service, index) => ({
+        service,
+        address: addressAt(index, region),
+        port: webPort + region,
+      })),
     })),
     domains: names.map((name) => ({ name, regions })),
   };
@@ -183,7 +188,7 @@ async function measure(count: number): Promise<ReadonlyMap<string, Row>> {
   const webs = regions.map((_, region) => createServer((socket) => socket.destroy()).listen(webPort + region, '0.0.0.0'));
   const node = await startProbedNode(await writeFiles(folder, count, metrics), program);
   try {
-    await checkAll(node, count * regions.length);
+    await checkAll(node, count * regions.length - 1);
     const cases: Cases = [
       ...(await routeCases(node)),
       ['GET /metrics', () => download(`http://${metrics}/metrics`)],

@@ -12,6 +12,7 @@
  * `pruneNames` limits it further. An entry of a command that agrees with the file is replaced too, if it is a conflict or is protected.
  */
 
+import type { Steps } from '../../base/steps.ts';
 import { runtimeChangesMax } from '../../events/configuration/runtime-changes.ts';
 import type { IntentEntry, Json } from '../../events/intent/intent.ts';
 import type { Region } from '../../events/settings/regions.ts';
@@ -57,13 +58,13 @@ export function subjectsOfFile({ regions = [], domains = [], zones = [] }: Appli
   ];
 }
 
-export function fileEntries(command: ApplyFile, state: Configured): readonly IntentEntry[] | Rejection {
+export function* fileEntries(command: ApplyFile, state: Configured): Steps<readonly IntentEntry[] | Rejection> {
   const { regions = [], domains = [] } = command.file;
   if (Math.max(regions.length, domains.length) > runtimeChangesMax) {
     const error = `the file has more than ${runtimeChangesMax} domains or regions`;
     return { rejected: 'too-many-changes', error, remedy: 'use it as part of the configuration file of each overwatch' };
   }
-  const { entries, differences } = planOf(command, state);
+  const { entries, differences } = yield* planOf(command, state);
   const outdated = command.plan && outdatedPlan(command.plan, currentPlan(command, differences, state), state);
   const rejection = outdated ?? (isProtected(state) && !command.force ? wouldRevert(revertedBy(differences, state)) : undefined);
   if (rejection !== undefined) return rejection;
@@ -91,19 +92,20 @@ export function statementOf({ file, prune, pruneNames, webhooks, made = [] }: Om
   return { digest: digestOfValue(stated), ...stated };
 }
 
-/** Implements the table above. */
-export function planOf(
+/** Implements the table above, one subject per step. */
+export function* planOf(
   { file, prune, pruneNames, ...ofWebhooks }: Pick<ApplyFile, 'file' | 'prune' | 'pruneNames' | 'webhooks' | 'made'>,
   state: Configured,
-): { readonly entries: readonly IntentEntry[]; readonly differences: readonly Difference[] } {
+): Steps<{ readonly entries: readonly IntentEntry[]; readonly differences: readonly Difference[] }> {
   const subjects = subjectsOfFile(file);
-  const moves = movedServers(subjects, state);
+  const moves = yield* movedServers(subjects, state);
   const entries: IntentEntry[] = [];
   const differences: Difference[] = [];
   const addEntry = (subject: Subject, value: Json) =>
     entries.push({ ...subject, value, previous: { value: currentValue(state, subject) } });
   const conflicts = new Set(conflictsIn(state).map(({ entry }) => subjectKey(entry)));
   for (const ofFile of subjects) {
+    yield;
     const { settings, position: _position, ...subject } = ofFile;
     const move = subject.section === 'server' ? moves.get(subject.name) : undefined;
     const current = activeSettings(state, subject);
@@ -123,6 +125,7 @@ export function planOf(
   }
   const listed = new Set(subjects.map(subjectKey));
   for (const subject of subjectsBeside(file, state)) {
+    yield;
     if (listed.has(subjectKey(subject)) || !belongsTo(pruneNames, subject)) continue;
     listed.add(subjectKey(subject));
     const before = activeSettings(state, subject);
@@ -169,15 +172,17 @@ function* subjectsBeside({ regions, domains, zones = [] }: AppliedFile, state: C
 }
 
 /** The existing servers whose order within their region changes, with their places from 1. */
-function movedServers(subjects: readonly FileSubject[], state: Configured): ReadonlyMap<string, { before: number; after: number }> {
+function* movedServers(subjects: readonly FileSubject[], state: Configured): Steps<ReadonlyMap<string, { before: number; after: number }>> {
   const byService = new Map<string, Map<unknown, string[]>>();
   for (const { section, name, settings } of subjects) {
+    yield;
     if (section !== 'server' || serverNamed(state, name)?.region !== settings.region) continue;
     const byRegion = getOrCreate(byService, targetOfName(name).service, () => new Map<unknown, string[]>());
     getOrCreate(byRegion, settings.region, () => []).push(name);
   }
   const moves = new Map<string, { before: number; after: number }>();
   for (const [service, byRegion] of byService) {
+    yield;
     const domain = state.configuration.domains.get(service);
     const lists = [...byRegion.values()].filter(({ length }) => length > 1);
     if (domain === undefined || lists.length === 0) continue;

@@ -3,6 +3,7 @@
  * name, and secrets and key files of health checks. Each must be as in that file.
  */
 
+import type { Steps } from '../../base/steps.ts';
 import { fileOnlySettings } from '../../events/settings/connection.ts';
 import type { HealthCheck } from '../../events/settings/health-check.ts';
 import { isSame, type NamedServer } from '../../projections/configuration/configuration.ts';
@@ -24,20 +25,25 @@ const local = (subject: string, what: string): Rejection => ({
   remedy,
 });
 
-/** `file`: with this node's digests of its secrets. Returns notes about what is not shared. */
-export function localSettings({ file, ...pruning }: Pick<ApplyFile, 'file'> & Pruning, state: Configured): readonly string[] | Rejection {
+/** `file`: with this node's digests of its secrets. Returns notes about what is not shared, for the configuration at the first step. */
+export function* localSettings(
+  { file, ...pruning }: Pick<ApplyFile, 'file'> & Pruning,
+  state: Configured,
+): Steps<readonly string[] | Rejection> {
   const notes: string[] = [];
   for (const found of [secrets(file, state), namedServers(file, pruning, state), zones(file, state)]) {
     for (const each of found) {
-      if (typeof each !== 'string') return each;
-      notes.push(each);
+      if (typeof each === 'object') return each;
+      if (each !== undefined) notes.push(each);
+      yield;
     }
   }
   return notes;
 }
 
 type Pruning = Pick<ApplyFile, 'prune' | 'pruneNames'>;
-type Findings = Iterable<string | Rejection>;
+/** Undefined: a step without a finding. */
+type Findings = Iterable<string | Rejection | undefined>;
 
 function secretsOf(check: HealthCheck = {}): Readonly<Record<string, unknown>> {
   return { ...fileOnlySettings(check), ...secretPathsOf(check) };
@@ -47,6 +53,7 @@ const unset = (settings: object) => Object.fromEntries(Object.keys(settings).map
 
 function* secrets({ regions = [] }: AppliedFile, { configuration }: Configured): Findings {
   for (const subject of subjectsOfFile({ regions })) {
+    yield;
     const own = secretsOf(settingsIn(configuration.file, subject)?.health_check);
     for (const [setting, value] of Object.entries({ ...unset(own), ...secretsOf(subject.settings.health_check) })) {
       const place = `${subjectKey(subject)}, health_check.${setting}`;

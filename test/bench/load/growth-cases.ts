@@ -68,9 +68,8 @@ export const commands: readonly string[] = [
   'overrides list',
   `overrides clear ${name} ${address}`,
   `servers set ${name} ${address}:${webPort} --weight 50`,
-  // At 10,000 names the node has the most servers that it accepts.
-  `servers remove ${nameAt(2)} ${addressAt(2, 0)}:${webPort}`,
-  `servers add ${nameAt(2)} ${addressAt(2, 0)}:${webPort} --region east`,
+  `servers add ${name} ${address}:${webPort + 1} --region west`,
+  `servers remove ${name} ${address}:${webPort + 1}`,
   `domains set ${name} ttl=20`,
   'undo --reason growth',
   `domains add added.${zone} regions=east`,

@@ -11,8 +11,9 @@ import { applyConfiguration } from '../../../api/operations/configuration/apply.
 import type { OverwatchContext } from '../../../api/route-context.ts';
 import { serve } from '../../../api/serve.ts';
 import { formatTime } from '../../../base/format-time.ts';
+import { mapInSteps } from '../../../base/steps.ts';
 import { isRejection } from '../../../commands/command.ts';
-import { type AppliedFile, type Difference, isDrift } from '../../../commands/configuration/applied-file.ts';
+import { type AppliedFile, type ApplyFile, type Difference, isDrift } from '../../../commands/configuration/applied-file.ts';
 import { appliedFileProblems, appliedWebhookProblems } from '../../../commands/configuration/applied-file-problems.ts';
 import { currentPlan, planOf, servicesIn, statementOf, unusedPruneNames } from '../../../commands/configuration/apply-shared-file.ts';
 import { earlierAssertion } from '../../../commands/configuration/assert-file.ts';
@@ -23,6 +24,7 @@ import type { Configured } from '../../../commands/intent/intent-values.ts';
 import { pathText } from '../../../inputs/configuration/problem.ts';
 import { redactSections } from '../../../inputs/configuration/secrets.ts';
 import { prepareWebhooks } from '../../../outputs/notifications/shared-webhooks.ts';
+import { runInSlices } from '../../../platform/run-in-slices.ts';
 import { answerOf } from '../../../projections/answers/answers.ts';
 import { type Entry, nextTime, subjectKey } from '../../../projections/intent/intent.ts';
 
@@ -44,6 +46,17 @@ function encodeDifferences(
     reverts: reverts.map((each) => ({ ...each, change: encode(each.change) })),
     protected: isProtected(state),
   };
+}
+
+/** All that the response takes from the state before the change. */
+function* compare(command: ApplyFile, state: Configured, isDryRun: boolean, savesPlan: boolean) {
+  const { differences } = yield* planOf(command, state);
+  const services = isDryRun ? [] : servicesIn(differences, state);
+  const answers = yield* mapInSteps(services, (service) => ({ service, before: answerOf(state, service) }));
+  const encoded = encodeDifferences(differences, state);
+  yield;
+  const saved = isDryRun && savesPlan && { plan: currentPlan(command, differences, state) };
+  return { encoded, unused: unusedPruneNames(command, differences), saved, answers };
 }
 
 export function applyRoute(api: Api, context: OverwatchContext): void {
@@ -72,22 +85,18 @@ export function applyRoute(api: Api, context: OverwatchContext): void {
       );
     }
     await nextTurn();
-    const notes = localSettings({ ...command, file: redactSections(written, redactionKey) }, state);
+    const notes = await runInSlices(localSettings({ ...command, file: redactSections(written, redactionKey) }, state));
     if (isRejection(notes)) throw rejectionError(notes);
     await nextTurn();
     const { fields, newSecrets, replacesSecrets } = prepareWebhooks(webhooks, state.intent, sharedSecrets);
     const isAsserted = sharing !== undefined && unconfirmed.length > 0 && !isDryRun;
     const assertion = isAsserted ? { node: sharing.origin.node, statement: statementOf({ ...command, ...fields }) } : undefined;
     const envelope = { ...permitted, command: { ...command, ...fields, ...(assertion && { assertion }) } };
-    const { differences } = planOf(envelope.command, state);
-    const planned = {
-      ...encodeDifferences(differences, state),
-      notes: [...notes, ...unusedPruneNames(envelope.command, differences)],
-      unconfirmed: [...unconfirmed],
-    };
+    const compared = await engine.examine(envelope.command, compare(envelope.command, state, isDryRun, savesPlan));
+    if (isRejection(compared)) throw rejectionError(compared);
+    const { encoded, unused, saved, answers } = compared;
+    const planned = { ...encoded, notes: [...notes, ...unused], unconfirmed: [...unconfirmed] };
     if (isDryRun) {
-      // Of the same state as the differences.
-      const saved = savesPlan && { plan: currentPlan(envelope.command, differences, state) };
       await nextTurn();
       const { events: _events, ...effects } = await executeDryRun(context, {
         ...envelope,
@@ -95,7 +104,6 @@ export function applyRoute(api: Api, context: OverwatchContext): void {
       });
       return { ...planned, ...effects, ...saved, repeated: false };
     }
-    const answers = servicesIn(differences, state).map((service) => ({ service, before: answerOf(state, service) }));
     for (const secret of newSecrets) sharedSecrets.add(secret);
     const { repeated, change } = await executeChange(context, request, envelope).finally(() => {
       // No entry names them after a rejection or a repetition.
@@ -108,7 +116,7 @@ export function applyRoute(api: Api, context: OverwatchContext): void {
     if (newSecrets.length > 0) await sharedSecrets.exchange();
     if (force) logger.warn({ actor: identity.actor, reason }, 'file applied with force');
     if (repeated) return { ...planned, ...encodeDifferences([], state), changes: [], repeated, change };
-    const changes = encodeChanges(answers.map((answer) => ({ ...answer, after: answerOf(state, answer.service) })));
-    return { ...planned, changes, repeated, change };
+    const changed = await runInSlices(mapInSteps(answers, (answer) => ({ ...answer, after: answerOf(state, answer.service) })));
+    return { ...planned, changes: encodeChanges(changed), repeated, change };
   });
 }

@@ -79,7 +79,8 @@ function nodeOf(name, configuration = file()) {
     receive: (other, changes = changesOf(allEntries(other.state.intent))) => node.run({ kind: 'mergeIntent', from: 'peer', changes }),
     reload: (next, force = true) => node.run(applying(next, { force })) ?? node.run({ kind: 'resumeIntent' }),
     undo: ({ id }) => node.run({ kind: 'undoChange', id, authority: 'human', force: true }),
-    differences: (command) => planOf(command, state).differences.map(({ action, section, name }) => `${action} ${section} ${name}`),
+    differences: (command) =>
+      runSteps(planOf(command, state)).differences.map(({ action, section, name }) => `${action} ${section} ${name}`),
     ttl: (service = app) => state.configuration.domains.get(service)?.ttl,
     order: (service = app) => answerOf(state, service)?.candidates.map(({ address }) => address),
     records: () => recordsOf(state),
@@ -130,7 +131,9 @@ describe('an applied file', () => {
   it('reorders servers of the configuration, unless that moves too many clients', () => {
     const failover = (servers) => oneDomain(servers, { routing_algorithm: 'failover' }, { ...unchecked, guards: { max_shift: 0.5 } });
     const node = nodeOf('one', failover([a, b]));
-    const { before, after } = planOf(applied(failover([b, a])), node.state).differences.find(({ action }) => action === 'changed');
+    const { before, after } = runSteps(planOf(applied(failover([b, a])), node.state)).differences.find(
+      ({ action }) => action === 'changed',
+    );
     assert.deepEqual([before.preference, after.preference], [2, 1]);
     assert.equal(
       node.run(applied(failover([b, a])), () => ({

@@ -1,6 +1,7 @@
 /** An applied file against what commands have set, and against its own plan. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { runSteps } from '../../../../src/base/steps.ts';
 import { currentPlan, planOf, unusedPruneNames } from '../../../../src/commands/configuration/apply-shared-file.ts';
 import { applyingFile, configurationWith, meet, overwatchesWith, settingText } from '../../../support/applied-files.ts';
 import { a, app, b, c, changing } from '../../../support/given.ts';
@@ -62,7 +63,7 @@ describe('a plan', () => {
   const next = file({ x: '2' });
   function planned(node, words = { prune: true }) {
     const command = applyingFile(next, words);
-    return { ...words, plan: currentPlan(command, planOf(command, node.state).differences, node.state) };
+    return { ...words, plan: currentPlan(command, runSteps(planOf(command, node.state)).differences, node.state) };
   }
 
   it('runs on another overwatch, also after changes of other subjects', () => {
@@ -118,6 +119,6 @@ it('prunes only the given names, also by an assertion', () => {
 
 it('names a name to prune that matches nothing', () => {
   const command = applyingFile(file({}), { prune: true, pruneNames: [app, 'x.example.com', 'aap.example.com'] });
-  const notes = unusedPruneNames(command, planOf(command, applied()[0].state).differences);
+  const notes = unusedPruneNames(command, runSteps(planOf(command, applied()[0].state)).differences);
   assert.deepEqual(notes, ['the name to prune aap.example.com matches nothing in the file, and nothing to remove: check its spelling']);
 });
