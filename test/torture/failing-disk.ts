@@ -77,6 +77,8 @@ export async function failDisk({ seconds }: { readonly seconds: number }): Promi
     const syncedWhenFull = await metric(metricsPort, 'opengslb_log_synced_position');
     await checksMoveAnswers(web, 1, port, answered, seconds / 2, over.signal);
     assert((await metric(metricsPort, 'opengslb_log_unsynced_events')) > 0, 'the metrics report unsynced events');
+    const { stdout, stderr } = await runProgram('status', '--json', '--api', node.apiUrl.replace('/api/v1', ''));
+    assert.match(stdout, /"log-not-writable"/, stderr);
 
     await disk.makeReadOnly();
     await refusing(results, node, /[Rr]ead-only/);

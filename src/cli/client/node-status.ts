@@ -43,8 +43,8 @@ export interface NodeStatus {
   readonly zoneKeys: Readonly<Record<string, number | null>>;
   /** How far event timestamps are ahead of the system clock, in seconds. */
   readonly eventTimeOffset: number;
-  /** The last position on stable storage. */
-  readonly position: number;
+  /** The last position on stable storage; null: the disk fails. */
+  readonly position: number | null;
   /** Time of the oldest event in the log; null: it is empty, or the node has an older release. */
   readonly logBegins: string | null;
   readonly services: readonly ServiceSummary[];
@@ -65,7 +65,7 @@ export async function fetchStatus(client: NodeClient): Promise<NodeStatus> {
     { version, event_time_offset_seconds: eventTimeOffset },
     { ready, message },
     dnssec,
-    { events, last },
+    lastEvents,
     services,
     overrides,
     { agents, rejected: rejectedAgents },
@@ -78,7 +78,7 @@ export async function fetchStatus(client: NodeClient): Promise<NodeStatus> {
     fetchVersion(client),
     fetchReadyState(client),
     fetchDnssec(client),
-    fetchEvents(client, { from: -1, limit: 1 }),
+    fetchEvents(client, { from: -1, limit: 1 }).catch(unlessDiskFails),
     fetchServices(client),
     fetchOverrides(client),
     fetchAgents(client),
@@ -88,7 +88,7 @@ export async function fetchStatus(client: NodeClient): Promise<NodeStatus> {
     fetchCheckDelays(client),
     unlessUnknown(client.call(getLogStart)),
   ]);
-  const node = events[0]?.node ?? null;
+  const node = lastEvents === undefined ? (logStart?.node ?? null) : (lastEvents.events[0]?.node ?? null);
   const unsigned = dnssec.message ?? (dnssec.enabled ? null : 'DNS answers are not signed');
   return {
     endpoint: client.endpoint,
@@ -100,7 +100,7 @@ export async function fetchStatus(client: NodeClient): Promise<NodeStatus> {
     keyErrors: dnssec.zones.flatMap(({ zone, key_error: error }) => (typeof error === 'string' ? [{ zone, error }] : [])),
     zoneKeys: Object.fromEntries(dnssec.zones.map(({ zone, signing_key_tag: tag }) => [zone, tag])),
     eventTimeOffset,
-    position: last,
+    position: lastEvents?.last ?? null,
     logBegins: logStart === undefined || logStart.at === 0 ? null : formatTime(logStart.at),
     services,
     overrides,
@@ -111,6 +111,11 @@ export async function fetchStatus(client: NodeClient): Promise<NodeStatus> {
     leases,
     delays,
   };
+}
+
+/** The problems of the node report that. */
+function unlessDiskFails(error: unknown): undefined {
+  if (!(error instanceof NodeError) || error.reason !== 'log-unavailable') throw error;
 }
 
 /** The answers of all services of a node, by name, as text. In one request, because a node limits their rate. */

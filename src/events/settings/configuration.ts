@@ -86,8 +86,8 @@ export const configuration = z.strictObject({
       /** Minimum age of events that are deleted, unless `max_bytes` is reached. At least 1m. */
       retention: duration(60_000).default('720h'),
       /**
-       * Maximum size of the log. The oldest events are deleted first. The log can be about 16 MiB larger for a short time. At
-       * least 64MiB.
+       * Maximum size of the log. The oldest events are deleted first. The size is checked each minute and after 10,000 events,
+       * so the log can be larger by what was written since. At least 64MiB.
        */
       max_bytes: byteSize.refine((size) => bytesOf(size) >= 64 * 2 ** 20, 'expected at least 64MiB').default('8GiB'),
       /** How long an overwatch keeps changes and their explanations. They are always kept as long as their events. Default: 365d. */

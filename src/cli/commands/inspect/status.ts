@@ -220,7 +220,7 @@ function serviceRows(services: NodeStatus['services'], problems: readonly SeenPr
 
 function nodeLine(status: NodeStatus): string {
   const { endpoint, node, version, position } = status;
-  return `${style.strong(plain(node ?? endpoint))} at ${endpoint}: ${readinessText(status)}, opengslb ${plain(version)}, log position ${position}`;
+  return `${style.strong(plain(node ?? endpoint))} at ${endpoint}: ${readinessText(status)}, opengslb ${plain(version)}, log position ${position ?? 'unknown'}`;
 }
 
 function reachLines({ endpoint, node, logBegins }: NodeStatus): string[] {
